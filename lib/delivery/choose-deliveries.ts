@@ -93,12 +93,13 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
   if (category === 'ignored') return { delivery: 'Live', reason: 'NotConfig' };
   if (category === 'unseen') return { delivery: 'Live', reason: 'Unseen' };
 
-  // A pin would hide the Secret for good, if it turns out to be a certificate.
+  // The missing Secret may be a certificate that has yet to be issued. A pinned pod would refer to
+  // a copy that never exists, so the kubelet could not add the files later.
   const isOptionalMount = use.isOptional && !use.isVariable && !use.hasSubPath;
   if (isOptionalMount && isMissingSecret(use, facts))
     return { delivery: 'Live', reason: 'Missing' };
 
-  const choice = chooseRow(use, facts);
+  const choice = chooseFromTable(use, facts);
   const obstacle = needsSidecar(choice) ? findObstacle(use, facts) : null;
   // Fall back to Live rather than Restart: without Fleet Reload, an edit would not restart this
   // app.
@@ -106,7 +107,7 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
 }
 
 /** Implements the table in docs/guides/deliveries.md. The first matching row wins. */
-function chooseRow(use: SourceUse, facts: Facts): Choice {
+function chooseFromTable(use: SourceUse, facts: Facts): Choice {
   const { shape, asked, programs, reloaded, harm } = facts;
 
   const annotated = asked.bySource.get(use.source) ?? asked.forAll;
@@ -140,6 +141,7 @@ function isMountedCertificate(
   return expires && !isVariable && !hasSubPath;
 }
 
+/** Why replacing the workload's pods for an edit would do harm, or null if it is safe. */
 function harmOfReplacing(
   workload: DeliveryInput['workload'],
   programs: readonly KnownProgram[],
@@ -178,7 +180,10 @@ function withoutMixedWaits(sources: readonly SourceDelivery[]): readonly SourceD
   );
 }
 
-/** An annotation that asks for Restart or NextStart overrides the workload's shape. */
+/**
+ * Adjusts `harm` to the chosen deliveries. An annotation that asks for Restart allows restarts
+ * despite the harm, and one that asks for NextStart forbids them even if they are harmless.
+ */
 function remainingHarm(harm: Harm | null, sources: readonly SourceDelivery[]): Harm | null {
   if (hasDelivery(sources, 'Restart')) return null;
   return harm ?? (hasDelivery(sources, 'NextStart') ? 'NextStartAsked' : null);
@@ -203,7 +208,11 @@ function isPossible(
   return delivery !== 'Watch' || directories.length > 0;
 }
 
-/** A delivery for all sources must be possible for at least one. The others follow the table. */
+/**
+ * Validates the workload's profile and delivery annotations, and returns the deliveries that they
+ * ask for. A delivery without a source name must be possible for at least one source. The other
+ * sources then get their default from `chooseFromTable`.
+ */
 function readAnnotations(
   { shape, profiles }: DeliveryInput,
   reloaded: KnownProgram | null,
@@ -219,14 +228,14 @@ function readAnnotations(
   for (const use of uses) {
     const delivery = asked.bySource.get(use.source);
     if (delivery !== undefined && !isPossible(delivery, use, reloaded))
-      return sayImpossible(delivery);
+      return impossibleDelivery(delivery);
   }
   const { forAll } = asked;
   if (forAll === null || uses.length === 0) return asked;
-  return uses.some((use) => isPossible(forAll, use, reloaded)) ? asked : sayImpossible(forAll);
+  return uses.some((use) => isPossible(forAll, use, reloaded)) ? asked : impossibleDelivery(forAll);
 }
 
-function sayImpossible(delivery: Delivery): Problem {
+function impossibleDelivery(delivery: Delivery): Problem {
   const reader = delivery === 'Reload' ? ', by a program whose profile can reload it' : '';
   return annotationProblem(
     `asks for ${delivery}, which needs a source that is mounted without subPath${reader}`,

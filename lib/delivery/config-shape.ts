@@ -1,6 +1,7 @@
 /**
- * Reduces a workload to what decides its deliveries: its programs, and how they read each source.
- * The operator caches this for every workload, so each list and text has a limit.
+ * Summarizes which programs a workload runs, and how they read each ConfigMap and Secret. From this
+ * "shape", choose-deliveries.ts decides how an edit reaches the pods. The operator caches a shape
+ * for every workload, so each list and string has a size limit.
  */
 
 import { posix } from 'node:path';
@@ -50,8 +51,9 @@ export type SourceUse = {
   readonly directories: readonly Directory[];
   readonly isVariable: boolean;
   readonly hasSubPath: boolean;
-  /** A projected volume has it together with something else. */
+  /** The source is one of several entries in a projected volume. */
   readonly sharesVolume: boolean;
+  /** The workload's annotations ask Stakater Reloader for a restart when the source changes. */
   readonly isRestartedByReloader: boolean;
 };
 
@@ -65,10 +67,10 @@ const MAX_TEXT = 2_048;
 
 export function readConfigShape(
   template: PodTemplate | undefined,
-  ofWorkload: Annotations = {},
+  workloadAnnotations: Annotations = {},
 ): ConfigShape {
   const spec: PodSpec = { containers: [], ...template?.spec };
-  const annotations = { ...template?.metadata?.annotations, ...ofWorkload };
+  const annotations = { ...template?.metadata?.annotations, ...workloadAnnotations };
   const apps = appsOf({ spec }).slice(0, MAX_PROGRAMS);
   return {
     programs: apps.map(readProgram),

@@ -18,7 +18,11 @@ export type DeliveryFields = {
   readonly gates?: { readonly refusal: RefusalSpec };
 };
 
-/** `hasPinnedPods`: some pods are from an earlier delivery, and get an edit only by being replaced. */
+/**
+ * Builds the policy's sources, handle and gate. `hasPinnedPods` is true if some pods were pinned
+ * under an earlier delivery, such as Restart. They get an edit only by being replaced, so the
+ * handle needs `restartOn`.
+ */
 export function toPolicyFields(
   deliveries: Deliveries,
   { uses }: ConfigShape,
@@ -88,7 +92,10 @@ export function findCheckCommand({ programs }: Deliveries): Checker | undefined 
   };
 }
 
-/** Every container has a profile that allows a second pod, and none holds state. */
+/**
+ * Whether an old and a new pod may run side by side, even if the workload wants only one. Every
+ * container needs a profile that allows this, and replacing a pod must be harmless.
+ */
 export function canRunTwice({ programs, harm }: Deliveries, shape: ConfigShape): boolean {
   const allowing = programs.filter(({ profile }) => profile.canRunTwice);
   return harm === null && allowing.length > 0 && allowing.length === shape.programs.length;

@@ -1,9 +1,18 @@
-/** Sorts ConfigMaps and Secrets by what they are for. It needs only their type and metadata. */
+/**
+ * Classifies a ConfigMap or Secret by its type and metadata. Not everything that a pod mounts is
+ * config, so the category helps to decide whether its edits are rolled out.
+ */
 
 import { COPY_LABEL } from '../sources/revisions.ts';
 import { isRenewed, type SourceData } from '../sources/source-kinds.ts';
 
-/** `ignored`: a credential, a lock, one of our copies, or an object that the pods' controller writes. */
+/**
+ * - `config`: ordinary configuration.
+ * - `certificate`: a TLS Secret that no controller is known to renew.
+ * - `renewed`: a controller, such as cert-manager, rewrites the object.
+ * - `ignored`: a credential, a trust bundle, a leader lock, or one of our copies.
+ *   operator/observe/discover.ts also ignores objects of the pods' own controller.
+ */
 export type Category = 'config' | 'certificate' | 'renewed' | 'ignored';
 
 const TRUST_BUNDLE_LABEL = 'trust.cert-manager.io/bundle';

@@ -1,4 +1,7 @@
-/** How an answer of the app is judged. The sidecar does it for `handle.http` and `verify.http`, and the operator for `gates.http`. */
+/**
+ * Checks an app's HTTP response against the status and body that a policy expects. The sidecar uses
+ * this for `handle.http` and `verify.http`, and the operator for `gates.http`.
+ */
 
 import type { Expect } from '../../crds/access.ts';
 import { summaryLine } from '../text/one-line.ts';

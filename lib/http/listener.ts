@@ -17,7 +17,7 @@ export type ListenerOptions = {
   readonly clock: Clock;
   /** Hands an admitted connection to the server. No byte of it has been read yet. */
   readonly enter: (socket: Socket) => void;
-  /** A connection was cut, since too many wait already. */
+  /** Called when a new connection is dropped because the queue is full. */
   readonly onBusy?: (() => void) | undefined;
 };
 
@@ -71,6 +71,7 @@ export async function createListener({
   };
   return {
     port: (listener.address() as AddressInfo).port,
+    // The server must call this to keep a connection open beyond `limits.timeoutMs`.
     completeHandshake: admission.completeHandshake,
     /** Accepts no more connections, and cuts those that have not completed their handshake. */
     shut,
@@ -83,7 +84,10 @@ export async function createListener({
   };
 }
 
-/** The TCP connection and the TLS socket on top of it are different objects: their address is the same. */
+/**
+ * Identifies a connection by its peer. The socket object cannot do that, because the server may
+ * only have the TLS socket that wraps it.
+ */
 type Address = {
   readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
@@ -147,8 +151,11 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) 
     });
   };
 
-  /** A handshake with a client that has given up would make the next clients time out, too. */
-  function cutExpired(queue: Map<Socket, Waiting>): void {
+  /**
+   * Closes the connections that have waited too long. Their clients are giving up, and spending
+   * handshakes on them would make the clients behind them time out too.
+   */
+  function closeExpired(queue: Map<Socket, Waiting>): void {
     for (const [socket, { expiresAt }] of queue) {
       if (clock.now() < expiresAt) return;
       queue.delete(socket);
@@ -173,7 +180,7 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) 
           continue;
         }
       }
-      cutExpired(queue);
+      closeExpired(queue);
       if (queue.size > 0 && !takeToken()) return retryLater();
       const [first] = queue;
       queues.delete(from);

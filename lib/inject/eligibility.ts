@@ -29,7 +29,7 @@ import { appsOf } from './identity.ts';
 import type { Source } from '../../crds/source.ts';
 import { templateOf } from '../kube/templates.ts';
 
-/** The first reason why the sidecar cannot own this pod's files, with what to do about it. Null where it can. */
+/** Returns the first reason why the pod cannot get the sidecar, with a remedy, or else null. */
 export function checkEligibility(input: InjectionInput): string | null {
   return (
     checkPodSize(input) ??
@@ -102,7 +102,7 @@ function checkDns({ pod: { spec }, options: { operator } }: InjectionInput): str
   return `the pod asks its node's DNS (${settings}), which does not know ${operator}: set dnsPolicy to ${neededPolicy}`;
 }
 
-/** Ten times the size of 400 files with an item and a mount each. The API server allows 3 MiB. */
+/** Ten times what a pod needs to mount 400 files one by one. The API server would allow 3 MiB. */
 const MAX_VOLUMES_KIB = 256;
 
 /** Refuses a pod that is so large that its review would delay other pods. */
@@ -166,7 +166,10 @@ function checkInitOnlyReaders({ pod, sources, found }: InjectionInput): string |
   return `only init container ${first.name} reads the sources of the policy, and it ends before the app starts, so a reload cannot deliver an edit: let the policy restart the pods (handle.restart)`;
 }
 
-/** Refuses a pod with a container that reads a source only as it starts. */
+/**
+ * Refuses a container that would not see updated config: one that reads a source through variables
+ * (unless `restartOn.variables` is set), or through a subPath that the sidecar cannot update.
+ */
 function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string | null {
   const filled = alreadyFilled(found);
   const names = new Set([...volumesWithSources(pod, sources).map(({ name }) => name), ...filled]);
@@ -235,7 +238,10 @@ function checkProjection({ name, projected }: Volume, sources: readonly Source[]
   return `the projected volume ${name} shows ${other} beside the policy's sources, and the sidecar has these only: split it into two volumes`;
 }
 
-/** Refuses a volume that shows keys which the policy does not take. A volume without items shows every key. */
+/**
+ * If a policy lists a source's `keys`, only those are delivered. So this refuses a volume that
+ * mounts any other key. A volume without `items` mounts every key.
+ */
 export function checkVolumeKeys(volume: Volume, sources: readonly Source[]): string | null {
   for (const mounted of shownBy(volume)) {
     const keys = sourceIn(sources, mounted)?.keys ?? null;

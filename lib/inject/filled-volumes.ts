@@ -60,7 +60,8 @@ export type Shown = ShownKeys & { readonly kind: Source['kind']; readonly name: 
 /** The ConfigMaps and Secrets that a volume contains, in order. Null stands for anything else in a projected volume, such as a token. */
 export function shownBy(volume: Volume): readonly (Shown | null)[] {
   const { configMap, secret, projected } = volume;
-  // These are a sidecar's own volumes, which a second review of the pod must not take for the app's.
+  // Skip the sidecar's own volumes. The webhook may see a pod again after the injection, and must
+  // not mistake them for the app's.
   if (isLiveVolume(volume) || LOGIN_VOLUME.test(volume.name)) return [];
   if (configMap) return [{ ...configMap, kind: 'ConfigMap', name: configMap.name ?? '' }];
   if (secret) return [{ ...secret, kind: 'Secret', name: secret.secretName ?? '' }];
@@ -156,7 +157,7 @@ function createSoleReaderCheck(
   return (volume) => !readByOthers.has(volume);
 }
 
-/** The container that has the name of the policy's sidecar in a new pod. */
+/** Whether a new pod already has a container with the sidecar's name, and where it came from. */
 export type FoundSidecar =
   | { readonly kind: 'nothing' }
   /** We injected it before. `filled`: the volumes that it fills. */

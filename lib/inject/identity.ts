@@ -80,7 +80,10 @@ function identityForSignal(
   );
 }
 
-/** The `runAsUser` that all containers share, or else root if one of them may be root. Without `runAsUser` and `runAsNonRoot`, it may. */
+/**
+ * Returns the `runAsUser` that all containers share, or else root if one of them may run as root.
+ * That includes a container that sets neither `runAsUser` nor `runAsNonRoot`. Otherwise null.
+ */
 function identityFromSpec(users: readonly User[]): Identity | null {
   const [first] = users;
   const haveSameUser = users.every(({ runAsUser }) => runAsUser === first?.runAsUser);
@@ -125,7 +128,11 @@ function userOf({ spec }: PodManifest, { name, securityContext }: Container): Co
 
 type ContainerUsers = NonNullable<Memory['users']>;
 
-/** Returns the users of containers whose user is set only in the image, for the policy's status. The newest pod of each owner decides. */
+/**
+ * Collects the users that running pods report for their containers. The webhook cannot see a user
+ * that is set only in an image, so the operator stores these in the policy's status, where
+ * `userSeen` finds them for the next pod. The newest pod of each workload wins.
+ */
 export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): ContainerUsers {
   const target = signalTarget(spec.handle);
   if (target === null) return [];
@@ -154,10 +161,11 @@ export function userSeen(
 const SHARE_PROCESSES_ANNOTATION = 'fleetreload.dev/share-processes';
 
 /**
- * Returns why the pod's containers may not share their processes, which a signal needs. Returns null if they may.
- * Containers of one user could read each other's environment and Secrets. So the pod must agree, by annotation or spec.
- * The pod need not agree if no container has a Secret, or if all users differ.
- * An unset `runAsUser` counts as one more user, so an app without one may run beside a service mesh.
+ * Returns why we may not set `shareProcessNamespace`, which a signal needs, or null if we may.
+ *
+ * It lets containers with the same user read each other's environment and Secrets. So the pod must
+ * opt in, by annotation or in its spec, unless no container has a Secret or all users differ. An
+ * unset `runAsUser` counts as a user of its own, so such an app may run beside a mesh proxy.
  */
 export function checkProcessSharing(
   pod: PodManifest,

@@ -55,6 +55,7 @@ export function withLiveVolumes(
     ...found.sidecar,
     env: [
       ...env,
+      // Tells the sidecar whether the live sources hold a refused edit as this pod is created.
       { name: 'FLEETRELOAD_LIVE', value: hasRefusedEdit(policy) ? 'refused' : 'usable' },
     ],
     volumeMounts: [...volumeMounts, ...live.map(({ mount }) => mount)],

@@ -45,8 +45,9 @@ export type PinOptions = {
 };
 
 /**
- * Pins a pod to one revision: its volumes and variables refer to the revision's immutable objects in place of the sources. The kubelet mounts them as any other.
- * A copy of a pinned pod is pinned again. Null where the pod refers to no source.
+ * Points the pod's volumes and variables at the revision's immutable copies: `web-config` becomes
+ * `web-config-<digest>`. References that are already pinned, as in a cloned pod, move to this
+ * revision too. Returns null if there is no reference to pin.
  */
 export function pinPod(
   pod: PodManifest,
@@ -60,6 +61,7 @@ export function pinPod(
     const withoutKind = (reference: string) => reference.slice(source.kind.length + 1);
     const live = [source.name, ...aliases.map(withoutKind)];
     if (sidecar === undefined) return live;
+    // If policies share a source, all but the oldest use `<source>-for-<policy>-stable`.
     const perPolicyName = stableNameFor(source.name, sidecar.policy);
     const bootstrapName = refersTo.has(`${source.kind}/${perPolicyName}`)
       ? perPolicyName

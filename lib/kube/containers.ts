@@ -23,7 +23,7 @@ export type Container = {
   readonly lastRunMs?: number;
 };
 
-/** More starts change no decision: a policy forgives at most 100 restarts. */
+/** A policy tolerates at most 100 restarts, so there is no need to remember more starts. */
 const MAX_STARTS = 101;
 
 export type ContainerStatus = ApiFields<
@@ -74,7 +74,10 @@ export function containerOf(
   };
 }
 
-/** containerd reports `Unknown` after a reboot. The kubelet reports the other reason if the container is gone. */
+/**
+ * Whether the container stopped because its node went down, rather than by crashing. containerd
+ * reports `Unknown` after a reboot. The kubelet reports the other reason if the container is gone.
+ */
 function endedWithNode(state: ContainerState | undefined): boolean {
   const reason = state?.terminated?.reason;
   return reason === 'Unknown' || reason === 'ContainerStatusUnknown';
@@ -135,7 +138,7 @@ export type Trouble = {
   readonly message: string;
   /** The message of the app or the kubelet, or null. It may quote the config. */
   readonly words: string | null;
-  /** The image of our own sidecar is not there. */
+  /** The image that cannot be pulled is that of our own sidecar. */
   readonly isSidecar?: true;
   readonly isUnschedulable?: true;
 };

@@ -35,7 +35,7 @@ export type ApiStatus = {
   };
 };
 
-/** These causes are more exact than the reason. */
+/** These appear in `details.causes`. They are more specific than `reason`, so they replace it. */
 const VERSION_TOO_LARGE = 'ResourceVersionTooLarge';
 const NAMESPACE_TERMINATING = 'NamespaceTerminating';
 

@@ -32,9 +32,9 @@ const MAX_EVENTS_SIZE = 1 << 20;
 
 /** Whether a StatefulSet or DaemonSet should have created another pod by now. A StatefulSet waits until its other pods are Ready. */
 export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
-  const hasNoFailureCondition = ownsPodsDirectly(owner);
+  const isStatefulSetOrDaemonSet = ownsPodsDirectly(owner);
   return (
-    hasNoFailureCondition &&
+    isStatefulSetOrDaemonSet &&
     pods.length < wanted &&
     pods.every(({ readySince }) => readySince !== undefined)
   );

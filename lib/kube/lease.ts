@@ -64,8 +64,9 @@ export function elect(options: ElectOptions) {
     /** The last holder that we saw; null while there is none. */
     holder: () => holder,
     /**
-     * Raises this leadership's number to at least `transitions`, and returns the new number. Throws if we do not lead.
-     * A sidecar may have seen a higher number than ours, if the Lease was deleted or restored.
+     * Raises this leadership's number to at least `transitions`, and returns the new number.
+     * Sidecars refuse a leader whose number is lower than one that they have seen, which can happen
+     * after the Lease was deleted or restored. Throws if this process is not the leader.
      */
     raise: async (transitions: number): Promise<number> => {
       const leadership = current;
@@ -211,7 +212,7 @@ export function elect(options: ElectOptions) {
   /** Clears the holder, so that the next leader need not wait. If this fails, it only waits longer. */
   async function release(leadership: Leadership): Promise<void> {
     try {
-      // The last renewal may have been written, though it was cut off.
+      // Read the Lease again: an aborted renewal may still have changed its resourceVersion.
       const lease = await leadership.inTurn(() => kube.get<Lease>(path, { timeoutMs }));
       if (lease?.spec?.holderIdentity !== identity) return;
       await kube.replace(path, released(lease, Date.now()), { timeoutMs });

@@ -34,7 +34,7 @@ export type PodConfig = FromAnnotations & {
   readonly variables?: readonly string[];
   /** The pod runs to completion, as a Job's pod does. */
   readonly isJob?: true;
-  /** Its sidecar follows the live sources while it has no connection. */
+  /** The sidecar mounts the user's own sources, as a fallback if it cannot reach the operator. */
   readonly hasLiveVolumes?: true;
   /** How long its startup probes let an app take to start. Absent where it has none. */
   readonly startupMs?: number;
@@ -43,7 +43,10 @@ export type PodConfig = FromAnnotations & {
 type FromAnnotations = {
   /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
   readonly slot?: string;
-  /** While its workload has this generation, the workload's controller may not delete it. */
+  /**
+   * The generation of the pod's StatefulSet or DaemonSet whose template was refused. While the
+   * workload has this generation, its controller may not delete the pod.
+   */
   readonly refusedGeneration?: number;
   /** Why the webhook could not pin its config. */
   readonly unpinnable?: string;

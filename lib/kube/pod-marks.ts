@@ -29,7 +29,7 @@ export function shortHash(text: string, digits: number): string {
   return hash('sha256', text).slice(0, digits);
 }
 
-/** With `false` in this label, a pod stays as it is. No other value has a meaning. */
+/** A pod opts out of the sidecar and of pinning with the value `false`. Others are ignored. */
 export const INJECT_LABEL = 'fleetreload.dev/inject';
 
 /** Whether the webhook is asked about a pod with these labels. `isNamespaceLabelled`: see `hasOptInLabel`. */
@@ -83,7 +83,7 @@ export const LEFT_OUT_ANNOTATION = 'fleetreload.dev/left-out';
 export const DETACHED_PREFIX = 'detached-';
 export const TEMPLATE_HASH = 'pod-template-hash';
 
-/** Without it, a cluster autoscaler keeps a node for a pod that no ReplicaSet has. */
+/** Set on detached pods. Otherwise the cluster autoscaler would not remove their node. */
 export const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';
 
 /**
@@ -113,7 +113,7 @@ export function controllerIn(owners: readonly OwnerReference[]): OwnerReference 
   return owners.find((it) => it.controller === true && isShort(it));
 }
 
-/** The uid of the object's controller. The API server lets in a uid of any length. */
+/** The uid of the object's controller. An overlong uid, which the API server allows, is ignored. */
 export function controllerUid(owners: readonly OwnerReference[] = []): string | undefined {
   return owners.find(
     ({ controller, uid = '' }) => controller === true && uid.length <= MAX_NAME_LENGTH,
@@ -131,7 +131,10 @@ export function boundLabels(
   return Object.fromEntries(takeFitting(shortestFirst, sizeOf, LABEL_LIMIT));
 }
 
-/** Limits a list of references such as `ConfigMap/web`. Secrets are kept first, because a pod with a Secret must never be quoted. */
+/**
+ * Limits a list of references such as `ConfigMap/web`. Secrets are kept first, because this list
+ * tells us whether a pod's output may contain a Secret and so must not be quoted.
+ */
 export function boundReferences(references: readonly string[]): readonly string[] {
   if (fitsAll(references, sizeOfText, REFERENCE_LIMIT)) return references;
   const { secrets = [], others = [] } = Object.groupBy(references, (it) =>

@@ -257,7 +257,10 @@ export function usesNodeDns({ hostNetwork = false, dnsPolicy = 'ClusterFirst' }:
   return dnsPolicy === 'Default' || (hostNetwork && dnsPolicy === 'ClusterFirst');
 }
 
-/** Such a volume is the sidecar's fallback, and does not count as a use of its source. */
+/**
+ * Whether we added this volume, so that the sidecar can read a source without the operator (see
+ * lib/inject/live-volumes.ts). It does not count as the app's use of that source.
+ */
 export function isLiveVolume({ name = '' }: Partial<Volume>): boolean {
   return name.startsWith(LIVE_VOLUME_PREFIX);
 }

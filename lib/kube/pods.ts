@@ -57,7 +57,10 @@ type PodState = {
   readonly initializing?: Container;
   /** The user's own native sidecars, which a handle may name. Absent where there are none. */
   readonly nativeSidecars?: readonly Container[];
-  /** The keys that the volumes of a pinned pod need, such as `ConfigMap/web/app.conf`. Absent once a container has started. */
+  /**
+   * The keys that the volumes of a pinned pod require, such as `ConfigMap/web/app.conf`. They show
+   * whether the pod is stuck because its revision lacks one. Absent once a container has started.
+   */
   readonly awaitedKeys?: readonly string[];
   /** The kubelet ended the pod because it exceeded its own limits for storage. */
   readonly isEvicted?: true;
@@ -163,7 +166,10 @@ function isMarkedLost({ conditions = [] }: RawPod['status'] = {}): boolean {
   return isUnexplained && findTrueCondition('ContainersReady', conditions) !== undefined;
 }
 
-/** Drops the kubelet's last report of a pod whose node is lost. With null, the pod stays as it is. */
+/**
+ * Marks a pod as unready because its node has not responded since `lostAt`, whatever the kubelet
+ * last reported. If `lostAt` is null, the pod is returned unchanged.
+ */
 export function asLost(pod: Pod, lostAt: number | null): Pod {
   if (lostAt === null || pod.lostAt !== undefined || pod.phase === 'ended') return pod;
   const { readySince: _, ...unready } = pod;
@@ -183,7 +189,7 @@ function phaseOf(status: RawPod['status']): Pod['phase'] {
 }
 
 function hasExceededStorage(status: RawPod['status']): boolean {
-  // Under pressure on the node, the message begins with "The node".
+  // Only the message distinguishes this from a node-pressure eviction ("The node was low on …").
   return status?.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '');
 }
 

@@ -101,6 +101,8 @@ export function createReflectors(
       after,
       onRefused,
     });
+    // If a required list is forbidden, `ready` stays pending, so `watchLast` does not start in that
+    // namespace. `givenUp` then keeps `known()` from waiting for the watch that has not started.
     const givenUp = isOptional ? NEVER_RESOLVES : refused.promise;
     // The wait ends when the list is complete or forbidden, or when its namespace is given up.
     const settled = Promise.race([

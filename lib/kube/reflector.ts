@@ -281,7 +281,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
 export type WatchEvent<R> =
   | { readonly kind: 'put'; readonly object: R; readonly version: string }
   | { readonly kind: 'drop'; readonly object: R; readonly version: string }
-  /** There were no other changes up to `version`. `whole`: all objects that existed at the start have come. */
+  /** There were no other changes up to `version`. `whole` marks the end of a streaming list. */
   | { readonly kind: 'bookmark'; readonly version: string; readonly whole: boolean };
 
 /**

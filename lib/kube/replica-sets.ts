@@ -23,7 +23,11 @@ export const SET_ANNOTATIONS = {
   max: 'deployment.kubernetes.io/max-replicas',
 } as const;
 
-/** Reads a label such as `candidate.2`. Null for any other text. */
+/**
+ * Parses a label `<role>.<pods>`, or returns null. `candidate.2` and `refused.2` are caps: at most
+ * 2 pods. `stable.2` and `rest.2` are floors: at most 2 pods fewer than the Deployment's replicas.
+ * `rest` is used between rollouts.
+ */
 export function parseBound(label: string | undefined): Bound | null {
   const [, role, pods] = /^(candidate|refused|stable|rest)\.(\d{1,9})$/.exec(label ?? '') ?? [];
   return role === undefined ? null : { role: role as Bound['role'], pods: Number(pods) };
@@ -58,7 +62,10 @@ export function boundedSize(
 /** Bounds lapse if the operator has not maintained them for this long. But see `staysHeld`. */
 export const UNATTENDED_MS = 600_000;
 
-/** Whether a workload stays held while the operator or the webhook is away: its rollout has failed, or waits for a person. */
+/**
+ * Whether a workload's bounds must stay even while the operator or the webhook is down. Without
+ * them, Kubernetes would finish a rollout that has failed or is waiting for a person.
+ */
 export function staysHeld(
   { status }: ReloadPolicy,
   sets: readonly { readonly bound?: Bound }[] = [],

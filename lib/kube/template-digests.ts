@@ -45,7 +45,10 @@ export function digestContainers(
   };
 }
 
-/** A variable whose value is a digest only asks for a restart, as Reloader's variables do. */
+/**
+ * A container's variables and arguments. Variables that hold a digest are left out: they are not
+ * config, but a way to trigger a restart, as Stakater Reloader does.
+ */
 function inlineConfigOf({ env = [], args = [] }: Container): object {
   return [env.filter(({ value = '' }) => !DIGEST.test(value)), args];
 }

@@ -62,9 +62,12 @@ export type Workload = Pick<
   readonly isPaused?: true;
   /** The workload cannot go in waves: its strategy is Recreate, or Flagger or Kruise drives it. */
   readonly ownPace?: 'Recreate' | 'Driven';
-  /** A DaemonSet with `maxSurge`. It starts new pods beside the old ones, so refused deletes do not pace it. */
+  /**
+   * A DaemonSet with `maxSurge`. The webhook normally slows a DaemonSet's release by denying pod
+   * deletions. That does not work here, because new pods start before the old ones are deleted.
+   */
   readonly surgesOnNodes?: true;
-  /** With Recreate: the `digest` of the template that it wants. */
+  /** With the strategy Recreate: the digest of its pod template, as its ReplicaSet has it too. */
   readonly digest?: string;
   /** Somebody wrote the sidecar into its template, by hand or by `kubectl reload inject`. */
   readonly hasSidecar?: true;
@@ -235,6 +238,7 @@ function nodeSelectors({
 /** This prefix is cut from a message. The pod's name is of no use, because the pod was never created. */
 const FORBIDDEN_PREFIX = /^.*?pods "[^"]*" is forbidden: /;
 
+/** Why and since when a workload cannot create pods, from a condition or a FailedCreate Event. */
 export function stuckFor(
   message: string | undefined,
   since: string | undefined,

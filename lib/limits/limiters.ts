@@ -215,7 +215,11 @@ export type Expiring<T> = ReturnType<typeof createExpiring<T>>;
 export function createExpiring<T>(max: number, now: () => number) {
   const entries = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();
 
-  /** Deletes expired entries. Most live equally long, so expired ones are in front. An extended entry is moved to the end first. */
+  /**
+   * Deletes expired and surplus entries from the front of the map. Most entries have the same
+   * lifetime, so insertion order is roughly expiry order. `extend` only marks an entry, and this
+   * function moves it to the back when it gets to it.
+   */
   const deleteExpired = () => {
     for (const [key, entry] of entries) {
       const hasExpired = entry.until <= now();

@@ -26,9 +26,11 @@ export type RotationOptions = {
 };
 
 /**
- * Reads the CA from the operator's own namespace, or makes it where there is none. If two replicas make one at once, both take the first.
- * The leader replaces the CA before it expires. Pods are told of the next CA first. The next CA signs when the overlap is over. The old CA is trusted
- * until it expires.
+ * Reads the CA from the operator's namespace, or creates it. If two replicas race, both use the
+ * first one. The leader also rotates the CA before it expires:
+ * 1. It creates the next CA, and adds it to the bundle that pods trust.
+ * 2. After OVERLAP_MS, the next CA starts to sign.
+ * 3. The old CA stays in the bundle until it expires.
  */
 export async function keepAuthority(
   kube: CaClient,
@@ -60,8 +62,8 @@ export async function keepAuthority(
 }
 
 /**
- * The CA after the step that is due; null where no step is due. The steps: make the next CA, sign with it, forget expired CAs.
- * All CAs are in one Secret, so that each step is one write: a crash cannot leave half of a step.
+ * Returns the state after the next rotation step, or null if none is due. All CAs are in one
+ * Secret, so each step is a single write, and a crash cannot leave it half done.
  */
 export async function rotate(
   state: CaState,

@@ -1,4 +1,7 @@
-/** Converts a policy's spec for the planner. That includes when rollouts may go forward: in the cron windows, and while no freeze holds them. */
+/**
+ * Prepares three inputs of the planner: a policy's settings, whether one of its cron windows is
+ * open, and whether its namespace or the whole cluster is frozen.
+ */
 
 import { millis } from '../../crds/duration.ts';
 import {
@@ -189,7 +192,10 @@ function parseOpening(
   }
 }
 
-/** Returns the canonical name of a time zone, or null. Croner keeps 50 KB for each spelling, such as `europe/BERLIN`. */
+/**
+ * Returns the canonical name of a time zone, or null if it is invalid. Croner caches 50 KB for each
+ * spelling, such as `europe/BERLIN`, so the number of distinct names must stay small.
+ */
 function canonicalZone(name: string): string | null {
   try {
     const zone = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone;

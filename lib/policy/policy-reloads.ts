@@ -10,7 +10,10 @@ import { hash } from 'node:crypto';
 import { CACHED_METADATA } from './read-policy.ts';
 import { pickFields } from '../text/json.ts';
 
-/** A Reload whose number is further ahead of its policy is forged. Counting on from it could use up the numbers. */
+/**
+ * New rollouts are numbered after the highest existing Reload. One that is further ahead of its
+ * policy than this is ignored as forged, because a huge number could exhaust the range.
+ */
 const MAX_AHEAD = 1_000;
 /** A policy that was created again has no rollout number, while its old Reloads may have high ones. */
 const MAX_AHEAD_OF_NEW_POLICY = 1_000_000;

@@ -36,8 +36,10 @@ const VERDICTS = {
 } as const;
 
 /**
- * Whether another digest key named the revisions in this status. Stored content cannot be checked against such names.
- * The policy then starts like a new one, and its sources go through the waves. The epoch stays, because pods have seen it.
+ * Revision names are digests made with a secret key (see lib/sources/content.ts). Returns whether
+ * this status was written with another key, so that stored content cannot be checked against its
+ * names. The policy then starts like a new one, and its sources go through the waves. The
+ * epoch stays, because pods have seen it.
  */
 export function hasOtherDigestKey({ memory }: ReloadPolicyStatus, ownDigestKey: string): boolean {
   return memory?.digestKey !== undefined && memory.digestKey !== ownDigestKey;
@@ -181,7 +183,7 @@ function countPods({
     if (managed) counts.managed += 1;
     if (link.kind === 'connected') counts.connected += 1;
     if (ready) counts.ready += 1;
-    // A pod that started after the last edit has that edit.
+    // A policy that only observes assigns nothing. A pod has the last edit if it started after it.
     if (isObserving) counts[pin?.mayBeOlder ? 'unknown' : 'applied'] += 1;
     if (assigned.has(uid)) countAssignedPod(counts, pod, wanted);
   }

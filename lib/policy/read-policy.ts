@@ -27,11 +27,11 @@ export type PolicyEntry =
       readonly kind: 'policy';
       /** It has the effective spec: with the fields of its class. */
       readonly policy: ReloadPolicy;
-      /** Tells the user why the spec is not served. `policy.spec` then selects no pod. */
+      /** Why the spec was refused as too large. `policy.spec` then selects no pod. */
       readonly refused?: string;
       /** The spec's size, by `sizeOfJson`. */
       readonly size?: number;
-      /** Set only for a policy that names a class. */
+      /** The spec before inheritance. Set only for a policy that names a class. */
       readonly own?: OwnSpec;
       readonly classMode?: ClassMode;
       readonly classFault?: string | undefined;
@@ -281,8 +281,9 @@ export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inh
 }
 
 /**
- * Tells the user how a policy differs from its namespace's binding class. Null if it does not.
- * The chart refuses such a policy, unless the policy is older than the binding.
+ * A namespace's label can name a binding class, which all its policies must use without overrides.
+ * Returns a message if the policy breaks that rule, or else null. The chart's admission policy
+ * rejects such a policy, but the policy may be older than the label.
  */
 export function findBindingFault(
   { own, classMode }: { readonly own?: OwnSpec; readonly classMode?: ClassMode },
@@ -296,7 +297,7 @@ export function findBindingFault(
       ? Object.keys(value as Fields).map((entry) => `${field}.${entry}`)
       : field,
   );
-  // Pin adds to Enforce, so it would override a class that only observes.
+  // Pin implies Enforce, so it would override a class that only observes.
   const { mode } = own.spec;
   const isModeAllowed = mode === 'Leave' || (mode === 'Pin' && classMode !== 'Observe');
   // The operator itself writes gates.refusal into generated policies.
@@ -305,7 +306,7 @@ export function findBindingFault(
   return override === undefined ? null : `${rule}: remove spec.${override}`;
 }
 
-/** Lays `fields` over a complete spec. */
+/** Overrides fields of a complete spec. `gates` and `preflight` are merged entry by entry. */
 export function overlay(spec: ReloadPolicySpec, fields: Fields): ReloadPolicySpec {
   const merged = MERGED_FIELDS.map((field) => [
     field,

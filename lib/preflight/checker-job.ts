@@ -72,7 +72,7 @@ export function createCheck(
   const copyLabels = isManual ? {} : { [COPY_LABEL]: 'check' };
   const path = pathOf(JOBS, { namespace, name });
   /** The uid of the Job whose source copies all exist. */
-  let completeJobUid: string | null = null;
+  let jobUidWithCopies: string | null = null;
   let podRunningSince: number | null = null;
   let podProblem: string | null = null;
 
@@ -108,7 +108,7 @@ export function createCheck(
       });
       return RUNNING;
     }
-    if (completeJobUid !== job.metadata.uid) {
+    if (jobUidWithCopies !== job.metadata.uid) {
       const copied = await createSourceCopies(job);
       if (copied.kind === 'failed') return copied;
     }
@@ -191,7 +191,8 @@ export function createCheck(
         await kube.create(sourcePath(source.kind, namespace), object);
       } catch (error) {
         if (!isKube(error, 'AlreadyExists')) throw error;
-        // The previous leader created the copy, or a user who wants the check to read other content. The next Job uses other names.
+        // Either we or an earlier leader created the copy, or a user did, to make the check read
+        // other content. In that case, delete the Job: the next one uses new random names.
         if (await hasOurLabels(source.kind, copyName(copySuffix, i))) continue;
         await kube.remove(path, {
           propagationPolicy: 'Background',
@@ -202,7 +203,7 @@ export function createCheck(
         );
       }
     }
-    completeJobUid = metadata.uid;
+    jobUidWithCopies = metadata.uid;
     return RUNNING;
   }
 
@@ -217,7 +218,8 @@ export function createCheck(
     template: PodManifest,
     copySuffix: string,
   ): Readonly<Record<string, unknown>> | Problem {
-    // A volume that a sidecar fills is empty in a template.
+    // If the template has our sidecar, its config volumes are emptyDirs that nothing would fill in
+    // the checker pod. Turn them back into ConfigMap and Secret volumes.
     const app = withoutSidecars(template);
     if (app === null)
       return new Problem(

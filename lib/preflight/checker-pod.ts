@@ -185,7 +185,10 @@ export function withoutSidecars(pod: PodManifest): PodManifest | null {
   };
 }
 
-/** A sidecar that was written by hand has a folder for each source, and no list. */
+/**
+ * An injected sidecar lists its volumes in a variable. For a handwritten one, they are inferred
+ * from its mount paths, such as `/fleet/volumes/configmaps/web`.
+ */
 function volumesFilledBy({ env = [], volumeMounts = [] }: Container): readonly FilledVolume[] {
   const valueOf = (variable: string) => env.find(({ name }) => name === variable)?.value;
   const text = valueOf(VOLUMES_VARIABLE);

@@ -4,7 +4,7 @@ import { setPriority } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { faultsBySchema, type SchemaInput } from './schema-faults.ts';
 
-// The leader gets the CPU first.
+// Run at a lower priority, so that a slow schema does not starve the operator.
 setPriority(10);
-const question = JSON.parse(await text(process.stdin)) as SchemaInput;
-process.stdout.write(JSON.stringify(faultsBySchema(question)));
+const input = JSON.parse(await text(process.stdin)) as SchemaInput;
+process.stdout.write(JSON.stringify(faultsBySchema(input)));

@@ -19,7 +19,10 @@ type PolicyWithNames = Sourced & {
 /** Kubernetes keeps ten old templates by default. */
 const MAX_OBJECTS = 12;
 
-/** One object of a workload's newest template, and the objects that its older templates have in that place. */
+/**
+ * An object in a workload's newest template, followed by its predecessors in the older templates.
+ * `since` is when that template became the newest.
+ */
 type Lineage = { readonly objects: readonly [string, ...string[]]; readonly since: number };
 
 /**
@@ -29,6 +32,7 @@ type Lineage = { readonly objects: readonly [string, ...string[]]; readonly sinc
  * 3. That source then has the object in use first, and the older objects after it.
  */
 export function followNames(policy: PolicyWithNames, templates: readonly Template[]): Names {
+  // A policy either lists its sources, or leaves the operator to discover them.
   const hasExplicitSources = policy.spec.sources.length > 0;
   const before = hasExplicitSources ? {} : (policy.status?.memory?.names ?? {});
   const sources = sourcesOfPolicy(policy);
@@ -36,6 +40,8 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
   const lineages = [...Map.groupBy(templates, ({ owner }) => owner?.key).values()].flatMap((own) =>
     findLineages(own, { byUsage: !hasExplicitSources }),
   );
+  // A lineage belongs to the first known source that one of its objects matches: by its exact name,
+  // by the stored names, or without its hash. If there is none, it is a new source.
   const sourceOf = ({ objects }: Lineage) =>
     objects
       .flatMap((object) => [object, sourceFor(before, object), withoutHash(object)])
@@ -101,7 +107,10 @@ function findLineages(
   });
 }
 
-/** Keeps the entries of these sources. A pod may name an object before the watch has brought its template. */
+/**
+ * Returns the entries for these sources only. A source without an entry falls back to its own
+ * `object`, because a pod may refer to an object before the watch has delivered its template.
+ */
 export function namesOfSources(names: Names, sources: readonly Source[]): Names {
   return Object.fromEntries(
     sources.flatMap(({ kind, name, object = name }) => {

@@ -44,7 +44,7 @@ export type Reading =
       readonly editedAt: ReadonlyMap<string, number>;
       /** The sources that a machine renews, such as `Secret/db`. */
       readonly renewed?: readonly string[];
-      /** By `ConfigMap/web`: the digest of its annotation `fleetreload.dev/urgent`. */
+      /** By source: the digest of its annotation `fleetreload.dev/urgent`, which skips bakes. */
       readonly urgentMarks?: ReadonlyMap<string, string | undefined>;
     }
   | { readonly kind: 'unknown'; readonly message: string }
@@ -80,7 +80,10 @@ export function sourceReader(
   labelRules: readonly string[] = [],
 ) {
   const objects = createSourceCache(kube, versionOf, labelRules);
-  /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
+  /**
+   * Holds revisions weakly, so it needs no size limit. An entry lasts while the leader keeps the
+   * revision for a policy, where it already counts against the namespace's limit.
+   */
   const revisions = createWeakCache<RevisionContent>();
 
   return {
@@ -217,7 +220,7 @@ function selectFiles(files: readonly SourceFile[], keys: Source['keys']): readon
   return files.filter(({ key }) => wanted.has(key));
 }
 
-/** Returns who last edited the sources, if they still give this revision. Otherwise nobody edited them to get it: null. */
+/** Returns who last edited the sources, or null if their current content is not this revision. */
 export function editorOfRevision(reading: Reading, revision: string | null): string | null {
   return reading.kind === 'present' && reading.revision.name === revision
     ? reading.changedBy

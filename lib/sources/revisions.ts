@@ -1,6 +1,10 @@
 /**
- * Stores each revision of a ConfigMap or Secret as an immutable copy, `<source>-<digest>`, and loads it again.
- * A pod that refers to such a copy is pinned, and the copy's name is its pin. This file also builds and recognizes these names.
+ * Stores each revision of a ConfigMap or Secret as an immutable copy, `<source>-<digest>`, and
+ * loads it again. A pod that refers to such a copy is pinned, and the copy's name is its pin. This
+ * file also builds and recognizes these names, and those of `<source>-stable` (see stable.ts).
+ *
+ * A digest is an HMAC with this installation's secret "digest key". A copy that was restored from
+ * another installation therefore has a name that differs from "our own" digest of its content.
  */
 
 import type { Kube } from '../kube/client.ts';
@@ -26,7 +30,10 @@ export const COPY_LABEL = 'fleetreload.dev/copy';
 /** This annotation names the source of a copy. It tells a later policy which source a pinned pod reads. */
 export const SOURCE_ANNOTATION = 'fleetreload.dev/source';
 
-/** This annotation has the fingerprint of the digest key. It tells a restored object from a changed one, and proves nothing about the writer. */
+/**
+ * This annotation has the fingerprint of the digest key. If a copy does not match its name, it
+ * shows whether the copy was made with another key or was altered. It does not authenticate it.
+ */
 export const KEY_ANNOTATION = 'fleetreload.dev/digest-key';
 
 /** An object's name has at most 253 characters. These leave room for a digest, or `-stable`. */
@@ -181,6 +188,7 @@ export function createRevisions(
     if (digest === null) return null;
     const copyName = keptName(name, digest);
     const cacheKey = `${kind}/${namespace}/${copyName}`;
+    // Skip the request if the copy is known to exist. After a deletion, the watch may be stale.
     const deletion = deletions.get(cacheKey);
     if (deletion !== undefined) await deletion;
     else if (hasOurLabel(kind, namespace, copyName)) {
@@ -301,8 +309,9 @@ export function withoutDigest(pin: string): string {
 type Named = Pick<SourceRef, 'kind' | 'name'>;
 
 /**
- * Tells how pods read a source. Each answer takes one lookup: a pod may have 256 references, and a policy 64 sources.
- * `references`: such as `ConfigMap/web`. Each part of the index is made when it is first asked.
+ * Indexes references such as `ConfigMap/web`, to look up whether pods read a source directly,
+ * through a pin, or through `<source>-stable`. Scanning would be slow, with up to 256 references in
+ * a pod and 64 sources in a policy. Each part of the index is built on first use.
  */
 export function indexReferences(references: readonly string[]) {
   let all: ReadonlySet<string> | undefined;

@@ -95,7 +95,11 @@ export function ownBytes(text: string, encoding: 'utf8' | 'base64'): Buffer {
   return bytes.subarray(0, bytes.write(text, encoding));
 }
 
-/** `owner`: the API group of the object that owns the Secret. `mark`: an annotation or a label of the Secret. */
+/**
+ * A tool that writes sources. `by` says whether it passes on people's edits or renews content by
+ * itself. It is recognized by the API group of the object's `owner`, or by a `mark`: the key of an
+ * annotation or label.
+ */
 type Writer = {
   readonly by: 'people' | 'machine';
   readonly owner?: string;
@@ -152,17 +156,21 @@ const TOOL_VALUES = /^(|1|true|yes|on|enabled|helm|argocd)$/i;
 const MAX_LABELS = 32;
 
 /**
- * Returns the labels for a copy of an object with the labels `source`. Many clusters refuse objects that lack certain labels.
- * `rules` overrides the choice, in the syntax of `kubectl label`: `team` is always copied, `team=shop` is added where it is missing, and `team-` is never copied.
- * A Secret gets only labels that a rule names, because the chart's admission policy refuses all others.
+ * Chooses the labels for a copy of an object with the labels `source`. Labels are copied because
+ * many clusters require certain ones, except for those that other tools act on.
+ *
+ * `rules` comes from the flag --copy-labels: `team` is always copied, `team=shop` is added where it
+ * is missing, and `team-` is never copied. A Secret gets only labels that a rule names, because the
+ * chart's admission policy refuses all others.
  */
 export function labelsForCopy(kind: SourceKind, source: Labels, rules: readonly string[]): Labels {
-  const isOfTool = (key: string, value: string) =>
+  const isToolLabel = (key: string, value: string) =>
     TOOL_VALUES.test(value) || TOOL_KEYS.some((pattern) => pattern.test(key));
   const isAllowed = (key: string) =>
     kind !== 'Secret' || rules.some((rule) => rule.split('=')[0] === key);
   const copied = Object.entries(source).filter(
-    ([key, value]) => rules.includes(key) || !(rules.includes(`${key}-`) || isOfTool(key, value)),
+    ([key, value]) =>
+      rules.includes(key) || !(rules.includes(`${key}-`) || isToolLabel(key, value)),
   );
   const added = rules
     .filter((rule) => rule.includes('='))

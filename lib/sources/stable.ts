@@ -36,9 +36,10 @@ import { Problem } from '../text/problem.ts';
 import { formatRecord, type LiveHold, parseRecord, RECORD_ANNOTATION } from './stable-record.ts';
 
 /**
- * This annotation has a keyed digest of the policy's name and all its sources. It shows objects that
- * are half written or edited. It cannot be checked for objects that name another key, as after a
- * restore. So the admission rule for COPY_LABEL is what stops a forgery.
+ * This annotation has an HMAC of the policy's name and the content of all its sources. It reveals a
+ * set of objects that was only partly written, or was edited. Objects that were restored from
+ * another installation have another HMAC key, and are accepted unchecked. So forgery is prevented
+ * not by the signature, but by the admission rule that restricts who may set COPY_LABEL.
  */
 const SIGNATURE_ANNOTATION = 'fleetreload.dev/signature';
 /** The source does not exist. An empty object takes the name, so that nobody else can make it. */
@@ -52,6 +53,7 @@ export type StoredStable = {
   readonly content: RevisionContent;
   /** By `ConfigMap/web`: the digest that the live source had. */
   readonly live: ReadonlyMap<string, string | null>;
+  /** Why the live content was being kept from the pods, or null. */
   readonly hold: LiveHold | null;
   /** Another installation wrote the objects, and they were restored here. */
   readonly hasOtherKey: boolean;
@@ -179,7 +181,11 @@ export function createStables(
     writtenVersions.delete(policy);
   }
 
-  /** Returns the stable objects of a source. The policy's own object stays up to date after the older policy is gone: pods may mount it. */
+  /**
+   * Returns the names to write for a source. The first one is also the one to read. When an older
+   * policy with the same source is gone, this policy takes over `<source>-stable`. It still updates
+   * its `<source>-for-<policy>-stable`, because pods may mount that.
+   */
   function namesFor(
     owner: StableOwner,
     source: Pick<SourceContent, 'kind' | 'name'>,

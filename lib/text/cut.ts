@@ -16,7 +16,10 @@ export function cut(text: string, max: number, sizeOf = (part: string) => part.l
   return copyOf(`${text.slice(0, end)}…`);
 }
 
-/** Copies a text. V8 keeps all of a long text for as long as a slice of it lives. Newer versions of Node do not copy a string in `structuredClone`. */
+/**
+ * Copies a string, because V8 keeps the whole of a long string in memory while any slice of it is
+ * alive. This uses JSON, as `structuredClone` does not copy strings in newer versions of Node.js.
+ */
 export function copyOf(text: string): string {
   return JSON.parse(JSON.stringify(text)) as string;
 }

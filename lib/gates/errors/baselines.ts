@@ -73,7 +73,11 @@ export function createBaselines(
       if (canaries.some(hasWork)) lastBusyRollout.set(owner, rollout);
     },
 
-    /** Whether the change is the likely cause if these pods are idle. */
+    /**
+     * Whether the change is the likely cause if these pods are idle. It is not if a pod on the
+     * candidate has already been busy in this rollout, or if other pods may have taken the work. To
+     * rule out the latter, the group must have all Ready pods, or the app must have no standbys.
+     */
     mustWork: ({ owner, pods, isWhole }: Group, rollout: number): boolean => {
       const baseline = byOwner.get(owner);
       if (baseline === undefined || lastBusyRollout.get(owner) === rollout) return false;
@@ -106,8 +110,8 @@ function hasWork({ tallies }: Sample): boolean {
 }
 
 /**
- * Clears the counts of sources that saw too few requests. The same baseline is counted again in
- * every interval, so a few requests would soon add up to what looks like solid evidence.
+ * Clears the counts of each counter or log that saw too few requests. The same baseline is counted
+ * again in every interval, so a few requests would soon add up to what looks like solid evidence.
  */
 function clearSparseTallies({ tallies, lines }: Sample): Sample {
   const isSparse = (tally: Tally) =>

@@ -32,7 +32,7 @@ export type Comparison = {
   readonly intervals: number;
   /** One statistical test for each signal. */
   readonly tests: readonly Test[];
-  /** The signals with a gross fault in every interval so far: see gross-faults.ts. */
+  /** The signals for which most work has failed in every interval so far: see gross-faults.ts. */
   readonly streaks: readonly Streak[];
 };
 
@@ -44,7 +44,7 @@ export type Round = { readonly canary: Sample; readonly stable: Sample; readonly
 
 export const NEW_COMPARISON: Comparison = { intervals: 0, tests: [], streaks: [] };
 
-/** A comparison that counts its first interval, too. */
+/** Start from this instead of NEW_COMPARISON if no interval should be skipped as a warm-up. */
 export const AFTER_WARM_UP: Comparison = { ...NEW_COMPARISON, intervals: 1 };
 
 /**
@@ -99,6 +99,7 @@ function chooseSources({ canary, stable, fresh = NO_SAMPLE }: Round): Sides {
   const counters = stable.tallies.filter(({ isLog, seconds }) => !isLog && seconds > 0);
   const statuses = findBestSource(shared, countAnswers) ?? ACCESS_LOG;
   const timed = findBestSource(shared, countTimed) ?? ACCESS_LOG;
+  // The amount of work comes from a counter if possible: an edit may change what is logged.
   const work = findBestSource(counters, countAnswers) ?? statuses;
   const sideOf = (sample: Sample) => ({
     statuses: findTally(sample, statuses),

@@ -1,9 +1,10 @@
 /**
- * The gate `errors` compares pods on the candidate (the canary) with pods on stable, or else with the
- * time before the change. It needs no query. In each round:
- * 1. pods/ reads the metrics pages and logs of at most 10 pods, and samples/ turns them into numbers.
- * 2. comparison.ts gives these to each of signals/.
- * 3. judge-comparison.ts judges the result.
+ * The gate `errors` catches a bad edit that leaves the pods Ready. It compares pods on the
+ * candidate (the canary) with pods on stable. If none is left on stable, it uses a baseline: a
+ * sample from before the change. Every 10 s:
+ * 1. pods/ reads the metrics and logs of at most 10 pods, and samples/ reduces them to counts.
+ * 2. comparison.ts adds up these counts for each kind of fault in signals/, such as 5xx responses.
+ * 3. judge-comparison.ts turns the totals into a verdict.
  */
 
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
@@ -38,7 +39,10 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
   const { reader } = baselines;
   /** By workload. A comparison with a baseline has the key `before WORKLOAD`. */
   const comparisons = new Map<string, Comparison>();
-  /** How a pod on stable behaved at startup. It is read once, when the canary fails grossly. */
+  /**
+   * By workload: how a pod on stable behaved at startup. It is read once, when most of the canary's
+   * work fails, to see whether the app always fails while it starts.
+   */
   const startsByOwner = new Map<string, Sample>();
   let podsOfLastRound: readonly ChosenPod[] = [];
 
@@ -85,6 +89,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       read(pods, scope),
       read(stable, scope),
     ]);
+    // Fresh pods are on stable and have just started or reloaded, so they show a normal warm-up.
     const freshSamples = stableSamples.filter((_, i) =>
       measure.fresh?.includes(stable[i]?.uid ?? ''),
     );
@@ -105,6 +110,10 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     });
   }
 
+  /**
+   * Compares the pods with their workload's baseline, and remembers any fault in `baseline.blamed`.
+   * After a rollback, it only checks whether that fault is still there.
+   */
   async function compareWithBaseline(
     group: Group,
     measure: Measure,
@@ -136,6 +145,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     return judgeComparison(comparison, circumstances);
   }
 
+  /** A newly chosen pod gives NO_SAMPLE: its first read only records where its counters start. */
   function read(pods: readonly ChosenPod[], scope: Scope): Promise<readonly Sample[]> {
     const isNew = ({ uid }: ChosenPod) => !podsOfLastRound.some((it) => it.uid === uid);
     return Promise.all(

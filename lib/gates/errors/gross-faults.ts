@@ -64,12 +64,13 @@ export function judgeStart(streak: Streak, start: Sample): 'clean' | 'failed' | 
   const signal = streak.signal.atStart ?? streak.signal;
   const logged = findTally(start, ACCESS_LOG);
   const statuses = countAnswers(logged) > 0 ? logged : findTally(start, total.canary.source);
+  // There is only one sample here, so it also serves as the reference that `count` expects.
   const side = { statuses, timed: NO_TALLY, work: NO_TALLY, lines: start.lines };
   const count = signal.count(side, side, side);
   const hasData = signal.per === 'requests' ? count.requests >= MIN_REQUESTS : count.seconds > 0;
   if (!hasData) return 'unknown';
   if (count.errors < MIN_ERRORS) return 'clean';
-  // A counter does not say when its errors happened.
+  // These are a counter's lifetime totals, which do not show whether the errors were at startup.
   if (count.seconds === 0) return 'unknown';
   return GROSS_FACTOR * rateOf(signal, count) <= rateOf(signal, total.canary) ? 'clean' : 'failed';
 }

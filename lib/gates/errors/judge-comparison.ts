@@ -33,7 +33,8 @@ export type Circumstances = PodNames & {
   /** What a pod on stable showed at its own start. */
   readonly start?: Sample | undefined;
   /**
-   * A failure would be final, so a streak is conclusive only if stable is known to start cleanly.
+   * A failed edit would get no second try. A streak is then conclusive only if pods on stable are
+   * known to start without the same fault.
    */
   readonly isLastTry?: boolean | undefined;
   /** The canary stands for the whole workload, so no other pod can have taken its work. */
@@ -54,13 +55,18 @@ const CONCLUSIVE_STREAK = { intervals: 2, errors: 10 };
 const RESUME_INTERVALS = 5;
 /** A rollback has not helped if this share of the error rate remains. */
 const UNCURED_SHARE = 0.25;
-/** The least evidence for a cure: errors on stable, good results on the canary, and the ratio of the rates. */
+/**
+ * The minimum evidence that the edit fixes a failing app: the errors on stable, the successes on
+ * the canary, and the ratio of their error rates.
+ */
 const CURE = { stableErrors: 10, canarySuccesses: 3, factor: 10 };
 
 export function judgeComparison(comparison: Comparison, circumstances: Circumstances): Verdict {
   const fault = findFault(comparison, circumstances);
   if (fault !== undefined) return describeFault(comparison, fault, circumstances);
 
+  // No fault was found. The canary is `alike` only if there was something to compare, so an idle
+  // canary (the topic `work`) without requests is not judged.
   const usable = comparison.tests.filter(hasEnoughData);
   const decidingTests = usable.filter(({ signal }) => signal.topic !== 'work');
   const idle = usable.find(
@@ -71,6 +77,7 @@ export function judgeComparison(comparison: Comparison, circumstances: Circumsta
   const [main] = decidingTests;
   if (main === undefined) return notJudged(sayNoData(comparison));
 
+  // Do not report "like before" for pods that are failing most of their requests.
   const { errors, requests } = recentCounts(main).canary;
   const isOutage = main.signal.per === 'requests' && errors > requests / 2;
   if (isOutage && circumstances.stable === 'before')
@@ -134,6 +141,10 @@ function judgeTest(test: Test, { stable }: Circumstances): TestState {
   return isClear && isSteady ? weighEvidence(test) : 'alike';
 }
 
+/**
+ * A streak can fail the gate sooner than a test can. But some apps always fail for a while after
+ * they start, so the result depends on how a pod on stable behaved at its own startup.
+ */
 function judgeStreak(
   streak: Streak,
   { start = NO_SAMPLE, stable, isLastTry }: Circumstances,

@@ -1,7 +1,13 @@
 /**
- * Tests whether the canary has more errors than stable, for one signal. The test is sequential, so
- * its result may be read after every interval. It follows Lindon and Malek, "Anytime-Valid Inference
- * For Multinomial Count Data" (arXiv 2011.03567).
+ * Tests whether the canary has more errors than the pods on stable, for one signal (a kind of
+ * fault, such as 5xx responses).
+ *
+ * The test looks at how the errors are split between the two sides. The "evidence" says how much
+ * more likely that split is with a broken canary than with a healthy one. It starts at 1, and each
+ * interval raises or lowers it.
+ *
+ * The test is sequential, so its result may be read after every interval. It follows Lindon and
+ * Malek, "Anytime-Valid Inference For Multinomial Count Data" (arXiv 2011.03567).
  */
 
 import { addCounts, type Count, NO_COUNT, rateOf, type Signal } from './signals/signal-kind.ts';
@@ -43,7 +49,10 @@ const CERTAIN_EVIDENCE = SUSPECT_EVIDENCE ** 2;
 const RISING_EVIDENCE = 4;
 /** Evidence that has not grown for this many intervals is not rising. */
 const RISING_INTERVALS = 3;
-/** The errors come from a warm-up, unless the canary's lead over stable is this many times that of a new pod on stable. */
+/**
+ * If fresh pods have errors too, those count as a warm-up, unless the canary's lead is this many
+ * times theirs. A lead is the amount by which an error rate exceeds that of stable.
+ */
 const FRESH_FACTOR = 10;
 export const MIN_ERRORS = 5;
 export const MIN_REQUESTS = 10;
@@ -93,7 +102,10 @@ export function addInterval(test: Test, counts: Counts): Test {
   return { signal, total: sumCounts([test.total, counts]), ratios, intervals };
 }
 
-/** The evidence of a signal that no longer applies expires, or a pod that has recovered would stay suspect. */
+/**
+ * Records an interval in which the signal did not apply. After a few of those the test starts over.
+ * Otherwise a pod that has recovered would stay suspect.
+ */
 export function skipInterval(test: Test): Test {
   const skipped = (test.skipped ?? 0) + 1;
   return skipped < RISING_INTERVALS ? { ...test, skipped } : startTest(test.signal);

@@ -23,6 +23,7 @@ export function sayFault(
   const by = `by ${canary.source}`;
   if (signal.topic === 'work') {
     const usually = names.stable === 'before' ? 'before the change' : 'on stable';
+    // For this signal, `requests` is the expected work, and `errors` is the part that is missing.
     const done = formatCount(canary.requests - canary.errors);
     return `${subject} did almost no work: ${done}, against ${formatCount(canary.requests)} ${usually}, ${by}`;
   }

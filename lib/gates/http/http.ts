@@ -84,6 +84,7 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       const faults = await probeAll(pods, probe, fallback, signal);
       const isBlocked = faults.length === pods.length && faults.every((it) => it.isBlocked);
 
+      // If the canary has failed, probe pods on stable too. `reachable` reads only `canary`.
       const onStable =
         faults.length === 0
           ? []
@@ -110,7 +111,11 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
   };
 }
 
-/** Returns the faults of the pods. `fallback` asks from inside a pod: a mesh may keep the operator out, or answer in the app's place. */
+/**
+ * Probes the pods, and returns their faults. After a failure, `fallback` repeats the request from
+ * inside the pod, because a mesh may block the operator or respond in the app's place. Its result
+ * counts if it succeeds, or if the first request was blocked.
+ */
 async function probeAll(
   pods: readonly ReachablePod[],
   probe: Probe,

@@ -1,6 +1,7 @@
 /**
- * The gate `refusal` is for an app that refuses a bad file and runs on with the old one. Its probes
- * stay green, but its next start would fail. Only its log tells.
+ * The gate `refusal` is for an app that rejects a bad config file and keeps running with the old
+ * one. Its probes still pass, but its next start would fail. The gate searches the logs of updated
+ * pods for the phrases that the app prints in that case.
  */
 
 import { text } from 'node:stream/consumers';
@@ -80,7 +81,7 @@ export function refusalGate(
     lastMs: number,
     signal: AbortSignal,
   ): Promise<string | Problem> {
-    // `sinceSeconds` is relative, so the node's clock may differ from ours.
+    // `sinceSeconds` is relative, so clock skew between us and the node does no harm.
     const sinceSeconds = Math.max(1, Math.ceil(lastMs / 1000));
     const query = {
       watch: undefined,
@@ -90,6 +91,7 @@ export function refusalGate(
     };
     try {
       const options = { query, signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]) };
+      // `kube.watch` is used for its raw stream. `watch: undefined` keeps this a plain GET.
       return await text(await kube.watch(pathOf(PODS, { ...pod, subresource: 'log' }), options));
     } catch (error) {
       if (isKube(error, 'Forbidden'))

@@ -1,4 +1,7 @@
-/** Cuts a container's log into lines. Each line begins with the kubelet's timestamp. */
+/**
+ * Splits a container's log into lines for the gate `errors`, and works out how many seconds they
+ * cover, so that counts can become rates. Each line begins with the kubelet's timestamp.
+ */
 
 export const MAX_LOG_BYTES = 256 * 1024;
 /** With this limit the kubelet reads a log from its end, and not from its start. */

@@ -166,7 +166,7 @@ export function createPodReader(
     return sumSamples([sampleOwnCounters(page, counters), samplePage(page)]);
   }
 
-  /** `sinceSeconds` is relative, so the node's clock may differ from ours. */
+  /** Uses the relative `sinceSeconds`, so that clock skew between us and the node does no harm. */
   async function readLogTails(pod: ChosenPod, scope: Scope, sinceSeconds: number): Promise<Sample> {
     const range = { sinceSeconds, tailLines: MAX_LOG_LINES };
     return sumContainers(
@@ -201,6 +201,7 @@ export function createPodReader(
   ): Promise<string | null> {
     const namespace = knownPods.get(uid)?.namespace;
     if (namespace === undefined) return null;
+    // `kube.watch` is used for its raw stream. `watch: undefined` keeps this a plain GET.
     const options = {
       query: { ...query, watch: undefined, timestamps: true },
       signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),

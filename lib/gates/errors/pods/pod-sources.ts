@@ -1,4 +1,4 @@
-/** Finds the logs and the metrics page of a pod. */
+/** Finds where the gate `errors` can read a pod's logs and Prometheus metrics. */
 
 import { isSidecar } from '../../../kube/pod-marks.ts';
 import type { PodManifest } from '../../../kube/pod-spec.ts';
@@ -21,7 +21,11 @@ type PageHint =
   | { readonly port?: number | undefined; readonly path?: string | undefined }
   | undefined;
 
-/** The policy's `counter` overrides what the pod says about its page. A profile only fills gaps. */
+/**
+ * Returns the containers whose logs are read, and the Prometheus endpoint. The port and path come
+ * from the first of these that has them: the policy's `gates.errors.counter`, the pod's
+ * `prometheus.io/*` annotations or port names, and the program's profile.
+ */
 export function sourcesIn(
   manifest: PodManifest,
   counter: PageHint,
@@ -30,6 +34,7 @@ export function sourcesIn(
   const annotation = (key: string) => manifest.metadata?.annotations?.[`prometheus.io/${key}`];
   const all = manifest.spec.containers.filter(({ name }) => !isSidecar(name));
   const apps = all.filter(({ name }) => !MESH_CONTAINERS.includes(name));
+  // The app's ports are listed first, so that they win over those of a mesh proxy.
   const ports = [...apps, ...all].flatMap((it) => it.ports ?? []);
   const namedPort = ports.find(({ name = '' }) => METRICS_PORT.test(name));
   const defaultPort = annotation('scrape') === 'true' ? ports[0] : undefined;

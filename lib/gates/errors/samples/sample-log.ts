@@ -1,6 +1,7 @@
 /**
- * Counts the answers and errors in a piece of a log. A new log format is one line in a table.
- * Tenants write the input, so each expression must take linear time.
+ * Reduces log lines to counts for the gate `errors`: responses ("answers") by status and duration,
+ * and entries at error level. To support another log format, add a row to the tables below. Logs
+ * are untrusted input, so each regular expression must run in linear time.
  */
 
 import { addTo, type Lines, type Sample, type Tally } from './sample.ts';
@@ -61,7 +62,10 @@ const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}m`, 'g');
 const MAX_LINE_LENGTH = 4096;
 
 export const ACCESS_LOG = 'the access log';
-/** After the counters that know each status, and before those that know only classes such as 4xx. */
+/**
+ * The gate prefers the data source with the lowest rank. The access log ranks after counters that
+ * have exact statuses, and before those that have only classes such as 4xx.
+ */
 export const ACCESS_LOG_RANK = 100;
 
 type Entry = { readonly line: string; readonly level: string };
@@ -107,11 +111,14 @@ function findSeconds(line: string): number | undefined {
   return undefined;
 }
 
-/** A stack trace is one error. */
+/** Counts the error entries, and those of other levels (`calm`). A stack trace is one error. */
 function countLevels(entries: readonly Entry[], seconds: number): Lines {
   let errors = 0;
   let calm = 0;
-  /** The next line that looks like the start of a trace belongs to an entry that was counted, or to one that is not an error. */
+  /**
+   * True if a stack trace on the next line would belong to the previous entry. Such a trace is not
+   * counted: either its entry was already counted, or that entry is only a warning or debug line.
+   */
   let isTraceExpected = false;
   for (const { line, level } of entries) {
     if (/^(\s|$|Caused by: )/.test(line)) continue;

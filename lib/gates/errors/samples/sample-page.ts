@@ -1,13 +1,18 @@
 /**
- * Reads the totals of a metrics page in Prometheus' text format. A new counter is one line in a
- * table. Tenants write the input, so each expression must take linear time.
+ * Reduces a pod's Prometheus metrics to counts for the gate `errors`: responses ("answers") by
+ * status and duration. To support another metric, add a row to the tables below. The page is
+ * untrusted input, so each regular expression must run in linear time.
  */
 
 import { addTo, NO_SAMPLE, NO_TALLY, type Sample, type Tally } from './sample.ts';
 import { GOOD, groupStatus, PROBE, SERVER_ERROR } from './statuses.ts';
 import { ACCESS_LOG_RANK } from './sample-log.ts';
 
-/** `only` selects the requests that the pod received. */
+/**
+ * - `name` is shown in verdicts, and `series` matches the metric's name on the page.
+ * - `only` matches the labels of inbound requests, for a proxy that also counts others.
+ * - `hasOnlyClasses`: the metric has `4xx` instead of `404`, so the access log is preferred.
+ */
 type Metric = {
   readonly name: string;
   readonly series: RegExp;
@@ -164,7 +169,10 @@ export function sampleOwnCounters(page: string, counters: OwnCounters): Sample {
   return sampleCounts(counters.errors ?? counters.requests, errors, requests ?? 0);
 }
 
-/** A sample of plain numbers. Without `requests`, the errors are compared per second. */
+/**
+ * Wraps an error count and a request count in a sample. The rank -1 puts it ahead of all built-in
+ * metrics. Without `requests`, the errors are compared per second, like error lines in a log.
+ */
 export function sampleCounts(
   source: string,
   errors: number,

@@ -1,4 +1,7 @@
-/** Groups the statuses of HTTP, gRPC and DNS. Tenants write them, so only known ones keep a name. */
+/**
+ * Groups the response statuses of HTTP, gRPC and DNS for the gate `errors`. They come from
+ * untrusted logs and metrics, so only known statuses keep their name. All others count as good.
+ */
 
 export const GOOD = 'good';
 /** All statuses with which a server admits a fault of its own. */
@@ -35,6 +38,9 @@ export function groupStatus(status: string): string {
   return REJECTIONS.get(word) ?? GOOD;
 }
 
-/** Probes and scrapes are not traffic. They would hide the error lines of an app that serves nothing else. */
+/**
+ * Matches the log line or metric labels of a health check or scrape. These do not count as traffic:
+ * a worker that serves nothing else would look busy and healthy despite its error lines.
+ */
 export const PROBE =
   /kube-probe\/|[ "=]\/(?:-\/|_|api\/(?:v\d\/)?)?(?:actuator|health(?:[zy]|[_-]?check)?|live(?:z|ness)?|read(?:yz?|iness)|ping|up|metrics)(?![\w-])|grpc\.health\./;

@@ -1,4 +1,8 @@
-/** Answers that take far longer than those of stable, from a histogram or the access log. */
+/**
+ * The latency signal of the gate `errors`. A response counts as an error if it takes far longer
+ * than is usual on stable. Durations come as cumulative buckets, from a histogram or the access
+ * log.
+ */
 
 import { countTimed, type Tally } from '../samples/sample.ts';
 import { countIn, type Signal } from './signal-kind.ts';
@@ -10,7 +14,8 @@ export const slowAnswers: Signal = {
   verb: 'answered slowly to',
   topic: 'latency',
   per: 'requests',
-  // A cold cache makes a part of the answers slow for minutes.
+  // The share of slow responses must exceed stable's by 50 percentage points, because a cold cache
+  // can slow down some responses for minutes.
   minLead: 0.5,
   isFailure: false,
   count: ({ timed }, stable) => {
