@@ -55,6 +55,8 @@ function main(): void {
   const log = createJsonLog((line) => process.stdout.write(line));
   const options = readOptions(process.env);
   fs.mkdirSync(options.state, { recursive: true });
+  // Older manifests mounted the volumes below `files`. They are listed too, so that `createFolders`
+  // fails with a message that names the right path.
   const findMountedVolumes = () =>
     ['volumes', 'files'].flatMap((below) =>
       volumesByHand(path.join(options.root, below), options.optional),

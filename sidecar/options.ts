@@ -27,7 +27,10 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
     bootstrap: path.join(root, 'bootstrap'),
     /** The folder where the kubelet mounts the live sources. Null unless the policy is a generated one. */
     live: env['FLEETRELOAD_LIVE'] === undefined ? null : path.join(root, 'live'),
-    /** The live sources had a refused edit when the pod was created. */
+    /**
+     * The live sources had a refused edit when the pod was created, so the pod must not start with
+     * them.
+     */
     isLiveRefused: env['FLEETRELOAD_LIVE'] === 'refused',
     /** The folder for the journal. It survives a restart of the container. */
     state: path.join(root, 'state'),

@@ -32,7 +32,10 @@ const SERVICE_ACCOUNTS = { apiVersion: 'v1', plural: 'serviceaccounts' };
 /** The annotation that EKS and External Secrets read. */
 const ROLE_ARN = 'eks.amazonaws.com/role-arn';
 const ROLE_ARN_FORMAT = /^arn:[-a-z]+:iam::[0-9]{12}:role\/[!-~]{1,600}$/;
-/** The API server does not accept a token with this audience. No field or annotation changes the audience. */
+/**
+ * The audience is fixed, so the token that we send to AWS cannot be used to call the Kubernetes
+ * API.
+ */
 const AUDIENCE = 'sts.amazonaws.com';
 /** Kubernetes allows no shorter lifetime. */
 const TOKEN_LIFETIME_S = 600;
@@ -126,7 +129,10 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
     }
   }
 
-  /** Replaces the SDK's HTTP client, so that the rules for addresses apply. The ExternalConfig's `ca` is not trusted here. */
+  /**
+   * Replaces the SDK's HTTP client, so that the address of STS is checked like any other (see
+   * locate.ts). The ExternalConfig's `ca` is not trusted here.
+   */
   async function askSts({ hostname, path, headers, body }: StsRequest, namespace: string) {
     const located = await locate(new URL(`https://${hostname}`), namespace);
     if (located instanceof Problem) throw new RefusedError('AddressRefused', located.message);

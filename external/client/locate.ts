@@ -149,13 +149,13 @@ export function toSocketAddress(
 
 export type SocketAddress = ReturnType<typeof toSocketAddress>;
 
-/** Runs `converse` on a new connection, for at most `withinMs`. */
+/** Opens a TCP or TLS connection, runs `work` on it for at most `withinMs`, and closes it. */
 export async function withConnection<T>(
   destination: Destination,
   tls: HttpRequest['tls'],
   withinMs: number,
   signal: AbortSignal,
-  converse: (socket: Socket, signal: AbortSignal) => Promise<T>,
+  work: (socket: Socket, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(withinMs)]);
   const { isPlain, ...where } = toSocketAddress(destination, tls);
@@ -163,7 +163,7 @@ export async function withConnection<T>(
   const socket = isPlain ? connectPlain(where) : connectTls(where);
   abortedOrTimedOut.addEventListener('abort', () => socket.destroy(), { once: true });
   try {
-    return await converse(socket, abortedOrTimedOut);
+    return await work(socket, abortedOrTimedOut);
   } catch (error) {
     signal.throwIfAborted();
     if (abortedOrTimedOut.aborted)

@@ -34,6 +34,7 @@ export type ReadDependencies = {
   readonly ask: Ask;
   readonly locate: Locate;
   readonly assumeRole: AssumeRole;
+  /** Reserves memory for an answer of this many bytes. Returns false if the budget is used up. */
   readonly fits?: Reservation['fits'];
 };
 
@@ -213,7 +214,8 @@ function refuseAnswer(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders
     );
   if (status !== 429 && status < 500) return refused('Unreadable', summary);
   const restMs = retryAfterMs(headers);
-  // A Retry-After applies only to this ExternalConfig. The others must not wait that long.
+  // `isFailing` trips the circuit breaker, which shares this result with other ExternalConfigs. It
+  // is not set if there is a Retry-After, because only this ExternalConfig should wait that long.
   return {
     ...refused('Unreachable', summary),
     restMs,

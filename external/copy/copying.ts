@@ -116,7 +116,7 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     const { server, supportsLongPoll } = describeServer(config);
     const mayLongPoll = supportsLongPoll && longPoll.fits(1);
     const mustAnswerAtOnce = supportsLongPoll && !mayLongPoll;
-    // Without `since`, a server that can be watched answers at once.
+    // If all slots for long polls are taken, leave out `since`, so that the server answers at once.
     const pollFrom =
       lastPoll !== null && mustAnswerAtOnce ? { ...lastPoll, since: null } : lastPoll;
     runningPolls.set(key, abortController);
@@ -132,6 +132,7 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
       const hasPolled = server !== null && lastFailure === null;
       const doneWaiting = hasPolled ? breaker.record(server, key, result) : [];
       for (const other of doneWaiting) queue.addAfter(other, Math.random() * RECOVERY_SPREAD_MS);
+      // The poll needs a second request, for example because a watch only reported a change.
       if (result.kind === 'again') {
         states.set(key, { lastPoll: result.lastPoll, failures, quietUntil: 0 });
         return queue.addAfter(key, 0);
@@ -148,7 +149,11 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     }
   }
 
-  /** The next poll comes after `spec.refresh` after a success, and with backoff after a failure. */
+  /**
+   * After a success, the next poll waits for `spec.refresh`, unless it is a long poll, which waits
+   * at the server. A failure is retried with backoff. `result.restMs` is a pause that the server
+   * asked for, and applies in all cases.
+   */
   function scheduleNextPoll(
     key: string,
     config: ExternalConfig,
@@ -198,7 +203,10 @@ const NO_ADDRESS = refused(
   'the address in spec.from leads nowhere: correct its host and port',
 );
 
-/** `server` is the key for the circuit breaker. It is null for an invalid address, such as `http://consul:85000`: the API server checks only its characters. */
+/**
+ * `server` is the key for the circuit breaker. It is null for an invalid address, such as
+ * `http://consul:85000`, which the CRD accepts because it checks only the characters.
+ */
 function describeServer({ metadata: { namespace }, spec: { from } }: ExternalConfig) {
   try {
     const { address, supportsLongPoll = false } = openServer(from);

@@ -155,7 +155,7 @@ function explainKubeError(error: KubeError, config: ExternalConfig): Again | Ref
   const { name } = config.metadata;
   // Another client has just written or deleted the target.
   if (error.status === 409 || error.status === 404) return pollAgain(config);
-  // The API server's message may repeat the object.
+  // The API server's own message is never shown, because it may quote the content of the object.
   if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
     return refused(
       'NotWritten',

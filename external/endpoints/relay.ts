@@ -38,8 +38,11 @@ const MAX_BYTES = 256 * 1024;
 const MAX_SIGNATURE_AGE_MS = 5 * 60_000;
 
 /**
- * `POST /RECEIVER` passes a signed message of the operator on to that receiver's broker. The answer is 202 only when the broker has confirmed the message.
- * Nothing is kept here: after any other answer the operator sends the message again. Later messages wait after 502, and do not wait after 422.
+ * `POST /RECEIVER` forwards a message that the operator has signed to that receiver's broker. The
+ * relay stores nothing, so the operator resends the message after any status but 202.
+ * - 202: the broker has confirmed the message.
+ * - 422: the broker has refused this one message. The operator goes on with later ones.
+ * - 502: the broker has not confirmed the message. The operator holds back later ones.
  */
 export function serveRelay({
   port,
@@ -49,7 +52,8 @@ export function serveRelay({
   mayAsk = isAllowedAddress,
 }: Options): Promise<OpenPort> {
   const ask = createAsk(clock, mayAsk);
-  // The relay has its own thread, because a tenant's broker can stop the thread of the listeners.
+  // The relay does not share the worker thread that listens for ExternalConfigs. Any user's broker
+  // can crash that thread, and notifications must not depend on it.
   const runJob = createBrokerWorker();
   return serveRequests(port, clock, async (request) => {
     const receiver = request.url?.slice(1) ?? '';
@@ -117,7 +121,8 @@ async function readSigned(request: IncomingMessage, key: string): Promise<Outgoi
   const [id, body] = [header('webhook-id'), await text(request)];
   const signature = signWebhook(key, id, body, signedAt);
   if (!isSameSecret(signature['webhook-signature'], header('webhook-signature'))) return null;
-  // The content type is not signed, and AMQP has one byte for its length.
+  // The signature does not cover the content type, so it could have any length. It is truncated,
+  // because AMQP allows at most 255 bytes.
   return {
     id,
     contentType: header('content-type').slice(0, 100),

@@ -20,7 +20,8 @@ import {
 
 const currentJob = new AsyncLocalStorage<JobContext>();
 
-// A library may throw in a handler of its socket. That ends the job of this socket, and no other job.
+// A library may throw in a socket's event handler, where we cannot catch the error. `currentJob`
+// tells us which job opened the socket, so that only this job fails.
 process.on('uncaughtException', (error) => {
   const context = currentJob.getStore();
   if (context === undefined) throw error;
@@ -64,7 +65,8 @@ function start({ job, login, port, unreadBytes }: JobStart): void {
       end({ kind: 'failed', message: reasonOf(error), isRefused: error instanceof MessageRefused }),
     signal,
   };
-  // The listener for `message` starts the port. Without it, `close` would wait behind an unread message.
+  // The main thread cancels a job by closing its port. The empty listener drains the port:
+  // otherwise `close` would wait behind an unread message.
   port
     .on('message', () => {})
     .on('close', () => currentJob.run(context, () => abortController.abort()));

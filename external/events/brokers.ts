@@ -53,7 +53,7 @@ function publishInThread(job: Job): Publisher {
   };
 }
 
-/** The longest wait that AWS allows. */
+/** The longest time that SQS allows a ReceiveMessage request to wait for messages. */
 const WAIT_S = 20;
 const ReceiveResponse = z.object({
   Messages: z.array(z.object({ Body: z.string(), ReceiptHandle: z.string() })).nullish(),
@@ -71,6 +71,7 @@ export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
     return {
       ...access,
       listen: async ({ read, onMessage, signal }) => {
+        // Alternate between receiving messages and deleting them: see `createSqsReader`.
         for (let toDelete: string | null = null; !signal.aborted; ) {
           const answer = await read(server, toDelete);
           if (answer.kind === 'refused') throw new Error(answer.message);

@@ -14,11 +14,12 @@ import type { MECHANISMS } from '../../crds/external/servers.ts';
 
 /** A kind of broker whose messages start a poll, such as Kafka. Each kind has an entry in brokers.ts. */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {
+  /** Takes an entry of `spec.refreshOn`. Nothing connects until `listen` is called. */
   readonly open: (spec: z.output<Schema>) => ServerAccess & {
     /** Listens until the signal aborts. Throws if the connection fails. */
     readonly listen: (context: ListenContext) => Promise<void>;
   };
-  /** Reads `messages.receivers[].broker.<kind>` of the chart. Messages about rollouts go to the same kinds of brokers. */
+  /** Parses the chart's value `messages.receivers[].broker.<kind>` into a Publisher. */
   readonly publisher: z.ZodType<Publisher>;
 };
 

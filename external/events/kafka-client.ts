@@ -52,7 +52,8 @@ const READ_UNCOMMITTED = 0;
 export async function listen(spec: Topic, context: JobContext): Promise<void> {
   const { topic } = spec;
   const { onMessage, signal } = context;
-  // A SCRAM login occupies a libuv thread, which the DNS lookups of all namespaces also need.
+  // Connect to one broker at a time. A SCRAM login occupies a libuv thread, which the DNS lookups
+  // of all namespaces also need.
   const oneAtATime = pLimit(1);
   const bootstrapBroker = await openBroker(spec, context);
   const { leaders, leaderless } = await findLeaders(bootstrapBroker, spec);
@@ -65,7 +66,7 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
     const broker = await oneAtATime(() => openBroker({ ...spec, address }, context));
     while (!signal.aborted) {
       const offsets = await findEnds(broker, topic, partitions);
-      // Messages arrive from here on. Earlier ones are unknown.
+      // Null reports that earlier messages may have been missed, which starts a poll to catch up.
       onMessage(null);
       while (await fetchOnce(broker, topic, offsets, context)) await pause(signal);
       await pause(signal);
@@ -232,8 +233,10 @@ export async function findEnds(
 }
 
 /**
- * Waits for batches, reports each as one text of its keys, values and headers, and moves the offsets behind them.
- * Returns false if the batches are too large to unpack. The caller then skips to the end of the partitions.
+ * Waits for record batches, and advances `offsets` past them. Each batch is reported as one text
+ * with all its keys, values and headers, because the text is only searched for `contains`.
+ * Returns false if the batches are too large to unpack. The caller then skips to the end of the
+ * partitions.
  */
 async function fetchOnce(
   broker: Broker,
@@ -271,7 +274,8 @@ async function fetchOnce(
     ),
   ).catch((error: unknown) => (error instanceof TooLargeToUnpack ? null : Promise.reject(error)));
   if (answer === null) return false;
-  // A negative length makes the library read the same bytes again, so the records can have far more bytes than the answer.
+  // A hostile broker can give a field a negative length, which makes the library read the same
+  // bytes again. The records can then be far larger than the answer, so they have their own limit.
   let bytes = 0;
   for (const { partitionIndex, records: batches } of answer.responses.flatMap(
     ({ partitions }) => partitions,
@@ -378,7 +382,11 @@ function withBoundedCodecs<T>(parse: () => T): T {
 
 const XERIAL_MAGIC = Buffer.from('\x82SNAPPY\0', 'latin1');
 
-/** A block of Snappy begins with its unpacked size. Java's clients write a header of 16 bytes, and then blocks with their lengths. */
+/**
+ * Returns the unpacked size without unpacking: each Snappy block begins with that size. The data is
+ * either one block, or in the Xerial format of Java clients: a header of 16 bytes, and then blocks
+ * that each have a length prefix of 4 bytes.
+ */
 function snappySize(data: Buffer): number {
   const sizeAt = (offset: number) => Reader.from(data.subarray(offset)).readUnsignedVarInt() >>> 0;
   if (!data.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC)) return sizeAt(0);

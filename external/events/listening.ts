@@ -95,7 +95,7 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
       let address: string | null = null;
       const bufferReservation = reserveMemory(namespace);
       try {
-        // `open` throws for an invalid address. The API server checks only its characters.
+        // `open` throws for an invalid address. The CRD checks only which characters it has.
         const { listen: listenToBroker, ...server } = kind.open(spec);
         ({ address } = server);
         const resolved = await resolveServer(server, namespace, dependencies);

@@ -28,7 +28,7 @@ export async function listen(spec: Exchange, context: JobContext): Promise<void>
     durable: false,
   });
   await channel.bindQueue(queue, spec.exchange, spec.routingKey);
-  // The queue gets messages from now on. Earlier ones are not known.
+  // Null reports that earlier messages may have been missed, which starts a poll to catch up.
   onMessage(null);
   await channel.consume(
     queue,
@@ -102,7 +102,8 @@ async function open({ address, vhost }: Exchange, { login, locate, fail, signal 
   };
   findSocket(connection).on('data', (piece: Buffer) => {
     bytes += piece.length;
-    // Heartbeats take less than one byte a second.
+    // Heartbeats are counted too, and would eventually take an idle connection over the limit.
+    // Allow one byte per second for them, which is more than they need.
     const heartbeatBytes = (performance.now() - countedSince) / 1000;
     if (bytes > MAX_BYTES + heartbeatBytes)
       fail(new Error(`a message has more than ${MAX_BYTES / 1024} KiB`));

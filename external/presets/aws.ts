@@ -166,7 +166,11 @@ const MIN_POLL_INTERVAL_S = 15;
 /** A token is valid for 24 hours, and for one request. */
 const MAX_TOKEN_AGE_MS = 23 * 60 * 60 * 1000;
 
-/** Reads from AWS AppConfig. A session begins with a token, and each answer has the token for the next request. */
+/**
+ * Reads from AWS AppConfig. The first request starts a session, and returns only a token. Its
+ * result is `news`, which makes the caller poll again for the content. Each answer has the token
+ * for the next request, which is kept in `since` together with the time of its arrival.
+ */
 export const appConfig: Preset<typeof SERVERS.appConfig.schema> = (spec) => ({
   ...awsLogin(spec),
   request: async (since, login) => {

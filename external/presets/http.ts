@@ -71,6 +71,7 @@ function authHeaders(authSpec: Auth, login: readonly string[]): Readonly<Record<
 /** The memory limit for the parsed JSON. It is higher than the default, because no schema checks the values of the user's own document. */
 const MAX_PARSED_BYTES = 12 << 20;
 
+/** Reads the version or the author from the header or the JSON path that the spec names. */
 function findValue(
   { headers, body }: ServerAnswer,
   { header, jsonPath: path = '$' }: z.output<typeof ResponseField>,
@@ -198,7 +199,10 @@ function splitAtIndex(name: string): { readonly root: string; readonly index: st
 
 const UNICODE_ESCAPE_LENGTH = '\\u0000'.length;
 
-/** Returns a lower bound for the escaped length. Escaping 2 MB would take a second. */
+/**
+ * Returns a lower bound for the escaped length, so that oversized content is refused without
+ * escaping it first. Escaping 2 MB would take a second.
+ */
 function minEscapedLength(text: string): number {
   let length = 0;
   for (let at = 0; at < text.length; at++) {

@@ -45,7 +45,7 @@ export const consul: Preset<typeof SERVERS.consul.schema> = (spec) => ({
 });
 
 const ETCD_WAIT_MS = 50_000;
-/** The gateway writes numbers of 64 bits as texts. */
+/** etcd's JSON gateway encodes 64-bit numbers as strings. */
 const Revision = z.string().regex(/^[0-9]{1,19}$/);
 const Range = z.object({
   header: z.object({ revision: Revision }),
@@ -102,7 +102,11 @@ function readWatch(body: string, since: string): ReadResult {
   );
 }
 
-/** A compacted revision also counts as a change. Keys and values are in Base64, so they cannot match these patterns. */
+/**
+ * Whether the output of a watch calls for reading the keys again: it has events or an error, or
+ * etcd canceled the watch, as it does if `since` has been compacted. Keys and values are in Base64,
+ * so they cannot match these patterns.
+ */
 function hasChanged(body: string, since: string): boolean {
   // After a restore from a backup, etcd has an earlier revision. The watch would stay silent until etcd reaches `since`.
   const [, revision = since] = /"revision":"([0-9]{1,19})"/.exec(body) ?? [];

@@ -32,7 +32,7 @@ export type ServerAccess = {
   /** The Secret with the client certificate: tls.crt and tls.key. */
   readonly certificate?: { readonly secret: { readonly name: string } } | undefined;
   /** Keys of Secrets that are sent to the server, in the order in which `request` gets them. */
-  readonly login: readonly KeyIn[];
+  readonly login: readonly SecretKeyRef[];
   /** In place of `login`: `request` gets the credentials of this role. */
   readonly role?: Role;
 };
@@ -60,7 +60,7 @@ type SocketProtocol = {
   ) => Promise<ReadResult>;
 };
 
-type KeyIn = { readonly secret: { readonly name: string; readonly key: string } };
+type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
 
 export type Request = {
   /** The path and the query. They are appended to the path of the address. */
@@ -70,7 +70,7 @@ export type Request = {
   readonly method?: 'HEAD';
   /** With a body, the request is a POST. */
   readonly body?: string;
-  /** For an endless answer: reading stops when this returns true. */
+  /** For a stream such as a watch: gets the latest text, and returns true to stop reading. */
   readonly isEnough?: (latest: string) => boolean;
   /** The longest time that the server may hold the request. */
   readonly waitMs?: number;
@@ -88,7 +88,10 @@ export type ReadResult =
     }
   /** Nothing has changed since the last answer. Without `since`, the next request asks with the same one. */
   | { readonly kind: 'same'; readonly since?: string; readonly restMs?: number }
-  /** The next request must follow at once, and reads the content. */
+  /**
+   * The answer has no content yet, so another request must follow at once. For example, an etcd
+   * watch only reports that something has changed.
+   */
   | { readonly kind: 'news'; readonly since: string | null }
   /** The last content stays. `message` never quotes the answer, which may be secret. */
   | Refused;

@@ -25,6 +25,7 @@ type From = {
   readonly [Name in keyof typeof SERVERS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined;
 };
 
+/** Returns the server's address, login and protocol. It does not open a connection. */
 export function openServer(from: From): Server {
   for (const [name, preset] of Object.entries(PRESETS)) {
     const spec: Omit<ServerAccess, 'login'> | undefined = from[name as keyof From];

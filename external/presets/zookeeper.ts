@@ -98,8 +98,8 @@ const GET_CHILDREN = 8;
 const AUTH = 100;
 const CLOSE_SESSION = -11;
 /** Special request ids: for a watch event, and for a login. */
-const WATCH = -1;
-const LOGIN = -4;
+const WATCH_EVENT_ID = -1;
+const LOGIN_REQUEST_ID = -4;
 const ERRORS: Readonly<Record<number, readonly [Reason, string]>> = {
   [-101]: ['NotFound', 'there is no such node'],
   [-102]: ['LoginRefused', 'the login may not read this'],
@@ -132,6 +132,7 @@ function openZooKeeper(socket: Socket) {
     for (const { reject } of pendingRequests.splice(0)) reject(error);
     watch.reject(error);
   };
+  // Avoids an unhandled rejection if the connection ends and `waitForChange` was never called.
   watch.promise.catch(() => {});
   onEachMessage(socket, onMessage, fail);
 
@@ -150,7 +151,7 @@ function openZooKeeper(socket: Socket) {
       sessionMs = Math.min(SESSION_MS, (await sendRequest(session)).readInt32BE(4));
       hasSession = true;
       if (login !== null)
-        await sendRequest([int(LOGIN), int(AUTH), int(0), text('digest'), text(login)]);
+        await sendRequest([int(LOGIN_REQUEST_ID), int(AUTH), int(0), text('digest'), text(login)]);
     },
     read: async (path: string): Promise<Node> => {
       const body = await requestAndWatch(GET_DATA, path);
@@ -220,7 +221,7 @@ function openZooKeeper(socket: Socket) {
       );
     if (hasSession && message.length < REPLY_HEADER.bytes)
       return fail(new RangeError('a message has no header'));
-    if (hasSession && message.readInt32BE() === WATCH) return watch.resolve(true);
+    if (hasSession && message.readInt32BE() === WATCH_EVENT_ID) return watch.resolve(true);
     const request = pendingRequests.shift();
     if (request === undefined) return;
     const code = hasSession ? message.readInt32BE(REPLY_HEADER.errorOffset) : 0;

@@ -167,7 +167,8 @@ function continueWithoutApp(state: SidecarState, currentTry: Try, now: number): 
   if (currentTry.step === 'fire') return endAsApplied(state, currentTry, 'Booted', now);
   if (currentTry.step !== 'verify') return null;
 
-  // `verify` is the first contact with an app that watches its files. Any other app was up in `fire`.
+  // An app that watches its files is first contacted in `verify`, so it may have been down all
+  // along. Any other app was still up in `fire`, so the reload may have crashed it.
   const appWatchesFiles = isReloadedBySwap(state.journal, assign);
   return appWatchesFiles ? endAsApplied(state, currentTry, 'Booted', now) : null;
 }

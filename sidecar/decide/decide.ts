@@ -1,7 +1,12 @@
 /**
- * The entry points of the sidecar's state machine. All functions are pure.
- * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this pod to run.
- * The journal is the persistent state. `journal.unsure` means that the app may not run the last good files.
+ * The entry points of the sidecar's state machine: `step` handles an event, and `resume` continues
+ * after a restart. All functions are pure. runtime/drive.ts runs the effects that they return.
+ *
+ * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this
+ * pod to run. advance.ts describes its steps. The journal is the persistent state:
+ * - `good` has the last good files: the last revision that was applied.
+ * - `unsure` means that the app may be running other files than those.
+ * - `booted` means that the startup probe has passed, so the app may be running.
  */
 
 import { advance } from './advance.ts';
@@ -27,7 +32,7 @@ import { enterStep } from '../state/enter-step.ts';
 /** An input of `step`. */
 export type SidecarEvent =
   | { readonly kind: 'assign'; readonly assign: Assign }
-  /** The work with this ticket has ended. */
+  /** The work of a step has ended. An outdated `ticket` means that the work was abandoned. */
   | { readonly kind: 'done'; readonly ticket: number; readonly result: WorkResult }
   | { readonly kind: 'linkLost' }
   /** The startup probe has passed, so the app may be running from now on. */
@@ -125,7 +130,10 @@ function onBootstrapped(state: SidecarState, onDisk: DiskRevision, now: number):
   return { ...state, journal: { ...journal, good: lastGood, unsure: journal.booted } };
 }
 
-/** Nobody has told the app, so the journal becomes `unsure`, and the next assignment reloads it. */
+/**
+ * The copied files replace the last good files. The app was not told to reload them, so if it has
+ * started, the journal becomes `unsure` and the next assignment reloads it.
+ */
 function onCopiedLive(state: SidecarState, onDisk: DiskRevision, now: number): Decision {
   const next = onBootstrapped({ ...state, journal: { ...state.journal, good: null } }, onDisk, now);
   return { state: next, effects: [{ do: 'collect', keep: storedRevisions(next.journal) }] };
@@ -157,9 +165,10 @@ function onUnwritable(
 }
 
 /**
- * Continues the try that was running when the sidecar ended. It never reloads the app twice for one try.
- * If the journal has no intent to fire, the app is reloaded. If it has an intent but no outcome, the sidecar only verifies. If that fails,
- * the try is refused as unknown.
+ * Continues the try that was running when the sidecar stopped, without reloading the app twice.
+ * The step `fire` is saved before the app is told to reload. So a try that stopped in `swap` can
+ * safely go on to reload. A try that stopped in `fire` may or may not have reloaded the app, and is
+ * only verified. If that fails, the refusal says that the outcome is unknown.
  */
 export function resume(journal: Journal, now: number): Decision {
   const { try: currentTry, good: lastGood } = journal;
@@ -172,6 +181,7 @@ export function resume(journal: Journal, now: number): Decision {
   const idle: Decision = { state: { ...state, journal: { ...journal, try: null } }, effects: [] };
   if (currentTry === null) return idle;
   switch (currentTry.step) {
+    // These steps change nothing, and the operator sends the assignment again.
     case 'stage':
     case 'receive':
     case 'precheck':

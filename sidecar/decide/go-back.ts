@@ -99,6 +99,8 @@ function goBack(
   // The app refused the last good config itself. Another reload would only repeat the failure.
   if (!isReloadedBySwap(state.journal, assign))
     return enterStep(state, { ...refusedTry, step: 'back', fired: false }, now);
+  // For an app that watches its files, swapping back would be such a reload. The new folders have
+  // the same content, so they stay and become the last good files.
   const journal = { ...state.journal, good: { ...lastGood, ...onDisk } };
   return endAsRefused({ ...state, journal }, refusedTry, 'its files stay in place', true, now);
 }
@@ -113,8 +115,11 @@ export function advanceBack(
   const { journal } = state;
   const { assign } = currentTry;
   const lastGood = describeLastGood(journal);
-  const refuse = (after: string, { unsure }: { readonly unsure: boolean }, finalState = state) =>
-    endAsRefused(finalState, currentTry, after, unsure, now);
+  const refuse = (
+    recoveryMessage: string,
+    { unsure }: { readonly unsure: boolean },
+    finalState = state,
+  ) => endAsRefused(finalState, currentTry, recoveryMessage, unsure, now);
   switch (currentTry.step) {
     case 'back':
       // If a newer assignment waits, the app is not reloaded here: that assignment reloads it anyway.

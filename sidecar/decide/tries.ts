@@ -1,4 +1,9 @@
-/** Begins a try, and ends it with an ack. advance.ts has the steps in between, and the terms. */
+/**
+ * Begins and ends a try: the sidecar's attempt to apply one assignment. advance.ts has the steps in
+ * between. The journal is the sidecar's persistent state. Its `good` has the last files that were
+ * applied, and `unsure` means that the app may be running other files. A `content` is the digest of
+ * a revision's files, and to "fire" is to tell the app to reload.
+ */
 
 import {
   type Journal,
@@ -149,14 +154,17 @@ export function startNext(state: SidecarState, now: number): Decision {
 }
 
 /**
- * True if the app has started and watches its files. Then each swap is a reload, including the swap back.
- * So the journal must record the intent to fire before the swap.
+ * True if the app has started and watches its files. Then each swap is a reload, including the swap
+ * back, so the journal must record the reload before the swap.
  */
 export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boolean {
   return booted && runnerFor(handle).reloadsOnSwap === true;
 }
 
-/** The journal stores the handle only for kinds with `keep`, which need it after a restart of the app. */
+/**
+ * The journal stores a handle only if it has a `keep` task, which runs between reloads. For
+ * example, the handle `model` loads the model again after its server has restarted.
+ */
 function handleToKeep({ handle }: Assign): { readonly handle?: Handle } {
   return runnerFor(handle).keep === undefined ? {} : { handle };
 }

@@ -29,7 +29,11 @@ export type FileLocation = {
   readonly file: FileEntry;
 };
 
-/** In a manifest written by hand, a volume has the name of its only source, such as `configmaps/web`. An injected pod uses the names in its spec. */
+/**
+ * Whether the user added the sidecar to the pod's manifest by hand. Then each volume is named after
+ * its only source, such as `configmaps/web`. If the webhook injected the sidecar, the volumes have
+ * their names from the pod's spec, which cannot contain a slash.
+ */
 export function isByHand({ name }: Volume): boolean {
   return name.includes('/');
 }
@@ -67,7 +71,10 @@ function locateSourceFiles(
   });
 }
 
-/** Returns the first name of each path. A volume's folder has a symlink for each of these names. */
+/**
+ * Returns the first segment of each path, such as `sites` for `sites/default.conf`. A volume's
+ * folder has a symlink for each of these names.
+ */
 export function topLevelNames(paths: readonly string[]): Set<string> {
   return new Set(paths.map((path) => path.split('/', 1)[0] ?? path));
 }
@@ -131,8 +138,8 @@ function findInvalidFile(
 ): string | null {
   const seen = new Set<string>();
   for (const { source, key } of files) {
-    const wrong = findKeyError(key);
-    if (wrong !== null) return `${source}: ${wrong}`;
+    const keyError = findKeyError(key);
+    if (keyError !== null) return `${source}: ${keyError}`;
     if (!sources.includes(source)) return `${source} has files, but is not among the sources`;
     // In a manifest written by hand, a source without a folder is a mistake. An injected pod may leave a source out.
     if (volumes.every(isByHand) && !volumes.some(({ name }) => name === source))

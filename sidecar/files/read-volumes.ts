@@ -7,7 +7,10 @@ import { parseJson, isObject } from '../../lib/text/json.ts';
 import { MAX_DEPTH } from './folder.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
 
-/** Finds the volumes of a manifest written by hand: one for each source below `root`. */
+/**
+ * Finds the volumes if the user added the sidecar to the manifest by hand, without the webhook.
+ * There is one volume for each source that is mounted below `root`.
+ */
 export function volumesByHand(root: string, optional: ReadonlySet<string>): Volume[] {
   return listMountedSources(root).map((source) => ({
     name: source,
@@ -37,6 +40,8 @@ export function parseVolumes(text: string): Volume[] {
 }
 
 function parseVolume(value: unknown): Volume {
+  // `mountPoints` are folders where the pod mounts other volumes. `alone` lists the paths that a
+  // container mounts by subPath.
   const { name, sources, mountPoints, alone } = requireObject(value, 'a volume');
   if (typeof name !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
     throw invalidVolumes(`a volume has the name ${describeValue(name)}`);

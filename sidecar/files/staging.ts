@@ -77,12 +77,17 @@ export function stage(
   }
 }
 
-/** A volume stays unchanged if the policy no longer has its sources. If it never had files, it counts, so that the missing source is reported. */
+/**
+ * Whether the new revision gets a folder in this volume. A volume keeps its old files if the policy
+ * no longer has any of its sources. An injected volume that has no files yet is included anyway, so
+ * that `findMismatch` reports the missing source.
+ */
 function isAffected(volume: OpenVolume, { sources }: RevisionFiles): boolean {
   if (volume.sources.some(({ source }) => sources.includes(source))) return true;
   return !isByHand(volume) && linkTarget(volume.app, DATA) === null;
 }
 
+/** Creates a folder such as `..2026_11_24_22_48_33.x7Kq2a`, and returns its name. */
 function makeFolder(folder: Volume & Folder, now: Date): string {
   const timestamp = now.toISOString().slice(0, 19).replace(/[-T:]/g, '_');
   return withVolumeErrors(folder.name, () =>
@@ -100,9 +105,9 @@ function prepareFolder(folders: Folders, onDisk: DiskRevision, volume: Volume & 
     if (revision !== null)
       writeWhole(inner, REVISION_FILE, 0o644, (write) => write(Buffer.from(revision)));
     for (const path of parentFolders(locateRevision(folders, onDisk, volume.name))) {
-      inParentFolder(inner, path, (into, name) => {
-        fs.mkdirSync(pathIn(into, name), 0o700);
-        inSubfolder(into, name, (subfolder) => fs.fchmodSync(subfolder.fd, mode));
+      inParentFolder(inner, path, (parent, name) => {
+        fs.mkdirSync(pathIn(parent, name), 0o700);
+        inSubfolder(parent, name, (subfolder) => fs.fchmodSync(subfolder.fd, mode));
       });
     }
   });
@@ -113,8 +118,8 @@ function syncFolders(folders: Folders, onDisk: DiskRevision): void {
   for (const { volume } of onDisk.folders) {
     inRevisionFolder(folders, onDisk, volume, (inner) => {
       for (const path of parentFolders(locateRevision(folders, onDisk, volume)))
-        inParentFolder(inner, path, (into, name) =>
-          inSubfolder(into, name, ({ fd }) => fs.fsyncSync(fd)),
+        inParentFolder(inner, path, (parent, name) =>
+          inSubfolder(parent, name, ({ fd }) => fs.fsyncSync(fd)),
         );
       fs.fsyncSync(inner.fd);
     });
@@ -148,8 +153,8 @@ function reuseFiles(
   return [...locations].flatMap(([file, fileLocations]) => {
     if (file.bytes === 0) {
       for (const location of fileLocations)
-        atLocation(folders, onDisk, location, (into, name) =>
-          writeWhole(into, name, location.mode, () => undefined),
+        atLocation(folders, onDisk, location, (parent, name) =>
+          writeWhole(parent, name, location.mode, () => undefined),
         );
       return [];
     }
@@ -172,10 +177,10 @@ function reuseFiles(
 function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): boolean {
   try {
     atLocation(folders, from.onDisk, from.location, (inner, stored) =>
-      atLocation(folders, to.onDisk, to.location, (into, name) => {
+      atLocation(folders, to.onDisk, to.location, (parent, name) => {
         if (isLinkable(from.location, to.location))
-          fs.linkSync(pathIn(inner, stored), pathIn(into, name));
-        else writeWhole(into, name, to.location.mode, (write) => eachPiece(inner, stored, write));
+          fs.linkSync(pathIn(inner, stored), pathIn(parent, name));
+        else writeWhole(parent, name, to.location.mode, (write) => eachPiece(inner, stored, write));
       }),
     );
     if (atLocation(folders, to.onDisk, to.location, digestOf) === to.location.file.sha256)

@@ -1,6 +1,9 @@
 /**
- * A swap makes a staged revision (`DiskRevision`) visible to the app. The root of each volume stores the revisions, and the app mounts only a
- * subfolder. The swap copies the revision into that subfolder, and then renames symlinks, which is atomic.
+ * A swap makes a staged revision (`DiskRevision`) visible to the app. It copies the revision into
+ * the folder that the app mounts, and then renames symlinks, which is atomic. A volume contains:
+ * - `..<timestamp>/`: one folder for each stored revision. The app does not see these.
+ * - `files/`: the folder that the app mounts, with a copy of the current revision and the symlinks.
+ * - `alone/`: the files that the app mounts individually by subPath.
  */
 
 import fs from 'node:fs';
@@ -100,6 +103,7 @@ export function areInPlace(folders: Folders, onDisk: DiskRevision): boolean {
   );
 }
 
+/** Whether the app's `..data` in this volume points at an undamaged copy of the revision. */
 function isShown(
   appFolders: Folders,
   onDisk: DiskRevision,
@@ -118,6 +122,7 @@ function namesToLink(folders: Folders, onDisk: DiskRevision, volume: string): Re
   return onDisk.revision === null ? linkNames : linkNames.add(REVISION_FILE);
 }
 
+/** Plans the symlinks `key` → `..data/key` that are missing or wrong. */
 function keyLinks(folder: Volume & Folder, linkNames: ReadonlySet<string>): Link[] {
   const existingNames = new Set<string>();
   eachName(folder, (name) => existingNames.add(name));

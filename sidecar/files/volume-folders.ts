@@ -34,7 +34,11 @@ export type Folders = ReadonlyMap<string, OpenVolume>;
 /** A volume. Its `fd` is the root folder, where the sidecar keeps the revisions. `app` is the folder that the app mounts. */
 export type OpenVolume = Volume & Folder & { readonly app: Folder };
 
-/** The app mounts this subfolder by subPath. The root of a tmpfs is sticky, so only a symlink's owner could follow it there. */
+/**
+ * The app mounts this subfolder by subPath, and not the volume's root. The root of a tmpfs is
+ * sticky, so `fs.protected_symlinks` would stop an app that runs as another user from following the
+ * sidecar's symlinks there.
+ */
 const APP_FOLDER = 'files';
 
 /** The symlink to the current timestamped folder. */
@@ -72,6 +76,7 @@ function appFolder(volume: Folder): Folder {
   fs.mkdirSync(pathIn(volume, APP_FOLDER), { recursive: true });
   const app = openSubfolder(volume, APP_FOLDER);
   const { uid, mode } = fs.fstatSync(app.fd);
+  // Keep the setgid bit (0o2000), which passes the pod's fsGroup on to new files.
   if (uid === process.getuid?.()) fs.fchmodSync(app.fd, 0o755 | (mode & 0o2000));
   return app;
 }
@@ -159,7 +164,10 @@ export function collectGarbage(folders: Folders, keep: readonly DiskRevision[]):
   }
 }
 
-/** Deletes the files that the app saw before the last swap. This sends the event to apps that watch a single file. */
+/**
+ * Deletes the files that the app saw before the last swap. An app that watches a single file
+ * notices the swap only through this delete event.
+ */
 export function deleteReplacedFiles(folders: Folders): void {
   for (const folder of folders.values()) {
     const currentFolder = linkTarget(folder.app, DATA);

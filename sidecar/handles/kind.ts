@@ -45,6 +45,7 @@ export type PodContext = Omit<
   'quote' | 'onDisk' | 'isRollback' | 'timeoutMs' | 'signal'
 >;
 
+/** `seen` means that the precheck has passed. */
 export type PrecheckResult = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
 export type FireResult = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
 

@@ -53,7 +53,8 @@ export async function askApp(request: AppRequest, context: AskContext): Promise<
     );
   const answer = await askAt('127.0.0.1', request, connectOptions, context);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
-  // The app got nothing. It may listen only on IPv6.
+  // `absent` means that the connection was refused, so it is safe to send the request again. The
+  // app may be listening only on IPv6.
   const timeoutMs = context.timeoutMs - (performance.now() - startedAt);
   const overIpv6 = await askAt('::1', request, connectOptions, { ...context, timeoutMs });
   return overIpv6.kind === 'failed' && !overIpv6.appReached ? answer : overIpv6;
@@ -97,6 +98,10 @@ function hostAndPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
+/**
+ * Sends the request to one address. A failure has `appReached` if the connection was established,
+ * because the app may then have acted on the request.
+ */
 function askAt(
   host: string,
   request: AppRequest,

@@ -22,7 +22,11 @@ type NotYet = Extract<Check, { kind: 'not yet' }>;
 /** The first checks come quickly, so that a fast reload is confirmed early. Later checks are less frequent. */
 const FIRST_PAUSE_MS = 5;
 const MAX_PAUSE_MS = 50;
-/** A request near the deadline may time out although the app does not hang. "Near" is the smaller of this time and this share. */
+/**
+ * Each request gets only the time that is left, so near the deadline it may time out even if the
+ * app is responsive. "Near" is the last second or the last fifth of the timeout, whichever is
+ * shorter.
+ */
 const NEAR_DEADLINE_MS = 1000;
 const NEAR_DEADLINE_SHARE = 1 / 5;
 
@@ -106,7 +110,10 @@ export type Check =
     }
   | { readonly kind: 'never'; readonly message: string };
 
-/** A master starts all new workers together. If it has fewer workers after this time, the new config has fewer. */
+/**
+ * A master starts all new workers together. If there are still fewer than before after this time,
+ * we assume that the new config asks for fewer.
+ */
 const WORKER_START_MS = 1000;
 
 /**
@@ -142,15 +149,18 @@ type Workers = Record<'oldWorkers' | 'newWorkers', readonly Process[]>;
 
 /** The master's present workers, except those that are draining or quitting. */
 function listWorkers(before: AppProcesses, proc: string): Workers {
-  const isDraining = (child: Process) => before.draining.some((it) => isSameProcess(child, it));
-  const isOld = (child: Process) => before.workers.some((it) => isSameProcess(child, it));
+  const isDraining = (child: Process) =>
+    before.draining.some((worker) => isSameProcess(child, worker));
+  const isOld = (child: Process) => before.workers.some((worker) => isSameProcess(child, worker));
   const workers = listProcesses(proc)
     .filter(({ parent }) => parent === before.pid)
     .filter(({ name }) => !before.sameName || name === before.name)
     .filter((child) => !isDraining(child));
   return {
-    oldWorkers: workers.filter((it) => isOld(it) && !isQuitting(readTitle(proc, it.pid))),
-    newWorkers: workers.filter((it) => !isOld(it)),
+    oldWorkers: workers.filter(
+      (worker) => isOld(worker) && !isQuitting(readTitle(proc, worker.pid)),
+    ),
+    newWorkers: workers.filter((worker) => !isOld(worker)),
   };
 }
 

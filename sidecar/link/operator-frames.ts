@@ -63,6 +63,7 @@ function requireJson(text: string): unknown {
 
 function readAssign(frame: Fields): Assign {
   const content = string(frame['content'], 'content', 128);
+  // A long list of files is sent separately: see `createFileListReceiver`.
   const files = frame['list'] === undefined ? readFiles(frame['files'], content) : [];
   return {
     type: 'assign',
@@ -135,7 +136,11 @@ function readEnclosed(fields: Fields): Assign['enclosed'] {
   );
 }
 
-/** An unknown kind of `verify` does not close the stream. The assignment is refused with advice. */
+/**
+ * A newer operator may send a kind of `verify` that this sidecar does not know. The handle then
+ * gets the kind `unknown`, so the stream stays open, and the assignment is refused with the advice
+ * to restart the pod.
+ */
 function readHandleAndVerify(fields: Fields): Handle {
   const verify = fields['verify'] === null ? null : readVerify(object(fields['verify'], 'verify'));
   return verify === 'unknown' ? { kind: verify, verify: null } : readHandle(fields, verify);

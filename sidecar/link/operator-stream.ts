@@ -53,7 +53,7 @@ const CONNECT_MS = 4_000;
  * The time is long enough for another leader to take the Lease. An earlier reconnect would reach no leader.
  */
 const SILENCE_MS = PING_MS + 20_000;
-/** A stream that ends sooner counts as a failed try. */
+/** A stream must last this long to reset the backoff for reconnects. */
 const MIN_HEALTHY_STREAM_MS = 15_000;
 const CLOSE_POLICY_VIOLATION = 1008;
 /** A WebSocket close frame has room for a reason of 123 bytes. */
@@ -157,7 +157,8 @@ export function createStream(options: StreamOptions) {
     isConnected: (): boolean => socket?.readyState === WebSocket.OPEN,
     /**
      * Counts the operator's signs of life: each ping, each frame, and each close of a working
-     * stream that our silence timer did not cause.
+     * stream that our silence timer did not cause. runtime/follow-live.ts uses the count to tell
+     * whether the operator was still reachable after an edit.
      */
     countSignsOfLife: (): number => signsOfLife,
     close() {

@@ -50,7 +50,8 @@ export function recoverJournal(
   }
   if (saved.try !== null || areInPlace(folders, saved.good)) return saved;
   swap(folders, saved.good);
-  // An app that has already started may have read the wrong files.
+  // An app that has already started may have read the wrong files. `unsure` makes the next
+  // assignment reload it.
   return { ...saved, unsure: saved.booted };
 }
 
@@ -154,6 +155,9 @@ export function bootstrap(
 
 type Mount = { readonly source: SourcePath; readonly at: string; readonly keys: readonly string[] };
 
+/**
+ * Finds a source's files below `root`. Returns one mount, or none if an optional source is empty.
+ */
 function findMount(source: SourcePath, root: string, required: boolean): Mount[] {
   const mounted = path.join(root, source);
   const data = path.join(mounted, '..data');

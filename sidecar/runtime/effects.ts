@@ -66,7 +66,10 @@ export function createEffectRunner(dependencies: EffectDependencies) {
   const mountedSources = [...folders.values()].flatMap(({ sources }) =>
     sources.map(({ source }) => source),
   );
-  /** `quote` hides the app's text if any source is a Secret. The app may know the sources of the volumes and of the assignment. */
+  /**
+   * `quote` keeps the app's responses out of messages if they could contain a Secret: that is, if
+   * the pod's volumes or the assignment have a Secret among their sources.
+   */
   const contextFor = ({
     assign,
     onDisk,
@@ -135,6 +138,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
           contextFor(work),
         );
       case 'swap': {
+        // Files that were just staged are already checked. Older ones may have been changed since.
         const damage = work.checked ? null : findDamage(folders, work.to);
         if (damage !== null)
           return failed(summaryLine(`its files were changed on the disk: ${damage}`, 400));

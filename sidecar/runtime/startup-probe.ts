@@ -9,7 +9,10 @@ export type Startup = () => { readonly ready: boolean; readonly message: string 
 const READY = 'ready';
 const POLL_MS = 50;
 const RETRY_MS = 200;
-/** The kubelet's timeout is longer than both waits, so it shows the probe's message before it retries. */
+/**
+ * The probe tries to connect for CONNECT_MS, and the sidecar then holds it for up to WAIT_MS. The
+ * kubelet's timeout is longer than both waits, so it shows the probe's message before it retries.
+ */
 const CONNECT_MS = 4_000;
 const WAIT_MS = 10_000;
 

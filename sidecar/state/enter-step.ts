@@ -1,6 +1,7 @@
 /**
- * Says which work each step of a try needs. A try is one attempt to bring the app to the assigned revision.
- * The work follows from the journal alone, so a restarted sidecar can resume it.
+ * Says which work each step of a try needs. A try is one attempt to bring the app to the assigned
+ * revision: decide/advance.ts describes its steps, and work.ts the kinds of work. The work follows
+ * from the journal (the persistent state) alone, so a restarted sidecar can resume it.
  */
 
 import {
@@ -12,13 +13,20 @@ import {
 } from './journal.ts';
 import type { Decision, SidecarState, Work } from './work.ts';
 
-/** The timeout to reload and verify after a refusal. The operator waits two seconds longer than the policy's timeout. */
+/**
+ * The timeout to reload and verify the last good files after a failure. It is short, because the
+ * refusal is sent afterwards, and the operator waits only 5 s (ACK_GRACE_MS) beyond the timeout of
+ * the policy.
+ */
 const ROLLBACK_TIMEOUT_MS = 1500;
 
 /** A placeholder: the steps that go back run only if there are last good files. */
 const NO_FILES: DiskRevision = { content: '', revision: null, files: [], folders: [] };
 
-/** Records the step in the journal, and starts its work. The new ticket makes results of earlier work void. */
+/**
+ * Records the step in the journal, and starts its work. The work gets a new ticket number, so that
+ * late results of earlier work are ignored.
+ */
 export function enterStep(state: SidecarState, currentTry: Try, now: number): Decision {
   const ticket = state.ticket + 1;
   const journal = { ...state.journal, try: currentTry };

@@ -34,7 +34,10 @@ export type Journal = {
   readonly draining: readonly Process[];
   /** The last try, if it was refused. */
   readonly refused: Refused | null;
-  /** `CONTENT ATTEMPT` of the latest tries that reloaded the app. These tries are never repeated. */
+  /**
+   * The latest tries that reloaded the app, as `<content digest> <attempt>`. They are never
+   * repeated.
+   */
   readonly fired: readonly string[];
 };
 
@@ -56,7 +59,10 @@ export type LastGood = DiskRevision & {
   readonly attempt: Attempt | null;
   readonly firedAt: number | null;
   readonly tookMs: number | null;
-  /** Only for kinds with `keep`, which need the handle after a restart of the app. */
+  /**
+   * Set only for handles with a `keep` task, which runs between reloads. For example, `model` loads
+   * the model again after its server has restarted.
+   */
   readonly handle?: Handle;
 };
 
@@ -140,8 +146,9 @@ export function isSameProcess(a: Process, b: Process): boolean {
 }
 
 /**
- * Returns the part of the journal that must be on the disk. Steps before the swap are dropped, because the assignment comes again.
- * A step that changes nothing is stored as the step before it.
+ * Returns the part of the journal that must be on the disk. A try that has not reached the swap is
+ * dropped, because the operator sends its assignment again. A step that only observes is stored as
+ * the step before it, such as `verify` as `fire`, so entering it needs no write.
  */
 export function toDurable(journal: Journal): Journal {
   return { ...journal, try: journal.try === null ? null : durableTry(journal.try) };

@@ -73,11 +73,11 @@ export async function operatorDouble(
     const bytesOf = ({ source, key }: Pick<FileEntry, 'source' | 'key'>) =>
       Buffer.from(bytes[source]?.[key] ?? '');
     if (want.files === 'list') return sendInChunks(encodeFileList(files));
-    const wantedByName = want.files.flatMap((it) => (typeof it === 'number' ? [] : it));
+    const wantedByName = want.files.flatMap((wanted) => (typeof wanted === 'number' ? [] : wanted));
     for (const each of wantedByName) sendInChunks(bytesOf(each));
     const ordered = inOrder(files);
-    const wantedByIndex = want.files.flatMap((it) =>
-      typeof it === 'number' ? (ordered[it] ?? []) : [],
+    const wantedByIndex = want.files.flatMap((wanted) =>
+      typeof wanted === 'number' ? (ordered[wanted] ?? []) : [],
     );
     sendInChunks(Buffer.concat(wantedByIndex.map(bytesOf)));
   };

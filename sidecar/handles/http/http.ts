@@ -7,7 +7,11 @@ import { askApp } from '../loopback.ts';
 import { METHODS } from '../../../crds/access.ts';
 import { failed } from '../../state/work.ts';
 
-/** `read` parses the operator's frame. `precheck` runs before the files change, and `fire` sends the request. */
+/**
+ * `read` parses the operator's frame. `precheck` runs before the files change, and returns `seen`
+ * if it passes. `fire` sends the request. `before` is null, because only the handle `signal`
+ * records the app's processes.
+ */
 export const http = handleRunner({
   read: (fields) => ({
     port: integer(fields['port'], 'port', 1, 65535),

@@ -70,11 +70,14 @@ type FetchContext = Pick<HandleContext, 'models' | 'logins' | 'signal'> & {
  */
 const STORE = '.fleet-reload';
 const MAX_REDIRECTS = 5;
-const PAUSE_MS = 500;
-const SILENCE_MS = 30_000;
+const RETRY_DELAY_MS = 500;
+const IDLE_TIMEOUT_MS = 30_000;
 /** A download fails after this many tries in a row that received no bytes. */
 const MAX_FAILURES = 3;
-/** A newer partial download stays: a retry may resume it, or another pod may be writing it. */
+/**
+ * A partial download is deleted after this long without a write. Until then a retry may resume it,
+ * or another pod may be writing it.
+ */
 const ABANDONED_AFTER_MS = 60 * 60_000;
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
@@ -161,7 +164,11 @@ async function download(
     open(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644),
   );
   const partial = await resumeDownload(opened.fd);
-  for (let failures = 0; !(await receive(file, partial, spec, context)); await sleep(PAUSE_MS)) {
+  for (
+    let failures = 0;
+    !(await receive(file, partial, spec, context));
+    await sleep(RETRY_DELAY_MS)
+  ) {
     context.throwIfStopped();
     failures = partial.hasProgressed ? 0 : failures + 1;
     if (failures >= MAX_FAILURES)
@@ -229,7 +236,8 @@ async function receive(
     const url = new URL(file.uri);
     response = await requestFile(url, partial.bytes, spec, context);
     const { statusCode = 0, headers } = response;
-    // The file was already complete, or it has changed on the server. The digest shows which.
+    // 416 Range Not Satisfiable: the server has no bytes beyond ours. Either the file is complete,
+    // or it has changed on the server. The caller's digest check shows which.
     if (statusCode === 416 && partial.bytes > 0) return true;
     if (statusCode !== 200 && statusCode !== 206) throw statusError(statusCode, url, file);
     const isContinued =
@@ -320,13 +328,13 @@ async function requestFile(
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const request = https.get(
         url,
-        { ...certificates, headers, signal, agent: false, timeout: SILENCE_MS },
+        { ...certificates, headers, signal, agent: false, timeout: IDLE_TIMEOUT_MS },
         resolve,
       );
       request
         .on('error', reject)
         .on('timeout', () =>
-          request.destroy(new Error(`no data received for ${seconds(SILENCE_MS)}`)),
+          request.destroy(new Error(`no data received for ${seconds(IDLE_TIMEOUT_MS)}`)),
         );
     });
     const { statusCode = 0, headers: responseHeaders } = response;

@@ -133,7 +133,9 @@ function readModelHandle(fields: Fields) {
     ),
     /** Null: answers to samples are not compared. */
     tolerance: typeof fields['tolerance'] === 'number' ? fields['tolerance'] : null,
+    /** How long old versions stay loaded after the swap. */
     drainMs: integer(fields['drainMs'], 'drainMs', 0, 86_400_000),
+    /** Unloads old versions before loading the new one, if both do not fit into memory. */
     unloadFirst: boolean(fields['unloadFirst'], 'unloadFirst'),
   };
 }
@@ -214,7 +216,8 @@ function createConnection(
       ...context,
       timeoutMs: remainingMs(),
     });
-    // A success is never `undefined`, even without a JSON body: see `Send`.
+    // A success without JSON returns null. `undefined` is reserved for the "no" to a yes-or-no
+    // request (`isQuestion`), such as a 503 from a readiness endpoint.
     if (answer.kind === 'answer') return parseJson(answer.body.toString('utf8')) ?? null;
     const answeredNo = call.isQuestion && answer.appReached && !answer.late;
     if (answeredNo) return undefined;
@@ -294,7 +297,10 @@ async function compareAnswers(
   }
 }
 
-/** Skips the check if the container has no limit, or if the size of the version is unknown. */
+/**
+ * Throws if the new version does not fit into the free memory of the server's container. Skips the
+ * check if the container has no limit, or if the size of the version is unknown.
+ */
 function checkMemory({ handle, context, model, fetchedBytes }: Run): void {
   const neededBytes = model.memory ?? fetchedBytes;
   if (neededBytes === null) return;

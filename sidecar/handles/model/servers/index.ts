@@ -39,8 +39,9 @@ const V2: ModelServer = {
 };
 
 /**
- * V2, plus a stable model name for clients. Triton has no aliases, but an ensemble with one step works as an alias.
- * A load request with a config creates the ensemble. A later load request replaces it without downtime.
+ * V2, plus a stable model name for clients. Triton has no aliases, but it has ensembles: models
+ * that pass a request on to other models. An ensemble `fraud` with the single step `fraud-2` works
+ * as an alias. A load request with a config creates the ensemble, or replaces it without downtime.
  */
 const Triton: ModelServer = {
   ...V2,
@@ -140,7 +141,8 @@ export const CustomHttp: ModelServer = {
     for (const version of versions)
       if (!loaded.has(idOf(version)) && (await isReady(version, connection)))
         loaded.add(idOf(version));
-    // There is no request that tells which version is serving.
+    // A custom server cannot report which version is serving. If the policy has a swap request,
+    // `serving: null` makes each reload send it. `undefined` means that there is nothing to swap.
     return {
       loaded: [...loaded],
       ...(connection.steps?.swap ? { serving: null, isSwapSilent: true } : { serving: undefined }),
@@ -252,6 +254,7 @@ export const RayServe: ModelServer = {
       await connection.pause();
     }
   },
+  // `infer` and `answer` are never called, because the CRD does not allow samples for Ray Serve.
   infer: () => ({ method: 'GET', path: '/' }),
   answer: (details) => details,
   unload: async () => {},

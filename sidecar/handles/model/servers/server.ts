@@ -13,7 +13,10 @@ export type Call = {
   readonly body?: object | string | undefined;
   /** The expected status codes. Default: any 2xx. */
   readonly status?: readonly number[];
-  /** If true, an unexpected status returns `undefined` and does not throw. */
+  /**
+   * Marks a yes-or-no request, such as a readiness check. An unexpected status then means "no", so
+   * `Send` returns `undefined` and does not throw.
+   */
   readonly isQuestion?: true;
 };
 /**
@@ -49,6 +52,7 @@ export type ModelServer = {
   readonly load: (id: string, model: Model, connection: Connection) => Promise<unknown>;
   /** Points the model's name at this version, without downtime. It is absent if clients name a version in each request. */
   readonly swap?: (id: string, model: Model, connection: Connection) => Promise<unknown>;
+  /** Builds the inference request that sends one of the policy's samples to this version. */
   readonly infer: (
     id: string,
     sample: string,

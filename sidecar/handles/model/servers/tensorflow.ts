@@ -71,6 +71,7 @@ export const TensorFlow: ModelServer = {
   },
 };
 
+/** Replaces the server's config: it loads exactly `ids`, and points LABEL at `labelled`. */
 function reload(
   { name, version, uri }: Model,
   ids: readonly string[],
@@ -181,7 +182,8 @@ export async function callGrpc(
     'content-type': 'application/grpc',
     te: 'trailers',
   });
-  // `once` reports the first error of the call. The session has the same one, and a later one means nothing.
+  // `once` below reports the call's first error. These listeners keep the session's copy of that
+  // error, and any later ones, from crashing the process.
   for (const emitter of [session, call]) emitter.on('error', () => {});
   const headers: Record<string, unknown> = {};
   for (const event of ['response', 'trailers'])
