@@ -98,8 +98,9 @@ async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
 }
 
 /**
- * A bound is the operator's limit on the size of a ReplicaSet. Without its bound, a Deployment rolls out the template that failed.
- * `namespace`: null means all.
+ * Warns about each ReplicaSet whose pod template has failed. Only our bound (a limit on its size)
+ * holds such a ReplicaSet back: once the bound is removed, the Deployment rolls the template out. A
+ * null `namespace` means all namespaces.
  */
 export async function warnOfRefusedTemplates(kube: Kube, namespace: string | null) {
   const { items } = await kube.list<RawTemplate>(pathIn(REPLICA_SETS, namespace), {

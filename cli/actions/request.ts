@@ -1,4 +1,6 @@
-// A user steers a rollout by creating a ReloadRequest. The operator accepts or refuses it in the request's status.
+// A user steers a rollout by creating a ReloadRequest, and the operator accepts or refuses it in
+// the request's status. This file submits these requests. It also has the checks that the commands
+// and the dashboard use to decide whether an action, such as an undo, is possible.
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
@@ -146,7 +148,11 @@ function isRestart({ spec, status }: Reload): boolean {
   return spec.revision === spec.from && status?.templates === undefined;
 }
 
-/** Says why the last rollout left nothing to undo, or returns null. An undo would then remove a good config. `reloads` is oldest first. */
+/**
+ * Says why the last rollout left nothing to undo, or returns null. For example, if r3 failed and
+ * was rolled back to r2, an undo would go on to r1 and discard the good r2. `reloads` is oldest
+ * first.
+ */
 export function whyNothingToUndo(
   { metadata: { name }, status = {} }: ReloadPolicy,
   reloads: readonly Reload[],
@@ -170,7 +176,9 @@ export function whyNothingToUndo(
     : null;
 }
 
-/** A failed revision. A retry names its `rollout`. */
+/**
+ * A failed revision. A retry request identifies it by `rollout`, the rollout in which it failed.
+ */
 export type Retryable = {
   readonly revision: string;
   readonly rollout?: number | undefined;

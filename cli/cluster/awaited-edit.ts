@@ -1,4 +1,7 @@
-/** Remembers the edit that `kubectl reload wait` is waiting for, and tells it from a later edit. */
+/**
+ * Remembers the edit that `kubectl reload wait` is waiting for. If someone edits the sources again
+ * during the wait, the command must not report the result of that later edit as its own.
+ */
 
 import { hash } from 'node:crypto';
 import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
@@ -20,7 +23,10 @@ export async function readEdit(cluster: Cluster, versions: SourceVersions): Prom
   return { versions, fingerprints: await readFingerprints(cluster, versions) };
 }
 
-/** A new resourceVersion alone is not a later edit: somebody may have changed an annotation. */
+/**
+ * Whether the sources still have the content of the awaited edit. A new resourceVersion alone does
+ * not prove a later edit, because someone may have changed only an annotation.
+ */
 export async function isSameEdit(
   cluster: Cluster,
   edit: AwaitedEdit,

@@ -20,7 +20,10 @@ export type ClusterFlags = {
 
 export type Cluster = { readonly kube: Kube; readonly namespace: string };
 
-/** One of several contexts. `open` throws if the context is unusable, so that this is the failure of one cluster, and not of the command. */
+/**
+ * One kubeconfig context of a command that runs with `--contexts`. An unusable context throws only
+ * when `open` is called, so the command can still run in the other contexts.
+ */
 export type ContextCluster = { readonly context: string; readonly open: () => Cluster };
 
 /** Finds the cluster as kubectl does, and sends no request. Throws a message for the user if there is no usable kubeconfig. */

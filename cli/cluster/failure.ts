@@ -1,4 +1,7 @@
-/** Collects what an engineer needs after a failure: the app's own error, and the way to take the change back. */
+/**
+ * Collects the details that `kubectl reload get` and `wait` print after a failure: the app's own
+ * error, and how to revert the change with the tool that made it, such as Helm or Argo CD.
+ */
 
 import type { CoreV1Event } from '@kubernetes/client-node';
 import type { ApiJson } from '../../lib/kube/api-types.ts';
@@ -53,7 +56,10 @@ export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promi
   };
 }
 
-/** The rollout in which the present sources or pod template have failed. */
+/**
+ * The number of the rollout in which the current sources or pod template failed. Null if there is
+ * none, if the change has been reverted, or if a person aborted or undid it.
+ */
 function findFailedRollout({ status = {} }: ReloadPolicy): number | null {
   const { rollout = 0, quarantined = [], sourceRevision, stableRevision } = status;
   const { failed, releases } = rememberedIn(status);
@@ -140,7 +146,8 @@ export function adviseRevert({
 }: Change): string {
   if (GITOPS_MANAGER.test(manager))
     return `revert the commit that ${manager} applied: git revert COMMIT`;
-  // Without a revision, Helm goes back by one. After a failed fix, that is the first bad upgrade.
+  // The user has to choose REVISION. By default, Helm goes back by one revision, and after two bad
+  // upgrades in a row that would restore the first of them.
   if (manager === 'helm')
     return `go back to the last good revision in \`helm history\`: helm rollback ${helmRelease} -n ${namespace} REVISION`;
   if (workload !== undefined)
@@ -154,6 +161,7 @@ export function adviseRevert({
 
 type ManagedObject = { readonly metadata: Pick<Metadata, 'annotations' | 'managedFields'> };
 
+/** Finds out which tool made the last change, from the Reload or else from `managedFields`. */
 async function readChange(
   cluster: Cluster,
   policy: ReloadPolicy,
@@ -169,14 +177,14 @@ async function readChange(
   const edits = listEdits(objects);
   const last = edits.at(-1);
   // A Reload records who edited the sources, but not who changed a pod template.
-  const isRecorded = reload !== null && reload.spec.revision !== reload.spec.from;
+  const isEditorRecorded = reload !== null && reload.spec.revision !== reload.spec.from;
   return {
     namespace: cluster.namespace,
     policy: policy.metadata.name,
-    manager: isRecorded ? reload.spec.changedBy : last?.manager,
+    manager: isEditorRecorded ? reload.spec.changedBy : last?.manager,
     // A source may belong to another Helm release, such as that of a database.
     helmRelease: edits.findLast(({ manager }) => manager === 'helm')?.helmRelease,
-    workload: !isRecorded && last?.isTemplate ? workload : releasedWorkload,
+    workload: !isEditorRecorded && last?.isTemplate ? workload : releasedWorkload,
   };
 }
 

@@ -35,7 +35,10 @@ import { findWorkload, formatWorkload, parseWorkload, requireAtMostOne } from '.
 import { gatesIn } from '../../crds/gates/gates.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 
-/** The API server fills in no defaults for `handle`, and for fields that a class may give. */
+/**
+ * The default spec. A stored policy lacks the defaults for `handle` and for the fields that a class
+ * can set, so the CLI adds them. The selector is a placeholder that satisfies the schema.
+ */
 const DEFAULTS = ReloadPolicySpec.parse({ targets: { selector: { matchLabels: { app: 'any' } } } });
 
 export async function listPolicies(
@@ -105,7 +108,8 @@ async function listWorkloadPolicies(
   const policies = await listPolicies(cluster);
   const workload = await findWorkload(cluster, typed).catch(nullIf('Forbidden'));
   if (workload !== null) return indexPolicies(policies)(readProtectable(workload.kind, workload));
-  // An approver may not read workloads, and still finds a policy that names one.
+  // The workload is missing, or the user has no right to read it. Policies that name the workload
+  // in `spec.targets` can still be found.
   return policies.filter(({ spec: { targets } }) =>
     candidates.some(
       ({ kind, name }) => targets.workload?.kind === kind && targets.workload.name === name,
@@ -225,7 +229,10 @@ export function expandRevision(typed: string, revisions: Iterable<string>): stri
   return only !== undefined && another === undefined ? only : typed;
 }
 
-/** Whether `handle.verify` or a gate checks the apps after an edit. An app may answer 200 to a reload and still ignore the edit. */
+/**
+ * Whether `handle.verify`, or a gate other than `errors`, checks the apps after an edit. Without
+ * such a check, an app could answer 200 to a reload and still ignore the edit.
+ */
 export function provesEdits({
   handle,
   gates,
@@ -244,7 +251,7 @@ export function describeUnproved({
   spec,
   status,
 }: Pick<ReloadPolicy, 'spec' | 'status'>): string | null {
-  // A restarted pod always runs the edit. There, an unconfirmed pod is only not Ready yet.
+  // A restarted pod always runs the edit. It is unconfirmed only until it becomes Ready.
   if (spec.handle.restart !== undefined) return null;
   const { applied = 0, confirmed = 0 } = status?.pods ?? {};
   return provesEdits(spec) || applied <= confirmed
@@ -252,7 +259,7 @@ export function describeUnproved({
     : `${applied} told, ${confirmed} proved: set handle.verify`;
 }
 
-/** Why a bad edit would not be stopped, and whether nothing checks that the apps load an edit. */
+/** Warns if the pods are not protected, and if nothing checks that the apps load an edit. */
 export function describeWarnings(policy: Pick<ReloadPolicy, 'spec' | 'status'>): readonly string[] {
   const gap = policy.status?.conditions?.find(
     ({ type, status }) => type === 'Protected' && status === 'False',

@@ -16,7 +16,7 @@ import { type Metadata, pathOf, NAMESPACES, pathIn } from '../../lib/kube/client
 import { type Cluster, MANAGER } from './cluster.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 
-/** The operator is searched here if the user may not list Deployments in all namespaces. */
+/** Where to look for the operator if the user may not list Deployments in all namespaces. */
 const DEFAULT_NAMESPACE = 'fleet-reload-system';
 
 /** The chart puts this label on the objects that it installs. */
@@ -82,7 +82,10 @@ export type Deployment = {
   readonly status?: ApiJson<V1DeploymentStatus>;
 };
 
-/** Returns null for other Deployments with our labels, such as the webhook. The operator's webhook is searched in `deployments`. */
+/**
+ * Returns null for other Deployments with our labels, such as the webhook. The Deployment of this
+ * operator's webhook is looked up in `deployments`.
+ */
 export function parseOperator(
   { metadata, spec, status }: Deployment,
   deployments: readonly Deployment[] = [],

@@ -26,7 +26,10 @@ export type ObservedPod = {
   readonly report: PodReport | Problem | null;
 };
 
-/** Each log costs one request. For the other pods, the policy's status still names those that refused. */
+/**
+ * Each log costs one request, so only this many are read. If a pod beyond the limit has refused an
+ * edit, the policy's status still names it.
+ */
 const MAX_LOGS = 50;
 const MAX_LOG_LINES = 200;
 const MAX_LOG_BYTES = 256 * 1024;
@@ -112,7 +115,8 @@ export function withReports(
 export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
   const sidecarName = sidecarOf(policy);
   if (!alwaysReplacesPods(policy)) return (pod) => sidecarName(pod) !== null;
-  // The Namespace opts in by a label. The operator has read that label, so its count decides.
+  // Pods get pins only if their Namespace has our label. We do not read that label here: if the
+  // operator counts no managed pods, we assume that the label is missing.
   const mayHaveOptedIn = policy.status?.pods?.managed !== 0;
   // Only a pinned pod has a `slot`. A pod gets a pin later if a workload owns it and nothing prevents the pin.
   return ({ slot, owner, unpinnable }) =>
@@ -139,13 +143,16 @@ function reportFromPin(
     slot === undefined
       ? { revision: '', proof: 'reads the live objects' }
       : { revision, proof: 'Booted' };
-  // If the content stays the same, only a pod's age shows that the rollout has replaced it. Ages are in whole seconds.
-  const isOld = candidateRevision === stableRevision && bornAt + 1000 <= Date.parse(startTime);
+  // If the rollout changes no content, old and new pods run the same revision, and only the
+  // creation time tells them apart. That time is rounded down to seconds, hence the 1000 ms.
+  const predatesRollout =
+    candidateRevision === stableRevision && bornAt + 1000 <= Date.parse(startTime);
   const runsCandidate =
-    slot !== undefined && revision !== '' && revision === candidateRevision && !isOld;
+    slot !== undefined && revision !== '' && revision === candidateRevision && !predatesRollout;
   return {
     ...EMPTY_REPORT,
     running,
+    // A pinned pod gets no real assignment. This one lets `get` show the pod under its wave.
     assignment: runsCandidate ? { attempt: `${rollout}.1`, revision, at: bornAt } : null,
   };
 }

@@ -1,4 +1,8 @@
-/** Decides whether the pods of a policy run the last edit of its sources. */
+/**
+ * Decides whether the pods of a policy run the last edit of its sources, mainly for
+ * `kubectl reload wait`. Right after an edit, the status may still report the success of the
+ * previous one. So the status counts only if it has the sources' current resourceVersions.
+ */
 
 import { CHANGE } from '../../crds/names.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -15,7 +19,12 @@ export type SourceVersions = ReadonlyMap<string, string>;
 export type Progress =
   /** `unproved` is a warning if nothing checked that the apps loaded the edit. */
   | { readonly kind: 'succeeded'; readonly message: string; readonly unproved: string | null }
-  /** `unseen`: the status is about older sources or an older spec. A pipeline asks right after its edit, maybe before the operator has seen it. */
+  /**
+   * - unseen: the operator has not seen the latest sources or spec, so the status is out of date.
+   * - waits: there is no result yet.
+   * - failed: the policy is Stalled, or the edit was undone.
+   * - unprotected: there is nothing left to wait for, but the pods are not protected.
+   */
   | { readonly kind: 'unseen' | 'waits' | 'failed' | 'unprotected'; readonly message: string };
 
 /** Reads from the conditions whether the pods run the current content of the sources. */
@@ -44,6 +53,7 @@ function findUnseen(
   versions: SourceVersions,
 ): string | null {
   const { observedGeneration, observedSources = [] } = status;
+  // `spec.change` is the user's optional name for an edit, such as a Git commit.
   if (change !== undefined && change !== status.change)
     return `change ${change} yet, or a source has another one in its annotation ${CHANGE}`;
   if (observedGeneration !== metadata.generation) return 'the policy yet';

@@ -69,7 +69,12 @@ function createProxy(kube: Api, targetOf: (host: string) => Target): Ask {
   };
 }
 
-/** Turns an error status of the pod or Service into an answer. Such an error has no Kubernetes reason. Errors of the API server are thrown. */
+/**
+ * Our client throws for every error status, including one that the pod or Service itself sent. Such
+ * a response has no Kubernetes reason, so the client names it `HTTP500`, for example, or
+ * `UnknownKind` for a 404. It becomes an ordinary answer. The API server's own errors are rethrown,
+ * except for ServiceUnavailable.
+ */
 function answerFromError(error: unknown): HttpAnswer {
   if (!(error instanceof KubeError)) throw error;
   const { status, reason } = error;

@@ -1,6 +1,7 @@
 /**
- * Judges the workloads of a Helm release. A policy's status does not say which pod template it has seen,
- * so each verdict is checked against the workload.
+ * Judges the workloads of a Helm release, for `kubectl reload wait --release`. Right after a
+ * `helm upgrade`, a policy's status may still describe the previous pod template, and it does not
+ * say which template it has seen. So each verdict is checked against the workload's own status.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -59,11 +60,13 @@ async function judgeWithPolicy(
   if (unfinished?.kind === 'unseen') return unfinished;
   const hasNoPods = stripWorkload(workload.kind, workload).wanted === 0;
   if (progress.kind === 'unprotected' && hasNoPods) return succeeded('it has no pods');
+  // Even if the policy is done, the workload's controller may still be updating pods.
   if (progress.kind !== 'failed') return unfinished ?? progress;
 
   if (await isFailedTemplateReplaced(cluster, workload, policy))
     return { kind: 'unseen', message: 'the operator has not judged the new pod template yet' };
-  // Pods that are failing outside a rollout may be the ones that this release is replacing.
+  // The failing pods may be old ones, which this upgrade is about to fix. So while the workload is
+  // updating, keep waiting unless a pod of the new template fails too.
   const arePodsFailing = policy.status?.conditions?.some(({ reason }) => reason === 'PodsFailing');
   if (!arePodsFailing || unfinished?.kind !== 'waits') return progress;
   const isAtFault = await hasFailingNewPod(cluster, workload, policy);

@@ -38,7 +38,10 @@ export type ClusterCall<O> = CommandInput<O> & {
   readonly screen: Screen;
 };
 
-/** `open` connects to the cluster, and `end` receives the outcome. The dashboard and tests pass their own. */
+/**
+ * `open` connects to the cluster, and `end` receives the outcome and prints it. The dashboard and
+ * the tests replace both functions.
+ */
 export type CommandContext = {
   readonly open: (flags: ClusterFlags) => Promise<Cluster>;
   readonly end: (outcome: Outcome) => void;
@@ -120,7 +123,8 @@ async function runOnContexts<O>(
   const names = [...new Set(options.contexts?.split(',') ?? (await allContexts(options)))].map(
     (name) => name.trim(),
   );
-  // An empty name would mean the current context, and no context at all would be a success.
+  // An empty name would select the current context, and an empty list would report success without
+  // doing anything.
   if (names.length === 0 || names.includes(''))
     return misused('a context has no name: write --contexts staging,eu, or check the kubeconfig');
   // Each context has its cluster, or a Problem if it cannot be opened.

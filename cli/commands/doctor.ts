@@ -60,6 +60,10 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
   },
 );
 
+/**
+ * `typed` is the user's argument: the name of a pod, a policy or a workload. Among several pods,
+ * one that is not Ready is preferred.
+ */
 async function choosePod(cluster: Cluster, typed: string): Promise<string> {
   const { kube, namespace } = cluster;
   const name = typed.replace(/^pods?\//, '');

@@ -1,4 +1,7 @@
-/** The commands that show the state of policies: `status` and `get`. */
+/**
+ * Two commands: `status` shows for each workload whether it is broken and how it is protected.
+ * `get` lists the policies, or shows the rollout of one policy.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'commander';
@@ -44,7 +47,7 @@ import { renderPolicies, renderContexts, renderSummary } from './policy-table.ts
 type ListOptions = { readonly allNamespaces?: boolean; readonly output?: Format };
 const LIST_OPTIONS = [new Option('-A, --all-namespaces', 'include all namespaces'), outputOption()];
 
-async function list({
+async function listInCluster({
   cluster,
   options: { allNamespaces: everywhere = false, output },
 }: ClusterCall<ListOptions>): Promise<Outcome> {
@@ -61,10 +64,10 @@ async function list({
   );
 }
 
-/** A cluster that takes longer is printed later, in a table of its own. */
+/** How long `get --contexts` waits before it prints. Slower clusters follow in a second table. */
 const FIRST_TABLE_MS = 2000;
 
-/** `list` for several contexts of the kubeconfig. */
+/** `listInCluster` for several contexts of the kubeconfig. */
 async function listInContexts({
   clusters,
   options,
@@ -201,6 +204,8 @@ function showProtection(
       why,
     ]),
   );
+  // A gap is the reason why a workload is unprotected. `isChosen` marks an intended gap, such as an
+  // opt-out. "The label" is `fleetreload.dev/protect=true` on the Namespace.
   const isPreview = rows.some(({ policies, gap }) => policies.length === 0 && !gap?.isChosen);
 
   return done(
@@ -236,7 +241,8 @@ export const get = multiClusterCommand<GetOptions>(
     const { cluster, args, screen } = call;
     const { watch: shouldWatch, allNamespaces, output } = call.options;
     const [name] = args;
-    if (name === undefined) return shouldWatch ? misused('--watch needs a name') : await list(call);
+    if (name === undefined)
+      return shouldWatch ? misused('--watch needs a name') : await listInCluster(call);
     if (allNamespaces) return misused('a name needs one namespace: use -n in place of -A');
     if (shouldWatch) return await watch(cluster, name, screen);
     const text = output && renderStructured(await getPolicy(cluster, name), output);

@@ -158,8 +158,8 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
     after === undefined
       ? [readContents(cluster, before), readLiveContents(cluster, policy)]
       : [
-          readContents(cluster, changed(before, after)),
-          readContents(cluster, changed(after, before)),
+          readContents(cluster, changedSources(before, after)),
+          readContents(cluster, changedSources(after, before)),
         ],
   );
   const text = renderChanges(...contents, paint);
@@ -167,7 +167,7 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
 }
 
 /** Unchanged sources are not read, so a user without access to Secrets still sees the edit of a ConfigMap. */
-function changed(
+function changedSources(
   sources: readonly SourceRef[],
   others: readonly SourceRef[],
 ): readonly SourceRef[] {

@@ -103,9 +103,11 @@ async function pinPods(cluster: Cluster, name: string, timeout: string): Promise
     const { metadata, status } = await getPolicy(cluster, name);
     const currentStatus = status?.observedGeneration === metadata.generation ? status : undefined;
     message = currentStatus?.message ?? 'the operator has not seen the policy yet';
-    // This is the planner's phase. `status.phase` would also depend on pods that are not managed, or that fail.
+    // Use the planner's own phase. `status.phase` also reflects unmanaged and failing pods, so it
+    // may not become Healthy even though the pinning is complete.
     if (progressOf(currentStatus)?.phase === 'Healthy') return true;
-    // A policy whose sources have a refused edit does not become Healthy.
+    // While the sources contain a failed edit, the policy never becomes Healthy. So also count the
+    // protected pods.
     const { pods, candidateRevision } = currentStatus ?? {};
     const areAllProtected = pods !== undefined && pods.protected === pods.managed;
     return areAllProtected && candidateRevision === undefined ? true : null;

@@ -242,7 +242,8 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
     // A rollout for `pin` or `leave` changes no content, so undo looks at the rollout before it.
     const candidate = progress === null || causeOf(progress).restart ? null : progress.candidate;
     const isGoingBack = progress?.startedBy?.kind === 'Undo' || progress?.noWaves === 'GoingBack';
-    // The pods are already returning to this revision. --now speeds that up.
+    // The current rollout is itself a return to an earlier revision, so a repeated undo must not
+    // abort it. With --now, its remaining waves are skipped.
     if (candidate !== null && isGoingBack && (to ?? candidate) === candidate) {
       const message = `${name}-${progress.rollout} is already returning to ${candidate}`;
       if (!hasWaves(policy)) return done(`${message}, without waves`);
@@ -277,7 +278,8 @@ async function goBack(
   const revision = to ?? previousStable(policy, reloads);
   if (revision === null)
     return refused(`the previous revision of ${name} is not recorded: specify one with --to`);
-  // After an undo, the revision before stable is the one that was undone. The operator's refusal would advise a retry of it.
+  // After an undo from r2 to r1, the previous stable revision is r2, so a second undo would ask for
+  // the bad revision again. The operator would refuse that too, but would advise a retry of r2.
   if (to === undefined && policy.status?.quarantined?.some((it) => it.revision === revision))
     return refused(
       `${name} is already undone: ${revision} was rolled back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,

@@ -52,7 +52,10 @@ export const wait = multiClusterCommand<Options>(
   },
 );
 
-/** `failure` is aborted when the edit has failed in any cluster. Later clusters will never get that edit, so waiting for them ends, too. */
+/**
+ * With `--contexts`, all clusters share `failure`, which is aborted when the edit fails in any of
+ * them. Clusters later in the pipeline will never get that edit, so the wait for them ends too.
+ */
 async function waitInCluster(
   call: ClusterCall<Options>,
   failure: AbortController,
@@ -174,7 +177,7 @@ async function waitForPolicy(
   return { ...outcome, stderr: [...outcome.stderr, `Next step: ${oneLine(nextStep)}`] };
 }
 
-/** The awaited edit is the content of the sources at the first poll. */
+/** One poll without --change. The awaited edit is the content of the sources at the first poll. */
 async function checkEdit(cluster: Cluster, name: string, previous: WaitState): Promise<WaitState> {
   const policy = await getPolicy(cluster, name);
   const versions = await readSourceVersions(cluster, policy);
@@ -187,7 +190,10 @@ async function checkEdit(cluster: Cluster, name: string, previous: WaitState): P
   return { policy, progress, edit: { ...edit, revision }, isSuperseded: !isSame };
 }
 
-/** Only `spec.change` identifies the edit. The awaited commit may create the policy, and its sources may arrive later. */
+/**
+ * One poll with --change, where the edit is identified by the policy's `spec.change`, such as a Git
+ * commit. A missing policy is not an error, because the awaited commit may create it.
+ */
 async function checkChange(
   cluster: Cluster,
   name: string,

@@ -94,6 +94,7 @@ function withFirstPolicyRead(policy: ReloadPolicy, kube: Kube): Kube {
   return {
     ...kube,
     get: async <T>(path: string, options?: CallOptions) =>
+      // `delete` returns true only the first time.
       pathsNotYetRead.delete(path) ? (policy as T) : await kube.get<T>(path, options),
     close: async () => {},
   };
@@ -110,7 +111,8 @@ async function runCommand(cluster: Cluster, args: readonly string[]): Promise<Ou
 }
 
 async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<Right>> {
-  // The API server checks access to a Namespace inside that same namespace, so both fields have its name.
+  // The API server treats a request for the Namespace `shop` as a request in the namespace `shop`.
+  // So that review sets both `name` and `namespace`.
   const attributes: readonly (readonly [Right, object])[] = [
     [
       'create reloadrequests',

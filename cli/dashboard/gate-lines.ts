@@ -12,8 +12,9 @@ import { parseServiceHost, createServiceProxy } from '../cluster/proxy.ts';
 import { readDecimal } from '../../crds/decimal.ts';
 
 /**
- * The chart of a metrics gate, from shortly before the rollout. Of several series, each point has the highest value if the gate has `max`,
- * else the lowest.
+ * The chart of a metrics gate, starting shortly before the rollout. If the query returns several
+ * series, each point is the worst of their values: the highest if the gate has `max`, and otherwise
+ * the lowest.
  */
 export type GateLine = {
   readonly min: number | null;

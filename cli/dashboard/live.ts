@@ -146,9 +146,12 @@ function watchFailure(store: Pick<Store<unknown>, 'health'>): string | null {
 
 type PolicyPods = { readonly policy: ReloadPolicy; readonly pods: readonly Pod[] };
 
-/** Each log costs one request, so many pods are read in turns. */
+/** The limit on concurrent log requests, and the size of a normal batch. */
 const MAX_LOGS_AT_ONCE = 50;
-/** Outdated logs are read without a pause. The page is updated after each batch of this size. */
+/**
+ * A batch grows up to this size if many logs are outdated (see `listDueLogs`). The page is updated
+ * between batches.
+ */
 const MAX_OUTDATED_LOGS = 1000;
 
 type CachedReport = {
@@ -166,8 +169,9 @@ function keyOf(policy: ReloadPolicy, pod: Pod): string {
 }
 
 /**
- * The logs to read for one policy. A log is outdated if the rollout has moved on since the last
- * read, and the pod did not run the target revision then.
+ * The sidecar logs to read for one policy. Logs that have probably changed are marked as outdated,
+ * and are read first: the rollout has moved on since the last read, and the pod did not run the
+ * target revision then.
  */
 function listDueLogs({ policy, pods }: PolicyPods, cache: ReadonlyMap<string, CachedReport>) {
   // No log is needed if the pods have no sidecar, or if the status says that all pods run stable.
@@ -192,7 +196,10 @@ function listDueLogs({ policy, pods }: PolicyPods, cache: ReadonlyMap<string, Ca
   });
 }
 
-/** A cache of the pods' reports. */
+/**
+ * Caches which revision each pod runs. The CLI learns that from the sidecar's log, at the cost of
+ * one request per pod, so a large fleet is refreshed in batches.
+ */
 function createReportCache(kube: Kube) {
   let cache = new Map<string, CachedReport>();
   let turn = 0;

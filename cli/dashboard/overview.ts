@@ -29,6 +29,7 @@ export type Overview = {
   readonly clusters: readonly Column[];
 };
 
+/** Builds the table. Policies and clusters are each sorted by their most urgent cell. */
 export function overviewOf(contexts: readonly ContextPolicies[]): Overview {
   const clusters = contexts.map(({ context, failing, policies }) => ({
     context,
@@ -54,7 +55,7 @@ export function overviewOf(contexts: readonly ContextPolicies[]): Overview {
 
 function cellOf({ metadata, spec, status = {} }: ReloadPolicy): Cell {
   const change = spec.change ?? null;
-  // The phase of an older generation is the verdict on another change.
+  // Until the operator has seen this generation, the phase still describes the previous change.
   if (status.phase === undefined || status.observedGeneration !== metadata.generation)
     return {
       phase: 'Progressing',

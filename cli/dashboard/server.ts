@@ -9,6 +9,7 @@ import { extname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describeError } from '../terminal/outcome.ts';
 
+/** The data endpoints behind one page: the dashboard of one cluster, or the overview of several. */
 export type Site = {
   /** The GET handlers, by path. */
   readonly answers: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
@@ -18,7 +19,10 @@ export type Site = {
   readonly stream?: (write: Write, signal: AbortSignal) => Promise<void>;
 };
 
-/** The site for the context of the kubeconfig that the page names, which may be empty. */
+/**
+ * Picks the site for the kubeconfig context in the request's `x-context` header, which may be
+ * empty.
+ */
 export type SiteOf = (context: string) => Site;
 
 /** `files` are the texts of the static files by name, such as `page.css`. They have no data of the cluster, so they need no token. */

@@ -21,7 +21,10 @@ const MAX_LEASE_DURATIONS = 3;
 const INSTALL_HINT =
   'run make install in a checkout of Fleet Reload, as docs/operations/install.md describes';
 
-/** Checks everything that a rollout needs. `operatorNamespace` is the operator's namespace. Without it, the operator is searched. */
+/**
+ * Checks everything that a rollout needs. Without `operatorNamespace`, the operator is looked for
+ * in all namespaces.
+ */
 export async function checkInstallation(
   cluster: Cluster,
   operatorNamespace?: string,

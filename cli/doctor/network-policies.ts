@@ -65,7 +65,10 @@ export async function checkNetworkPolicies(
   }
 }
 
-/** A user who may not read the operator's namespace gets the labels that each installation has. */
+/**
+ * Reads the labels of the operator's Namespace and pods. If the user may not read them, falls back
+ * to the labels that every installation has.
+ */
 async function readOperator(cluster: Cluster, namespace: string): Promise<Destination> {
   const found = await getNamespace(cluster, namespace).catch(nullIf('Forbidden'));
   const pods = await cluster.kube
@@ -156,7 +159,10 @@ function allowsPeer({ to = [] }: EgressRule, destination: Destination): boolean 
   );
 }
 
-/** If all sidecars are connected, the cluster may enforce no policies, or allow the traffic in another way. */
+/**
+ * A missing rule fails the check only if some sidecars are disconnected (`isCutOff`). Otherwise the
+ * cluster may not enforce NetworkPolicies, or may allow the traffic in another way.
+ */
 export function describeMissingRules(
   missing: readonly NetworkPolicy[],
   isCutOff: boolean,

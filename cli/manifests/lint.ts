@@ -82,7 +82,11 @@ function countWarnings({ length }: readonly string[]): string {
 
 type Probed = { readonly readinessProbe?: { readonly httpGet?: { readonly path?: string } } };
 
-/** A reloaded app needs `handle.verify`. A replaced pod always runs the edit, so it needs a gate that sees more than its probe. */
+/**
+ * Warns if a bad edit could go unnoticed. An app that reloads may ignore the new files, so it needs
+ * `handle.verify` or a gate. A replaced pod always runs the edit, but still needs a gate that
+ * checks more than its readiness probe does.
+ */
 function findWeakChecks(
   policy: ReloadPolicy,
   templates: readonly PodTemplateRef[],

@@ -58,6 +58,7 @@ export function parseManifests(text: string): readonly Manifest[] {
 /** The document's text, changed to the wanted value. Comments and the order of fields are kept. An unchanged document stays byte for byte. */
 export function editDocument({ document, text, value }: Manifest, wanted: unknown): string {
   if (isDeepStrictEqual(value, wanted)) return text;
+  // A document that was written as JSON stays JSON.
   const start = /^---\s+/.exec(text)?.[0] ?? '';
   if (parseJson(text.slice(start.length)) !== undefined)
     return `${start}${JSON.stringify(wanted, null, 2)}\n`;
@@ -135,6 +136,7 @@ function changeMap(document: Document, node: YAMLMap, wanted: PlainObject): void
 
 /** If the length stays, items are matched by position. Otherwise containers, volumes and mounts are matched by name. */
 function changeList(document: Document, node: YAMLSeq, wanted: readonly unknown[]): void {
+  // Matched items are removed from this list, so the next item by position is always at index 0.
   const unmatchedItems = [...node.items];
   const [first] = unmatchedItems;
   const matchByPosition = unmatchedItems.length === wanted.length;

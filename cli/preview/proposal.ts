@@ -1,4 +1,8 @@
-/** The input of `kubectl reload plan`: the proposed policy and sources, the stable content to compare with, and the checker's verdict. */
+/**
+ * Reads the input of `kubectl reload plan`: the proposed policy and sources, and the stable content
+ * to compare them with. For `--check`, it also runs the checker, a Job with the policy's
+ * `preflight.command`.
+ */
 
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -64,7 +68,7 @@ export async function readProposal(cluster: Cluster, args: ProposalArguments): P
   return { policy, policyInCluster, edits };
 }
 
-/** Each policy has the fields of its class in the cluster. */
+/** Parses the policies among the objects, and adds the fields that each inherits from its class. */
 async function policiesAmong(
   objects: readonly LocatedObject[],
   { kube }: Cluster,
@@ -279,6 +283,8 @@ export async function runChecker(
       throw new Error(`the check has no result after ${MAX_WAIT_MS / 60_000} minutes`);
     return verdict.kind === 'failed' ? verdict.message : null;
   } catch (error) {
+    // A Job that the API server rejects counts as a failed check. A missing right to create Jobs is
+    // rethrown: it is the user who lacks it, while `refusalIn` would blame the operator.
     const refusal = error instanceof KubeError && !isJobForbidden(error) ? refusalIn(error) : null;
     if (refusal === null) throw error;
     return refusal;

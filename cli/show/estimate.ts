@@ -68,6 +68,7 @@ function waveOverheads(
   const records = status?.waves ?? [];
   return records.flatMap(({ upTo, openTime, passTime }, i) => {
     const bakeMs = waves.find((wave) => String(wave.upTo) === upTo)?.bakeMs;
+    // A wave stays open until the next one is approved, so its time would include that wait.
     if (passTime === undefined || bakeMs === undefined || records[i + 1]?.approvedBy !== undefined)
       return [];
     return [{ upTo, ms: Math.max(0, Date.parse(passTime) - Date.parse(openTime) - bakeMs) }];

@@ -186,9 +186,10 @@ function numbersBetween(a: number, b: number): readonly number[] {
 const MAX_MISSING = 100;
 
 /**
- * Whether the history limit explains a missing Reload. The operator keeps the newest Reloads of each outcome. The outcome of the missing
- * one is unknown, so any outcome with enough newer Reloads counts. The lowest limit since then applies, because a higher limit brings no
- * Reload back.
+ * Whether `revisionHistoryLimit` explains a missing Reload. The limit applies to each outcome: with
+ * a limit of 3, the operator keeps 3 Succeeded Reloads, 3 RolledBack ones, and so on. The outcome
+ * of the missing Reload is unknown, so 3 newer Reloads of any one outcome explain it. If the limit
+ * has changed since, the lowest value applies, because raising it restores nothing.
  */
 function isRemovedByLimit(number: number, records: readonly AuditRecord[], limit: number): boolean {
   const newer = records.filter(({ rollout, outcome }) => rollout > number && outcome !== undefined);

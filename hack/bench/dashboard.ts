@@ -26,6 +26,8 @@ export async function dashboardBench(): Promise<Findings> {
     await makePods(namespace, names, { app: 'web' });
     await kube.create(policies, sidecarPolicy('web', {}));
     await kube.patch(`${policies}/web/status`, { status: rolling }, 'merge');
+    // The same pods are measured twice: under a policy that reloads them, where the dashboard reads
+    // each sidecar's log, and under one that replaces them, where it should read no log.
     const reloaded = await openPage(kube, namespace, size);
     await kube.patch(
       `${policies}/web`,

@@ -1,4 +1,8 @@
-/** What one round of the gate `errors` costs the operator and the API server, for 10 pods. */
+/**
+ * Benchmarks the gate `errors`, which counts errors in the logs and the metrics page of each pod.
+ * For one round over 10 pods, it measures the CPU time of parsing synthetic input, and calculates
+ * the log traffic through the API server. It needs no cluster.
+ */
 
 import { MAX_LOG_BYTES, parseLog } from '../../lib/gates/errors/pods/log-lines.ts';
 import { sampleLog } from '../../lib/gates/errors/samples/sample-log.ts';

@@ -1,3 +1,8 @@
+/**
+ * Benchmarks ExternalConfigs, which copy config from another server into a ConfigMap. The servers
+ * run on the host, and the operator and the app run in a real cluster.
+ */
+
 import { createHmac } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -125,6 +130,7 @@ async function startGit(cluster: BenchCluster, hostIp: string): Promise<External
   };
   const change: Change = async (version) => {
     commit(textOf(version));
+    // Announce the push with a signed webhook, as GitHub would.
     await fetch(`http://${webhookServiceIp}/look/${NAMESPACE}/shop`, {
       method: 'POST',
       headers,
@@ -160,6 +166,7 @@ function manifests(from: object): string {
   const spec = {
     from,
     to: { configMap: { name: 'shop-config' } },
+    // Polling is effectively off, so only a watch or the webhook can deliver the change.
     refresh: '24h',
     refreshOn: [{ webhook: { secret: { name: 'hook' } } }],
   };

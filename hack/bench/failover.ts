@@ -87,7 +87,8 @@ async function runRounds(
 
 async function measureHotReload(fleet: Fleet, version: string): Promise<Round | null> {
   await fleet.operator.settle();
-  // `whole` waits until every pod is Ready and connected to the leader.
+  // `whole` waits until every pod is Ready and connected to the leader. `told` returns how often
+  // each pod's app has reloaded.
   await fleet.whole(PODS);
   const reloadsBefore = fleet.told();
   const rollout = (fleet.status().rollout ?? 0) + 1;
@@ -120,6 +121,7 @@ async function measureRestart(
     (status) => status.rollout === rollout + 1 && status.outcome !== undefined,
   );
   await fleet.whole(PODS);
+  // `seen` has every pod that has ever existed. The rollout should add exactly PODS new ones.
   const twice = fleet.seen().size - podsSeenBefore - PODS;
   return fleet.status().outcome === 'Succeeded' ? { ...times, twice } : null;
 }

@@ -142,7 +142,8 @@ export async function store(
       const body = JSON.stringify({ key: base64(key), value: base64(JSON.stringify(object)) });
       return `url = http://127.0.0.1:2379/v3/kv/put\nfail\ndata = ${body}\n`;
     });
-    // etcd listens only inside the node's network.
+    // etcd listens only inside the node's network, so `cluster in` runs curl there. One curl
+    // process reads a whole batch of requests from stdin, in the format of its config file.
     const curl = promisify(execFile)('test/cluster/cluster', [
       'in',
       'curl',

@@ -93,10 +93,12 @@ export function startFakeSidecar(
     watch.assigned();
     epoch = frame.epoch;
     trying = null;
+    // `content` is the digest of the files. A repeated assignment gets the same answer again.
     if (frame.content === running?.content) return sendAck(frame, applied(running), null);
     if (frame.content === refused?.assign.content && frame.attempt === refused.assign.attempt)
       return sendAck(frame, refusal(refused), null);
     trying = { assign: frame, missing: frame.files.reduce((sum, { bytes }) => sum + bytes, 0) };
+    // No download is needed if the files are still there, are empty, or came with the assignment.
     if (frame.content === previous?.content || trying.missing === 0 || frame.enclosed !== undefined)
       return finishAfterDelay(frame);
     const want: Want = {

@@ -5,7 +5,11 @@ import type { Cluster } from '../../test/support/cluster.ts';
 /** The cluster of one benchmark. `after` registers a cleanup. Cleanups run when the benchmark ends or throws, the last one first. */
 export type BenchCluster = Cluster & { readonly after: (cleanup: () => unknown) => void };
 
-/** The result of a benchmark. `broken` lists the documented limits that a count exceeded. Times vary by machine, so they are not checked. */
+/**
+ * The result of a benchmark. `broken` has a message for each documented limit that was exceeded,
+ * and makes the run fail. Only counts are checked, such as API writes, because times vary by
+ * machine.
+ */
 export type Findings = { readonly tables: readonly Table[]; readonly broken: readonly string[] };
 
 /** `description` describes how the values were measured. */

@@ -9,6 +9,7 @@ import { type Dial, type Range, startFakeSidecar } from './fake-sidecar.ts';
 export type CrowdCommand =
   | { readonly kind: 'dial'; readonly dials: readonly Dial[]; readonly ackDelayMs: Range }
   | { readonly kind: 'count' }
+  /** Simulates the operator's Service losing or regaining its endpoint. Without one, dials fail. */
   | { readonly kind: 'endpoint'; readonly isPresent: boolean }
   /** Resets all counts except `connected`. */
   | { readonly kind: 'begin anew' };
@@ -96,7 +97,11 @@ function monotonicMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-/** The operator limits dials from one address. So the sidecars use one loopback address for each simulated node. */
+/**
+ * The operator rate-limits connections by source address. So this patches `tls.connect` to use a
+ * new loopback address for every PODS_PER_NODE connections, as if they came from many nodes. The
+ * PID is part of the address, to keep the child processes apart.
+ */
 function spreadSourceAddresses(): void {
   const dial: (options: object) => tls.TLSSocket = tls.connect;
   let dialled = process.pid;
@@ -104,12 +109,13 @@ function spreadSourceAddresses(): void {
     const node = Math.floor(dialled++ / PODS_PER_NODE);
     return `127.${1 + (process.pid % 250)}.${1 + (Math.floor(node / 250) % 250)}.${1 + (node % 250)}`;
   };
-  // All sidecars trust the same CA, and a context for each dial would double the CPU that this process takes from the operator.
+  // All sidecars trust the same CA, so they share one TLS context. A context for each dial would
+  // double the CPU use of this process, which competes with the operator for cores.
   let secureContext: tls.SecureContext | undefined;
   tls.connect = ((options: tls.ConnectionOptions) => {
     secureContext ??= tls.createSecureContext(options);
     return dial({ ...options, secureContext, localAddress: address() });
   }) as typeof tls.connect;
-  // The sidecar imports `connect` by its name.
+  // The sidecar uses a named import of `connect`, which sees the patch only after this call.
   syncBuiltinESMExports();
 }

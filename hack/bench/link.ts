@@ -28,12 +28,12 @@ export async function linkBench(): Promise<Findings> {
     await cluster.close();
   }
   const description = `Each fake sidecar has its own TLS session and pod-bound token. Rollouts are medians of ${ROUNDS}. The targets are for 10,000.`;
-  const hasSignalled = [...measured.values()]
+  const hasReloadedAfterRestart = [...measured.values()]
     .flat()
     .some(([what, , value]) => what === RELOADS_AFTER_RESTART && value > 0);
   return {
     tables: [{ title: 'Link', description, ...bySize(measured) }],
-    broken: hasSignalled ? ['a restart of the operator signalled pods'] : [],
+    broken: hasReloadedAfterRestart ? ['a restart of the operator signalled pods'] : [],
   };
 }
 
@@ -80,6 +80,7 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
     });
   }
 
+  // Restart the operator. All sidecars have to reconnect, and none may reload its app (`fired`).
   crowd.setEndpoint(false);
   await stop();
   crowd.resetCounts();
@@ -93,6 +94,7 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
   crowd.close();
   await next.stop();
   return [
+    // Each row has a label, a target, and the measured value.
     ['memory a session, KB', '60', ((connectedMb - unconnectedMb) * 1000) / size],
     ['RSS, MB', '', connectedMb],
     ['at rest, % of a core', '2.5', restingShare * 100],

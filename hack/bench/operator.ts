@@ -1,4 +1,7 @@
-/** Starts the operator for a benchmark, and reads its requests from the API server's audit log. */
+/**
+ * Starts the operator as a local process for a benchmark, and reads its requests from the API
+ * server's audit log.
+ */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -29,7 +32,10 @@ const ACCOUNT = 'fleet-reload';
 const OPERATOR_USER = `system:serviceaccount:${NAMESPACE}:${ACCOUNT}`;
 /** The flags of the image's entrypoint. */
 const IMAGE_FLAGS = ['--disable-sigusr1', ...OPERATOR_FLAGS];
-/** Mounts the ServiceAccount's files at their path in a pod, in a private mount namespace. A kubeconfig would cost 50 MB more. */
+/**
+ * Puts the ServiceAccount's files where a pod has them, in a private mount namespace, so the
+ * operator uses in-cluster credentials. Loading a kubeconfig would add 50 MB to its memory.
+ */
 const POD_SETUP_SCRIPT = [
   'mount -t tmpfs tmpfs /run',
   'mkdir -p /run/secrets/kubernetes.io',

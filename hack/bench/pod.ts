@@ -1,3 +1,8 @@
+/**
+ * The benchmark `sidecar`: what the sidecar costs each pod. It needs no cluster. The real sidecar
+ * and a small app run as local processes, and a fake operator sends the assignments.
+ */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -23,7 +28,7 @@ export async function podBench(): Promise<Findings> {
   const program = join(FOLDER, 'sidecar.cjs');
   writeFileSync(program, await bundle('sidecar/main.ts', 'cjs'));
   const rounds: Round[] = [];
-  for (let i = 0; i < ROUNDS; i++) rounds.push(await oneRound(program));
+  for (let i = 0; i < ROUNDS; i++) rounds.push(await measureRound(program));
   const medianOf = (pick: (round: Round) => number) => median(rounds.map(pick));
   const rows: readonly (readonly [string, string, string])[] = [
     [
@@ -55,7 +60,7 @@ type Round = Readonly<
   Record<'startMb' | 'reloadedMb' | 'quietMb' | 'idleCpuMs' | 'reloadCpuMs', number>
 >;
 
-async function oneRound(program: string): Promise<Round> {
+async function measureRound(program: string): Promise<Round> {
   const pod = await aPod(['configmaps/web'], [...SIDECAR_FLAGS, program]);
   // Ping like the operator does. A sidecar reconnects if it gets no ping.
   const pings = setInterval(
@@ -73,11 +78,11 @@ async function oneRound(program: string): Promise<Round> {
     const pid = sidecar.process.pid ?? 0;
     await pod.operator.next('hello');
     // The app does not run yet, so the port does not matter.
-    await reload(pod, 0, handleOf(1));
+    await reload(pod, 0, httpHandle(1));
     await sidecar.startup();
     app = spawn(process.execPath, appArguments, { stdio: ['ignore', 'pipe', 'inherit'] });
     const [port] = (await once(app.stdout, 'data')) as [Buffer];
-    const handle = handleOf(Number(port.toString()));
+    const handle = httpHandle(Number(port.toString()));
     const startMb = privateMb(pid);
     const before = threadsCpuMs(pid);
     for (let n = 1; n <= RELOADS; n++) await reload(pod, n, handle);
@@ -109,7 +114,7 @@ async function reload({ operator }: Pod, n: number, handle: Handle): Promise<voi
   if (outcome.kind !== 'applied') throw new Error(`reload ${n}: ${outcome.message}`);
 }
 
-function handleOf(port: number): Handle {
+function httpHandle(port: number): Handle {
   const equals = { source: 'configmaps/web', key: 'app.conf' } as const;
   const verify = { kind: 'http', port, path: '/version', jsonPath: null, equals } as const;
   return { kind: 'http', port, path: '/-/reload', method: 'POST', headers: [], verify };

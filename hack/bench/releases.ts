@@ -18,7 +18,10 @@ import { operatorsRequests } from './operator.ts';
 
 const PODS = Number(process.env.PODS ?? 20);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
-/** The gate `errors` reads logs for twice the bake and 90 s. Its last round may start up to 10 s later. */
+/**
+ * The wait before requests are counted. The gate `errors` keeps reading logs for twice the bake
+ * plus 90 s, and its last round may start up to 10 s later.
+ */
 const SETTLE_MS = 110_000;
 const REST_MS = 30_000;
 const CHANGES = {
@@ -84,6 +87,11 @@ async function timeRelease(fleet: ReleasedFleet, values: Record<string, string>)
   return seconds;
 }
 
+/**
+ * Holds two releases, and counts the operator's requests for them during REST_MS. One release is
+ * waiting for an approval. The other has failed the HTTP gate of ORDERS, which rejects the config
+ * `wrong`.
+ */
 async function countRequestsWhileHeld(cluster: Cluster): Promise<number> {
   const count = () =>
     operatorsRequests().filter(({ namespace }) => namespace.startsWith('bench-held')).length;
@@ -102,6 +110,7 @@ async function countRequestsWhileHeld(cluster: Cluster): Promise<number> {
   for (const fleet of [waiting, refused])
     await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
   await waiting.awaitsApproval();
+  // Wait until both pods are serving version v1 with config 1 again.
   await refused.isRefused(...all(2, 'v1 1'));
   await sleep(SETTLE_MS);
   const before = count();

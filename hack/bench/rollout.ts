@@ -1,3 +1,8 @@
+/**
+ * Benchmarks how long a rollout takes with real pods: by hot reload, by our replacement of pods,
+ * and by `kubectl rollout restart` as the baseline.
+ */
+
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator } from '../../test/support/operator.ts';
 import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
@@ -12,6 +17,7 @@ export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
   await installOperator(cluster);
   const createFleet = async (namespace: string, handle: object) => {
     const policy = { handle, waves: [{ upTo: '100%', bake: '0s' }] };
+    // `filesAlone`: the app takes no environment variables from its config, so it can hot reload.
     const fleet = await createStartingFleet(
       namespace,
       { replicas: PODS, policy, filesAlone: true },
@@ -47,7 +53,7 @@ export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
   };
 }
 
-/** Returns seconds. */
+/** Edits the config, and returns the seconds until the rollout has succeeded. */
 async function rollOut(fleet: StartingFleet, version: string): Promise<number> {
   const { rollout = 0 } = fleet.status();
   const start = performance.now();
@@ -69,6 +75,7 @@ async function restartByHand({ namespace, whole }: StartingFleet): Promise<numbe
   await kubectl(['rollout', 'restart', 'deployment/web', '-n', namespace]);
   await kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, '--timeout=5m']);
   const seconds = (performance.now() - start) / 1000;
+  // Before the next round, wait until there are exactly PODS pods, all of them Ready.
   await whole(PODS);
   return seconds;
 }

@@ -32,7 +32,9 @@ const SIZES = (process.env.WORKLOADS ?? '500 5000').split(' ').map(Number);
 const WORKLOADS_PER_NAMESPACE = 50;
 const REPLICAS = 10;
 const EDITS = 100;
-/** Edits overlap, because each one waits 2 s for a pod template. */
+/**
+ * The edits overlap, because the operator holds each for 2 s in case a new pod template follows.
+ */
 const BETWEEN_EDITS_MS = 200;
 const IDLE_MS = 60_000;
 const SYSTEM = 'fleet-reload-system';
@@ -44,7 +46,7 @@ export async function scaleBench(): Promise<Findings> {
   const cluster = await createCluster();
   const measured = new Map<string, readonly Figure[]>();
   try {
-    // The operator replaces no pod while the webhook is away.
+    // The operator replaces no pods while the webhook is down, so fake a Ready webhook pod.
     await makePods(SYSTEM, ['webhook'], { 'app.kubernetes.io/name': 'fleet-reload-webhook' });
     for (const size of SIZES) {
       await grow(cluster.kube, size);
@@ -138,6 +140,7 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
   await untilIdle(standby.pid);
   await standby.stop();
   return [
+    // Each row has a label, a target, and the measured value.
     ['from the start until ready, s', '', leader.syncMs / 1000],
     ['CPU from the start until idle, s', '', startCpuMs / 1000],
     ['RSS at rest, MB', '500', restMb],
@@ -167,12 +170,12 @@ const nameOf = (workload: number) => `app-${`${workload}`.padStart(5, '0')}`;
 
 /** Adds workloads until there are `size`. The operator generates their policies. */
 async function grow(kube: Kube, size: number): Promise<void> {
-  const isThere = async (workload: number) =>
+  const workloadExists = async (workload: number) =>
     (await kube.get(
       `/api/v1/namespaces/${namespaceOf(workload)}/pods/${nameOf(workload)}-${HASH}-0`,
     )) !== null;
   let first = 0;
-  while (first < size && (await isThere(first))) first += WORKLOADS_PER_NAMESPACE;
+  while (first < size && (await workloadExists(first))) first += WORKLOADS_PER_NAMESPACE;
   const workloads = Array.from({ length: Math.max(0, size - first) }, (_, i) => first + i);
   if (workloads.length === 0) return;
   await mapConcurrently([...new Set(workloads.map(namespaceOf))], async (namespace) => {

@@ -1,4 +1,8 @@
-/** Benchmarks the shape that real sites have: many workloads in one namespace that read the same ConfigMap. */
+/**
+ * Benchmarks many workloads in one namespace that read the same ConfigMap. The cost per workload
+ * should not grow with their number, and a bad edit should reach only one canary in total, not one
+ * in each workload.
+ */
 
 import { loadavg } from 'node:os';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -22,7 +26,7 @@ const REPLICAS = 3;
 const RUN = 'shared';
 const BAD_PODS = 'pods that got a bad edit';
 
-type Site = BenchCluster & {
+type BenchContext = BenchCluster & {
   readonly leaderPid: number;
   readonly listPods: Awaited<ReturnType<typeof followApps>>;
 };
@@ -37,10 +41,10 @@ export async function sharedBench(cluster: BenchCluster): Promise<Findings> {
   await createImageLoader()('v0');
   await createNamespace(cluster, RUN, {});
   const listPods = await followApps(cluster, RUN, []);
-  const site = { ...cluster, listPods, leaderPid: pidOf(operator.leader(), 'operator') };
+  const context = { ...cluster, listPods, leaderPid: pidOf(operator.leader(), 'operator') };
 
   const measured = new Map<string, readonly Figure[]>();
-  for (const size of SIZES) measured.set(`${size} workloads`, await measure(site, size));
+  for (const size of SIZES) measured.set(`${size} workloads`, await measure(context, size));
   const description = `Deployments of ${REPLICAS} pods with the default class, a good edit, and an edit that crashes the app.`;
   const hasSpread = [...measured.values()]
     .flat()
@@ -51,10 +55,10 @@ export async function sharedBench(cluster: BenchCluster): Promise<Findings> {
   };
 }
 
-async function measure(site: Site, size: number): Promise<readonly Figure[]> {
-  const { kube, follow, listPods, leaderPid } = site;
+async function measure(context: BenchContext, size: number): Promise<readonly Figure[]> {
+  const { kube, follow, listPods, leaderPid } = context;
   const namespace = `${RUN}-${size}`;
-  await createNamespace(site, namespace, { [PROTECT_LABEL]: 'true' });
+  await createNamespace(context, namespace, { [PROTECT_LABEL]: 'true' });
   const policies = await follow<ReloadPolicy>(pathIn(POLICIES, namespace));
   const write = (value: string) =>
     apply(kube, manifest('v1', 'ConfigMap', CONFIG_NAME, { data: { value } }), namespace);
@@ -101,6 +105,7 @@ async function createNamespace(
 
 /** An app that reads the ConfigMap into its environment, and crashes on a bad value. */
 function deployment(namespace: string, name: string): Manifest {
+  // The pod spec comes from the twin suite, which describes an app in a one-line "story".
   const [commit] = beginHistory(parseStory('reads=env bad=crash :'));
   const labels = { app: name, [RUN_LABEL]: RUN };
   const spec = podSpec(commit, { run: RUN, namespace, isSham: true });

@@ -1,3 +1,8 @@
+/**
+ * Starts and controls a "crowd" of fake sidecars for the benchmarks `link` and `writes`. Each child
+ * process runs link-sidecars.ts, and this file adds up their counts.
+ */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { Count, CrowdCommand } from './link-sidecars.ts';
@@ -20,7 +25,10 @@ export type Crowd = {
 /** A session takes about 60 KB in Node, and a process may have at most 20,000 open files. */
 const SESSIONS_PER_PROCESS = 2_500;
 
-/** Starts a sidecar for each dial, and waits until all are connected. */
+/**
+ * Starts a sidecar for each `Dial` (the operator's address and one pod's credentials), and waits
+ * until all are connected.
+ */
 export async function connectCrowd(dials: readonly Dial[], ackDelayMs: Range): Promise<Crowd> {
   const processes: ChildProcess[] = [];
   const send = (child: ChildProcess, command: CrowdCommand) => void child.send(command);

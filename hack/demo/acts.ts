@@ -227,12 +227,15 @@ function commonPromises(facts: Facts, version: string): Promises {
 }
 
 /**
- * The demo's first act, with the label alone: a `helm upgrade` with a mistake, of a chart with the usual checksum annotation.
- * Returns the policy's message and the promises when the upgrade has been rolled back.
+ * The demo's first act. It needs no handwritten policy, only the label
+ * `fleetreload.dev/protect=true` on the Namespace. It runs `helm upgrade` with a typo in the
+ * config, on a chart with the usual checksum annotation. Returns the policy's message and the
+ * promises once the upgrade has been rolled back.
  */
 export async function releaseBadly(
   signal: AbortSignal,
 ): Promise<{ readonly message: string; readonly promises: Promises }> {
+  // Collects a line `POD REVISION` for each pod, including those that the rollback deletes.
   const seenPods = new Set<string>();
   const watch = [
     '--watch',

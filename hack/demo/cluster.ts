@@ -78,7 +78,10 @@ export async function podUrls(app: string): Promise<readonly string[]> {
   });
 }
 
-/** Installs the operator, the nginx pods and the plain pods. Throws if they do not become ready. */
+/**
+ * Installs the operator and three apps: `web` (nginx with the sidecar), `checkout` (a Helm chart),
+ * and `plain` (an ordinary ConfigMap mount, for contrast). Throws if they do not become ready.
+ */
 export async function install(signal: AbortSignal): Promise<void> {
   if (IMAGES) await startProxy(signal);
   const images = IMAGES ? imageValues(IMAGES.operator, IMAGES.sidecar) : [];

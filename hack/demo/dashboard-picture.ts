@@ -32,6 +32,7 @@ try {
       signal: ended.signal,
     });
     const { page } = await openTab(browser, url, { colorScheme, reducedMotion: 'reduce' });
+    // Wait for the action buttons (`.deeds`), the diff and the state of every pod.
     for (const part of ['.deeds', '.diff', last]) await page.locator(part).waitFor();
     await page.locator('.legend .unknown').waitFor({ state: 'detached' });
     // With 256 colours the file has a third of the size.

@@ -89,6 +89,8 @@ export async function apply(file: string): Promise<Applied> {
     '-o',
     'jsonpath={.metadata.resourceVersion}',
   ]);
+  // With -v=6, kubectl logs each response. A line starts like `I1102 10:42:00.123456`: the month,
+  // the day and the time, but no year.
   const answers = stderr.split('\n').filter((line) => /verb="PATCH".* status="200 OK"/.test(line));
   const time = /^I(\d\d)(\d\d) ([\d:.]+) /.exec(answers.at(-1) ?? '');
   if (!time)

@@ -147,7 +147,10 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   Left: 'Run `kubectl delete rp POLICY`.',
 };
 
-/** The codes that come from a look at the pods. Their messages are not in the table of reasons. */
+/**
+ * Advice for the codes that describe the pods outside of a rollout. These codes (see
+ * lib/model/verdict.ts) have no message in lib/model/reasons.ts.
+ */
 export const ADVICE_ON_PODS: Readonly<
   Record<Exclude<(typeof FINDINGS)[number], ReasonCode> | 'Protected', string>
 > = {

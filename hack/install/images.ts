@@ -35,7 +35,7 @@ export function deliverImage(
   const ref = `${repository}:${tag}`;
   machine.run(engine, 'tag', localRef(name), ref);
   if (destination.kind === 'registry') {
-    // Docker has this setting in its daemon.
+    // Docker has no --tls-verify flag for a push: insecure registries are set in its daemon.
     const skipsTls = machine.env['INSECURE'] === '1' && engine !== 'docker';
     const advice = `Check REGISTRY, and log in: ${engine} login ${registry.split('/')[0]}\nFor a registry without TLS, Podman and Buildah need INSECURE=1.`;
     runOrAdvise(machine, advice, engine, 'push', ...(skipsTls ? ['--tls-verify=false'] : []), ref);
@@ -47,7 +47,10 @@ export function deliverImage(
   return { repository, tag };
 }
 
-/** Helm's arguments for these images. A digest from an earlier install would win over the tag. */
+/**
+ * Helm's arguments for these images. The digest is cleared, because one from an earlier install
+ * would override the tag.
+ */
 export function imageValues(operator: ImageRef, sidecar: ImageRef): readonly string[] {
   return Object.entries({ image: operator, 'sidecar.image': sidecar }).map(
     ([key, { repository, tag }]) =>

@@ -1,4 +1,7 @@
-/** How `make install`, `make images` and `make demo` use the user's machine. Tests replace it. */
+/**
+ * The interface through which `make install`, `make images` and `make demo` run commands and talk
+ * to the user. Tests replace it with testing/a-machine.ts.
+ */
 
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -53,8 +56,8 @@ export async function runOnThisMachine(
   main: (machine: Machine) => void | Promise<void>,
 ): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'fleet-reload-'));
-  // Ctrl-C also reaches the running command. That command fails, and `main` can then clean up.
-  // SIGTERM may reach only this process, so it has to end it.
+  // Ignore Ctrl-C and hangups. They also reach the running command, which fails, so `main` can
+  // clean up. SIGTERM is not ignored, because it may be sent to this process alone.
   for (const signal of ['SIGINT', 'SIGHUP']) process.on(signal, () => {});
   try {
     await main({

@@ -19,7 +19,10 @@ export type Target = {
   readonly destination: Destination;
 };
 
-/** Later commands use this cluster, even if the user switches the context in another terminal. */
+/**
+ * Inspects the cluster of the current context. Later commands stay on this cluster, even if the
+ * user switches the context in another terminal.
+ */
 export function selectTarget(machine: Machine): Target {
   if (!machine.succeeds('kubectl', 'config', 'current-context'))
     throw new SetupError(
@@ -54,7 +57,10 @@ export function registryOf({ env }: Machine): Destination | null {
   return name ? { kind: 'registry', name } : null;
 }
 
-/** The first file in KUBECONFIG that names a current context wins. */
+/**
+ * Prepends a file to KUBECONFIG that sets only `current-context`. kubectl takes that field from the
+ * first file that has it, so a later `kubectl config use-context` has no effect.
+ */
 function pinContext({ env, folder }: Machine, context: string): void {
   const file = join(folder, 'context');
   const config = { apiVersion: 'v1', kind: 'Config', 'current-context': context };

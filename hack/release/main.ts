@@ -210,6 +210,10 @@ function runStep(what: string, program: string, ...args: readonly string[]): voi
   run(join(ROOT, program), ...args);
 }
 
+/**
+ * base.sh and plugin.sh list the packages that they downloaded in packages.tsv. A row has the name,
+ * version and SHA-256. plugin.sh puts the platform before them.
+ */
 function readPackageRows(folder: string): readonly (readonly string[])[] {
   const lines = readFileSync(join(folder, 'packages.tsv'), 'utf8').trim().split('\n');
   return lines.map((line) => line.split('\t'));

@@ -1,6 +1,10 @@
 /**
- * Runs the demo of docs/guides/models.md on real Triton servers, and exits with 1 if a promise is broken.
- * It needs KUBECONFIG, KUBECTL, HELM, a cluster with our images, and Triton's folder. `make demo-model` provides them.
+ * Runs the demo of docs/guides/models.md: one good and three bad versions of a machine learning
+ * model roll out to real Triton inference servers. Each step checks promises, such as "no request
+ * failed". The exit code is 1 if one is broken.
+ *
+ * It needs KUBECONFIG, KUBECTL, HELM, a cluster with our images, and Triton's folder as its
+ * argument. `make demo-model` provides them.
  */
 
 import { styleText } from 'node:util';
@@ -42,6 +46,7 @@ await runAsMain((signal) => runDemo(process.argv[2] ?? '', signal));
 /** Returns true if every promise was kept. */
 async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boolean> {
   const startedAt = Date.now();
+  // The address at which pods reach the host.
   const address = machine();
   const host = await startHost(address, signal);
   await install(tritonFolder, address, host);

@@ -1,6 +1,9 @@
 /**
- * What the model demo needs: the ConfigMap with `model.json`, its policy, the Triton servers, and a host for the models' files.
- * Triton is mounted from this machine.
+ * The manifests and the file server of the model demo in main.ts. A ConfigMap holds only a
+ * "pointer": the file `model.json`, with the URLs and checksums of one version of the model. The
+ * sidecars download the files from the server that `startHost` starts.
+ *
+ * The demo has no image for the Triton inference server: its pods mount Triton from the host.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';
