@@ -1,3 +1,5 @@
+/** Reads the repository's Markdown files, for tests that check or run the documentation. */
+
 import { globSync, readFileSync } from 'node:fs';
 
 /** Every page that we write, by its path: README.md, those of docs/, and those beside the code. */

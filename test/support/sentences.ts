@@ -1,4 +1,7 @@
-/** Finds the messages in source code, and matches them against quoted messages. */
+/**
+ * Finds the messages in source code, so that test/docs-troubleshooting.test.ts can match them
+ * against the messages that the docs quote.
+ */
 
 /**
  * Extracts the string literals of three or more words, with `…` for each placeholder. Skips

@@ -12,7 +12,10 @@ import { kubectl } from './kubectl.ts';
 import { installOperator, type Operator } from './operator.ts';
 import { keepWords } from './said.ts';
 
-/** What a story gets. The story creates the namespace, usually with `createFleet`. It is deleted after the story, as is each `NAMESPACE-…`. */
+/**
+ * The fixtures of a story. `namespace` is only a name: the story creates the namespace itself,
+ * usually with `createFleet`. It is deleted afterwards, along with any named `<namespace>-…`.
+ */
 export type Stage = {
   readonly namespace: string;
   readonly cluster: Cluster;

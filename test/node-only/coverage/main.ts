@@ -1,7 +1,9 @@
 /**
- * Says how many real pods a policy can manage: `managed 165 of 171`, and what the others lack.
+ * Prints how many pod templates of real Helm charts a policy can manage, such as
+ * `managed 165 of 171`, and why it cannot manage the others.
  *
- *     node test/node-only/coverage/main.ts [FILE]     FILE has shapes as test/node-only/coverage/pods.json has them, which is the default
+ * Usage: `node test/node-only/coverage/main.ts [FILE]`. The default file is pods.json in this
+ * folder, and any other file needs the same format.
  */
 
 import { readFileSync } from 'node:fs';

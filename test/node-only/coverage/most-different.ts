@@ -1,3 +1,8 @@
+/**
+ * Chooses a varied sample of pod templates ("shapes") from real Helm charts.
+ * test/on-cluster/e2e/real-shapes.test.ts runs that sample on a cluster.
+ */
+
 import type { Container, Volume } from '../../../lib/kube/pod-spec.ts';
 import type { Shape } from './coverage.ts';
 

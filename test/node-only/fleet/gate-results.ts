@@ -1,3 +1,7 @@
+/**
+ * Gives the in-memory fleet fake gate measurements, which the planner sees in the next reconcile.
+ */
+
 import type { Gate, Measurement } from '../../../lib/model/situation.ts';
 import type { Fleet } from './fleet.ts';
 
@@ -13,7 +17,11 @@ export function recordMeasurement(fleet: Fleet, gate: string, measurement: Measu
   fleet.measured = { rollout, wave, since, measurements };
 }
 
-/** Measures each gate once, if the last plan asks for it. A query gives 1, or `wrongValue` if a pod of the canary `isWrong`. */
+/**
+ * Measures each gate once, if the last plan asks for measurements. `isWrong` says which canary pods
+ * are faulty. If any is, the gates report a failure, and a metrics query returns `wrongValue`
+ * instead of 1.
+ */
 export function measureGates(
   fleet: Fleet,
   isWrong: (uid: string) => boolean = () => false,

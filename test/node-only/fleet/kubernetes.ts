@@ -1,4 +1,8 @@
-/** The workload's controller, our webhook and the kubelet, as far as the planner can notice them. */
+/**
+ * A fake Kubernetes for the in-memory fleet: the workload's controller, our webhook and the
+ * kubelet. It models only what the planner can observe. replaced-pods.ts runs it once in each
+ * simulated second, and tests inject faults through `Cluster` and `App` in settings.ts.
+ */
 
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { type Template, templateName } from '../../../lib/kube/templates.ts';
@@ -6,7 +10,7 @@ import { pinnedName } from '../../../lib/sources/revisions.ts';
 import type { Fleet } from './fleet.ts';
 
 /** Kubernetes writes times in whole seconds. */
-const toStamp = (at: number) => Math.floor(at / 1000) * 1000;
+const toWholeSeconds = (at: number) => Math.floor(at / 1000) * 1000;
 
 /** Removes terminating pods, adds delayed ones, and runs the workload's controller once. */
 export async function runControllers(fleet: Fleet): Promise<void> {
@@ -66,7 +70,10 @@ async function runDeployment(fleet: Fleet): Promise<void> {
   }
 }
 
-/** Writes a set's size through our webhook, which bounds it. */
+/**
+ * Resizes a ReplicaSet, and clamps the size to the set's bound as our webhook would. The operator
+ * passes `changes` to replace the bound in the same write, or `{}` to remove it.
+ */
 export function writeSet(
   fleet: Fleet,
   name: string,
@@ -91,7 +98,10 @@ export function writeSet(
   });
 }
 
-/** One sync of the Deployment's controller, in the order of pkg/controller/deployment. Like that one, it counts a bounded write as done. */
+/**
+ * One sync of the Deployment controller, in the order of Kubernetes' pkg/controller/deployment.
+ * Like the real controller, it treats a resize as done even if the webhook has clamped it.
+ */
 function syncDeployment(fleet: Fleet): void {
   const { templates, workload } = fleet;
   const { wanted, surge, unavailable, ownPace } = workload;
@@ -140,7 +150,10 @@ function syncDeployment(fleet: Fleet): void {
   }
 }
 
-/** The webhook pins the new pod to the revision that the real `slots` gives it. */
+/**
+ * Creates a pod of the template with the hash `spec`. Like the webhook, it pins the pod to the
+ * revision that the operator's real slot code chooses.
+ */
 async function makePod(fleet: Fleet, spec: string): Promise<void> {
   const { cluster, controller, workload, slots, secret, now } = fleet;
   const uid = `web-${++controller.made}`;
@@ -166,8 +179,8 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     labels: { app: 'web' },
     phase: 'Pending',
     terminating: false,
-    bornAt: toStamp(now + cluster.serverAheadMs),
-    unreadySince: toStamp(now + cluster.nodesAheadMs),
+    bornAt: toWholeSeconds(now + cluster.serverAheadMs),
+    unreadySince: toWholeSeconds(now + cluster.nodesAheadMs),
     node: null,
     ip: null,
     owner: workload.owner,
@@ -191,7 +204,7 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
 export function runKubelet(fleet: Fleet): void {
   fleet.pods = fleet.pods.map((before) => {
     if (before.lostAt !== undefined) return before;
-    const pod = runPod(fleet, before, toStamp(fleet.now + fleet.cluster.nodesAheadMs));
+    const pod = runPod(fleet, before, toWholeSeconds(fleet.now + fleet.cluster.nodesAheadMs));
     const { uid, begunAt, readySince, containers } = pod;
     if (begunAt === undefined) return pod;
     if (before.begunAt === undefined) fleet.startedOn.set(uid, fleet.textOf(pod));

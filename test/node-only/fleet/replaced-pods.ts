@@ -1,6 +1,10 @@
 /**
- * Pods that the operator replaces, seen through its real observing code. With `hasRestartOn` they also have sidecars,
- * which reload app.conf at once. Then only a change of listen.conf replaces pods.
+ * The in-memory fleet's driver for pods that the operator replaces. It builds the planner's input
+ * from the fake pods of kubernetes.ts with the operator's real code, and applies each plan to them.
+ *
+ * A pod's config is a text such as `good 1, port 80`. The first part is app.conf, and the optional
+ * second part is listen.conf. With `hasRestartOn`, the pods also have sidecars, which reload
+ * app.conf at once. Then only a change of listen.conf replaces pods.
  */
 
 import assert from 'node:assert/strict';
@@ -71,12 +75,13 @@ function reconcileIfDue(fleet: Fleet): void {
   const inputs = watchedInputs(fleet);
   const isTimerDue = fleet.now >= (fleet.last?.wakeAt ?? Number.POSITIVE_INFINITY);
   if (!isTimerDue && isSameData(inputs, fleet.reconciledInputs)) {
-    // The next comparison then finds the very same objects.
+    // Keep the newer objects, so that the next comparison can succeed quickly by identity.
     fleet.reconciledInputs = inputs;
     return;
   }
   const { news } = fleet.reconcile();
-  // The ack of a sidecar starts another reconcile.
+  // `news` are the assignments that were sent. Their acks would start another reconcile, so the
+  // inputs count as reconciled only if there were none.
   if (news.length === 0) fleet.reconciledInputs = inputs;
 }
 

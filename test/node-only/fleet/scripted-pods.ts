@@ -1,4 +1,8 @@
-/** Pods with sidecars that do only what a test tells them. The scenarios run on these. */
+/**
+ * The in-memory fleet's driver for pods with sidecars. A reconcile only stores an assignment in the
+ * pod's `asked` field. The test then answers for the sidecar, with `apply` or `refuse`. The
+ * scenarios use these pods.
+ */
 
 import type {
   Assignment,
@@ -21,6 +25,7 @@ export function aFleet(size: number, policy: Policy = aPolicy()): Fleet {
   return fleet;
 }
 
+/** Adds a Ready pod that runs stable. */
 export function join(fleet: Fleet, name: string, changes: Partial<TargetPod> = {}): void {
   fleet.scriptedPods.set(name, {
     uid: name,
@@ -47,6 +52,7 @@ export function change(fleet: Fleet, name: string, changes: Partial<TargetPod>):
   if (pod) fleet.scriptedPods.set(name, { ...pod, ...changes });
 }
 
+/** The connected pods that have not answered their assignment yet. */
 export function askedPods(fleet: Fleet): TargetPod[] {
   return [...fleet.scriptedPods.values()].filter(
     ({ asked, link }) => asked !== null && link.kind === 'connected',

@@ -1,3 +1,5 @@
+/** The defaults of the in-memory fleet (see fleet.ts), and the faults that a test can inject. */
+
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import { type Template, templateName } from '../../../lib/kube/templates.ts';
 import type { Policy } from '../../../lib/model/situation.ts';
@@ -43,6 +45,10 @@ export function aWorkload(kind: WorkloadKind, wanted: number): Workload {
   };
 }
 
+/**
+ * `hash` names the pod spec, and optionally an annotation after `#`. So `v1#a` has the same pod
+ * spec as `v1`, and `v1#restarted` is the result of `kubectl rollout restart`.
+ */
 export function aTemplate(owner: WorkloadId, hash: string, number: number): Template {
   const [spec = '', annotation] = hash.split('#');
   const restart = annotation === 'restarted' && { restartedAt: 'now' };
@@ -85,7 +91,10 @@ export class Cluster {
   maxPods = Number.POSITIVE_INFINITY;
 }
 
-/** How the app behaves in `kubernetes.ts`. It also ends on config that says `bad`, and never gets Ready on config that says `slow`. */
+/**
+ * How the app behaves in `kubernetes.ts`. Regardless of these fields, it crashes on config that
+ * contains `bad`, and never becomes Ready on config that contains `slow`.
+ */
 export class App {
   /** Whether the app runs with that config and that Secret. */
   fits = (_text: string, _secret: string | null): boolean => true;
@@ -95,11 +104,12 @@ export class App {
   readonly stuck = new Set<string>();
   /** By the name of a pod: it is Ready only on config that has this text. */
   readonly needs = new Map<string, string>();
-  /** How often the app ends before it runs. */
+  /** How many times the app crashes before it starts successfully. */
   failedStarts = 0;
   /** From the start of the container until it is Ready. */
   startsInMs = 0;
-  /** False: something that all pods need is down, such as a database. They are not Ready, and with `endsAlone` they end. */
+  /** False while a shared dependency is down, such as a database. The pods are then unready. */
   dependency = true;
+  /** The app also crashes while the dependency is down. */
   endsAlone = false;
 }

@@ -1,3 +1,5 @@
+/** Produces the tracing spans of an in-memory rollout, for spans.test.ts and the demo's picture. */
+
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import {
   rolloutSpans,
@@ -9,9 +11,10 @@ import type { Fleet } from './fleet.ts';
 import { measureGates } from './gate-results.ts';
 import { apply, askedPods, refuse } from './scripted-pods.ts';
 
-type Happenings = {
+type TraceOptions = {
   /** Why the pod refuses its assignment, or undefined if it applies it. */
   readonly refusalOf?: (pod: TargetPod, second: number) => string | undefined;
+  /** Called before each reconcile, so that the caller can change the fleet. */
   readonly happen?: (second: number) => void;
 };
 
@@ -24,7 +27,7 @@ const POLICY = { uid: 'u', namespace: 'shop', name: 'web' };
 export function trace(
   fleet: Fleet,
   seconds: number,
-  { refusalOf = () => undefined, happen = () => {} }: Happenings = {},
+  { refusalOf = () => undefined, happen = () => {} }: TraceOptions = {},
 ): readonly Span[] {
   const spans: Span[] = [];
   let stage: Stage | null = null;

@@ -1,9 +1,12 @@
 import fc from 'fast-check';
 
-/* Frames that are nearly right: a good one, changed in a few places as JSON, then in a few bytes. */
+/**
+ * Generates almost valid protocol frames for the fuzz tests. It takes a valid frame, mutates a few
+ * JSON fields, and then corrupts a few of the serialized bytes.
+ */
 
 /** Unusual values to put in a field. */
-const odd = fc.constantFrom<unknown>(
+const unusualValue = fc.constantFrom<unknown>(
   null,
   true,
   -1,
@@ -26,14 +29,14 @@ const odd = fc.constantFrom<unknown>(
   { toString: 1, constructor: null },
 );
 
-type Change =
+type FieldMutation =
   | { readonly do: 'set'; readonly at: number; readonly to: unknown }
   | { readonly do: 'remove' | 'double'; readonly at: number }
   | { readonly do: 'add'; readonly at: number; readonly key: string; readonly to: unknown };
 
 const at = fc.nat(1_000);
-const aChange: fc.Arbitrary<Change> = fc.oneof(
-  { weight: 4, arbitrary: fc.record({ do: fc.constant('set' as const), at, to: odd }) },
+const aFieldMutation: fc.Arbitrary<FieldMutation> = fc.oneof(
+  { weight: 4, arbitrary: fc.record({ do: fc.constant('set' as const), at, to: unusualValue }) },
   {
     weight: 2,
     arbitrary: fc.record({ do: fc.constantFrom('remove' as const, 'double' as const), at }),
@@ -44,17 +47,17 @@ const aChange: fc.Arbitrary<Change> = fc.oneof(
       do: fc.constant('add' as const),
       at,
       key: fc.constantFrom('__proto__', 'constructor', 'type', 'x'),
-      to: odd,
+      to: unusualValue,
     }),
   },
 );
 
-type Cut = {
+type ByteMutation = {
   readonly how: 'flip' | 'insert' | 'remove' | 'cut' | 'repeat';
   readonly at: number;
   readonly byte: number;
 };
-const aCut: fc.Arbitrary<Cut> = fc.record({
+const aByteMutation: fc.Arbitrary<ByteMutation> = fc.record({
   how: fc.constantFrom('flip', 'insert', 'remove', 'cut', 'repeat'),
   at: fc.nat(100_000),
   byte: fc.nat(255),
@@ -67,13 +70,15 @@ export function nearly(frame: fc.Arbitrary<object>): fc.Arbitrary<Buffer> {
       { weight: 3, arbitrary: fc.constant<T[]>([]) },
       { weight: 2, arbitrary: fc.array(arbitrary, { minLength: 1, maxLength: 3 }) },
     );
-  return fc.tuple(frame, few(aChange), few(aCut)).map(([good, changes, cuts]) => {
-    const json = JSON.stringify(changes.reduce(changed, structuredClone(good)));
-    return cuts.reduce(corrupt, Buffer.from(json));
-  });
+  return fc
+    .tuple(frame, few(aFieldMutation), few(aByteMutation))
+    .map(([good, changes, byteMutations]) => {
+      const json = JSON.stringify(changes.reduce(mutateField, structuredClone(good)));
+      return byteMutations.reduce(corrupt, Buffer.from(json));
+    });
 }
 
-export function corrupt(bytes: Buffer, { how, at: place, byte }: Cut): Buffer {
+export function corrupt(bytes: Buffer, { how, at: place, byte }: ByteMutation): Buffer {
   const i = bytes.length === 0 ? 0 : place % bytes.length;
   const [head, tail] = [bytes.subarray(0, i), bytes.subarray(i)];
   switch (how) {
@@ -91,11 +96,11 @@ export function corrupt(bytes: Buffer, { how, at: place, byte }: Cut): Buffer {
 }
 
 export const aCorruption: fc.Arbitrary<(bytes: Buffer) => Buffer> = fc
-  .array(aCut, { minLength: 1, maxLength: 4 })
-  .map((cuts) => (bytes: Buffer) => cuts.reduce(corrupt, bytes));
+  .array(aByteMutation, { minLength: 1, maxLength: 4 })
+  .map((byteMutations) => (bytes: Buffer) => byteMutations.reduce(corrupt, bytes));
 
 /** Applies one mutation. `change.at` is an index into all fields of the frame, at any depth. */
-function changed(frame: object, change: Change): object {
+function mutateField(frame: object, change: FieldMutation): object {
   const places: [holder: Record<string, unknown>, key: string][] = [];
   const visit = (holder: object) => {
     for (const key of Object.keys(holder)) {

@@ -1,4 +1,7 @@
-/** `make outages`: plays each outage on twenty pods in memory, and says what the operator said. */
+/**
+ * `make outages`: simulates each real outage of outages.ts on twenty pods in memory. It prints
+ * whether the bad edit was stopped, and the policy's final status message.
+ */
 
 import { OUTAGES } from './outages.ts';
 import { sayDefault, sayRemedy, tell } from './told.ts';

@@ -1,3 +1,5 @@
+/** Simulates the bad edit behind a real outage of outages.ts, and counts the pods it reaches. */
+
 import { parse } from 'yaml';
 import { ReloadPolicySpec } from '../../../crds/reload-policy.ts';
 import { toPlannerPolicy } from '../../../lib/policy/planned-policy.ts';
@@ -9,7 +11,11 @@ import { aFleet, apply, askedPods, change, type Fleet, measureGates } from '../f
 /** What the edit does to a pod that has run it for `afterMinutes`. */
 export type Harm = {
   readonly afterMinutes: number;
-  /** `crashes`: containers end. `serves badly`: probes stay green, no request fails, and only a gate that the user wrote can see it. */
+  /**
+   * - `crashes`: the container exits.
+   * - `fails requests`: probes pass but requests fail, which the default gate `errors` detects.
+   * - `serves badly`: probes and requests succeed, so only a user's own gate can detect it.
+   */
   readonly kind: 'crashes' | 'fails requests' | 'serves badly';
   /** The value that a metrics gate measures once the harm has begun. */
   readonly measured?: number;
@@ -39,6 +45,7 @@ export function play({ before, after, harm }: Edit, settings = ''): Played {
     ...parse(settings),
   });
   const policy = toPlannerPolicy(spec);
+  // The fake gate `errors` reports any harmed pod, so keep it only if requests really fail.
   const gates = policy.gates.filter(
     ({ kind }) => kind !== 'errors' || harm?.kind === 'fails requests',
   );

@@ -1,4 +1,8 @@
-/** Random actions and gate results for the simulations on test/node-only/fleet, and the promises about them. These are checked after each reconcile. */
+/**
+ * Adds random user actions, such as pause or abort, and random gate results to the simulations in
+ * restarts.test.ts and releases.test.ts. After each reconcile, it checks the invariants
+ * ("promises") about them. Numbers such as I10 refer to docs/design/promises.md.
+ */
 
 import assert from 'node:assert/strict';
 import type {
@@ -51,9 +55,10 @@ type Action = (typeof ACTIONS)[number];
 /** A reconcile takes up one action or request before it judges the wave, so a failed gate may wait for a few of them. */
 const MAX_RECONCILES_AFTER_FAILURE = 8;
 
-/** How often the stories came to each state, such as `abort accepted`. */
+/** How often the simulation has reached each state, such as `abort accepted`. */
 export type Reached = Map<string, number>;
 
+/** Fails if the random runs never reached one of these states, which would leave it untested. */
 export function assertReached(reached: Reached, states: readonly string[]): void {
   const missed = states.filter((state) => !reached.has(state));
   assert.deepEqual(
@@ -63,7 +68,10 @@ export function assertReached(reached: Reached, states: readonly string[]): void
   );
 }
 
-/** Gives the fleet's policy a gate. Then it adds a person, gate results and promises to the fleet's `check` and `checkPlan`. */
+/**
+ * Gives the policy a random gate, and extends two hooks of the fleet. `check` then plays the user
+ * and the gate in each second, and `checkPlan` asserts the promises after each reconcile.
+ */
 export function playActionsAndGates(
   fleet: Fleet,
   random: Random,
@@ -73,7 +81,7 @@ export function playActionsAndGates(
   const { check, checkPlan } = fleet;
   const onFailure = random.chance(0.4) ? 'Pause' : 'Rollback';
   fleet.policy = { ...fleet.policy, gates: [random.pick(GATES)], onFailure, deadlineMs: 90_000 };
-  const isComparing = fleet.policy.gates[0]?.kind === 'errors';
+  const usesErrorsGate = fleet.policy.gates[0]?.kind === 'errors';
   const stables = new Set<Revision>();
   /** Aborted revisions for which nobody has asked a retry since. */
   const aborted = new Set<Revision>();
@@ -123,7 +131,8 @@ export function playActionsAndGates(
 
   fleet.check = () => {
     check();
-    // A second without a reconcile counts as one, or a planner that sleeps would pass.
+    // Also count each second without a reconcile. Otherwise a planner that ignores the failure and
+    // never wakes up again would stay below the limit.
     if (ignoredAt !== null && ignoredAt < fleet.now) countIgnoredFailure();
     const { progress } = fleet;
     if (progress === null) return;
@@ -132,7 +141,7 @@ export function playActionsAndGates(
       // The person does only what the status asks for (I14).
       if (hasReason(progress, 'RolloutPaused')) act('resume');
       if (hasReason(progress, 'AwaitingApproval')) act('approve');
-      // A detached pod serves in place of a canary that does not.
+      // Leave out detached pods, because one may be serving in place of a broken canary.
       const attached = fleet.serving.filter(({ isDetached }) => !isDetached);
       const arePodsWell =
         attached.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
@@ -146,7 +155,7 @@ export function playActionsAndGates(
     if (result !== 'no answer') {
       isLastResultPass = result === 'pass';
       measureGates(fleet, () => !isLastResultPass);
-    } else if (isComparing) {
+    } else if (usesErrorsGate) {
       // This gate always reports. An app without logs and counters passes, as documented.
       isLastResultPass = true;
       recordMeasurement(fleet, 'errors', {
@@ -242,22 +251,24 @@ export function playActionsAndGates(
       before.waves.some(({ passedAt }) => passedAt !== null) &&
       (!isMeasured || isLastResultPass);
     const endsWave = isForward && opened > 0 && needsGate && !isCutShort;
-    // A comparison needs a bake, which a cure skips, and a pod without the candidate.
-    // It also needs a canary that serves. A promotion may have forgiven that none does.
+    // The gate `errors` cannot compare pods in three cases:
+    // - Bakes are skipped, because stable is failing and the canary is not (`isCure`).
+    // - No canary is serving, and a promotion has accepted that failure (`forgiven`).
+    // - All pods run the candidate.
     const hasNoCanary =
       after.forgiven > 0 &&
       !fleet.serving.some((pod) => fleet.revisionOf(pod) === before.candidate);
     const cannotCompare =
-      isComparing && (after.isCure || hasNoCanary || isOnAllPods(situation, before));
+      usesErrorsGate && (after.isCure || hasNoCanary || isOnAllPods(situation, before));
     // A wave that adds no pod continues the bake, whose pods were compared already.
     const reachOf = (wave: number) =>
       countReached(before.waves[wave]?.upTo ?? 0, fleet.workload.wanted);
     const addsNoPod = measuredWave !== null && reachOf(before.wave) <= reachOf(measuredWave);
-    const wasCompared = isComparing && addsNoPod && isLastResultPass;
+    const wasCompared = usesErrorsGate && addsNoPod && isLastResultPass;
     const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare || wasCompared;
     if (endsWave)
       promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
-    if (endsWave && isComparing && !cannotCompare)
+    if (endsWave && usesErrorsGate && !cannotCompare)
       promise(
         situation.now - situation.leaderSince >= Math.min(...policy.waves.map((it) => it.bakeMs)),
         'a new leader compares the pods for a whole bake',
@@ -322,7 +333,10 @@ function describeStep(
   return { before, after, isSameRollout, opened, newWave, isPromoted, isForward, measuredWave };
 }
 
-/** The next template came when only the candidate served, so no further pod gets it. */
+/**
+ * The rollout succeeded early, because a newer template arrived when all serving pods already ran
+ * the candidate. See operator/plan/steps/early-success.ts.
+ */
 function isEndedByTemplate(fleet: Fleet, before: Progress, after: Progress): boolean {
   const { name, since = 0 } = fleet.templates.at(-1) ?? {};
   const isInRollout = before.releases.some(
@@ -332,7 +346,10 @@ function isEndedByTemplate(fleet: Fleet, before: Progress, after: Progress): boo
   return hasNextTemplate && hasSucceededOnAllPods(fleet, before, after);
 }
 
-/** Superseding a complete release would start its old pod spec again. */
+/**
+ * A release that had reached all pods succeeded early, because another edit arrived. Superseding it
+ * instead would have started the old pod spec again.
+ */
 function isReleaseEndedByEdit(fleet: Fleet, before: Progress, after: Progress): boolean {
   const hasNewSpec = before.candidateSpecs !== before.stableSpecs;
   const hasNextEdit = fleet.contents.get(before.candidate ?? '')?.text !== fleet.text;

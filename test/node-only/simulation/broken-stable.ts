@@ -1,3 +1,5 @@
+/** Checks that broken config does not become stable, in restarts.test.ts and releases.test.ts. */
+
 import type { Fleet } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 

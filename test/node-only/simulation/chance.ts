@@ -1,6 +1,7 @@
 /**
- * Generates the random lines of a story, which happenings.ts plays. A line is either a step that is
- * due anyway (see due.ts), or a disturbance from outside, such as an edit or a crash.
+ * Generates the random lines of a story, which is one run of the sidecar simulation. A line is
+ * either a step that is due anyway (see due.ts), or a disturbance from outside, such as an edit or
+ * a crash. happenings.ts defines the verbs, and executes the lines.
  */
 
 import { TABLES } from './api.ts';

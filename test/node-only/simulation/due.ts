@@ -1,5 +1,11 @@
 /**
- * Finds the steps that operators, sidecars and kubelets are ready to take without outside input.
+ * Finds the steps that the simulated operators, sidecars and kubelets are ready to take without
+ * outside input. Each step is a line that happenings.ts can execute. The less obvious verbs are:
+ * - `pass`: an operator reconciles.
+ * - `answer`: the API server completes an operator's write.
+ * - `show`: a watch delivers an event.
+ * - `hear`, `listen`: a frame reaches the operator, or the sidecar.
+ * - `dial`, `revive`: a sidecar connects, or restarts.
  */
 
 import { isBehind } from './watches.ts';

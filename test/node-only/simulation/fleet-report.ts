@@ -1,4 +1,7 @@
-/** What a simulation on test/node-only/fleet prints when a promise is broken. */
+/**
+ * Asserts invariants ("promises") in the simulations that use test/node-only/fleet. A failure
+ * includes the end of the log, and the state of the workload and of each pod.
+ */
 
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Fleet } from '../fleet/index.ts';

@@ -1,3 +1,8 @@
+/**
+ * Fake gates for the sidecar simulation. A measurement stays pending until the story, which is the
+ * script of one run, gives it a result with a line such as `measure leader health fails`.
+ */
+
 import type { GatesSpec } from '../../../crds/gates/gates.ts';
 import type { Gate as MeasuredGate, Outcome } from '../../../lib/gates/gate.ts';
 import { mapGates } from '../../../lib/gates/table.ts';

@@ -1,6 +1,7 @@
 /**
- * The verbs of a story. A line is a verb and its arguments, such as `kill pod-1 now`. Operators are
- * named `leader` and `old`, which is a deposed leader that is still running.
+ * Executes the lines of a story, which is one run of the sidecar simulation (see story.ts). A line
+ * is a verb and its arguments, such as `kill pod-1 now`. Operators are named `leader` and `old`,
+ * which is a deposed leader that is still running.
  */
 
 import { setImmediate as settle } from 'node:timers/promises';
@@ -160,6 +161,7 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
       if (operator) reconcileOnce(context, operator);
       return await settle();
     case 'answer':
+      // The API server completes the operator's oldest pending write.
       operator?.calls.shift()?.end(argument as Answer);
       return await settle();
     case 'measure': {
@@ -171,6 +173,7 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
       if (operator) collect(context, operator);
       return await settle();
     case 'show':
+      // One of the operator's watches delivers events.
       return operator ? show(context, operator, argument as Table, words[3] ?? '') : undefined;
     case 'notice':
       // The old leader learns that it has lost the Lease, possibly in the middle of a reconcile.

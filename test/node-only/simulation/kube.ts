@@ -1,3 +1,8 @@
+/**
+ * A fake Kubernetes client for the sidecar simulation, backed by the tables in api.ts. It reports
+ * each write to `context.promises`, which checks the invariants: see promises/hooks.ts.
+ */
+
 import { isDeepStrictEqual } from 'node:util';
 import { Reload } from '../../../crds/reload.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';

@@ -1,4 +1,7 @@
-/** A new version may have migrated the data, so only a rollback may start the old one again. */
+/**
+ * An invariant of releases.test.ts: once a release has replaced all pods, no older pod spec starts
+ * again, except in a rollback. That matters because the new version may have migrated the data.
+ */
 
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
@@ -8,28 +11,31 @@ import { judgeGates } from '../../../operator/plan/steps/measured-gates.ts';
 import type { Fleet } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 
-/** Returns a check for after each second. */
+/** Returns a check to run after each simulated second. */
 export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
   const specOf = (pod: Pod) =>
     fleet.templates.find(({ name }) => name === templateOfPod(pod))?.spec;
-  /** The pod specs that were applied since a release was last complete. Null after a failure. */
-  let allowed: Set<string | undefined> | null = null;
+  /**
+   * The pod specs that may run: that of the last complete release, and those applied since. Null
+   * allows any spec, which is the case at first and after a failure.
+   */
+  let allowedSpecs: Set<string | undefined> | null = null;
   const { checkPlan } = fleet;
   fleet.checkPlan = (situation, plan, pods) => {
     checkPlan(situation, plan, pods);
     // The next change may supersede a failure within the same second.
     const hasFailed = hasUnfinishedFailure(plan.progress) || supersedesFailingGate(situation, plan);
-    if (hasFailed) allowed = null;
+    if (hasFailed) allowedSpecs = null;
   };
   return () => {
     const { pods, serving, workload, progress, templates } = fleet;
     const newest = templates.at(-1)?.spec;
     const isFull = workload.wanted > 0 && serving.length === workload.wanted;
     const isComplete = isFull && pods.every((pod) => specOf(pod) === newest);
-    if (isComplete && !isUnproved(progress)) allowed = new Set();
-    if (hasUnfinishedFailure(progress)) allowed = null;
-    allowed?.add(newest);
-    const revived = pods.filter((pod) => allowed?.has(specOf(pod)) === false);
+    if (isComplete && !isUnproved(progress)) allowedSpecs = new Set();
+    if (hasUnfinishedFailure(progress)) allowedSpecs = null;
+    allowedSpecs?.add(newest);
+    const revived = pods.filter((pod) => allowedSpecs?.has(specOf(pod)) === false);
     promise(
       revived.length === 0,
       'old code starts after a complete release only for a rollback',
@@ -38,7 +44,10 @@ export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
   };
 }
 
-/** An only pod, or the pods of a promoted release, can all be new before any wave has passed. */
+/**
+ * Whether the active rollout has yet to pass a wave, or to open its last one. With one replica or
+ * after a promotion, all pods can be new even then, but the release does not count as complete.
+ */
 function isUnproved(progress: Fleet['progress']): boolean {
   if (progress?.candidate == null || progress.noWaves === 'GoingBack') return false;
   const { waves } = progress;

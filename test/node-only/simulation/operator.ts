@@ -222,8 +222,9 @@ export function show({ api }: Context, operator: Operator, table: Table, how: st
 }
 
 /**
- * A real watch goes back only if etcd is restored, and the leader must follow it then. So a watch that has shown the leader's last status repeats nothing
- * older than that.
+ * How many events a rewound watch may repeat. Once the watch has delivered the operator's last
+ * status write, it must not repeat an older version of the policy. In a real cluster that happens
+ * only after a restore of etcd, and then the leader has to accept the older status.
  */
 function countRepeatable(api: Context['api'], { watches, wrote }: Operator, table: Table): number {
   const max = 3;

@@ -1,6 +1,9 @@
 /**
- * Reach (I1) and availability (I15) in releases. Each function returns a check for after each
- * second. A check judges what changed in that second, so it also holds after a drain or a scaling.
+ * Two invariants of releases.test.ts: how many pods a change reaches (I1), and how many stay
+ * available (I15). The numbers refer to docs/design/promises.md.
+ *
+ * Each exported function returns a check to run after each simulated second. A check judges only
+ * the pods that changed in that second, so that a drain or a scaling does not count as our fault.
  */
 
 import type { Pod } from '../../../lib/kube/pods.ts';
@@ -24,9 +27,12 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     predecessors.update();
     const { progress, workload } = fleet;
     const changed = fleet.pods.filter((pod) => fleet.textOf(pod) !== before.get(pod.uid));
+    // These pods have just started. `live` is the text of a pod that has no revision yet.
     const booted = changed.filter(({ uid }) => (before.get(uid) ?? 'live') === 'live');
     before = textsByUid();
-    // A new pod spec never gets older content, and a StatefulSet cannot make pods of its old one.
+    // A StatefulSet creates pods only from its newest template, and a new pod spec never gets older
+    // content. So a pod that is created after a drain or a scale-up has to start on the candidate,
+    // even outside the wave. Such `forced` pods are exempt.
     const onNewSpec = booted.filter((pod) => isOnNewSpecOfStatefulSet(fleet, pod));
     const forced = onNewSpec.filter(
       (pod) => predecessors.of(pod) === undefined && fleet.revisionOf(pod) === progress?.candidate,
@@ -34,12 +40,13 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     const stable = fleet.contents.get(progress?.stable ?? '')?.text;
     const candidate = fleet.contents.get(progress?.candidate ?? '')?.text;
     const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted);
-    // Where nothing serves, all pods get the change at once, as without us.
+    // If no pod is serving, all pods may get the change at once, as without Fleet Reload.
     const noWaves = progress?.noWaves ?? progress?.releases.find((it) => !it.isPassed)?.noWaves;
     if (progress?.candidate == null) maySkipWaves = false;
     maySkipWaves ||= fleet.serving.length === 0 || isStableBroken(fleet);
     stableTexts.add(stable);
-    // Nothing holds the way back (I18), even to config that became stable at zero replicas.
+    // Going back to an earlier stable revision is never held (I18). That includes bad config, which
+    // can become stable at zero replicas.
     const goesBack = noWaves === 'GoingBack' && stableTexts.has(candidate);
     const skipsWaves = maySkipWaves && noWaves != null;
     for (const pod of changed) {
@@ -65,7 +72,8 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
       if (text === candidate && progress?.waves.at(-1)?.upTo !== '100%')
         promise(count <= reach, 'no pod gets the candidate beyond the open wave (I1)', text);
       const refusing = predecessorHadText ? count : withText.length;
-      // A promotion ignores a failure. Only a pod that is replaced still waits for the first one (I15).
+      // A promotion overrides a failure, so more pods may reload bad config. That does not apply to
+      // new pods: a second pod is replaced only after the first one is Ready (I15).
       const isOrderedByPerson =
         text === candidate && (goesBack || (isPromoted(fleet) && !booted.includes(pod)));
       if (text.startsWith('bad') && !isOrderedByPerson)
@@ -81,7 +89,10 @@ function isOnNewSpecOfStatefulSet({ workload, templates, progress }: Fleet, pod:
   return specOf(pod.templateHash) !== specOf(release.from);
 }
 
-/** The pod of the same name that a rollout has replaced. A pod has none after a drain or a scaling. */
+/**
+ * Finds each pod's predecessor: the pod of the same name that a rollout has replaced. A pod that
+ * was created after a drain or a scale-up has none.
+ */
 function trackPredecessors(fleet: Fleet) {
   const byName = new Map(fleet.pods.map((pod) => [pod.name, pod]));
   const bySuccessor = new Map<string, Pod>();
@@ -108,7 +119,8 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
   return () => {
     const { serving, workload, progress } = fleet;
     const lost = before.filter(({ uid }) => !serving.some((pod) => pod.uid === uid));
-    // A pod may get Ready after its ReplicaSet was lowered. It was not taken while Ready.
+    // Ignore a pod that became Ready after its ReplicaSet was scaled down. It was not Ready when
+    // its removal was decided.
     const wasServing = (pod: Pod) => before.some(({ uid }) => uid === pod.uid);
     before = serving.filter((pod) => wasServing(pod) || !isInShrinkingSet(fleet, pod));
 
@@ -116,12 +128,14 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
     const onCandidate = crashed.filter((pod) => fleet.revisionOf(pod) === progress?.candidate);
     checkReloads(onCandidate);
 
-    // A promotion may make config stable before it crashes. Nothing holds a person's way back (I18).
+    // `checkReloads` covers crashes on the candidate. Other crashes are exempt only after a user's
+    // action: a promotion can make bad config stable, and going back is never held (I18).
     const exempt = isPromoted(fleet) || isTakenBack(fleet) ? crashed : onCandidate;
     const taken = lost.filter((pod) => !fleet.drained.has(pod.uid) && !exempt.includes(pod));
-    // A reload that goes wrong costs its one pod, whatever the strategy allows.
+    // A failed reload takes one pod down, even if the strategy allows no unavailable pod.
     const allowed = workload.unavailable + Number(fleet.onlyReloads);
-    // A pod goes a second after its ReplicaSet was lowered. A scale-up in between comes too late.
+    // A pod is deleted one second after its ReplicaSet is scaled down. If the workload is scaled up
+    // in between, judge the removal by the earlier replica count.
     const wantedFor = ({ uid }: Pod) =>
       Math.min(workload.wanted, wantedAtRemoval.get(uid) ?? Infinity);
     promise(

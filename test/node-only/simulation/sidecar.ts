@@ -119,20 +119,20 @@ function loseStream(pod: Pod): void {
 }
 
 function receiveFile(context: Context, pod: Pod, piece: Uint8Array): void {
-  const flight = pod.sidecar?.inFlight;
-  if (flight?.work.kind !== 'receive') return;
+  const pending = pod.sidecar?.inFlight;
+  if (pending?.work.kind !== 'receive') return;
   context.promises.received(
     pod,
-    createHash('sha256').update(piece).digest('hex') === flight.work.missingFiles[0]?.sha256,
+    createHash('sha256').update(piece).digest('hex') === pending.work.missingFiles[0]?.sha256,
   );
   finishWork(pod, { kind: 'received' });
 }
 
 function finishWork(pod: Pod, result: WorkResult): void {
-  const flight = pod.sidecar?.inFlight;
-  if (!pod.sidecar || !flight) return;
+  const pending = pod.sidecar?.inFlight;
+  if (!pod.sidecar || !pending) return;
   pod.sidecar.inFlight = null;
-  pod.sidecar.driver.post({ kind: 'done', ticket: flight.ticket, result });
+  pod.sidecar.driver.post({ kind: 'done', ticket: pending.ticket, result });
 }
 
 function sendFrame({ stream }: Pod, frame: FromSidecar): void {

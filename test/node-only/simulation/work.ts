@@ -1,6 +1,7 @@
 /**
- * Fakes the work that a sidecar's driver orders: staging, receiving and swapping files, firing the
- * handle, and verifying the reload.
+ * Fakes the I/O of a sidecar in the simulation (see sidecar.ts): staging, receiving and swapping
+ * files, telling the app to reload (`fire`), and verifying the reload. The sidecar's real decision
+ * logic requests each piece of work, and gets its result.
  */
 
 import type { DiskRevision } from '../../../sidecar/state/journal.ts';
@@ -16,9 +17,9 @@ const POISON_MS = 4_000;
 
 /** The earliest time at which the work in progress can continue. Null if there is no work. */
 export function workDue(context: Context, { sidecar, app }: Pod): number | null {
-  const flight = sidecar?.inFlight;
-  if (!flight) return null;
-  const { work, since, answer } = flight;
+  const pending = sidecar?.inFlight;
+  if (!pending) return null;
+  const { work, since, answer } = pending;
   switch (work.kind) {
     case 'stage':
     case 'precheck':
@@ -35,11 +36,11 @@ export function workDue(context: Context, { sidecar, app }: Pod): number | null 
 
 /** Performs the work in progress, and returns its result. Null if it has not finished yet. */
 export function resultOf(context: Context, pod: Pod): WorkResult | null {
-  const flight = pod.sidecar?.inFlight;
+  const pending = pod.sidecar?.inFlight;
   const due = workDue(context, pod);
-  if (!flight || due === null || context.time.now() < due) return null;
+  if (!pending || due === null || context.time.now() < due) return null;
   const { disk, app } = pod;
-  const work = flight.work;
+  const work = pending.work;
   if ('assign' in work) disk.assign = work.assign;
   switch (work.kind) {
     case 'stage': {
@@ -63,7 +64,7 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
       return { kind: 'swapped' };
     case 'fire':
       if (isWatching(pod)) return { kind: 'fired', at: context.time.now() };
-      return fire(context, pod, flight);
+      return fire(context, pod, pending);
     case 'verify': {
       if (work.resumed && disk.inPlace !== work.onDisk.content)
         return { kind: 'failed', message: 'its files are not in place', appReached: false };
@@ -78,21 +79,21 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
 function fire(
   context: Context,
   pod: Pod,
-  flight: NonNullable<Sidecar['inFlight']>,
+  pending: NonNullable<Sidecar['inFlight']>,
 ): WorkResult | null {
   const { app } = pod;
-  if (flight.work.kind !== 'fire') return null;
-  const { assign } = flight.work;
+  if (pending.work.kind !== 'fire') return null;
+  const { assign } = pending.work;
   const hasVerify = assign.handle.verify !== null;
-  if (flight.answer === null) {
+  if (pending.answer === null) {
     if (!app.alive) return NO_PROCESS;
-    flight.answer = reloadApp(context, pod, assign);
+    pending.answer = reloadApp(context, pod, assign);
   }
-  if (hasVerify || flight.answer === 'takes') return { kind: 'fired', at: context.time.now() };
+  if (hasVerify || pending.answer === 'takes') return { kind: 'fired', at: context.time.now() };
   if (
-    flight.answer === 'hangs' &&
+    pending.answer === 'hangs' &&
     app.alive &&
-    context.time.now() < flight.since + flight.work.timeoutMs
+    context.time.now() < pending.since + pending.work.timeoutMs
   )
     return null;
   return { kind: 'failed', message: 'HTTP 500', appReached: true };

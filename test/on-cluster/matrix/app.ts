@@ -1,4 +1,7 @@
-/** The matrix's app. With the config `crashes` it ends after 8 s. With `errors` its probe stays green, and each order fails. */
+/**
+ * The app that the matrix tests deploy (see cells.ts). It serves its config value. With the value
+ * `crashes`, it exits after 8 s. With `errors`, it stays Ready but every request for /orders fails.
+ */
 
 import { readFileSync, writeFileSync, watch } from 'node:fs';
 import { createServer } from 'node:http';
@@ -11,7 +14,7 @@ function load(): void {
   const value = process.env['VALUE'] ?? readFileSync('/config/value', 'utf8');
   if (value === config) return;
   config = value;
-  // So the test knows the config of a container that has ended.
+  // The termination message tells the test which config a crashed container was running.
   writeFileSync('/dev/termination-log', config);
   clearTimeout(crash);
   if (config === 'crashes') crash = setTimeout(() => process.exit(1), 8_000);

@@ -1,4 +1,7 @@
-/** Polls one cell. Each poll also sends the orders by which the gate `errors` judges the pods. */
+/**
+ * Polls the policy and the pods of one test case of the matrix (a cell: see cells.ts). Each poll
+ * also sends requests to /orders, so that the gate `errors` has traffic to judge.
+ */
 
 import { get } from 'node:http';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';

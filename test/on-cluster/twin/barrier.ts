@@ -1,4 +1,8 @@
-/** Stories that share an outage wait for each other, so that it happens once for all of them. */
+/**
+ * Synchronizes the stories (test cases) of `make twin` that play at the same time. An outage, such
+ * as stopping the operator, affects the whole cluster. So the stories wait for each other, and the
+ * outage happens once for all of them.
+ */
 
 export type Barrier = {
   /** When all stories have come, one `effect` runs, and all get its result. */

@@ -1,4 +1,7 @@
-/** A check is one row of the result: a regression, a seed, or a story that somebody wrote. */
+/**
+ * Selects what `make twin` plays. A check is one story (test case), and one row in the results. It
+ * comes from regressions.ts, from a random seed, or from the command line.
+ */
 
 import { REGRESSIONS } from './regressions.ts';
 import { drawStory } from './story/draw.ts';
@@ -7,6 +10,7 @@ import { parseStory, type Story } from './story/story.ts';
 export type Check = {
   readonly name: string;
   readonly story: Story;
+  /** How many times the story is played. Several copies make a race more likely to show. */
   readonly copies: number;
   readonly isRegression: boolean;
 };

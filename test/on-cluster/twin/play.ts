@@ -1,4 +1,8 @@
-/** Plays one story in a protected namespace and in a plain one, and judges it. */
+/**
+ * Plays one story (test case) of `make twin`. It applies each step to the same workload in a
+ * protected namespace (`ours`) and in an unprotected one (`plain`), and judges the recorded
+ * samples. README.md explains the steps, and the "sham" pods that run without a kubelet.
+ */
 
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -33,7 +37,7 @@ export const UNPLAYED = 'unplayed';
 
 type Scene = Context & Cue & { readonly sides: readonly Side[]; readonly recording: Recording };
 
-/** The operator waits two seconds before it acts on a change, so a shorter calm means nothing. */
+/** A steady state must outlast the 2 s for which the operator waits before it acts on a change. */
 const STEADY_SECONDS = 4;
 /** Longer than the backoff of a sham pod, after which a crashing twin may recover. */
 const STUCK_SECONDS = 40;
@@ -93,7 +97,7 @@ async function takeStep(scene: Scene, step: Step): Promise<unknown> {
       return await actOnBoth(scene, step);
     case 'outage': {
       trace(`>>> ${step.text}`);
-      // The part counts as away while it goes, and while it comes back.
+      // Treat the component as down (0 replicas) both while it stops and while it starts.
       state.facts = noteOutage(state.facts, step.verb, '0');
       await barrier.meet(() => causeOutage(stage.kube, step.verb, step.argument));
       state.facts = noteOutage(state.facts, step.verb, step.argument);
@@ -128,7 +132,10 @@ async function waitForStart(context: Context, viewTwins: () => Twins, git: Commi
   throw new Error(`the twins did not start. We have ${describeView(viewTwins().ours)}`);
 }
 
-/** A busy operator is too late for the first pods, and few rules would apply. True if it was. */
+/**
+ * If the operator is busy, the first pods may start unprotected, and few rules would apply to them.
+ * Deletes such pods so that they are created again, and returns whether there were any.
+ */
 async function deleteEarlyPods(stage: Stage, namespace: string, git: Commit): Promise<boolean> {
   if (mustKeepItsPods(git) || git.reads === 'nothing') return false;
   const early = stage.view(namespace).pods.filter(({ isManaged }) => !isManaged);
@@ -161,11 +168,11 @@ async function waitForEnd(scene: Scene): Promise<void> {
 async function waitUntilSteady(context: Context, maxSeconds: number, isDone: () => boolean) {
   const { seconds } = context.stage.clock;
   const endsAt = seconds() + maxSeconds;
-  let undoneAt = seconds();
-  while (undoneAt < endsAt) {
+  let lastNotDoneAt = seconds();
+  while (lastNotDoneAt < endsAt) {
     await sleep(SAMPLE_MS, null, { signal: context.signal });
-    if (!isDone()) undoneAt = seconds();
-    if (seconds() - undoneAt >= STEADY_SECONDS) return true;
+    if (!isDone()) lastNotDoneAt = seconds();
+    if (seconds() - lastNotDoneAt >= STEADY_SECONDS) return true;
   }
   return false;
 }

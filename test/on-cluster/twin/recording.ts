@@ -1,4 +1,7 @@
-/** Samples both twins while a story plays, and writes each change into its trace. */
+/**
+ * Samples the protected workload and its unprotected twin while a `make twin` story plays. The
+ * samples are judged afterwards, and each change is also written to the story's trace file.
+ */
 
 import { appendFileSync } from 'node:fs';
 import { beginFacts, type Moment, noteMoment, type Sample } from './judge/facts.ts';
@@ -10,7 +13,7 @@ export const SAMPLE_MS = 250;
 
 export type Recording = ReturnType<typeof startRecording>;
 
-/** The player keeps `state` up to date. */
+/** The caller, play.ts, updates the returned `state` at each step of the story. */
 export function startRecording(
   clock: Clock,
   history: History,

@@ -1,4 +1,8 @@
-/** The shortest story of each fault that was ever found. Each comment says the right outcome. */
+/**
+ * The shortest story that reproduces each fault found so far. Each comment states the correct
+ * outcome. README.md explains the syntax. For example, `replicas=2 quota=2 : edit 10 revert` starts
+ * two replicas under a quota of two pods, edits the config, waits 10 s, and reverts the edit.
+ */
 
 export type Regression = {
   readonly story: string;

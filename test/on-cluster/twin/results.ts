@@ -1,4 +1,4 @@
-/** Compares outcomes with the known failures, and puts them into words. */
+/** Compares the outcomes of `make twin` with the known failures, and formats the report. */
 
 import type { KnownFailure } from '../../known-failures.ts';
 import { compareWithKnown, type Verdict } from '../../support/expected-failures.ts';

@@ -1,4 +1,7 @@
-/** Decides which stories play at the same time. */
+/**
+ * Decides which stories (test cases) of `make twin` play at the same time. They share one cluster,
+ * so a story that stops the operator or the webhook can run only beside stories that do the same.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
@@ -10,7 +13,7 @@ import { formatOutages, type Story } from './story/story.ts';
 
 export type Job = { readonly story: Story; readonly onDone: (outcome: Outcome) => void };
 
-/** Containers cost far more CPU than sham pods. */
+/** Real pods need far more CPU than sham pods, which have no containers. */
 const REAL_AT_ONCE = 3;
 /** If all stories began at once, the operator would be too late to pin their first pods. */
 const STAGGER_MS = 2_000;
@@ -53,7 +56,10 @@ async function playSideBySide(context: Context, jobs: readonly Job[]): Promise<v
   await Promise.all(jobs.map((job) => limitFor(job)(play, job)));
 }
 
-/** A story with an early outage begins late, so that the outage meets it as it would alone. */
+/**
+ * Plays stories that share an outage. Their starts are delayed so that all reach the outage at
+ * about the same time. Otherwise a story's rollout could finish while it waits for the others.
+ */
 async function playInStep(context: Context, jobs: readonly Job[]): Promise<void> {
   const barrier = createBarrier(jobs.length);
   const longest = Math.max(...jobs.map(({ story }) => secondsBeforeOutage(story)));

@@ -4,7 +4,10 @@ import { frameOf, isGoingBack } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** An attempt's name begins with its rollout's number: `7.1`, or `7.r1` during the rollback. */
+/**
+ * A simulation invariant: the name of each new attempt begins with its rollout's number. In rollout
+ * 7 that is `7.1`, or `7.r1` during the rollback, or `7.u1` for an uncured pod.
+ */
 export function attempts(judge: Judge): Partial<Hooks> {
   const { check, note, textOf } = judge;
   return {

@@ -1,4 +1,8 @@
-/** Questions about pods, assignments and the status that several promises share. */
+/**
+ * Helpers that the simulation's invariants ("promises") share. Many of them read a pod's `Report`,
+ * which is the operator's view of a sidecar: the content that it is `running`, the assignment that
+ * it has not answered yet (`asked`), and the one that it has `refused`.
+ */
 
 import { phaseOf, readReason } from '../../../../lib/model/reasons.ts';
 import { millis } from '../../../../crds/duration.ts';
@@ -88,7 +92,10 @@ function isForward(
   return before !== undefined && before.booted && !isCalledBack(before, status, revisionOf);
 }
 
-/** The candidate has not cured the pod, or the pod crashes on an edit that never became stable. Stable is its way back. */
+/**
+ * Whether the pod is uncured, or is crashing on an edit that never became stable. Assigning stable
+ * to such a pod counts as a rollback, and not as a move forward.
+ */
 function hasFailedOnEdit(
   pod: KubePod | undefined,
   report: Report | undefined,

@@ -7,7 +7,10 @@ import type { Pod } from '../pod.ts';
 import type { Assignment } from '../../../../operator/link/roster.ts';
 import type { ReloadRequest } from '../../../../crds/reload-request.ts';
 
-/** The events of the simulation that a promise can listen to. */
+/**
+ * The events of the sidecar simulation. Each invariant ("promise") in this folder implements the
+ * hooks that it needs, and the simulation calls them through `context.promises`.
+ */
 export type Hooks = {
   // Operators.
   /** A reconcile begins. */

@@ -3,9 +3,13 @@ import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { compareEpochs } from '../../../../lib/protocol/protocol.ts';
 
-/** I3: a sidecar never applies an assignment with a lower (epoch, sequence) than one that it has seen; nor does an older leader overwrite a status. */
+/**
+ * I3 in docs/design/promises.md: a sidecar never applies an assignment with a lower epoch than one
+ * that it has seen. Nor does an older leader overwrite the status of a newer one.
+ */
 export function epochsRise({ check, heardBy }: Judge): Partial<Hooks> {
   return {
+    // The sidecar is about to write its journal. The disk still has the previous one.
     wrote: (pod, { epoch }) => {
       const before =
         pod.disk.journal === null ? null : (JSON.parse(pod.disk.journal) as Journal).epoch;
@@ -15,8 +19,10 @@ export function epochsRise({ check, heardBy }: Judge): Partial<Hooks> {
         () => `${before?.join('.')} then ${epoch?.join('.')}`,
       );
     },
+    // The sidecar has handled an assignment. `journal` is the journal from before that.
     heard: (pod, assign, journal) => {
       const { epoch, revision } = assign;
+      // Keep recent assignments, so that the simulation can deliver them again as stale duplicates.
       const frames = heardBy(pod);
       frames.push(assign);
       if (frames.length > 20) frames.shift();

@@ -15,6 +15,7 @@ export function filesAreWhole({ check, textOf }: Judge): Partial<Hooks> {
         isRight,
         () => `${pod.name} was sent other bytes than it wants`,
       ),
+    // The app is told to reload. `inPlace` is the digest of the files that it sees.
     told: (pod, { content }, inPlace) => {
       const isForward = isToldForward(pod);
       check(

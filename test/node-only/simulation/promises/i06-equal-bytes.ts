@@ -2,17 +2,21 @@ import { isToldForward } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I6: equal bytes cause no signal: annotation edits, re-syncs, delete and re-create with the same content. */
+/**
+ * I6 in docs/design/promises.md: an app is never told to reload content that it already runs, for
+ * example after an annotation is edited or the source is recreated with the same data.
+ */
 export function equalBytes({ check, textOf }: Judge): Partial<Hooks> {
   /** By pod uid: the content that was last acked as applied, unless the app has reloaded since. */
-  const proved = new Map<string, string>();
+  const appliedContent = new Map<string, string>();
   return {
     acked: ({ uid }, { outcome, content }) => {
-      if (outcome.kind === 'applied') proved.set(uid, content);
+      if (outcome.kind === 'applied') appliedContent.set(uid, content);
     },
+    // The app is told to reload. `inPlace` is the digest of the files that it sees.
     told: (pod, _, inPlace) => {
       const journal = pod.sidecar?.driver.state().journal;
-      const hasEqualBytes = proved.get(pod.uid) === inPlace;
+      const hasEqualBytes = appliedContent.get(pod.uid) === inPlace;
       // After a failed or interrupted reload, the sidecar cannot know what the app has loaded.
       const mayRunOtherContent = !isToldForward(pod) || journal?.unsure;
       check(
@@ -20,7 +24,7 @@ export function equalBytes({ check, textOf }: Judge): Partial<Hooks> {
         !hasEqualBytes || Boolean(mayRunOtherContent),
         () => `${pod.name} is told of ${textOf(inPlace)}, which it runs`,
       );
-      proved.delete(pod.uid);
+      appliedContent.delete(pod.uid);
     },
   };
 }

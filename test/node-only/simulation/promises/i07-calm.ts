@@ -1,7 +1,11 @@
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I7: an operator restart, a change of leader or a re-list never reloads an app. */
+/**
+ * I7 in docs/design/promises.md: an operator restart, a change of leader or a re-list never reloads
+ * an app. Near its end, each simulation has a "calm" period with only such harmless events (see
+ * ../story.ts). The number of reloads must not rise in that period.
+ */
 export function calm({ check }: Judge): Partial<Hooks> {
   let reloads = 0;
   let reloadsBeforeCalm = 0;

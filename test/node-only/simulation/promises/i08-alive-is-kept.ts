@@ -4,7 +4,11 @@ import { revisionFor, textOfBytes } from '../content.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I8: stable and candidate always exist as objects; nothing that a rollout, a pod or the history refers to is collected. */
+/**
+ * I8 in docs/design/promises.md: the immutable copies of stable and the candidate always exist. The
+ * operator never deletes a copy that the status, a Reload or `<source>-stable` still needs, nor an
+ * unfinished Reload or request.
+ */
 export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
   const objectOf = (revision: string | undefined) => context().objectOf(revision);
   const isKept = (revision: string | undefined) => {

@@ -2,10 +2,14 @@ import { isToldForward } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I11: one (pod, revision, attempt) has at most one effect on the app; a refusal has one more, on the way back. */
+/**
+ * I11 in docs/design/promises.md: each attempt reloads a pod's app at most once. If the app refuses
+ * the content, one more reload may restore the previous files.
+ */
 export function oneEffect({ check, note, textOf }: Judge): Partial<Hooks> {
   const effects = new Set<string>();
   return {
+    // The app is told to reload. `inPlace` is the digest of the files that it sees.
     told: (pod, { content, attempt }, inPlace) => {
       note(`${pod.name} is told of ${textOf(inPlace)} by ${attempt}`);
       const isForward = isToldForward(pod);

@@ -5,7 +5,11 @@ import { isCalledBack, isLive } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I13: status never claims more than acks prove: Delivered is not Confirmed, and unknown is not passed (see I2). */
+/**
+ * I13 in docs/design/promises.md: a sidecar reports content as applied only if its app runs it, and
+ * the status claims no more than the sidecars have reported. For example, Delivered does not count
+ * as Confirmed. `said` collects those reports, from each hello (`greets`) and each ack.
+ */
 export function claimsAreProved({
   context: contextOf,
   check,

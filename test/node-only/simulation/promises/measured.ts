@@ -1,3 +1,8 @@
+/**
+ * Judges the gates independently of the planner. i02-recorded-first.ts uses this to check that a
+ * wave passes only if its gates have passed.
+ */
+
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import type { Measurement } from '../../../../lib/model/situation.ts';
 import type { Observed } from '../observed.ts';

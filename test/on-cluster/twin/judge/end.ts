@@ -1,4 +1,11 @@
-/** What must hold when the user's objects are good and at rest. */
+/**
+ * Judges the final state of a `make twin` story, when the user's last commit (`git`) is good. The
+ * protected workload (`ours`) must run that commit, unless one of the exceptions below applies.
+ * `plain` is its twin: the same workload in an unprotected namespace.
+ *
+ * The faults are `wedge` (the rollout is stuck), `churn` (too many ReplicaSet writes) and `status`
+ * (the policy's status is wrong).
+ */
 
 import { type Commit, isGood } from '../story/commits.ts';
 import { maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
@@ -25,7 +32,7 @@ export function judgeEnd(sample: Sample): readonly Fault[] {
     add('churn', `ReplicaSets changed ${ours.setWrites} times, and the twin's ${plain.setWrites}`);
   if (!sample.isInstalled) return faults;
 
-  if (hasArrived(ours, git) && !isCalm(ours, git))
+  if (hasArrived(ours, git) && !isOperatorAtRest(ours, git))
     add('status', 'the pods are right, but we go on');
   if (ours.policy?.isProtected && hasUnmanagedPod(ours))
     add('status', 'the policy says Protected, but a pod reads its ConfigMap directly');
@@ -37,13 +44,16 @@ export function hasArrived(view: View, git: Commit): boolean {
   return runsTemplate(view, git) && view.pods.every(({ value }) => value === git.value);
 }
 
-/** The same, with any config: a bare edit restarts no pod of a plain workload. */
+/** Like `hasArrived`, but ignores config, because an edit alone restarts no unprotected pod. */
 export function runsTemplate({ pods }: View, git: Commit): boolean {
   const isRight = (pod: PodView) => pod.isReady && !pod.isDetached && pod.image === git.image;
   return pods.length === git.replicas && pods.every(isRight);
 }
 
-/** Equal to the twin is enough after a gap in the protection, or where Kubernetes itself stops. */
+/**
+ * Whether we did as well as the twin, in a case where that is enough: after a gap in the
+ * protection, if the twin is stuck too, or with OnDelete, where a person has to delete the pods.
+ */
 function endsLikeTwin(sample: Sample): boolean {
   const { ours, plain, git, hadGap, wasAlwaysKept, isInstalled } = sample;
   const isTwinStuck = !runsTemplate(plain, git) || !plain.isRolledOut;
@@ -56,7 +66,8 @@ function endsLikeTwin(sample: Sample): boolean {
   const mustDeliver = isInstalled && !isTwinStuck && !waitsForPerson && !mustKeepItsPods(git);
   if (isHeldBack && (mustDeliver || hasArrived(plain, git))) return false;
 
-  // If neither twin is restarted, only the second in which a pod started decides its config.
+  // If edits restart no pod on either side, a pod's config depends only on when it started. Bad
+  // config then does not count against it.
   const servesWell = (pod: PodView) => wasAlwaysKept || isGood(pod) || wasPinnedEarly(pod, sample);
 
   const hasRightImage = (pod: PodView) => isTwinStuck || pod.image === git.image;
@@ -66,7 +77,10 @@ function endsLikeTwin(sample: Sample): boolean {
   return count(ours) + excused >= Math.min(count(plain), git.replicas);
 }
 
-/** No pod may be replaced, and the status says so. The twin does not have the edit either. */
+/**
+ * Whether the edit has to wait, because no pod can be added and none may be stopped. The status
+ * must name the obstacle, and the twin must not have the edit either.
+ */
 function mustWaitWithEdit({ ours, plain, git }: Sample): boolean {
   if (hasArrived(plain, git) || !ours.pods.every(isGood)) return false;
   if (git.policy === 'sidecar' || !runsTemplate(ours, git) || !namesObstacle(ours)) return false;
@@ -77,7 +91,10 @@ function mustWaitWithEdit({ ours, plain, git }: Sample): boolean {
   return (isQuotaFull || !canSurge) && !mayPodStop;
 }
 
-/** A limit in the README: reverting only the template of a release looks like an undo of both. */
+/**
+ * A limitation in the project's README: reverting only the template of a release also undoes its
+ * config edit. The status must then tell the user how to retry the edit.
+ */
 function isEditUndoneWithTemplate({ ours, git, isEditPaired }: Sample): boolean {
   const namesRetry = ours.policy?.message.includes('kubectl reload retry') === true;
   const isHeldByUndo = ours.policy?.reason === 'Aborted' && namesRetry;
@@ -97,7 +114,7 @@ function wasPinnedEarly({ uid }: PodView, { git, podsPinnedEarly }: Sample): boo
   return mustKeepItsPods(git) && podsPinnedEarly.includes(uid);
 }
 
-function isCalm(view: View, git: Commit): boolean {
+function isOperatorAtRest(view: View, git: Commit): boolean {
   const { pods, sets, policy } = view;
   // A rollout rightly waits while there is no pod to try it on.
   if (pods.length === 0) return true;

@@ -1,11 +1,18 @@
-/** What the rules must remember of a story's past. It decides which promises apply. */
+/**
+ * Tracks what has happened so far in a `make twin` story, which applies the same steps to a
+ * protected workload (`ours`) and to an unprotected twin (`plain`). rules.ts and end.ts use these
+ * facts to decide which guarantees apply. For example, after a webhook outage we no longer promise
+ * that bad config reaches only one pod.
+ *
+ * A "bare edit" changes the ConfigMap, but not the pod template.
+ */
 
 import { type Commit, isBad, isGood, isMismatch } from '../story/commits.ts';
 import { mustKeepItsPods } from '../story/shape.ts';
 import type { Action, ActionVerb, OutageVerb } from '../story/story.ts';
 import { readyPods, type Twins } from './view.ts';
 
-/** `at` is in seconds since the first step. */
+/** `at` is in seconds since the first step. `git` is the user's latest commit. */
 export type Moment = Twins & { readonly at: number; readonly git: Commit };
 export type Sample = Moment & Facts;
 
@@ -14,6 +21,7 @@ export type Facts = {
   readonly isOnePodPromised: boolean;
   /** Pods may have started without protection, so an edit need not reach them. */
   readonly hadGap: boolean;
+  /** `mustKeepItsPods` has been true throughout, so no bare edit was allowed to replace a pod. */
   readonly wasAlwaysKept: boolean;
   /** A template came before the last edit had served on a pod, so the two may be one release. */
   readonly isEditPaired: boolean;
@@ -28,11 +36,17 @@ export type Facts = {
   readonly disturbedAt: number;
   /** All our pods have been Ready since then. */
   readonly wasFull: boolean;
-  /** Pods that the story removed in a rollout, where it may hit a Ready pod in only one twin. */
+  /**
+   * How many pods the story has removed during a rollout, since our pods were last all Ready. The
+   * twins roll out at different speeds, so a removal may hit a Ready pod on only one side.
+   */
   readonly unevenRemovals: number;
   /** All such removals of the story. With OnDelete, the twins may differ by these pods for ever. */
   readonly allUnevenRemovals: number;
-  /** The uids of pods that were pinned before the last commit, and started after it. Their twins read it. */
+  /**
+   * The uids of pods that were created before the last commit, but started after it. They are
+   * pinned to the older config, while an unprotected pod would read the new one.
+   */
   readonly podsPinnedEarly: readonly string[];
   /** The images that Git has named since the workload was at zero. Null if it never was. */
   readonly imagesSinceZero: ReadonlySet<string> | null;
@@ -91,7 +105,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
   const unstarted = ours.pods.filter(({ value }) => value === '?').map(({ uid }) => uid);
   return {
     ...facts,
-    isOnePodPromised: facts.isOnePodPromised && !hadGap && !meetsLimit(facts, action, moment),
+    isOnePodPromised: facts.isOnePodPromised && !hadGap && !hitsKnownLimit(facts, action, moment),
     hadGap,
     wasAlwaysKept: facts.wasAlwaysKept && mustKeepItsPods(git),
     isEditPaired: isEditPaired(facts, action, moment),
@@ -160,8 +174,11 @@ function noteImage({ imagesSinceZero, followsGit }: Facts, { git, ours }: Moment
   return isAtZero ? image : (imagesSinceZero?.union(image) ?? null);
 }
 
-/** The limits of docs/guides/releases.md: a first template, and a mostly unhealthy workload. */
-function meetsLimit(
+/**
+ * Whether the action runs into one of the limits in docs/guides/releases.md, so that bad config may
+ * reach several pods. Examples are a workload's first template, and a mostly unhealthy workload.
+ */
+function hitsKnownLimit(
   { podsOfDeleted, hadBadCommit }: Facts,
   { verb, changes }: Action,
   moment: Moment,
@@ -180,7 +197,11 @@ function meetsLimit(
   return changes.length > 0 && isMostlyUnhealthy;
 }
 
-/** A new image never gets older config, and Kubernetes may be unable to start the old image again. */
+/**
+ * Whether pods may have no alternative to the bad config. A new image never gets older config, so
+ * they would need the old image. Kubernetes cannot start that for a StatefulSet or DaemonSet, or
+ * once the old ReplicaSet has been deleted.
+ */
 function isBoundToBadConfig(verb: ActionVerb, { git, ours }: Moment): boolean {
   if (verb === 'delete-old-sets') return true;
   const hasNewImage = ours.pods.some(({ image }) => image !== git.image);

@@ -1,4 +1,8 @@
-/** What must hold all through a story. */
+/**
+ * The rules that must hold throughout a `make twin` story. Each sample has the protected workload
+ * (`ours`), its unprotected twin (`plain`), the user's latest commit (`git`), and the history from
+ * facts.ts. A rule fails if it is broken continuously for longer than its tolerance.
+ */
 
 import { isBad, isGood, isMismatch } from '../story/commits.ts';
 import { maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
@@ -147,7 +151,11 @@ function isBelowStrategy({ ours, plain, git, unevenRemovals }: Sample): boolean 
   return countReady(ours) + unevenRemovals < Math.min(countReady(plain), floor);
 }
 
-/** Promise I19. An autoscaler shows that the app can run twice. A pause freezes any overlap. */
+/**
+ * Whether a workload of one replica has a second Ready pod that its twin lacks. That is allowed
+ * with an autoscaler, which shows that the app can run twice, and during a pause, which keeps any
+ * overlap in place.
+ */
 function runsTwice({ ours, plain, git, isPaused }: Sample): boolean {
   const mustRunOnce = git.replicas === 1 && git.hpa === 0 && !isPaused;
   return mustRunOnce && countReady(ours) > Math.max(1, countReady(plain));

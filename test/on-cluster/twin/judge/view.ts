@@ -1,4 +1,7 @@
-/** What the judge sees of one twin at one moment. */
+/**
+ * A snapshot of one workload in `make twin`, as rules.ts and end.ts see it. The twins are the same
+ * workload in a protected namespace (`ours`) and in an unprotected one (`plain`).
+ */
 
 import type { Content } from '../story/commits.ts';
 
@@ -34,6 +37,7 @@ export type View = {
   /** Pods and ReplicaSets come oldest first. Pods that are being deleted are left out. */
   readonly pods: readonly PodView[];
   readonly sets: readonly SetView[];
+  /** How many times the ReplicaSets have changed so far. */
   readonly setWrites: number;
   /** What the workload asks for now. An autoscaler follows the story up to 15 s late. */
   readonly replicas: number;

@@ -1,4 +1,7 @@
-/** Follows the pods of a run, and learns from each app which config it has. */
+/**
+ * Watches the pods of a `make twin` run, and finds out which config each one is running. A real pod
+ * is asked over HTTP. A "sham" pod has no container, so sham-kubelet.ts simulates its start.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keyOf } from '../../../../lib/kube/cache.ts';
@@ -28,16 +31,20 @@ export async function followApps(
   /** The config of each pod, by uid. */
   const answers = new Map<string, string>();
   const onConfigRead = (pod: RawPod, value: string) => answers.set(pod.metadata.uid, value);
-  const store = await follow<RawPod>('/api/v1/pods', (pod) => void tend(pod).catch(reportOutage), {
-    labelSelector: `${RUN_LABEL}=${run}`,
-  });
+  const store = await follow<RawPod>(
+    '/api/v1/pods',
+    (pod) => void onPodEvent(pod).catch(logFailure),
+    {
+      labelSelector: `${RUN_LABEL}=${run}`,
+    },
+  );
 
   function isAlive(pod: RawPod): boolean {
     const now = store.get(keyOf(pod))?.metadata;
     return !signal.aborted && now?.uid === pod.metadata.uid && !now.deletionTimestamp;
   }
 
-  async function tend(pod: RawPod): Promise<void> {
+  async function onPodEvent(pod: RawPod): Promise<void> {
     if (pod.spec.schedulerName !== SHAM_SCHEDULER) return await askRealPod(pod);
     if (pod.metadata.deletionTimestamp) return await endShamPod(kube, pod);
     if (answers.has(pod.metadata.uid)) return;
@@ -45,7 +52,10 @@ export async function followApps(
     await runShamPod({ kube, standIns: { good, bad }, nodes, isAlive, onConfigRead }, pod);
   }
 
-  /** A reload changes no object, so a pod with a sidecar is asked until its next event. */
+  /**
+   * A reload causes no watch event, so a pod with a sidecar is polled. The loop ends at the pod's
+   * next event, which calls this function again.
+   */
   async function askRealPod(pod: RawPod): Promise<void> {
     if (!isReady(pod) || pod.metadata.deletionTimestamp) return;
     do {
@@ -64,7 +74,7 @@ export async function followApps(
 }
 
 /** A refusal is usual: the pod has just been deleted. */
-function reportOutage(error: unknown): void {
+function logFailure(error: unknown): void {
   if (!isRefusal(error)) console.error(`The sham kubelet failed: ${String(error)}`);
 }
 
@@ -73,7 +83,10 @@ async function fetchConfig({ status }: RawPod): Promise<string> {
   return await (await fetch(`http://${status.podIP}:${PORT}/`, { signal })).text();
 }
 
-/** Starts a real pod with that config, and returns its address. */
+/**
+ * Starts a real pod with that config, and returns its IP address. Sham pods report this address as
+ * their own, so that the HTTP gate gets a real response.
+ */
 async function startStandIn(kube: Kube, run: string, value: string): Promise<string> {
   const [git] = beginHistory(parseStory(`reads=nothing first=${value} :`));
   const spec = podSpec(git, { run, namespace: run, isSham: false });

@@ -1,4 +1,7 @@
-/** The Kubernetes objects of a commit. */
+/**
+ * Builds the Kubernetes objects that `make twin` deploys for one simulated Git commit. ../README.md
+ * explains the settings, and the "sham" pods that run without a kubelet.
+ */
 
 import { API_VERSION } from '../../../../crds/kind.ts';
 import { type Commit, CONFIG_NAME } from '../story/commits.ts';
@@ -111,7 +114,7 @@ export function podSpec(git: Commit, { namespace, isSham }: Placement): object {
     automountServiceAccountToken: false,
     containers: [container],
     volumes,
-    // A sham pod can run no sidecar. With its node's DNS, the label adds none.
+    // A sham pod cannot run a sidecar. With `dnsPolicy: Default`, a generated policy adds none.
     ...(isSham && { schedulerName: SHAM_SCHEDULER, dnsPolicy: 'Default' }),
     ...(git.kind === 'DaemonSet' && {
       nodeSelector: { [nodeLabel(namespace)]: 'true' },

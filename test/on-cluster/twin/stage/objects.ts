@@ -1,4 +1,4 @@
-/** Converts the API server's objects into what the judge sees. */
+/** Converts Kubernetes objects into the snapshots that `make twin` judges: see ../judge/view.ts. */
 
 import { type Condition, findTrueCondition, type KubeObject } from '../../../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../../../lib/kube/pod-marks.ts';
@@ -44,16 +44,19 @@ export function hasSidecar({ spec }: RawPod): boolean {
   return spec.initContainers?.some(({ name }) => name === SIDECAR_CONTAINER) ?? false;
 }
 
-/** `answer` is the config that the app has last served. An app that ends leaves it as a message. */
+/**
+ * `answer` is the config that the app last served. A crashed app reports its config in its
+ * termination message instead.
+ */
 export function viewPod(pod: RawPod, answer = '?'): PodView {
   const { name, uid, annotations, ownerReferences } = pod.metadata;
   const app = pod.status.containerStatuses?.[0];
-  const lastWords = (app?.state.terminated ?? app?.lastState.terminated)?.message;
+  const terminationMessage = (app?.state.terminated ?? app?.lastState.terminated)?.message;
   return {
     name,
     uid,
     image: imageTag(pod.spec.containers[0]?.image),
-    value: isReady(pod) ? answer : (lastWords ?? answer),
+    value: isReady(pod) ? answer : (terminationMessage ?? answer),
     isReady: isReady(pod),
     isManaged: hasSidecar(pod) || annotations?.['fleetreload.dev/revision'] !== undefined,
     isDetached: !ownerReferences?.[0]?.kind.endsWith('Set'),

@@ -1,4 +1,7 @@
-/** The steps that hit the whole cluster. */
+/**
+ * The steps of `make twin` that affect the whole cluster: scaling the operator or the webhook, and
+ * upgrading or uninstalling the chart.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Kube } from '../../../../lib/kube/client.ts';
@@ -14,9 +17,9 @@ export async function causeOutage(
 ): Promise<unknown> {
   switch (verb) {
     case 'operator':
-      return await scalePart(kube, 'fleet-reload', Number(argument));
+      return await scaleDeployment(kube, 'fleet-reload', Number(argument));
     case 'webhook':
-      return await scalePart(kube, 'fleet-reload-webhook', Number(argument));
+      return await scaleDeployment(kube, 'fleet-reload-webhook', Number(argument));
     case 'upgrade':
       return await helm(
         'upgrade',
@@ -28,6 +31,7 @@ export async function causeOutage(
     case 'uninstall':
       return await helm('uninstall');
     case 'meet':
+      // This step only makes the stories wait for each other: see ../barrier.ts.
       return null;
   }
 }
@@ -36,8 +40,8 @@ export function restoreInstall(): Promise<void> {
   return applyOperator(USUAL_LEASE);
 }
 
-/** Resolves when the part is really away, or back. */
-async function scalePart(kube: Kube, name: string, replicas: number): Promise<void> {
+/** Scales one of our Deployments, and waits until it has exactly that many pods, all Ready. */
+async function scaleDeployment(kube: Kube, name: string, replicas: number): Promise<void> {
   const path = `/apis/apps/v1/namespaces/${SYSTEM}/deployments/${name}/scale`;
   await kube.patch(path, { spec: { replicas } }, 'merge');
   const query = { labelSelector: `app.kubernetes.io/name=${name}` };

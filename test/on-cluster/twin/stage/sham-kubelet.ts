@@ -1,6 +1,7 @@
 /**
- * Plays the kubelet and app.sh for pods that have no container: it reads the ConfigMap that the
- * admitted pod names, and writes the pod's status. Controllers, webhook and operator are real.
+ * Most pods in `make twin` are "sham" pods, which save CPU by running no container. This file
+ * simulates the kubelet and the app (app.sh) for them: it reads the ConfigMap that the admitted pod
+ * refers to, and writes the pod's status. The controllers, the webhook and the operator are real.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -124,7 +125,7 @@ async function writeStatus(
     containerStatuses: [{ name: 'web', ready, ...app }],
     ...(ready && { podIP: ip, podIPs: [{ ip }] }),
   };
-  // The uid keeps the status from a later pod of a StatefulSet, which has the same name.
+  // A StatefulSet reuses pod names. The uid prevents this patch from applying to a successor.
   const body = { metadata: { uid: metadata.uid }, status };
   await kube.patch(`${pathOf(PODS, metadata)}/status`, body, 'merge', { timeoutMs: 60_000 });
 }

@@ -1,4 +1,7 @@
-/** One twin: its namespace, and what a person does in it. */
+/**
+ * Sets up one side of a `make twin` story, and performs the user's actions there. A side is either
+ * the protected namespace or its unprotected twin. `git` is the simulated commit to deploy.
+ */
 
 import { pathOf, PODS } from '../../../../lib/kube/client.ts';
 import { CLASS_ANNOTATION, PROTECT_LABEL } from '../../../../lib/kube/pod-marks.ts';
@@ -120,7 +123,10 @@ async function setReplicas(side: Side, git: Commit): Promise<void> {
   else await kube.patch(`${workloadPath(side, git)}/scale`, { spec: { replicas } }, 'merge');
 }
 
-/** The real autoscaler scales, forced by its limits. To and from zero we do it, as KEDA does. */
+/**
+ * Makes the real HPA scale the workload, by briefly setting both its limits to the new count. An
+ * HPA does not scale to or from zero, so we do that directly, as KEDA does.
+ */
 async function autoscale(side: Side, git: Commit): Promise<void> {
   const { namespace, stage } = side;
   const replicas = () => stage.findWorkload(namespace)?.spec.replicas;

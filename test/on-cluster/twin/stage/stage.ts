@@ -1,4 +1,7 @@
-/** What all stories of a run share: one client, one watch for each kind, the images and nodes. */
+/**
+ * The "stage" is what all stories (test cases) of a `make twin` run share: one client, one watch
+ * for each kind, the clock, the images and the fake nodes.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { type Kube, pathOf, POLICIES } from '../../../../lib/kube/client.ts';
@@ -54,7 +57,10 @@ export async function createStage({ hasDaemonSets }: { hasDaemonSets: boolean })
   const findWorkload = (namespace: string) => workloads.flatMap((it) => it.list(namespace))[0];
   let count = 0;
 
-  /** Changes a plain Deployment without pods, and waits until its controller has seen that. */
+  /**
+   * Changes an unprotected Deployment without pods, and waits until its controller has seen that.
+   * The clock times this call to measure how much the cluster is lagging.
+   */
   async function probeController(): Promise<void> {
     const generation = findWorkload(run)?.metadata.generation ?? 0;
     const [git] = beginHistory(parseStory(`replicas=0 history=${generation} :`));

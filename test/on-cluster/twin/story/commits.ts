@@ -1,10 +1,16 @@
-/** The Git history that a story's steps make. Both twins are deployed from it. */
+/**
+ * Models the user's Git history in a `make twin` story. There is no real repository: a commit is
+ * the desired config, image and workload settings, from which both namespaces are deployed.
+ */
 
 import { hash } from 'node:crypto';
 import type { Shape } from './shape.ts';
 import type { Change, Step, Story } from './story.ts';
 
-/** The third commit names its config `v3` or `bad3`, and its image `v3`, `bad3` or `picky-v3`. */
+/**
+ * `value` is the config, and `image` is the image tag. Both are named after the commit that set
+ * them: `v3` or `bad3` for the third commit, and also `picky-v3` for an image.
+ */
 export type Content = { readonly value: string; readonly image: string };
 export type Commit = Shape & Content & { readonly configName: string; readonly checksum: string };
 
@@ -86,7 +92,10 @@ export function isOpen(steps: readonly Step[], begin: string, ...ends: readonly 
   return verbs.findLast((verb) => verb === begin || ends.includes(verb)) === begin;
 }
 
-/** The end of a story can be judged only if the person leaves good objects behind, as in Git. */
+/**
+ * Whether the story's final state can be judged. The last commit must be good, and no pause, undo
+ * or removal of the label may still be in effect.
+ */
 export function endsWell(story: Story): boolean {
   const { steps } = story;
   if (isOpen(steps, 'pause', 'resume')) return false;

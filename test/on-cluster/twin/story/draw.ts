@@ -1,10 +1,15 @@
-/** Draws a random day of an ordinary workload. */
+/**
+ * Generates a random story for `make twin` from a seed: a workload, four to eight user actions, and
+ * final steps that leave the workload on a good commit. ../README.md explains the words. A list
+ * repeats an entry to make it more likely.
+ */
 
 import { type Random, seeded } from '../../../node-only/simulation/random.ts';
 import { beginHistory, type Commit, commitStep, isBad, isGood, isOpen } from './commits.ts';
 import { findConflict, needsRealPods, type Shape, STRATEGIES, USUAL_SHAPE } from './shape.ts';
 import { parseStep, type Story } from './story.ts';
 
+/** The wait after a step: none, some seconds, or until no rollout is under way. */
 const GAPS = ['', '1', '2', '3', '5', '8', '12', 'rest'];
 
 export function drawStory(seed: number): Story {
@@ -88,6 +93,7 @@ function duringOutage({ pick }: Random, step: string): readonly string[] {
   return [`${part}=0`, '3', step, '30', `${part}=2`];
 }
 
+/** The steps that are still needed to reverse a pause, a removed label or a scale to zero. */
 function listOwedSteps(story: Story): readonly string[] {
   const owed = [];
   if (isOpen(story.steps, 'pause', 'resume')) owed.push('resume');

@@ -1,4 +1,7 @@
-/** The part of a story before its colon: the workload, and what stands around it. */
+/**
+ * The "shape" of a `make twin` story is its initial setup: the workload, its policy, and objects
+ * such as a quota. In `replicas=2 pdb=min1 : edit 5 revert`, it is the part before the colon.
+ */
 
 import { z } from 'zod';
 
@@ -84,8 +87,9 @@ export function maxUnavailable({ kind, strategy, replicas }: Shape): number {
 }
 
 /**
- * Whether the label must restart nothing for a bare edit, because replacing a pod
- * would do harm. This does not call the product's function: the judge must not share its mistakes.
+ * Whether a generated policy must leave the pods running when only the config changes, because
+ * replacing a pod would do harm. This deliberately duplicates the operator's logic, so that the
+ * test does not share its mistakes.
  */
 export function mustKeepItsPods({ policy, kind, strategy, replicas, claim }: Shape): boolean {
   if (policy !== 'generated') return false;

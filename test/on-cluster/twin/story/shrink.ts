@@ -1,6 +1,7 @@
 /**
- * Shortens a failing story. A story takes minutes, but many can run at once. So one round tries
- * each cut by itself, and the next round combines the cuts that kept the failure.
+ * Shortens a failing story of `make twin`. A "cut" is one simplification, such as dropping a step
+ * or resetting a setting. A story takes minutes, but many can run at once. So one round tries each
+ * cut by itself, and the next round combines the cuts that kept the failure.
  */
 
 import { endsWell } from './commits.ts';
@@ -65,7 +66,7 @@ function listCuts(story: Story): readonly Cut[] {
     const waitAfter = steps.slice(index + 1, index + 2).filter(isWait);
     cuts.push(dropSteps([step, ...waitAfter]), ...dropWords(step));
   }
-  // A part that goes away must come back, so these steps go together.
+  // Drop outage steps together: `operator=0` without `operator=2` would leave the operator down.
   if (formatOutages(story)) cuts.push(dropSteps(steps.filter(({ kind }) => kind === 'outage')));
   return cuts;
 }

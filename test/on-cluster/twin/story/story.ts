@@ -1,4 +1,8 @@
-/** The language of stories, such as `replicas=2 pdb=min1 : bad-edit 5 scale=0 rest revert`. */
+/**
+ * Parses and formats the test cases of `make twin`, which are called stories. An example is
+ * `replicas=2 pdb=min1 : bad-edit 5 scale=0 rest revert`. The setup comes before the colon, and the
+ * steps after it. ../README.md explains each word.
+ */
 
 import { findConflict, formatShape, parseSetting, type Shape, USUAL_SHAPE } from './shape.ts';
 
