@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KubeError } from './errors.ts';
+import { refusalOf } from './errors.ts';
 import { createScales, selects } from './scales.ts';
 
 const labels = { app: 'web', tier: 'front' };
@@ -37,7 +37,7 @@ function anApi(selector = 'app=web') {
   };
   const get = async <T>(path: string): Promise<T> => {
     asked.push(path);
-    if (!(path in answers)) throw new KubeError('NotFound', { status: 404 } as never);
+    if (!(path in answers)) throw refusalOf(`GET ${path}`, 404, null);
     return answers[path] as T;
   };
   return { asked, kube: { get } as Parameters<typeof createScales>[0] };
@@ -65,6 +65,12 @@ test('a controller without a scale subresource does not count as a workload', as
   const { kube } = anApi();
   const server = { apiVersion: 'agones.dev/v1', kind: 'GameServer', name: 'match-1' };
   assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, server), null);
+});
+
+test('a controller whose API version is no longer served does not count as a workload', async () => {
+  const { kube } = anApi();
+  const rollout = { apiVersion: 'argoproj.io/v0', kind: 'Rollout', name: 'web' };
+  assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, rollout), null);
 });
 
 test('a selector with a hundred thousand values matches no pod', async () => {

@@ -86,8 +86,11 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
   }
 }
 
-/** For `.catch`: null where there is no such object, or we may not see it. Then its pods are left alone. */
-const nullIfRefused = nullIf('NotFound', 'Forbidden');
+/**
+ * For `.catch`: null if the object or its API version does not exist, or if we may not read it.
+ * Its pods are then left alone.
+ */
+const nullIfRefused = nullIf('NotFound', 'UnknownKind', 'Forbidden');
 
 /**
  * Whether the labels match a selector in the syntax of `kubectl get -l`. An empty selector matches
