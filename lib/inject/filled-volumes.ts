@@ -72,10 +72,10 @@ export function shownBy(volume: Volume): readonly (Shown | null)[] {
   });
 }
 
-export function sourceIn(
-  sources: readonly Source[],
+export function sourceIn<Named extends Pick<Source, 'kind' | 'name'>>(
+  sources: readonly Named[],
   mounted: { readonly kind: string; readonly name: string } | null,
-): Source | undefined {
+): Named | undefined {
   return sources.find(({ kind, name }) => kind === mounted?.kind && name === mounted.name);
 }
 

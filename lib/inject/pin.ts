@@ -150,7 +150,7 @@ export function withRenamedSources(
 }
 
 /** Renames `web-5d9c7b8f4k`, a name with kustomize's hash, to its source `web`. `restore` reverses that for the references that remain. */
-export function withoutHashes(pod: PodManifest, sources: readonly Source[]) {
+export function withoutHashes(pod: PodManifest, sources: readonly Pick<Source, 'kind' | 'name'>[]) {
   const references = new Set(referencesIn(pod.spec));
   const originalNames = new Map<string, string>();
   const renamed = withRenamedSources(pod, (kind, name) => {

@@ -20,7 +20,7 @@ import { type Kube, pathOf, findByName, pathIn } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
 import { troubleOf } from '../kube/containers.ts';
 import { WORKLOADS } from '../kube/workloads.ts';
-import { withRenamedSources } from '../inject/pin.ts';
+import { withoutHashes, withRenamedSources } from '../inject/pin.ts';
 import type { SourceKind, RevisionContent } from '../sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -225,7 +225,8 @@ export function createCheck(
       return new Problem(
         'preflight.command cannot run: the sidecar in the manifest does not list the volumes that it fills. Remove the sidecar from the manifest, and let the webhook add it',
       );
-    const appOnCopies = withRenamedSources(app, (kind, source) => {
+    const appOnSources = withoutHashes(app, sources).pod;
+    const appOnCopies = withRenamedSources(appOnSources, (kind, source) => {
       const i = sources.findIndex((it) => it.kind === kind && it.name === source);
       return i < 0 ? null : copyName(copySuffix, i);
     });
