@@ -103,10 +103,10 @@ function main(): void {
   );
   deleteReplacedFiles(folders);
   // Tests use a failpoint to kill the sidecar at a chosen step. The release build sets this variable to ''.
-  const startDriver = process.env['FLEETRELOAD_FAILPOINT']
+  const buildDriver = process.env['FLEETRELOAD_FAILPOINT']
     ? withFailpoint(process.env['FLEETRELOAD_FAILPOINT'])
     : createDriver;
-  const driver = startDriver(resume(journal, monotonic()), {
+  const driver = buildDriver(resume(journal, monotonic()), {
     now: monotonic,
     write: (durableJournal) =>
       withVolumeErrors(options.state, () => writeJournal(options.state, durableJournal)),
@@ -116,6 +116,7 @@ function main(): void {
       if (effect.do === 'ack') setImmediate(() => keeper.start());
     },
   });
+  driver.start();
   keeper.start();
 
   const currentHello = () =>

@@ -30,6 +30,17 @@ test('nothing is written where nothing durable changed', () => {
   assert.deepEqual(calls, ['write']);
 });
 
+test('an effect that resumes after a restart can use the driver', () => {
+  const state = { journal: EMPTY_JOURNAL, next: null, ticket: 7 };
+  const tickets: number[] = [];
+  const driver = createDriver(
+    { state, effects: [{ do: 'abandon' }] },
+    { now: () => 0, write() {}, run: () => void tickets.push(driver.state().ticket) },
+  );
+  driver.start();
+  assert.deepEqual(tickets, [7]);
+});
+
 /** `calls` lists journal writes and effects in order. The first write happens at creation. */
 function aDriver() {
   const calls: string[] = [];
@@ -49,5 +60,6 @@ function aDriver() {
     { state: { journal: EMPTY_JOURNAL, next: null, ticket: 0 }, effects: [] },
     { now: () => 0, write, run },
   );
+  driver.start();
   return { driver, calls, setDiskFull: (isFull: boolean) => (isDiskFull = isFull) };
 }

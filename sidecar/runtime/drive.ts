@@ -19,7 +19,10 @@ type DriverDependencies = {
   run(effect: Effect): void;
 };
 
-/** Applies the initial decision, and then handles one event at a time. Throws if the first journal cannot be written. */
+/**
+ * Saves the initial decision, and throws if the journal cannot be written. Call `start` before
+ * posting events. The driver then handles one event at a time.
+ */
 export function createDriver(initialDecision: Decision, dependencies: DriverDependencies) {
   let state = initialDecision.state;
   let lastWrittenText = '';
@@ -56,18 +59,25 @@ export function createDriver(initialDecision: Decision, dependencies: DriverDepe
     }
     applyDecision(decision);
   };
-  /** Handles the event. An event that an effect posts waits until the current event is handled. */
-  const post = (event: SidecarEvent): void => {
-    queue.push(event);
-    if (isHandlingEvents) return;
+  const handleQueuedEvents = (): void => {
     isHandlingEvents = true;
     for (let event = queue.shift(); event !== undefined; event = queue.shift()) handleEvent(event);
     isHandlingEvents = false;
   };
+  /** Handles the event. An event that an effect posts waits until the current event is handled. */
+  const post = (event: SidecarEvent): void => {
+    queue.push(event);
+    if (!isHandlingEvents) handleQueuedEvents();
+  };
+  /** Runs the initial effects. They may call back into the driver, so the caller must have it first. */
+  const start = (): void => {
+    isHandlingEvents = true;
+    applyDecision(initialDecision);
+    handleQueuedEvents();
+  };
 
   saveJournal(state);
-  applyDecision(initialDecision);
-  return { post, state: () => state };
+  return { start, post, state: () => state };
 }
 
 /**
@@ -80,10 +90,9 @@ export function withFailpoint(failpoint: string): typeof createDriver {
   const killIfAt = (position: string): void => {
     if (position === failpoint) process.kill(process.pid, 'SIGKILL');
   };
-  return (start: Decision, dependencies: DriverDependencies): Driver => {
-    let driver: Driver | null = null;
+  return (initialDecision: Decision, dependencies: DriverDependencies): Driver => {
     const describeStep = (): string => {
-      const currentTry = (driver?.state() ?? start.state).journal.try;
+      const currentTry = inner.state().journal.try;
       return `${currentTry?.step} of ${currentTry?.assign.attempt}`;
     };
     const run = (effect: Effect): void => {
@@ -92,8 +101,7 @@ export function withFailpoint(failpoint: string): typeof createDriver {
       dependencies.run(effect);
       killIfAt(`${effect.do === 'work' ? 'in' : 'after'} ${action}`);
     };
-    const inner = createDriver(start, { ...dependencies, run });
-    driver = inner;
+    const inner = createDriver(initialDecision, { ...dependencies, run });
     const post: Driver['post'] = (event) => {
       if (event.kind === 'done') killIfAt(`after ${describeStep()}`);
       inner.post(event);

@@ -76,6 +76,7 @@ export function startSidecar(context: Context, pod: Pod): void {
       }
     },
   });
+  sidecar.driver.start();
 }
 
 /** Also closes the stream. The operator still receives the frames that were already sent. */
@@ -215,6 +216,7 @@ export function mayRestart(context: Context, { app, disk, sidecar, managed }: Po
 }
 
 const PLACEHOLDER_DRIVER: Driver = {
+  start: () => {},
   post: () => {
     throw new Error('the sidecar has not started');
   },
