@@ -1,8 +1,12 @@
 /** Checks that NetworkPolicies let the sidecars reach the operator, and prints the rules that are missing. */
 
 import { stringify } from 'yaml';
-import type { V1NetworkPolicyPort } from '@kubernetes/client-node';
-import type { ApiJson } from '../../lib/kube/api-types.ts';
+import type {
+  V1NetworkPolicyEgressRule,
+  V1NetworkPolicySpec,
+  V1ObjectMeta,
+} from '@kubernetes/client-node';
+import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { type Labels, pathIn, PODS } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { isSidecar } from '../../lib/kube/pod-marks.ts';
@@ -13,15 +17,16 @@ import { listPolicies } from '../cluster/objects.ts';
 import { CHART_LABEL, findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
 import type { Finding } from './checks.ts';
 
+/** Selectors have our own type, because the client's allows any string as an operator. */
 type Peer = { readonly namespaceSelector?: Selector; readonly podSelector?: Selector };
-type Port = ApiJson<V1NetworkPolicyPort>;
-export type EgressRule = { readonly to?: readonly Peer[]; readonly ports?: readonly Port[] };
+export type EgressRule = ApiFields<V1NetworkPolicyEgressRule, 'ports'> & {
+  readonly to?: readonly Peer[];
+};
 
 export type NetworkPolicy = {
-  readonly metadata: { readonly name: string; readonly namespace: string };
-  readonly spec: {
+  readonly metadata: ApiFields<V1ObjectMeta, never, 'name' | 'namespace'>;
+  readonly spec: ApiFields<V1NetworkPolicySpec, never, 'policyTypes'> & {
     readonly podSelector: Selector;
-    readonly policyTypes: readonly string[];
     readonly egress?: readonly EgressRule[];
   };
 };
