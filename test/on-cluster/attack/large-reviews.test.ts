@@ -50,6 +50,6 @@ attack(
       }
     };
     await Promise.all(Array.from({ length: 4 }, ask));
-    assert.ok(pinned > REVIEWS / 2, `${pinned} were answered with a place`);
+    assert.ok(pinned > REVIEWS / 2, `${pinned} were answered with a slot`);
   },
 );

@@ -13,7 +13,7 @@ attack(
       anApp('web', { configMap: { name: 'web-config' } }, 'to.end()'),
     );
     await until(
-      'the later pod is a pod',
+      'the later pod is connected',
       async () => (await tenant.policy('web'))?.status?.pods?.applied === 1,
       120_000,
     );

@@ -38,6 +38,7 @@ attack(
     await until('all pods are made', async () => (await revisions()).length === REPLICAS, 60_000);
     const candidate = (await status())?.candidateRevision;
     assert.ok(candidate);
+    assert.ok((await revisions()).some(Boolean), 'no pod is pinned');
     assert.ok((await revisions()).filter((revision) => revision === candidate).length <= 1);
 
     async function revisions(): Promise<readonly string[]> {
