@@ -1,3 +1,5 @@
+/** Runs the plugin as a process, to test its input, output and exit codes. */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
@@ -40,18 +42,18 @@ test('inject accepts several files, and a policy in a separate file', () => {
   assert.match(stdout, /^a: 1\n---\n# My web/);
 });
 
-const REFUSED =
+const POD_WITHOUT_CONFIG =
   'kind: Pod\nmetadata: { name: web, labels: { app: web } }\nspec: { containers: [{ name: nginx }] }\n';
 
-for (const [title, args, input, status, says] of [
+for (const [title, args, input, status, expectedStderr] of [
   [
     'a refused pod',
     ['inject', '-f', '-', '--policy', 'examples/nginx/3-policy.yaml'],
-    REFUSED,
+    POD_WITHOUT_CONFIG,
     1,
     /^-, document 1: Pod web is refused by policy web: no volume/,
   ],
-  ['no policy', ['inject', '-f', '-'], REFUSED, 2, /^there is no ReloadPolicy/],
+  ['no policy', ['inject', '-f', '-'], POD_WITHOUT_CONFIG, 2, /^there is no ReloadPolicy/],
   ['no file', ['inject'], '', 2, /^error: required option '-f, --filename <file>' not specified/],
   [
     'a file that is not there',
@@ -77,9 +79,9 @@ for (const [title, args, input, status, says] of [
   ['no command', [], '', 2, /^Usage: kubectl reload COMMAND/],
 ] as const) {
   test(`${title} exits with ${status} and writes nothing`, () => {
-    const ended = reload(args, input);
-    assert.deepEqual({ status: ended.status, stdout: ended.stdout }, { status, stdout: '' });
-    assert.match(ended.stderr, says);
+    const result = reload(args, input);
+    assert.deepEqual({ status: result.status, stdout: result.stdout }, { status, stdout: '' });
+    assert.match(result.stderr, expectedStderr);
   });
 }
 

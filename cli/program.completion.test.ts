@@ -1,3 +1,5 @@
+/** Tests shell completion. The last of `words` is the one being typed, and may be empty. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createProgram, completions } from './program.ts';

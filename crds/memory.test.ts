@@ -1,3 +1,8 @@
+/**
+ * `status.memory` holds the operator's internal state for one policy. The API server does not
+ * validate it, so `readMemory` does: it drops invalid fields and reports a `fault`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MEMORY_VERSION, readMemory } from './memory.ts';

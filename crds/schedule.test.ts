@@ -1,3 +1,5 @@
+/** A share is a number of pods or a percentage of them, as in `upTo: 1` or `upTo: 25%`. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shareField } from './schedule.ts';

@@ -1,3 +1,5 @@
+/** Tests the conversion of zod schemas into the structural OpenAPI schemas that a CRD requires. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';

@@ -1,3 +1,5 @@
+/** Enforces the rules for imports and file names. ARCHITECTURE.md describes the layers. */
+
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
@@ -9,16 +11,16 @@ const LAYERS = [
   'lib/text',
   'lib/model',
   'operator/plan',
-  ...below(
+  ...subfolders(
     'lib',
     'process protocol limits kube pki http sources inject delivery gates preflight policy',
   ),
-  ...below('operator', 'link gates webhook observe report act runtime'),
+  ...subfolders('operator', 'link gates webhook observe report act runtime'),
   'operator',
-  ...below('sidecar', 'log state files handles decide link runtime'),
+  ...subfolders('sidecar', 'log state files handles decide link runtime'),
   'sidecar',
   'external',
-  ...below(
+  ...subfolders(
     'cli',
     'terminal cluster manifests preview show actions migrate doctor commands dashboard',
   ),
@@ -72,6 +74,7 @@ test('only external/ knows ExternalConfigs, and it knows nothing of rollouts', (
 
 test('the sidecar loads no package but ws at its start, also not through shared files', () => {
   const loaded = new Set(FILES.filter((file) => file.startsWith('sidecar/')));
+  // Iterating a Set also visits the entries that are added meanwhile, so this follows all imports.
   for (const each of loaded)
     for (const { file, target, isType } of IMPORTS)
       if (file === each && !isType) loaded.add(target);
@@ -86,21 +89,24 @@ test('there are no import cycles, even through type imports', () => {
     ALL_FILES.map((file) => [file, importsOf(file).map(({ target }) => target)]),
   );
   const done = new Set<string>();
-  const circleFrom = (file: string, way: readonly string[]): readonly string[] | null => {
-    if (way.includes(file)) return [...way.slice(way.indexOf(file)), file];
+  const findCycle = (file: string, importChain: readonly string[]): readonly string[] | null => {
+    if (importChain.includes(file)) return [...importChain.slice(importChain.indexOf(file)), file];
     if (done.has(file)) return null;
     for (const target of imports.get(file) ?? []) {
-      const circle = circleFrom(target, [...way, file]);
-      if (circle !== null) return circle;
+      const cycle = findCycle(target, [...importChain, file]);
+      if (cycle !== null) return cycle;
     }
     done.add(file);
     return null;
   };
-  const circles = new Set(ALL_FILES.flatMap((file) => circleFrom(file, [])?.join(' → ') ?? []));
-  assert.deepEqual([...circles], []);
+  const cycles = new Set(ALL_FILES.flatMap((file) => findCycle(file, [])?.join(' → ') ?? []));
+  assert.deepEqual([...cycles], []);
 });
 
-/** Each program has a main file and options; a gate and a handle of one kind have the name that the policy gives them. */
+/**
+ * File names that may repeat. Each program has its own main.ts and options.ts, and `http` is both a
+ * kind of gate and a kind of handle.
+ */
 const SHARED_NAMES = ['main.ts', 'options.ts', 'index.ts', 'http.ts'];
 
 test('file names are unique across the operator, the sidecar and lib/', () => {
@@ -110,7 +116,7 @@ test('file names are unique across the operator, the sidecar and lib/', () => {
   );
   for (const name of SHARED_NAMES) shared.delete(name);
   assert.deepEqual(
-    [...shared.values()].filter((alike) => alike.length > 1),
+    [...shared.values()].filter((sameName) => sameName.length > 1),
     [],
   );
 });
@@ -132,7 +138,7 @@ function assertNone(isWrong: (it: Import) => boolean): void {
   );
 }
 
-function below(parent: string, folders: string): readonly string[] {
+function subfolders(parent: string, folders: string): readonly string[] {
   return folders.split(' ').map((folder) => `${parent}/${folder}`);
 }
 

@@ -54,11 +54,11 @@ test('the example gate and handle take five files each, and pass the type check,
     examples.map((changes) => changes.length),
     [5, 5],
   );
-  const copy = aCopy(t);
+  const copy = copyProject(t);
   for (const { path, language, text } of examples.flat()) {
     const file = join(copy, path);
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, language === 'ts' ? text : changed(readFileSync(file, 'utf8'), text));
+    writeFileSync(file, language === 'ts' ? text : applyDiff(readFileSync(file, 'utf8'), text));
   }
   // A nested `node --test` does not run while this variable is set.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
@@ -67,11 +67,11 @@ test('the example gate and handle take five files each, and pass the type check,
   try {
     run('node_modules/typescript/bin/tsc', '--noEmit');
     run('hack/generate/crds.ts');
-    const stories = examples
+    const testFiles = examples
       .flat()
       .flatMap(({ path }) => (path.endsWith('.test.ts') ? [path] : []));
     assert.match(
-      run('--test', ...stories, 'crds/reload-policy.test.ts'),
+      run('--test', ...testFiles, 'crds/reload-policy.test.ts'),
       /a canary that stops listening is named[^]*the app is sent the line/,
     );
   } catch (error) {
@@ -85,7 +85,7 @@ test('the example gate and handle take five files each, and pass the type check,
   assert.match(definition, /exactly one of restart, signal, .*\bline\b/);
 });
 
-function aCopy(t: TestContext): string {
+function copyProject(t: TestContext): string {
   const copy = mkdtempSync(join(tmpdir(), 'contributing-'));
   t.after(() => rmSync(copy, { recursive: true }));
   for (const name of COPIED) cpSync(join(ROOT, name), join(copy, name), { recursive: true });
@@ -94,9 +94,9 @@ function aCopy(t: TestContext): string {
 }
 
 /** Applies a diff. Lines with `+` are added, and the others are context. */
-function changed(before: string, diff: string): string {
-  return diff.split(/^@@\n/m).reduce((text, piece) => {
-    const lines = piece.trimEnd().split('\n');
+function applyDiff(before: string, diff: string): string {
+  return diff.split(/^@@\n/m).reduce((text, hunk) => {
+    const lines = hunk.trimEnd().split('\n');
     const old = lines.filter((line) => !line.startsWith('+')).map((line) => `${line.slice(1)}\n`);
     assert.ok(text.includes(old.join('')), `it has no ${old.join('')}`);
     return text.replace(old.join(''), lines.map((line) => `${line.slice(1)}\n`).join(''));

@@ -1,3 +1,8 @@
+/**
+ * Checks how many pod templates of real Helm charts the webhook can pin. This is not code coverage.
+ * `cover` tries one template, and its `missing` says why that failed, or is null.
+ */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+/** Validates the manifests of our kinds in the docs against their schemas, without a cluster. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lintFiles } from '../cli/manifests/lint.ts';

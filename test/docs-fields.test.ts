@@ -1,3 +1,8 @@
+/**
+ * Checks that the ReloadPolicy guide (the "spec page") covers the fields of the spec, by linking to
+ * them in the API reference. The anchor of a field is its path, such as `spec.waves.bake`.
+ */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -21,20 +26,20 @@ const isLinked = (anchor: string) =>
   linked.has(anchor) || [...linked].some((it) => it.startsWith(`${anchor}.`));
 
 test('the spec page links to each policy field down to the third level', () => {
-  const near = anchors.filter((anchor) => anchor.split('.').length <= 3);
-  assert.ok(near.length > 25);
+  const shallow = anchors.filter((anchor) => anchor.split('.').length <= 3);
+  assert.ok(shallow.length > 25);
   assert.deepEqual(
-    near.filter((anchor) => !isLinked(anchor)),
+    shallow.filter((anchor) => !isLinked(anchor)),
     [],
   );
 });
 
 test('each deeper field has an ancestor that the spec page links to', () => {
   const deep = anchors.filter((anchor) => !isGroup(anchor) && !linked.has(anchor));
-  const above = (anchor: string) =>
+  const pathsFromRoot = (anchor: string) =>
     anchor.split('.').map((_, i, parts) => parts.slice(0, i + 1).join('.'));
   assert.deepEqual(
-    deep.filter((anchor) => !above(anchor).some((it) => it !== 'spec' && linked.has(it))),
+    deep.filter((anchor) => !pathsFromRoot(anchor).some((it) => it !== 'spec' && linked.has(it))),
     [],
   );
 });

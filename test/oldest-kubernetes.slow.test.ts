@@ -25,6 +25,8 @@ test(
   'it refuses a rule that costs too much, a field that it lacks, and a function that it lacks in an admission policy',
   options,
   () => {
+    // Make one CRD too expensive, by replacing its CEL list of percentages with a regular
+    // expression.
     const [costly] = DEFINITIONS.map((path) => readFileSync(path, 'utf8')).filter((text) =>
       text.includes('self in ["1%"'),
     );
@@ -64,6 +66,7 @@ test('that version is the one that the chart names', () => {
   assert.equal(libraryMinor, chartMinor);
 });
 
+/** Returns the validation errors for these files. The path `-` reads `input`. */
 function refusals(paths: readonly string[], input = ''): string {
   const { status, stdout, stderr } = spawnSync('test/cluster/go-tool.sh', ['oldest', ...paths], {
     input,

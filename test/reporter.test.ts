@@ -1,3 +1,9 @@
+/**
+ * Tests reporter.ts. `make test` runs `node --test` several times, and then prints one summary of
+ * all runs, the "closing lines". They must be short, because CI often shows only the last 100
+ * lines.
+ */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

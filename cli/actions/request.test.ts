@@ -1,4 +1,8 @@
-/** Tests how the plugin creates a ReloadRequest and reports the answer of the operator. */
+/**
+ * Tests how the plugin creates a ReloadRequest and reports the answer of the operator.
+ *
+ * The fixture `rolling` is rollout 7 of the policy web, so messages call it web-7.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -148,6 +152,7 @@ test('an approval of a rollout that a person paused says that it is still paused
 });
 
 const policy = aPolicy({ ...healthy, stableRevision: CANDIDATE });
+/** The Reload of a finished rollout from STABLE to CANDIDATE, which `policy` now has as stable. */
 const ended = (outcome: 'Succeeded' | 'RolledBack', spec: object = {}) =>
   aReload(7, spec, { outcome });
 

@@ -1,3 +1,8 @@
+/**
+ * Tests how the plugin reports that it cannot reach a cluster, and how
+ * `poll(attempt, timeoutMs, intervalMs)` handles errors of the API server.
+ */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

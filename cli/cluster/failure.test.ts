@@ -1,3 +1,8 @@
+/**
+ * After a failed rollout, the plugin advises how to revert the change. The advice depends on the
+ * tool that made the change, which is the `manager` in the object's managedFields.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { adviseRevert, listEdits } from './failure.ts';

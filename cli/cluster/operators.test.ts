@@ -1,3 +1,8 @@
+/**
+ * Tests how the plugin reads an operator's settings from its Deployment. For `namespaces` and
+ * `secretsIn`, null means that there is no restriction.
+ */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -7,7 +12,7 @@ import { type Deployment, parseOperator } from './operators.ts';
 test("the operator is found among the chart's objects, with all the details that doctor needs", () => {
   const documents = parseAllDocuments(
     readFileSync('test/on-cluster/integration/charts/default.yaml', 'utf8'),
-  ).map((it) => it.toJS() as object);
+  ).map((document) => document.toJS() as object);
   const deployments = documents.filter(
     (it): it is Deployment => 'kind' in it && it.kind === 'Deployment',
   );

@@ -77,6 +77,7 @@ for (const [status, versions, kind, why] of [
   test(`${kind}: ${why}`, () =>
     assert.equal(judgeProgress(policyWith(status), versions).kind, kind));
 
+/** Three pods have the new files, but no app has confirmed that it reloaded them. */
 const applied = { ...counts, applied: 3, confirmed: 0 };
 
 test('apps with unconfirmed reloads are counted, unless a gate checks them', () => {

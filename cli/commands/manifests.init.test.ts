@@ -1,3 +1,5 @@
+/** Tests the ReloadPolicy that `kubectl reload init` proposes for a workload. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -47,18 +49,18 @@ test('an unknown image gets a policy that names only its workload and a class', 
 
 const CAREFUL = { annotations: { [CLASS_ANNOTATION]: 'careful' } };
 
-for (const [ofNamespace, ofWorkload, className, which] of [
+for (const [namespaceMetadata, workloadMetadata, className, which] of [
   [CAREFUL, {}, 'careful', 'the class of the namespace'],
   [{ ...CAREFUL, labels: { [BINDING_CLASS_LABEL]: 'strict' } }, {}, 'strict', 'the binding class'],
   [CAREFUL, { annotations: { [CLASS_ANNOTATION]: 'fast' } }, 'fast', 'the class of the workload'],
 ] as const)
   test(`the policy names ${which}`, async () => {
     const kube = {
-      get: async () => ({ metadata: ofNamespace }),
+      get: async () => ({ metadata: namespaceMetadata }),
       list: async () => ({ items: [] }),
     } as unknown as Kube;
     const workload = {
-      metadata: { name: 'web', ...ofWorkload },
+      metadata: { name: 'web', ...workloadMetadata },
       spec: { template: { spec: { containers: [{ name: 'app' }] } } },
     } as unknown as RawWorkload;
     const surroundings = await readSurroundings({ kube, namespace: 'shop' }, 'shop');

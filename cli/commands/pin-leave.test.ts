@@ -1,9 +1,15 @@
+/**
+ * `kubectl reload pin` sets a policy's `spec.mode` to Pin, waits until the pods are pinned, and
+ * then resets the mode.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { createProgram } from '../program.ts';
 import { aPolicy, healthy } from '../testing/objects.ts';
 
+// `expected` lists the values that the command writes to `spec.mode`. Null removes the field.
 for (const [ownMode, classMode, expected, title] of [
   [undefined, 'Enforce', ['Pin', null], 'lets the policy inherit its mode again'],
   ['Enforce', 'Enforce', ['Pin', 'Enforce'], "restores the policy's own mode"],

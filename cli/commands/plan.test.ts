@@ -74,6 +74,7 @@ const pods = (total: number, managed: number, unready: readonly string[] = []) =
   pods: { total, managed, unready },
 });
 
+// NOW is 10:45 UTC on 2026-11-02, and each window is open for one hour.
 for (const [overrides, expected, why] of [
   [
     { quarantineMessage: 'web-b refused it' },
@@ -165,7 +166,7 @@ function aPod(name: string, hash: string, label = hash) {
   };
 }
 
-for (const [surge, why] of [
+for (const [extraPod, why] of [
   [
     aPod('web-c', 'v1', `${DETACHED_PREFIX}v1`),
     'a detached pod serves until its successor is Ready',
@@ -181,7 +182,7 @@ for (const [surge, why] of [
     const kube = {
       get: async (path: string) => objects[path.split('/').slice(-2).join('/')] ?? null,
       list: async (path: string) => ({
-        items: path.endsWith('/pods') ? [aPod('web-a', 'v1'), aPod('web-b', 'v1'), surge] : [],
+        items: path.endsWith('/pods') ? [aPod('web-a', 'v1'), aPod('web-b', 'v1'), extraPod] : [],
       }),
       close: async () => {},
     } as unknown as Kube;

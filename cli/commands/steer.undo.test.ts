@@ -19,10 +19,12 @@ import {
 import type { ReloadRequest } from '../../crds/reload-request.ts';
 
 const FAILURE_TIME = '2026-11-02T10:44:00Z';
+/** Rollout 7 is an undo that is still in progress. */
 const goingBack = {
   ...rolling,
   ...remembering({ startedBy: { kind: 'Undo', by: 'alice', reason: null } }),
 };
+/** Rollout 6 went from CANDIDATE to STABLE, so CANDIDATE is the revision that undo returns to. */
 const succeeded = aReload(6, { revision: STABLE, from: CANDIDATE }, { outcome: 'Succeeded' });
 
 /**

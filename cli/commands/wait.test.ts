@@ -1,3 +1,11 @@
+/**
+ * Tests `kubectl reload wait`. It exits with 0 if the edit has rolled out, 1 after a failure, 4 if
+ * a later edit has replaced it, and 6 after its timeout.
+ *
+ * `spec.change` names an edit, for example by its commit. Most tests wait for the change c2, which
+ * comes after c1 and before c3.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

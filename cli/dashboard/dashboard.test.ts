@@ -27,6 +27,7 @@ const anImmutableCopy = (plural: string, name: string, text: string) => [
     data: { key: plural === 'secrets' ? Buffer.from(text).toString('base64') : text },
   },
 ];
+/** The fake API server's responses to GET requests, by path. */
 const found = Object.fromEntries([
   anImmutableCopy('secrets', `web-tls-${STABLE}`, 'hunter2'),
   anImmutableCopy('secrets', `web-tls-${CANDIDATE}`, 'correct horse'),
@@ -186,6 +187,7 @@ const waiting: ReloadPolicyStatus = {
   reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }],
 };
 
+// The watch still shows rollout 7, but a GET of the policy already returns rollout 8.
 for (const name of ['approve', 'promote', 'pause', 'abort'])
   for (const [title, next] of [
     ['a rollout of another revision', { rollout: 8, candidateRevision: 'aa01d2e4b6a83f2a' }],
@@ -204,7 +206,7 @@ for (const name of ['approve', 'promote', 'pause', 'abort'])
 
 test('a rollout that begins between the check and the command is not promoted', async (t) => {
   let reads = 0;
-  const moving = {
+  const changingPolicy = {
     get [POLICY]() {
       reads += 1;
       return aPolicy({ ...waiting, rollout: reads === 1 ? 7 : 8 });
@@ -212,7 +214,7 @@ test('a rollout that begins between the check and the command is not promoted', 
   };
   const api = apiWith(
     { reloadpolicies: [aPolicy(waiting)], reloads: [aReload(7)], pods: [] },
-    { found: moving },
+    { found: changingPolicy },
   );
   await (await waitForButton(await startDashboard(t, api, { canAct: true }), 'promote'))();
   assert.deepEqual(
@@ -265,7 +267,7 @@ for (const [title, headers, status] of [
     const withPort = Object.fromEntries(
       Object.entries(headers).map(([name, value]) => [name, value.replace('PORT', String(port))]),
     );
-    const got = await new Promise((resolve, reject) => {
+    const actualStatus = await new Promise((resolve, reject) => {
       request(
         { host: '127.0.0.1', port, path: '/live', headers: { authorization, ...withPort } },
         (response) => {
@@ -276,7 +278,7 @@ for (const [title, headers, status] of [
         .on('error', reject)
         .end();
     });
-    assert.equal(got, status);
+    assert.equal(actualStatus, status);
   });
 
 test('the page loads no external resources and cannot be embedded', async (t) => {

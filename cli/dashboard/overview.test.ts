@@ -1,18 +1,27 @@
+/**
+ * Tests the dashboard's overview of the policies in several clusters. `failing` is the error of a
+ * cluster that cannot be read.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, healthy } from '../testing/objects.ts';
 import { overviewOf } from './overview.ts';
 
-const seen = { ...healthy, observedGeneration: 1 };
+const reconciled = { ...healthy, observedGeneration: 1 };
 
 test('failing clusters and policies come first, then the cluster that does not answer', () => {
   const { clusters, policies } = overviewOf([
-    { context: 'us', failing: null, policies: [aPolicy(seen, 'api'), aPolicy(seen, 'web')] },
+    {
+      context: 'us',
+      failing: null,
+      policies: [aPolicy(reconciled, 'api'), aPolicy(reconciled, 'web')],
+    },
     { context: 'eu', failing: 'no answer', policies: [] },
     {
       context: 'staging',
       failing: null,
-      policies: [aPolicy({ ...seen, phase: 'Degraded' }, 'web')],
+      policies: [aPolicy({ ...reconciled, phase: 'Degraded' }, 'web')],
     },
   ]);
   assert.deepEqual(

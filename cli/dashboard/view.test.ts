@@ -1,3 +1,8 @@
+/**
+ * Tests `policyView`, which builds the data that the dashboard shows for one policy. The fixture
+ * `rolling` is rollout 7 in wave 2 of 3, and `aLog(revision, attempt, refusal)` is a sidecar's log.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ObservedPod } from '../cluster/pods.ts';

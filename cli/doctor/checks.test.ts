@@ -1,3 +1,8 @@
+/**
+ * Tests how `kubectl reload doctor` checks a policy. A finding with `unknown` reports a problem,
+ * but does not count as a failed check.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';

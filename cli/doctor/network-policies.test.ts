@@ -1,3 +1,8 @@
+/**
+ * Tests how doctor finds NetworkPolicies that cut sidecars off. A sidecar needs egress to the
+ * operator (TCP port 8443, named `link`) and to the cluster's DNS (UDP port 53).
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -53,6 +58,7 @@ for (const [policy, ports, why] of CASES)
       rules.map((rule) => rule.ports?.[0]?.port),
       ports,
     );
+    // Nothing is missing once the suggested NetworkPolicies are applied.
     assert.deepEqual(findMissing(policy, ...missing), []);
   });
 
@@ -61,6 +67,7 @@ test('the printed policy selects no pod whose egress was unlimited', () => {
 });
 
 test('a missing rule fails the check only if a sidecar is cut off', () => {
+  // The second argument says whether a sidecar is cut off. An `unknown` finding is not a failure.
   assert.equal(describeMissingRules(findMissing(deny()), true).unknown, undefined);
   assert.equal(describeMissingRules(findMissing(deny()), false).unknown, true);
 });

@@ -200,23 +200,25 @@ test("doctor trusts an annotation that names the app's user", () => {
 });
 
 const restartingPolicy = aPolicy(healthy, 'web', { handle: { restart: {} } });
-const byDeployment = {
+const ownedByDeployment = {
   ownerReferences: [{ kind: 'ReplicaSet', name: 'web-5d9c7b', controller: true }],
 };
 const HASH = { 'pod-template-hash': '5d9c7b' };
 const PINNED = { 'fleetreload.dev/slot': 'p-1', 'fleetreload.dev/revision': STABLE };
-const byRollout = { ownerReferences: [{ kind: 'ReplicaSet', name: 'web-77', controller: true }] };
+const ownedByArgoRollout = {
+  ownerReferences: [{ kind: 'ReplicaSet', name: 'web-77', controller: true }],
+};
 
 for (const [metadata, isNamespaceLabelled, expected, why] of [
-  [{ ...byDeployment, labels: HASH, annotations: PINNED }, false, [], 'it is pinned'],
+  [{ ...ownedByDeployment, labels: HASH, annotations: PINNED }, false, [], 'it is pinned'],
   [
-    { ...byDeployment, labels: HASH },
+    { ...ownedByDeployment, labels: HASH },
     true,
     [],
     'it was created before its policy, and the next rollout replaces it',
   ],
   [
-    { ...byDeployment, labels: HASH },
+    { ...ownedByDeployment, labels: HASH },
     false,
     [
       /^its namespace has not opted in: kubectl label namespace shop fleetreload.dev\/protect=manual --overwrite$/,
@@ -224,20 +226,20 @@ for (const [metadata, isNamespaceLabelled, expected, why] of [
     'nothing is labelled',
   ],
   [
-    { ...byDeployment, labels: HASH },
+    { ...ownedByDeployment, labels: HASH },
     null,
     [/^you may not read the labels of its namespace/],
     'its namespace may not be read',
   ],
   [
-    { ...byDeployment, labels: { ...HASH, 'fleetreload.dev/inject': 'false' } },
+    { ...ownedByDeployment, labels: { ...HASH, 'fleetreload.dev/inject': 'false' } },
     true,
     [/^it has the label fleetreload.dev\/inject: "false": remove that from the pod template$/],
     'it is left out by its label',
   ],
   [
     {
-      ...byDeployment,
+      ...ownedByDeployment,
       labels: HASH,
       annotations: { 'fleetreload.dev/unpinnable': 'container app reads the key c' },
     },
@@ -260,7 +262,7 @@ for (const [metadata, isNamespaceLabelled, expected, why] of [
     'a Job replaces no pod',
   ],
   [
-    { ...byRollout, labels: { 'rollouts-pod-template-hash': '77' }, annotations: PINNED },
+    { ...ownedByArgoRollout, labels: { 'rollouts-pod-template-hash': '77' }, annotations: PINNED },
     true,
     [/^it belongs to an Argo Rollout, and only/],
     'a Rollout is not known',

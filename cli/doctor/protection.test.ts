@@ -139,6 +139,7 @@ test('the metric counts the same gaps', () => {
   const counts = [[], [policyOf()], [policyOf({}, 'False', 'Unseen')]].map((policies) =>
     Object.values(countUnprotected([workload], policies)).join(),
   );
+  // Each pair counts the workloads without a policy, and those that their policy does not protect.
   assert.deepEqual(counts, ['1,0', '0,0', '0,1']);
 });
 

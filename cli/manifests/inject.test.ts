@@ -1,3 +1,9 @@
+/**
+ * Tests `kubectl reload inject`, which adds the sidecar to manifests and preserves their
+ * formatting. `shapes()` returns sample pods, each with its policy and the expected result
+ * (`answer`).
+ */
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';

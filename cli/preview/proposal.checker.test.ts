@@ -1,3 +1,5 @@
+/** A checker is a policy's preflight command, which tests an edit in a Job. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Preflight } from '../../crds/preflight.ts';
@@ -6,6 +8,8 @@ import { aPolicy, healthy } from '../testing/objects.ts';
 import { runChecker } from './proposal.ts';
 
 test('a check that never ends does not pass', async (t) => {
+  // Each reading of the clock adds three hours, which exceeds the two hours that `runChecker`
+  // waits.
   let hours = 0;
   t.mock.method(performance, 'now', () => (hours += 3) * 3_600_000);
   const template = { spec: { containers: [{ name: 'app', image: 'web' }] } };

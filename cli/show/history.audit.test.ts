@@ -132,6 +132,7 @@ const cases: readonly [
 ];
 for (const [title, reloads, limit, expected] of cases)
   test(title, () => {
+    // The last rollout that has ended is number 4.
     const { problems } = auditReloads(reloads, limit, 4);
     assert.equal(problems.length, expected.length, problems.join('\n'));
     for (const [index, pattern] of expected.entries()) assert.match(problems[index] ?? '', pattern);

@@ -1,3 +1,8 @@
+/**
+ * Tests the tables of `kubectl reload history`, and how the duration of a rollout is estimated from
+ * earlier ones.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aReload, NOW, STABLE, aPolicy, healthy } from '../testing/objects.ts';

@@ -1,3 +1,9 @@
+/**
+ * Tests how an ExternalConfig gets AWS credentials: a token of the user's ServiceAccount is
+ * exchanged for those of an IAM role at AWS STS. The ServiceAccount's annotation `send-to` lists
+ * the servers for which the credentials may be used.
+ */
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
@@ -66,6 +72,7 @@ test('the token has the STS audience and is sent only to STS, subject to the add
 for (const [title, role, origin, namespace] of [
   ['a server that the ServiceAccount does not name', ROLE, 'https://evil.example', 'shop'],
   ['a ServiceAccount of another namespace', ROLE, S3, 'blog'],
+  // sts.s3.amazonaws.com would be an S3 bucket named `sts`, which must not get the token.
   ['a region that makes the host of STS a bucket', { ...ROLE, region: 's3' }, S3, 'shop'],
   [
     'a region that makes the host of STS a regional bucket',
@@ -104,7 +111,7 @@ test('credentials are cached for half an hour, but removing the annotation takes
   assert.equal(reasonIn(await assumeRole(ROLE, S3, 'shop')), 'LoginMissing');
 });
 
-for (const [answer, reason, says] of [
+for (const [answer, reason, expectedMessage] of [
   [
     DENIED,
     'LoginRefused',
@@ -118,11 +125,11 @@ for (const [answer, reason, says] of [
   ],
   [{ kind: 'never asked', message: '' }, 'AddressRefused', /externalConfig.allow/],
 ] as const)
-  test(`an STS failure is reported and not cached: ${says.source}`, async () => {
+  test(`an STS failure is reported and not cached: ${expectedMessage.source}`, async () => {
     const { assumeRole } = aCluster([answer]);
     const result = await assumeRole(ROLE, S3, 'shop');
     assert.equal(reasonIn(result), reason);
-    assert.match('message' in result ? result.message : '', says);
+    assert.match('message' in result ? result.message : '', expectedMessage);
     assert.deepEqual(await assumeRole(ROLE, S3, 'shop'), ['ASIA', 's3cret', 'session']);
   });
 

@@ -1,3 +1,9 @@
+/**
+ * Tests which addresses an ExternalConfig may connect to, as a defense against server-side request
+ * forgery. A private address must be a Service in the same namespace, or be on the allowlist that
+ * `createLocate` is given.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -22,7 +28,7 @@ const kube = {
 } as unknown as Pick<Kube, 'get' | 'list'>;
 const locate = createLocate(kube, ['consul.infra.svc', '10.20.0.0/16', '192.168.7.7']);
 
-const services: readonly [string, string][] = [
+const services: readonly [address: string, origin: string][] = [
   ['http://consul:8500', 'http://10.96.0.7:8500'],
   ['https://consul.shop', 'https://10.96.0.7'],
   ['http://consul.shop.svc:8500', 'http://10.96.0.7:8500'],
@@ -51,7 +57,7 @@ test('an ExternalName Service and a missing Service are refused', async () => {
   );
 });
 
-const addresses: readonly [string, string, boolean][] = [
+const addresses: readonly [address: string, resolvedIp: string, isAllowed: boolean][] = [
   ['http://config.example.com', '93.184.216.34', true],
   // The rules apply to the resolved address.
   ['http://config.example.com', '10.96.0.7', false],
@@ -71,10 +77,10 @@ const addresses: readonly [string, string, boolean][] = [
   ['http://vault.corp', '64:ff9b:1::a00:7', false],
   ['http://vault.corp', '240.1.2.3', false],
 ];
-for (const [address, ip, may] of addresses) {
-  test(`${address} at ${ip} ${may ? 'may' : 'may not'} be asked`, async () => {
+for (const [address, ip, isAllowed] of addresses) {
+  test(`${address} at ${ip} ${isAllowed ? 'may' : 'may not'} be asked`, async () => {
     const located = await locate(new URL(address), 'shop');
     assert.ok(!(located instanceof Problem));
-    assert.equal(located.mayAsk?.(ip), may);
+    assert.equal(located.mayAsk?.(ip), isAllowed);
   });
 }

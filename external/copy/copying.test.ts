@@ -88,6 +88,7 @@ test('an ExternalConfig that is being deleted does not create its ConfigMap', as
 
 test('long polls leave workers free: the 101st ExternalConfig is copied and reacts to a hint', async (t) => {
   const server = await aSource(t);
+  // Consul sends values in base64: MQ== is "1", and Mg== is "2".
   let value = 'MQ==';
   server.answers((request, response) => {
     if (!request.url?.includes('index'))
@@ -102,6 +103,7 @@ test('long polls leave workers free: the 101st ExternalConfig is copied and reac
     apply({ ...config, metadata: { ...config.metadata, name } });
   };
   for (let at = 0; at < 100; at++) applyNamed(`app-${at}`);
+  // A namespace has 100 workers, of which at most 80 may wait in a long poll.
   const waiting = () => server.asked.filter(({ url }) => url?.includes('index')).length;
   await until('all are copied, and most wait', () => shop.writes.length === 100 && waiting() >= 80);
   applyNamed('late');

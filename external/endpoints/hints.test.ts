@@ -103,10 +103,12 @@ test('a body that comes byte by byte is searched in a few batches', async () => 
   ).toArray();
   assert.deepEqual(
     batches.map(({ length }: Buffer) => length),
+    // A batch is complete when it reaches OVERLAP_BYTES in hints.ts.
     [3_072, 3_072, 3_072, 784],
   );
 });
 
+// HMAC hashes a key that is longer than one SHA-256 block, which is 64 bytes.
 for (const length of [64, 65, 100_000])
   test(`a signature made with a secret of ${length} bytes is accepted`, async (t) => {
     const secret = 'k'.repeat(length);

@@ -1,3 +1,9 @@
+/**
+ * The relay receives the operator's signed notifications over HTTP, and publishes them to a broker.
+ * `send` posts one notification, and returns the status and body of the relay's response. `queue`
+ * is a fake SQS.
+ */
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { parseBrokers } from './relay.ts';
@@ -29,7 +35,7 @@ test('a message that SQS refuses for its content is answered 422, so that later 
   );
 });
 
-for (const [title, body, how, secret] of [
+for (const [title, body, sendOptions, secret] of [
   ['signed by another key', '{}', { key: 'guess' }, {}],
   ['with the signature of another body', '{}', { signedBody: '[]' }, {}],
   ['recorded six minutes ago', '{}', { ageMs: 6 * 60_000 }, {}],
@@ -38,7 +44,7 @@ for (const [title, body, how, secret] of [
 ] as const)
   test(`a message ${title} reaches no broker`, async (t) => {
     const { queue, send } = await aQueue(t, secret);
-    assert.match(await send(body, how), /^401 /);
+    assert.match(await send(body, sendOptions), /^401 /);
     assert.equal(queue.asked.length, 0);
   });
 
@@ -49,7 +55,7 @@ for (const broker of [{ kafka: { address, topic: 'a' } }, { rabbitmq: { address,
     assert.equal(await send('{}'), '502 the broker did not confirm the message: ECONNREFUSED');
   });
 
-for (const [bus, says] of [
+for (const [bus, expectedMessage] of [
   [{}, 'bus: needs exactly one of kafka, rabbitmq, sqs'],
   [{ kafka: { address, topic: 'a', topik: 'b' } }, 'bus.kafka: Unrecognized key: "topik"'],
   [
@@ -58,7 +64,7 @@ for (const [bus, says] of [
   ],
 ] as const)
   test(`the broker ${JSON.stringify(bus)} is refused`, () =>
-    assert.throws(() => parseBrokers(JSON.stringify({ bus })), { message: says }));
+    assert.throws(() => parseBrokers(JSON.stringify({ bus })), { message: expectedMessage }));
 
 async function aQueue(t: TestContext, secret = {}) {
   const queue = await aSource(t);

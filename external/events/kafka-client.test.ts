@@ -206,6 +206,7 @@ test('a batch that fills the heap stops the thread, and the next listener gets a
   assert.deepEqual(await receiveMessages(next.address, 2), [null, 'a']);
 });
 
+// The worker thread is checked every 20 ms here, instead of every minute.
 test('a thread that is too busy to answer is stopped', async (t) => {
   const { address } = await aKafka(t, [ENDLESS]);
   const listening = kafka

@@ -1,3 +1,8 @@
+/**
+ * Tests the brokers in `spec.refreshOn`. A message from a broker only says that the config may have
+ * changed, so it makes the ExternalConfig poll its config server.
+ */
+
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
@@ -94,6 +99,7 @@ test('an invalid queue address is logged, and the program keeps running', async 
 
 test('3,000 messages in one read notify a subscriber once, and the next read notifies it again', async () => {
   const notified: string[] = [];
+  // The subscribers `a` and `b` each want the messages that contain their own name.
   const onMessage = createMessageFilter(new Map(['a', 'b'].map((key) => [key, [key]])), (key) =>
     notified.push(key),
   );
@@ -101,6 +107,7 @@ test('3,000 messages in one read notify a subscriber once, and the next read not
   await new Promise(setImmediate);
   onMessage('a');
   assert.deepEqual(notified, ['a', 'a']);
+  // If there is too much text to search, all remaining subscribers are notified without a match.
   for (let i = 0; i < 100; i++) onMessage('x'.repeat(500_000));
   assert.deepEqual(notified, ['a', 'a', 'b'], 'there was too much to search');
 });

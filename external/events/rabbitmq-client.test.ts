@@ -91,12 +91,13 @@ test('a server may not begin a message before the last one has ended', async (t)
   const { message } = await listenWith(t, {
     [BASIC_CONSUME]: Buffer.concat([CONSUME_OK, header(9), header(9), close(CONNECTION_FORCED)]),
   });
+  // 505 is UNEXPECTED_FRAME.
   assert.equal(message, 'RabbitMQ ended the connection with 505');
 });
 
 for (const [code, status] of [
-  [406, 422],
-  [404, 502],
+  [406, 422], // PRECONDITION_FAILED
+  [404, 502], // NOT_FOUND
 ] as const)
   test(`if RabbitMQ answers a message with ${code}, the relay answers ${status}`, async (t) => {
     const port = await aRabbit(t, {
@@ -139,6 +140,7 @@ for (const request of Object.keys(ANSWERS))
           close(CONNECTION_FORCED),
         ]),
       });
+      // `listenWith` returns 'the end' if the listener ended without an error.
       assert.notEqual(message, 'the end');
       assert.equal(await Promise.race([otherListener, setImmediate('listening')]), 'listening');
     });

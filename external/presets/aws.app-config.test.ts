@@ -1,3 +1,9 @@
+/**
+ * Tests copying from AWS AppConfig. The first poll only starts a session, so its result is `again`:
+ * poll again at once. An empty response means that the config has not changed. `aShop` is a fake
+ * namespace, `aSource` is a fake server, and `aLooker` returns a function that polls once.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';

@@ -1,3 +1,9 @@
+/**
+ * With `model`, an object in Google Cloud Storage is not copied. The ConfigMap gets a small
+ * model.json instead, which tells the sidecar where to download the object. `aShop` is a fake
+ * namespace, `aSource` is a fake server, and `aLooker` returns a function that polls once.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseModel } from '../../sidecar/handles/model/pointer.ts';
@@ -46,14 +52,15 @@ for (const [title, digest] of [
     assert.equal(server.asked[0]?.method, 'HEAD');
     if (digest === undefined)
       return assert.ok(result.kind === 'refused' && /metadata sha256/.test(result.message));
-    const made = shop.read('configmaps', 'app');
+    const configMap = shop.read('configmaps', 'app');
     const uri = `${server.address}/models/fraud/model.onnx?generation=1766390000123456`;
     const files = [{ path: '1/model.onnx', uri, sha256: SHA256, size: 5_000_000_000 }];
-    const text = made?.data?.['model.json'] ?? '';
+    const text = configMap?.data?.['model.json'] ?? '';
+    // The version is the date in Last-Modified, followed by the start of the sha256.
     assert.deepEqual(JSON.parse(text), { name: 'fraud', version: '20261222.9f86d081', files });
     assert.equal(
       parseModel(text.replace('http:', 'https:'), 'model.json').version,
       '20261222.9f86d081',
     );
-    assert.equal(made?.metadata.annotations?.['fleetreload.dev/version'], '1766390000123456');
+    assert.equal(configMap?.metadata.annotations?.['fleetreload.dev/version'], '1766390000123456');
   });

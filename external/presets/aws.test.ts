@@ -1,3 +1,8 @@
+/**
+ * There are two implementations of AWS Signature Version 4: `sign` uses the AWS SDK, and the
+ * sidecar uses our own `signS3Request`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { signS3Request } from '../../lib/http/auth-headers.ts';

@@ -1,3 +1,8 @@
+/**
+ * Tests following an alias in MLflow's model registry. `aShop` is a fake namespace, `aSource` is a
+ * fake server, and `aLooker` returns a function that polls once.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
@@ -20,13 +25,13 @@ test('the alias of a model becomes the model.json that handle.model reads', asyn
     server.asked[0]?.url,
     '/api/2.0/mlflow/registered-models/alias?name=fraud&alias=champion',
   );
-  const made = shop.read('configmaps', 'app');
-  assert.deepEqual(JSON.parse(made?.data?.['model.json'] ?? ''), {
+  const configMap = shop.read('configmaps', 'app');
+  assert.deepEqual(JSON.parse(configMap?.data?.['model.json'] ?? ''), {
     name: 'fraud',
     version: '3',
     uri: 's3://models/fraud/3',
   });
-  assert.deepEqual(made?.metadata.annotations, {
+  assert.deepEqual(configMap?.metadata.annotations, {
     'fleetreload.dev/version': '3',
     'fleetreload.dev/changed-by': 'alice',
   });

@@ -1,3 +1,9 @@
+/**
+ * Tests copying from Spring Cloud Config, where an earlier property source overrides a later one.
+ * `aShop` is a fake namespace, `aSource` is a fake server, and `aLooker` returns a function that
+ * polls once.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SERVERS } from '../../crds/external/servers.ts';
@@ -21,6 +27,7 @@ test('the properties of an application become one file, and the version is the G
     label: 'release/1',
   };
   await aLooker(shop.kube)(aConfig({ springCloudConfig }));
+  // Spring writes a slash in a label as `(_)`.
   assert.equal(server.asked[0]?.url, '/config/shop/eu/release(_)1');
   assert.deepEqual(shop.read('configmaps', 'app')?.data, {
     'application.properties':
@@ -48,6 +55,7 @@ test('an application that is unknown to the server leaves the content unchanged'
 test('the last content is kept if the server cannot decrypt a property', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
+  // This is how the server reports that it could not decrypt `db.password`.
   const source = { 'pay.limit': 5, 'invalid.db.password': '<n/a>' };
   server.answers((_, to) =>
     to.end(JSON.stringify({ name: 'shop', propertySources: [{ name: 'shop.yml', source }] })),
@@ -70,34 +78,35 @@ test('properties that escaping would make too large are refused', () => {
   });
 });
 
-const merges: readonly (readonly [string, readonly string[], string])[] = [
+const merges: readonly (readonly [title: string, sources: readonly string[], expected: string])[] =
   [
-    'a list replaces a longer one',
-    ['{"hosts[0]":"prod"}', '{"hosts[0]":"dev1","hosts[1]":"dev2"}'],
-    'hosts[0]=prod\n',
-  ],
-  [
-    'a list of objects inherits no field',
-    ['{"db[0].url":"a"}', '{"db[0].url":"b","db[0].user":"dev"}'],
-    'db[0].url=a\n',
-  ],
-  ['an empty list replaces a list', ['{"hosts":""}', '{"hosts[0]":"dev"}'], 'hosts=\n'],
-  [
-    'a list replaces one with commas',
-    ['{"hosts[0]":"prod"}', '{"hosts":"dev1,dev2"}'],
-    'hosts[0]=prod\n',
-  ],
-  [
-    'a map with numbers as keys is merged',
-    ['{"page[404]":"a"}', '{"page[404]":"b","page[500]":"c"}'],
-    'page[404]=a\npage[500]=c\n',
-  ],
-  [
-    'numbers keep their digits',
-    ['{"id":1234567890123456789,"ratio":1.0}'],
-    'id=1234567890123456789\nratio=1.0\n',
-  ],
-];
+    [
+      'a list replaces a longer one',
+      ['{"hosts[0]":"prod"}', '{"hosts[0]":"dev1","hosts[1]":"dev2"}'],
+      'hosts[0]=prod\n',
+    ],
+    [
+      'a list of objects inherits no field',
+      ['{"db[0].url":"a"}', '{"db[0].url":"b","db[0].user":"dev"}'],
+      'db[0].url=a\n',
+    ],
+    ['an empty list replaces a list', ['{"hosts":""}', '{"hosts[0]":"dev"}'], 'hosts=\n'],
+    [
+      'a list replaces one with commas',
+      ['{"hosts[0]":"prod"}', '{"hosts":"dev1,dev2"}'],
+      'hosts[0]=prod\n',
+    ],
+    [
+      'a map with numbers as keys is merged',
+      ['{"page[404]":"a"}', '{"page[404]":"b","page[500]":"c"}'],
+      'page[404]=a\npage[500]=c\n',
+    ],
+    [
+      'numbers keep their digits',
+      ['{"id":1234567890123456789,"ratio":1.0}'],
+      'id=1234567890123456789\nratio=1.0\n',
+    ],
+  ];
 for (const [title, sources, expected] of merges)
   test(`the file contains the properties that Spring would read: ${title}`, async (t) => {
     const shop = aShop();

@@ -1,3 +1,8 @@
+/**
+ * Tests copying keys from Consul into a ConfigMap. `aShop` is a fake namespace, `aSource` is a fake
+ * server, and `aLooker` returns a function that polls once.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';

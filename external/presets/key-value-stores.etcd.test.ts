@@ -1,3 +1,8 @@
+/**
+ * Tests copying keys from etcd's JSON API, in which keys and values are base64. `aShop` is a fake
+ * namespace, `aSource` is a fake server, and `aLooker` returns a function that polls once.
+ */
+
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -34,6 +39,7 @@ test('after a watch reports a change, the next request reads the keys', async (t
   value = 'limit: 6';
   await poll(config);
   await poll(config);
+  // `0` follows `/` in ASCII, so this range covers all keys that start with `shop/`.
   const keys = { key: base64('shop/'), range_end: base64('shop0') };
   assert.deepEqual(asked, [
     ['/v3/kv/range', keys],
@@ -116,6 +122,7 @@ test("the keys are read again if etcd's revision goes back after a restore", asy
   assert.equal((await poll(config)).kind, 'again');
 });
 
+/** A response to a read. Its revision is 2^53 + 1, which a JavaScript number would round. */
 const RANGE = {
   header: { revision: '9007199254740993' },
   kvs: [{ key: base64('a'), value: base64('1'), mod_revision: '9007199254740993' }],

@@ -9,7 +9,7 @@ test('docs/guides/external-config.md has each reason, in the same words, beside 
     '$1',
   );
   const missing = Object.entries(REASONS).filter(
-    ([reason, says]) => !page.includes(`| \`${reason}\` | ${says} |`),
+    ([reason, description]) => !page.includes(`| \`${reason}\` | ${description} |`),
   );
   assert.deepEqual(missing, []);
 });

@@ -1,3 +1,5 @@
+/** A ZooKeeper message starts with its length in four bytes. `text` encodes a string that way. */
+
 import assert from 'node:assert/strict';
 import { Socket } from 'node:net';
 import { test } from 'node:test';

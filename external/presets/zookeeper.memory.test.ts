@@ -10,6 +10,7 @@ test('a message that comes byte by byte takes little more memory than its size',
   onEachMessage(socket, (message) => messages.push(message), assert.ifError);
   const receive = (piece: Buffer) => socket.emit('data', piece);
   const before = heldBytes();
+  // Announce the length, and withhold the last byte until the memory has been measured.
   receive(int(200_001));
   for (let sent = 0; sent < 200_000; sent++) receive(Buffer.alloc(1));
   const held = heldBytes() - before;

@@ -1,3 +1,8 @@
+/**
+ * Tests copying nodes from ZooKeeper into a ConfigMap. `aShop` is a fake namespace, and `aLooker`
+ * returns a function that polls once.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -117,7 +122,7 @@ test('all nodes below a prefix become keys, and a watch reports changes', async 
   });
   assert.equal(
     shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'],
-    '0x12',
+    '0x12', // The highest mzxid, 18.
   );
 
   server.readPaths.splice(0);
@@ -200,6 +205,7 @@ test('a node that changed while the others were read is not overlooked', async (
   const poll = aLooker(shop.kube);
   const config = aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } });
   await poll(config);
+  // The highest mzxid is still 10, so it does not reveal this change.
   nodes['/shop/a'] = { data: 'new', mzxid: 9 };
   await poll(config);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'new', b: 'new' });

@@ -1,3 +1,8 @@
+/**
+ * Tests the demo's load generator, at 100 requests a second. The app responds with its version and
+ * the name of its pod. `until` waits up to 20 s for a result other than null.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -17,17 +22,17 @@ test('every request has a connection of its own, and what is not answered 200 is
   server.on('connection', () => (connections += 1)).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const end = new AbortController();
-  const running = startLoad(
+  const load = startLoad(
     `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
     100,
     end.signal,
   );
-  assert.ok(await until(() => running.failed() >= 3 || null, 20));
+  assert.ok(await until(() => load.failed() >= 3 || null, 20));
   end.abort();
-  assert.ok(await until(() => answered === running.requests() || null, 20));
+  assert.ok(await until(() => answered === load.requests() || null, 20));
   server.close();
   assert.equal(connections, answered);
-  assert.ok(running.requests() >= 6);
-  assert.equal(running.lastFailure(), 'status 503');
-  assert.deepEqual([...running.servedBy('v7')], ['pod-1']);
+  assert.ok(load.requests() >= 6);
+  assert.equal(load.lastFailure(), 'status 503');
+  assert.deepEqual([...load.servedBy('v7')], ['pod-1']);
 });

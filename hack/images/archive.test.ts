@@ -1,3 +1,5 @@
+/** Tests the OCI image archives that we build, and the tar reader and writer behind them. */
+
 import { execFileSync } from 'node:child_process';
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';

@@ -1,3 +1,8 @@
+/**
+ * `aMachine` fakes the shell. Commands that match `failing` fail, and `outputs` maps a part of a
+ * command to its output. `commands` records those that change something.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { demo } from './demo.ts';

@@ -1,3 +1,9 @@
+/**
+ * `aMachine` fakes the shell, with the context kind-dev. Commands that match `failing` fail, and
+ * `outputs` maps a part of a command to its output. `answer` is the user's reply to the
+ * confirmation prompt. `commands` records the commands that change something.
+ */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+/** Tests the files that come with a release: the SBOM, provenance, release notes and chart. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';

@@ -1,3 +1,9 @@
+/**
+ * Tests how the operator chooses each source's delivery: the way in which an edit reaches the pods.
+ * By default, the workload has three pods and can surge by one. Its only container mounts the
+ * ConfigMap web at /etc/app.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Profile } from '../../crds/profile.ts';
@@ -6,6 +12,7 @@ import { readConfigShape } from './config-shape.ts';
 import { findCheckCommand, toPolicyFields } from './delivery-fields.ts';
 import { profilesOfClass } from './recognize-programs.ts';
 
+/** Changes to the defaults. `app` overrides the container's fields, and `second` adds another. */
 type Given = {
   readonly app?: object;
   readonly second?: object;
@@ -30,6 +37,7 @@ const prometheus = (...flags: string[]) => ({
   args: ['--config.file=/etc/app/p.yml', ...flags],
 });
 const deliveryAnnotation = (value: string) => ({ 'fleetreload.dev/delivery': value });
+/** Asks Stakater's Reloader to restart the pods after each edit. */
 const RELOADER = { 'reloader.stakater.com/auto': 'true' };
 
 function choose({

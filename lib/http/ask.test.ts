@@ -80,6 +80,7 @@ for (const [title, answer] of hanging) {
 }
 
 test('a refused connection is a failure', async (t) => {
+  // The server listens on another address, so its port is closed on 127.0.0.1.
   const { port } = await aServer(t, () => {}, { host: '127.0.0.2' });
   assert.equal(
     describeAnswer(await createAsk(turnedClock(), allowAnyAddress)(requestTo(port), neverAborted)),
@@ -154,6 +155,7 @@ for (const [address, expected] of [
   ['::ffff:a9fe:a9fe', false],
   ['::127.0.0.1', false],
   ['64:ff9b::7f00:1', false],
+  // The metadata services of cloud providers, in IPv4 and IPv6 notation.
   ['100.100.100.200', false],
   ['168.63.129.16', false],
   ['::ffff:168.63.129.16', false],
@@ -161,6 +163,7 @@ for (const [address, expected] of [
   ['fd00:ec2::254', false],
   ['fd20:ce::254', false],
   ['fd00:c1::a9fe:a9fe', false],
+  // Ordinary private addresses, such as those of pods.
   ['10.0.0.7', true],
   ['::ffff:10.0.0.7', true],
   ['fd00::7', true],

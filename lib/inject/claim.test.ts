@@ -58,6 +58,9 @@ test('the oldest restart policy replaces a pod, regardless of reload policies', 
 });
 
 const findSidecar = sidecarOf(older);
+// `older` is the policy b, whose source is web-config. `managed` means that the pod has a container
+// named fleet-reload. If several policies reload the pod, `sidecars` has the names of their
+// containers.
 for (const [pod, container, why] of [
   [
     { managed: true, refersTo: ['ConfigMap/web-config-stable'] },

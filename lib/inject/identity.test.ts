@@ -1,3 +1,9 @@
+/**
+ * To signal an app, the sidecar must run as the same user and share its process namespace. The
+ * webhook cannot see a user that is set only in the image, so `usersOf` learns it from running
+ * pods.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -83,6 +89,8 @@ for (const [what, reported, outcome] of [
 
 const SIGNAL = 'signal: { process: nginx }';
 
+// In a shared process namespace, containers with the same user can read each other's Secrets. A pod
+// in which that could happen must opt in.
 for (const [title, pod, handle, mayShare] of [
   ['one container', 'spec: { containers: [{ name: nginx }] }', SIGNAL, true],
   [

@@ -23,6 +23,7 @@ for (const { name, why, policy, pod, answer } of shapes()) {
 }
 
 test('volume and memory limits grow with the number of files, because each file takes a page', () => {
+  /** The size limits of the config and state volumes, and the sidecar's memory limit. */
   const limitsFor = (status: ReloadPolicyStatus) => {
     const { policy, pod } = nginxShape();
     const injection = inject(pod, [{ ...policy, status }], OPTIONS);
@@ -214,7 +215,9 @@ test('pods get no sidecar, with a reason, if an earlier pod of their template fa
     sources: [{ configMap: { name: 'web' } }],
     handle: { http: { port: 8080, path: '/' } },
   });
-  const answerTo = (template: string, verdict: 'Trying' | 'Proved' | 'Cleared') => {
+  // The verdict says whether the sidecar caused the failure: not known yet (Trying), yes (Proved),
+  // or no (Cleared).
+  const injectPodOf = (template: string, verdict: 'Trying' | 'Proved' | 'Cleared') => {
     const exemption = {
       template: 'web-1a',
       handle: 'h1',
@@ -233,18 +236,18 @@ test('pods get no sidecar, with a reason, if an earlier pod of their template fa
     };
     return inject(pod, [{ ...policy, status: { memory: { exemptions: [exemption] } } }], OPTIONS);
   };
-  const refused = answerTo('web-1a', 'Trying');
+  const refused = injectPodOf('web-1a', 'Trying');
   assert.match(
     refused.kind === 'refused' ? refused.message : refused.kind,
     /^this pod tests whether the app starts without the sidecar/,
   );
-  const proved = answerTo('web-1a', 'Proved');
+  const proved = injectPodOf('web-1a', 'Proved');
   assert.match(
     proved.kind === 'refused' ? proved.message : proved.kind,
     /^with the sidecar the pod did not start/,
   );
-  assert.equal(answerTo('web-1a', 'Cleared').kind, 'injected');
-  assert.equal(answerTo('web-2b', 'Proved').kind, 'injected');
+  assert.equal(injectPodOf('web-1a', 'Cleared').kind, 'injected');
+  assert.equal(injectPodOf('web-2b', 'Proved').kind, 'injected');
 });
 
 test('a second review leaves the volume of a certificate alone, also if that comes from a source', () => {

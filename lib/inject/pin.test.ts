@@ -1,3 +1,8 @@
+/**
+ * Tests pinning, which points a pod's references to a source at the immutable copy
+ * `<source>-<digest>`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -6,6 +11,7 @@ import { aPolicy } from './testing/shapes.ts';
 
 const web = { kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const;
 const login = { kind: 'Secret', name: 'login', digest: 'bbbbbbbbbbbbbbbb' } as const;
+/** A source that does not exist. An optional reference to it is pinned to a digest of zeros. */
 const absent = { kind: 'ConfigMap', name: 'extra' } as const;
 const revision = { revision: 'cccccccccccccccc', sources: [web, login, absent], slot: 'p-1' };
 

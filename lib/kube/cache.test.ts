@@ -1,3 +1,8 @@
+/**
+ * Tests the cache behind a watch, and the interner, which saves memory by sharing equal field
+ * values between objects.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Change, createCache, createInterner } from './cache.ts';
@@ -6,6 +11,7 @@ const object = (name: string, version: string, uid = `uid-of-${name}`) => ({
   metadata: { name, namespace: 'shop', uid, resourceVersion: version },
 });
 
+/** A cache that stores `uid@resourceVersion`. `changes` returns the changes since its last call. */
 function start() {
   const changes: Change<string>[] = [];
   const cache = createCache(

@@ -1,3 +1,8 @@
+/**
+ * Tests how failed API requests are classified. A `refusal` means that the API server rejected the
+ * request itself. An `outage` means that it could not handle the request at that time.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backoffMs, isExpired, KubeError, outageOf, refusalOf, type ApiStatus } from './errors.ts';

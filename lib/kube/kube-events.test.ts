@@ -1,3 +1,8 @@
+/**
+ * The status of a StatefulSet does not say why it cannot create a pod, so the operator reads its
+ * FailedCreate Events. `lacksPods` decides whether that is necessary.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from './pods.ts';
@@ -5,7 +10,7 @@ import { lacksPods, createRefusals } from './kube-events.ts';
 import type { Workload } from './workloads.ts';
 import { workloadId } from './workload-id.ts';
 
-const AT = Date.parse('2026-02-01T00:10:00Z');
+const NOW = Date.parse('2026-02-01T00:10:00Z');
 const db = {
   namespace: 'shop',
   owner: workloadId('StatefulSet', 'db'),
@@ -17,9 +22,9 @@ const pod = (bornAt: number, readySince: number | undefined = bornAt) =>
 
 for (const [workload, pods, expected, why] of [
   [db, [], true, 'it has none'],
-  [db, [pod(AT)], true, 'the first one is Ready'],
-  [db, [{ bornAt: AT } as Pod], false, 'a StatefulSet waits until the first one is Ready'],
-  [db, [pod(AT), pod(AT)], false, 'all are there'],
+  [db, [pod(NOW)], true, 'the first one is Ready'],
+  [db, [{ bornAt: NOW } as Pod], false, 'a StatefulSet waits until the first one is Ready'],
+  [db, [pod(NOW), pod(NOW)], false, 'all are there'],
   [
     { ...db, owner: workloadId('Deployment', 'db') },
     [],
@@ -51,11 +56,11 @@ test('a StatefulSet is stuck for the reason in its newest Event, unless it has m
       };
     },
   } as unknown as Parameters<typeof createRefusals>[0];
-  let now = AT;
+  let now = NOW;
   const refusals = createRefusals(kube, () => now);
   const stuck = async (pods: readonly Pod[]) => (await refusals.withStuckReason(db, pods)).stuck;
   assert.equal(await stuck([]), 'no such class');
-  assert.equal(await stuck([pod(AT - 60_000)]), null);
+  assert.equal(await stuck([pod(NOW - 60_000)]), null);
   const fieldSelector =
     'involvedObject.kind=StatefulSet,involvedObject.name=db,reason=FailedCreate';
   assert.deepEqual(

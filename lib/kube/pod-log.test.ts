@@ -21,6 +21,7 @@ test('the log is that of the init container for which the pod is waiting', async
 test('an error is kept although a long stack trace follows it', async () => {
   const frames = Array.from({ length: 40 }, (_, i) => `  line ${i}: raise error`);
   const { lines } = await read({}, ['starting', "KeyError: 'PORT'", ...frames, 'exiting']);
+  // The result is the error, followed by the last 15 lines.
   assert.deepEqual([lines[0], lines.at(-1), lines.length], ["KeyError: 'PORT'", 'exiting', 16]);
 });
 

@@ -42,6 +42,10 @@ test('ten thousand large pods that are made and deleted leave nothing behind', a
   assert.ok(before - start < 50, `the first 2,000 left ${(before - start).toFixed(1)} MB`);
 });
 
+/**
+ * A string of half a megabyte: the € makes V8 use two bytes per character. In V8, a slice of a
+ * string can keep the whole string in memory, which is what these tests look for.
+ */
 const aText = (i: number) => JSON.parse(JSON.stringify(`${i}€${'x'.repeat(250_000)}`)) as string;
 const META = { name: 'web', namespace: 'shop', uid: '1', resourceVersion: '1' };
 

@@ -1,3 +1,8 @@
+/**
+ * The operator caches pods, so it limits how much it keeps of each. The `bound…` functions apply
+ * those limits to a pod's labels, its references to ConfigMaps and Secrets, and its variables.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { boundLabels, boundReferences, boundVariables } from './pod-marks.ts';
@@ -25,6 +30,7 @@ test('references to 64 pinned sources with long names are all kept', () => {
   assert.equal(boundReferences(references), references);
 });
 
+// The operator does not quote the output of a pod that uses a Secret, because it could reveal it.
 test('a truncated list of references keeps a Secret, so that the pod is still never quoted', () => {
   const references = [...many(1_000, (i) => `ConfigMap/config-${i}`), 'Secret/login'];
   assert.ok(boundReferences(references).includes('Secret/login'));

@@ -159,6 +159,7 @@ test('Retry-After is honoured even if the key is added again', async () => {
     new KubeError('busy', { status: 429, reason: 'TooManyRequests', retryAfterMs: 5_000 }),
   );
   queue.add('a');
+  // 5 s, plus the maximum jitter of 10%.
   assert.deepEqual(retryDelays, [5_500]);
   await advance(5_499);
   assert.deepEqual(started, ['a']);

@@ -17,7 +17,7 @@ test('a streaming list is synced only at its end bookmark', async (t) => {
   const { server, store, expectChanges } = start(t);
   const first = await server.nextWatch();
   assert.equal(first.query.sendInitialEvents, true);
-  first.send(put('a', '1'), put('b', '2'));
+  first.send(added('a', '1'), added('b', '2'));
   await expectChanges('added shop/a', 'added shop/b');
   assert.equal(store.isSynced(), false);
   first.send(endOfListAt('5'));
@@ -28,7 +28,7 @@ test('a streaming list is synced only at its end bookmark', async (t) => {
 test('a watch resumes from the version of the last event or bookmark', async (t) => {
   const { server, expectChanges } = start(t);
   const first = await server.streamList();
-  first.send(put('a', '6'));
+  first.send(added('a', '6'));
   await expectChanges('added shop/a');
   first.cut();
   const second = await server.nextWatch();
@@ -48,17 +48,20 @@ test('a watch resumes from the version of the last event or bookmark', async (t)
 test('a garbled line is counted, and the watch resumes from the last good version', async (t) => {
   const { server, store, expectChanges } = start(t);
   const first = await server.streamList();
-  first.send(put('a', '6'), '{"type":"ADDED","object":{"metada', put('b', '7'));
+  first.send(added('a', '6'), '{"type":"ADDED","object":{"metada', added('b', '7'));
   const second = await server.nextWatch();
   assert.equal(second.query.resourceVersion, '6');
-  second.send(put('b', '7'));
+  second.send(added('b', '7'));
   await expectChanges('added shop/a', 'added shop/b');
   assert.equal(store.health().garbled, 1);
 });
 
 test('an object that is too large to read is counted, and the same watch goes on', async (t) => {
   const { server, store, expectChanges } = start(t);
-  await server.streamList({ ...put('a', '1'), padding: 'x'.repeat(MAX_LINE_BYTES) }, put('b', '2'));
+  await server.streamList(
+    { ...added('a', '1'), padding: 'x'.repeat(MAX_LINE_BYTES) },
+    added('b', '2'),
+  );
   await expectChanges('added shop/b');
   await store.synced;
   assert.deepEqual([store.health().garbled, store.health().reconnects], [1, 0]);
@@ -80,10 +83,10 @@ for (const [how, act] of [
   test(`an expired version (410 ${how}) causes a relist that reports only the differences`, async (t) => {
     const { server, store, expectChanges } = start(t);
     const first = await server.streamList(
-      put('same', '1'),
-      put('old', '2'),
-      put('gone', '3'),
-      put('replaced', '4'),
+      added('same', '1'),
+      added('old', '2'),
+      added('gone', '3'),
+      added('replaced', '4'),
     );
     await expectChanges(
       'added shop/same',
@@ -92,7 +95,11 @@ for (const [how, act] of [
       'added shop/replaced',
     );
     act(first, server);
-    await server.streamList(put('same', '1'), put('old', '8'), put('replaced', '9', 'another'));
+    await server.streamList(
+      added('same', '1'),
+      added('old', '8'),
+      added('replaced', '9', 'another'),
+    );
     await expectChanges(
       'changed shop/old',
       'removed shop/replaced',
@@ -141,6 +148,7 @@ test('a page that is too large is asked for again with fewer objects', async (t)
   await store.synced;
   assert.deepEqual(
     server.listed,
+    // Each retry asks for an eighth as many objects, rounded up.
     [500, 63, 8].map((limit) => ({ limit, continue: undefined })),
   );
 });
@@ -148,18 +156,18 @@ test('a page that is too large is asked for again with fewer objects', async (t)
 test('a streaming list that stalls falls back to a paged list', async (t) => {
   const { server, store } = start(t, {}, { stallMs: 50 });
   server.pages = [{ metadata: { resourceVersion: '5' }, items: [] }];
-  (await server.nextWatch()).send(put('a', '1'));
+  (await server.nextWatch()).send(added('a', '1'));
   await store.synced;
   assert.equal((await server.nextWatch()).query.resourceVersion, '5');
 });
 
 test('a list that breaks off removes nothing', async (t) => {
   const { server, store, expectChanges } = start(t);
-  const first = await server.streamList(put('a', '1'), put('b', '2'));
+  const first = await server.streamList(added('a', '1'), added('b', '2'));
   await expectChanges('added shop/a', 'added shop/b');
   first.send({ type: 'ERROR', object: { kind: 'Status', code: 410 } });
   const second = await server.nextWatch();
-  second.send(put('a', '1'));
+  second.send(added('a', '1'));
   second.cut();
   await server.nextWatch();
   assert.equal(store.list().length, 2);
@@ -171,7 +179,7 @@ test('a streaming list that closes before its end bookmark falls back to a paged
     { metadata: { resourceVersion: '5' }, items: [object('a', '1'), object('b', '2')] },
   ];
   const first = await server.nextWatch();
-  first.send(put('a', '1'));
+  first.send(added('a', '1'));
   first.end();
   await store.synced;
   assert.equal(store.list().length, 2);
@@ -205,7 +213,7 @@ test('consecutive failures back off up to the maximum, and an event resets the b
     { baseBackoffMs: 1, maxBackoffMs: 4, random: () => 1 },
   );
   const watch = await server.streamList();
-  watch.send(put('a', '6'));
+  watch.send(added('a', '6'));
   await expectChanges('added shop/a');
   watch.cut();
   await server.nextWatch();
@@ -233,15 +241,15 @@ test('a watch that closes immediately counts as a failure', async (t) => {
 test('a handler that throws does not block the next change', async (t) => {
   const { server, store, expectChanges, throwOnChangeOf } = start(t);
   throwOnChangeOf('shop/a');
-  await server.streamList(put('a', '1'), put('b', '2'));
+  await server.streamList(added('a', '1'), added('b', '2'));
   await expectChanges('added shop/b');
   assert.equal(store.list().length, 2);
 });
 
 test('an object that cannot be stripped keeps its last state', async (t) => {
   const { server, store, expectChanges } = start(t);
-  const watch = await server.streamList(put('a', '1'));
-  watch.send({ type: 'MODIFIED', object: { ...object('a', '6'), poison: true } }, put('b', '7'));
+  const watch = await server.streamList(added('a', '1'));
+  watch.send({ type: 'MODIFIED', object: { ...object('a', '6'), poison: true } }, added('b', '7'));
   await expectChanges('added shop/a', 'added shop/b');
   assert.equal(store.get('shop/a'), '1');
 });
@@ -258,7 +266,7 @@ test('aborting stops the watch and rejects the pending sync', async (t) => {
 const object = (name: string, version: string, uid = `uid-of-${name}`) => ({
   metadata: { name, namespace: 'shop', uid, resourceVersion: version },
 });
-const put = (name: string, version: string, uid?: string) => ({
+const added = (name: string, version: string, uid?: string) => ({
   type: 'ADDED',
   object: object(name, version, uid),
 });

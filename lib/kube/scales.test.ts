@@ -1,3 +1,5 @@
+/** Tests how workloads of custom kinds are recognized through their `scale` subresource. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusalOf } from './errors.ts';
@@ -55,6 +57,7 @@ test('a controller whose scale selects the pod counts as its workload, and is ca
     null,
     'it selects other pods',
   );
+  // One request for API discovery, and one for the scale.
   assert.equal(asked.length, 2);
   time = 30_000;
   await scales.workloadFor({ namespace: 'shop', labels }, rollout);

@@ -1,3 +1,8 @@
+/**
+ * Tests `stripTemplate`, which reduces a ReplicaSet or ControllerRevision to the fields that the
+ * operator caches. Its optional arguments are the previous result for that object, and a clock.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type RawTemplate, stripTemplate, templateName, templateOf } from './templates.ts';

@@ -1,3 +1,10 @@
+/**
+ * Tests the rate limits on sidecars, token buckets, and a map whose entries expire.
+ * `countFrame(pod, bytes)` returns null if a WebSocket frame is allowed, or else the limit that it
+ * exceeds. `mayDial` limits new connections. The numbers follow from `ALLOWED`: for example, a pod
+ * may send a burst of 100 frames and 512 KiB.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -67,8 +74,7 @@ test('a bucket gives its burst at once, then its rate, and never more than the b
 test('each key has its own bucket, which refills over time', () => {
   const clock = turnedClock();
   const take = createBuckets({ perSecond: 1, burst: 3 }, clock);
-  const taken = (whose: string) =>
-    Array.from({ length: 10 }, () => take(whose)).filter(Boolean).length;
+  const taken = (key: string) => Array.from({ length: 10 }, () => take(key)).filter(Boolean).length;
   assert.deepEqual([taken('a'), taken('b'), taken('a')], [3, 3, 0]);
   clock.turn(1_000);
   assert.equal(taken('a'), 1);

@@ -26,6 +26,7 @@ test('namespaces take turns, however much work one of them has, and work that th
 
 test('a reservation is refused over the limit of its namespace, or over the total, until another one shrinks', () => {
   const { reserve } = createLimiter({ perNamespace: 8, total: 10 });
+  // `fits(n)` resizes a reservation to n, and returns false if there is no room for that.
   const [first, second, other] = [reserve('shop'), reserve('shop'), reserve('blog')];
   assert.deepEqual(
     [first.fits(8), second.fits(1), other.fits(3), other.fits(2)],

@@ -1,3 +1,9 @@
+/**
+ * A pod's log may contain Secrets, so it is stored encrypted, with the key in a LogKey object. To
+ * get the key, a user sends a dry-run update of that object. An admission policy denies it, and
+ * includes the key in its message if the user may read the pod's log.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusalOf } from '../kube/errors.ts';

@@ -1,3 +1,5 @@
+/** Tests how a policy inherits from its ReloadClass, which is named `slow` here. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -16,8 +18,8 @@ const stored = (spec: object) => ({
   spec: { targets: { workload: { kind: 'Deployment', name: 'web' } }, className: 'slow', ...spec },
 });
 const aClass = (spec: object) => readClass({ metadata, spec } as Parameters<typeof readClass>[0]);
-function read(spec: object, found: ClassEntry | undefined) {
-  const entry = readPolicy(stored(spec), undefined, undefined, () => found);
+function read(spec: object, classEntry: ClassEntry | undefined) {
+  const entry = readPolicy(stored(spec), undefined, undefined, () => classEntry);
   assert.ok(entry.kind === 'policy');
   return entry;
 }
@@ -47,7 +49,7 @@ test('a policy with its own gate still inherits gates of other kinds', () => {
   );
 });
 
-for (const [why, spec, found, fault] of [
+for (const [why, spec, classEntry, fault] of [
   ['is missing', {}, undefined, /there is no ReloadClass slow/],
   [
     'is not valid',
@@ -63,7 +65,7 @@ for (const [why, spec, found, fault] of [
   ],
 ] as const)
   test(`a policy says that its class ${why}`, () =>
-    assert.match(read(spec, found).classFault ?? '', fault));
+    assert.match(read(spec, classEntry).classFault ?? '', fault));
 
 test('a policy without className inherits nothing', () => {
   assert.equal(
@@ -83,6 +85,7 @@ test('a field removed from the class is removed from its policies, even after a 
   assert.equal(entry.kind === 'policy' && entry.policy.spec.mode, undefined);
 });
 
+// A namespace's label can make a class binding for all policies in the namespace.
 test('a policy must name a binding class, and may override nothing of it', () => {
   const advice = (spec: object, classSpec = {}) =>
     findBindingFault(read(spec, aClass(classSpec)), 'slow')?.split(': ')[1];

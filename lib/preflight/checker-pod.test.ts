@@ -1,3 +1,8 @@
+/**
+ * A checker pod validates an edit before any pod of the app gets it. It is derived from the app's
+ * pod template, and runs either a check command or, with `staysUp`, the app itself.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodManifest } from '../kube/pod-spec.ts';

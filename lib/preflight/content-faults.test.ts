@@ -1,3 +1,8 @@
+/**
+ * Tests the checks for accidental edits: one that empties a source, changes its size drastically,
+ * or brings back a change that was undone.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Preflight } from '../../crds/preflight.ts';

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { heldBytes } from '../../test/support/held-bytes.ts';
 import { extra, start, web } from './testing/a-reader.ts';
 
+// Each source has 1 MB. Four of them fit into a revision, and ten do not.
 for (const [count, what] of [
   [4, 'made a revision'],
   [10, 'were too large for a revision'],

@@ -1,3 +1,9 @@
+/**
+ * Tests reading the sources of a policy. `web` is a required ConfigMap, and `extra` an optional
+ * one. `edit` writes a ConfigMap, `read` reads sources for the policy shop/web, and `readBy` for a
+ * named policy. `reads()` counts the requests to the API server.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../kube/errors.ts';
@@ -156,6 +162,7 @@ test('sources with too many keys together are refused before any key is digested
       metadata: { name, namespace: 'shop', resourceVersion: '1' },
       data,
     });
+  // Computing any digest with this key would throw.
   const unusableKey = null as unknown as Buffer;
   const reading = await sourceReader(store, () => '1', unusableKey).read('shop/web', [web, extra]);
   assert.equal(

@@ -1,3 +1,9 @@
+/**
+ * A pod can refer to a source by its own name (`isLive`), by an immutable copy `<source>-<digest>`
+ * (`pinsOf`), or by a stable copy such as `<source>-stable` (`hasStable`). `indexReferences` looks
+ * these up without scanning all references for each source.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -9,6 +15,7 @@ import {
   stableNameFor,
 } from './revisions.ts';
 
+/** Source names that resemble the names of copies, or that are truncated in them. */
 const NAMES = [
   'web',
   'web-for',
@@ -32,7 +39,7 @@ test('the index gives the same results as comparing each reference', () => {
     const { isLive, pinsOf, hasStable } = indexReferences([`ConfigMap/${object}`]);
     for (const name of NAMES) {
       const answers = (['ConfigMap', 'Secret'] as const).map((kind) =>
-        [isLive, hasStable, pinsOf].map((ask) => ask({ kind, name })),
+        [isLive, hasStable, pinsOf].map((lookUp) => lookUp({ kind, name })),
       );
       const expected = [
         object === name,
@@ -62,6 +69,6 @@ test('the references are not read again for each source', () => {
   );
   const { isLive, pinsOf, hasStable } = indexReferences(references);
   for (let i = 0; i < 64; i++)
-    for (const ask of [isLive, pinsOf, hasStable]) ask({ kind: 'ConfigMap', name: `b${i}` });
+    for (const lookUp of [isLive, pinsOf, hasStable]) lookUp({ kind: 'ConfigMap', name: `b${i}` });
   assert.ok(reads < 10 * 256, `${reads} reads`);
 });

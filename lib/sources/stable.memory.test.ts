@@ -1,3 +1,8 @@
+/**
+ * Checks how much memory stays in use after reading the stable copies `<source>-stable`.
+ * `owner('a')` is the policy a. `loadStable` returns null if the copy is not that policy's own.
+ */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';

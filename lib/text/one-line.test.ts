@@ -1,3 +1,8 @@
+/**
+ * An app's output may contain a Secret. `mayQuote` decides whether it may appear in a status or
+ * log, and `withoutQuotes` removes it from a sidecar's message.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

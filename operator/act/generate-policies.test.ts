@@ -43,6 +43,7 @@ for (const [given, expected, why] of [
       policies: { list: () => [], get: () => undefined },
       pods: { list: () => [] },
       sees: { policiesSince: () => 0 },
+      // Only a leader writes policies, and only the `isRefused` case needs a write, which fails.
       lead: { isLeading: () => isRefused },
       metrics: { unprotected: () => {} },
       log: { warn },

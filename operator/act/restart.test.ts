@@ -149,6 +149,8 @@ const OUTCOMES: Record<string, string> = {
   [DELETED]: 'deleted',
 };
 
+// The remaining tests cover the queue that looks after detached pods, even if their policy is gone.
+// `pass(ms)` advances its clock.
 for (const [policies, isSuccessorReady, expectedWrites, why] of [
   [[restartPolicy], true, [], 'its policy replaces it'],
   [[], false, [REATTACHED], 'its policy was deleted, and its successor is not Ready'],

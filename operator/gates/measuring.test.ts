@@ -57,6 +57,7 @@ test('only 16 gates of a namespace measure at once, and other namespaces do not 
     gates.keep({ ...policy, metadata: { ...policy.metadata, uid: `${i}`, namespace } }, measure);
   clock.turn(60_000);
   await settled();
+  // Each gate hangs in its first request, which reads the CA's Secret with a limit of 2 MiB.
   const capped = { maxSize: 2 << 20 };
   assert.deepEqual(read, [
     ...Array.from({ length: 16 }, () => ['large', capped]),

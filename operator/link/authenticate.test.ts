@@ -92,6 +92,7 @@ test('tokens of unknown pods have a separate review budget', async () => {
   pods.clear();
   answer.review = async () => ({ kind: 'refused', reason: 'invalid_token' });
   for (let i = 0; i < 200; i++) await check(aToken(clock.now() + 60 * MINUTE + i * 1_000));
+  // The budget for unknown pods allows a burst of 100 reviews.
   assert.equal(reviews.length, 100);
   pods.set('1', aPod('1'));
   answer.review = async () => ({ kind: 'pod', pod: aPod('1') });

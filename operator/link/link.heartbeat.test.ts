@@ -1,3 +1,9 @@
+/**
+ * Tests how the link, the operator's WebSocket server for sidecars, detects dead connections.
+ * `join(uid)` connects a sidecar, `clock.turn(ms)` advances the time, and `counted` lists the
+ * metrics that were incremented.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';

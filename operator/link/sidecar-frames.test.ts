@@ -1,3 +1,8 @@
+/**
+ * Tests the validation of the JSON frames that a sidecar sends: `hello` with its state, `want` to
+ * request files, and `ack` with the result of an assignment.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, FromSidecar, Want } from '../../lib/protocol/protocol.ts';

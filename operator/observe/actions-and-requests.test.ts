@@ -1,3 +1,9 @@
+/**
+ * Tests which ReloadRequests a reconcile handles next, and how they become the planner's input. A
+ * request's uid equals its name here, so the planner knows the request `a` as `a (a)`.
+ * `madeOf(digest)` gives the sources of a revision, and `nameOf(digest)` gives its name.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload } from '../../crds/reload.ts';

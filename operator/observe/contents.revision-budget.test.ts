@@ -64,6 +64,7 @@ function aNamespace(otherPolicies: number, bytes?: Buffer, stored = aRevision('e
   };
 }
 
+// If `bytes` is set, the other policies share that Buffer. Otherwise each has its own 4 MB.
 for (const [otherPolicies, bytes, edit, kind, why] of [
   [49, undefined, aRevision('new'), 'present', 'the fiftieth large revision of a namespace fits'],
   [50, undefined, aRevision('new'), 'held', 'the next large one does not fit'],

@@ -1,3 +1,11 @@
+/**
+ * Tests how a reconcile loads the content of the revisions that it needs. In the result:
+ * - `gone` says why stable or the candidate cannot be loaded.
+ * - `missing` has the reason for each revision that cannot be loaded.
+ * - `earlier` is what was stable before the policy lost its status.
+ * - `bootable` is the revision that pods start on while the status has no stable revision.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';

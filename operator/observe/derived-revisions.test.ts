@@ -1,3 +1,9 @@
+/**
+ * A revision's name is a digest of all its sources, so it changes when a policy gains or loses a
+ * source. `regroup` rebuilds stable and the candidate with the new list, so that no pod is
+ * replaced. It returns null if there is nothing to rebuild.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';

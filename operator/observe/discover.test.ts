@@ -1,3 +1,8 @@
+/**
+ * A policy that lists no sources discovers them among the ConfigMaps and Secrets that its pods
+ * refer to. These tests check which objects count as sources.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

@@ -1,3 +1,8 @@
+/**
+ * A stored revision may contain a certificate that has since been renewed in the live Secret.
+ * `findExpiries` tells the planner when the old certificate expires.
+ */
+
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
@@ -5,6 +10,7 @@ import { rootCertificates } from 'node:tls';
 import { revisionOf } from '../../lib/sources/content.ts';
 import { findExpiries } from './expiries.ts';
 
+/** Any two certificates will do, so these come from Node's built-in CAs. */
 const [OLD = '', NEW = ''] = rootCertificates;
 const withCertificate = (digest: string, text: string) =>
   revisionOf([

@@ -1,3 +1,8 @@
+/**
+ * Tests `withSources`, which completes the list of sources of a policy that replaces pods. In its
+ * result, `found` has the objects that the pods refer to, or are expected to refer to.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
@@ -53,6 +58,7 @@ test('a renamed source stays until the ReplicaSet with its new name is seen', as
     slots: { expected: () => [] },
     discovery: { sourcesFor: async () => [web, { ...web, name: 'injected' }] },
   } as unknown as ObserveContext;
+  // The names have a hash suffix, as from Kustomize. The only known ReplicaSet still uses `before`.
   const [before, after] = ['ConfigMap/web-7c8d9bk4t2', 'ConfigMap/web-g5h6f2m9t8'];
   const status = { stableRevision: 'r1', revisions: [{ name: 'r1', sources: [web] }] };
   const { policy } = await withSources(

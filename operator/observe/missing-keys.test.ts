@@ -1,3 +1,8 @@
+/**
+ * A pod never starts if a volume's `items` name a key that its pinned copy lacks. Here the pod
+ * needs `app.conf`, and the sources have only the misspelled `app.cnof`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stripPod } from '../../lib/kube/pods.ts';

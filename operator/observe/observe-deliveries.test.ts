@@ -1,3 +1,8 @@
+/**
+ * Tests how a generated policy finds a workload's `harm`: the reason why its serving pods must not
+ * be replaced for an edit. A workload has one replica unless the case says otherwise.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';

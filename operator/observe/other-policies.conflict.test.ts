@@ -1,3 +1,8 @@
+/**
+ * Tests what happens when several policies select the same pod. By default, `aPolicy` creates a
+ * policy that is 12 hours older than `mine`, with the same source and selector.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -13,13 +18,13 @@ type PolicyOptions = {
   deleted?: boolean;
 };
 
-const HOT = { http: { port: 8080, path: '/reload' } };
+const HTTP_HANDLE = { http: { port: 8080, path: '/reload' } };
 
 const aPolicy = (
   name: string,
   {
     source = 'web',
-    handle = HOT,
+    handle = HTTP_HANDLE,
     createdAt = '2026-01-01T00:00:00Z',
     labels = { app: 'web' },
     deleted = false,

@@ -1,3 +1,9 @@
+/**
+ * Tests which revision rolls out next if the sources have both a person's edit and a renewed
+ * certificate. Certificates are named by month. An edit is *spent* if it has no try left. It then
+ * takes the name of its last failed revision, so that it stays in quarantine.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
@@ -22,7 +28,7 @@ function aRevision(config: string, certificate: string): RevisionContent {
 
 const stable = aRevision('good', 'may');
 
-function nextOf(
+function chooseNextRevision(
   live: RevisionContent,
   failed: readonly { readonly content: RevisionContent; readonly reason: Failure['reason'] }[] = [],
 ) {
@@ -52,13 +58,13 @@ function nextOf(
 
 test('a renewed certificate rolls out with the last good config while a bad edit is in quarantine', () => {
   const failed = [{ content: aRevision('bad', 'may'), reason: 'PodRefused' }] as const;
-  const { revision, isRenewal, content } = nextOf(aRevision('bad', 'august'), failed);
+  const { revision, isRenewal, content } = chooseNextRevision(aRevision('bad', 'august'), failed);
   assert.deepEqual([revision, isRenewal], [aRevision('good', 'august').name, true]);
   assert.deepEqual(content, aRevision('good', 'august').content);
 });
 
 test('a config edit without a new certificate is not a renewal', () => {
-  const { revision, isRenewal } = nextOf(aRevision('next', 'may'));
+  const { revision, isRenewal } = chooseNextRevision(aRevision('next', 'may'));
   assert.deepEqual([revision, isRenewal], [aRevision('next', 'may').name, false]);
 });
 
@@ -71,6 +77,6 @@ for (const [reason, why] of [
       reason === 'Undone' ? 1 : 0,
     );
     const failed = tries.map((content) => ({ content, reason }));
-    const { revision, isSpent } = nextOf(aRevision('bad', 'may'), failed);
+    const { revision, isSpent } = chooseNextRevision(aRevision('bad', 'may'), failed);
     assert.deepEqual([revision, isSpent], [aRevision('bad', 'april').name, true]);
   });

@@ -1,3 +1,8 @@
+/**
+ * Tests how a pod that gets config by being replaced is converted for the planner. `mayBeOlder`
+ * marks a pod that reads a live source, and started before the last edit of that source.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
@@ -53,6 +58,7 @@ test('a pinned pod may run older content of a source that was added to its polic
   assert.equal(restartingPod(pod, input).pin?.mayBeOlder, true);
 });
 
+// `words` is the original error text. If it comes from the app, it may quote a Secret.
 for (const [cause, refersTo, message, why] of [
   ['config', [], 'it ended: bad key', 'the pod uses no Secret'],
   ['config', ['Secret/db'], 'it ended', 'the pod uses a Secret, even one that is not a source'],

@@ -1,3 +1,8 @@
+/**
+ * Tests the message for a policy that needs a permission that the operator lacks. `Sees` describes
+ * what RBAC allows the operator to read.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SEES_ALL, type Sees } from './rights.ts';

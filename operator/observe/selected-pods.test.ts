@@ -1,3 +1,8 @@
+/**
+ * Tests what the planner learns about a policy's pods: their containers' state, their topology and
+ * their PodDisruptionBudgets.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Container } from '../../lib/kube/containers.ts';
@@ -13,15 +18,21 @@ import {
   whyLeftOut,
 } from './selected-pods.ts';
 
-const runs = (name: string, ...starts: number[]): Container => ({
+const runningContainer = (name: string, ...starts: number[]): Container => ({
   name,
   ready: true,
   id: `${name}-id`,
   starts,
   endedAt: null,
 });
-const app = runs('app', 10);
-const dying: Container = { name: 'proxy', ready: false, id: null, starts: [5, 20], endedAt: 30 };
+const app = runningContainer('app', 10);
+const crashedProxy: Container = {
+  name: 'proxy',
+  ready: false,
+  id: null,
+  starts: [5, 20],
+  endedAt: 30,
+};
 
 /** The state of a pod whose policy signals the container `signalled`. */
 const targetPodIn = (nativeSidecars: readonly Container[], signalled?: string) => {
@@ -46,15 +57,15 @@ const appAlone = { ready: true, startedAt: [10], endedAt: [] };
 
 for (const [nativeSidecars, signalled, expected, why] of [
   [
-    [dying],
+    [crashedProxy],
     'proxy',
     { ready: false, startedAt: [10, 5, 20], endedAt: [30] },
     'a signalled native sidecar counts as part of the app',
   ],
-  [[dying], 'app', appAlone, 'other native sidecars are ignored'],
-  [[dying], undefined, appAlone, 'all native sidecars are ignored'],
+  [[crashedProxy], 'app', appAlone, 'other native sidecars are ignored'],
+  [[crashedProxy], undefined, appAlone, 'all native sidecars are ignored'],
   [
-    [runs('proxy', 5)],
+    [runningContainer('proxy', 5)],
     'proxy',
     { ready: true, startedAt: [10, 5], endedAt: [] },
     'a running native sidecar leaves the pod Ready',
@@ -81,6 +92,7 @@ for (const [restartPolicy, isTarget, why] of [
     assert.equal(countJobPods([pod]), isTarget ? 0 : 1);
   });
 
+// If the webhook cannot add the sidecar, it annotates the pod with `<policy>: <reason>`.
 for (const [annotation, expected, why] of [
   ['web: it has hostPID', 'it has hostPID', 'the reason from the webhook is returned'],
   ['old: it has hostPID', null, 'a reason for another policy is ignored'],
@@ -137,7 +149,7 @@ test('a budget lists the pods that it covers, and is dropped if it covers none',
 });
 
 test('each container that has run has one first start', () => {
-  const containers = [app, dying, { ...dying, starts: [] }];
+  const containers = [app, crashedProxy, { ...crashedProxy, starts: [] }];
   const pod = { uid: 'u', name: 'web-1', phase: 'Running', containers } as unknown as Pod;
   assert.equal(sidecarPod(pod, true, undefined, {}, () => undefined, undefined).firstStarts, 2);
 });

@@ -31,6 +31,7 @@ function observe(pods: readonly Pod[], templates: readonly Template[], policy = 
   return observeSuccession(policy, { ...present, specs: 'b' }, () => workload);
 }
 
+// `remembered` is the uid of the workload to which stable belongs after the reconcile.
 for (const [pods, templates, isNew, remembered, why] of [
   [[], [newSet], true, 'old', 'it has no pod yet'],
   [[oldPod], [oldSet, newSet], true, 'old', 'the old ReplicaSet is not collected yet'],

@@ -1,3 +1,8 @@
+/**
+ * A DaemonSet's pod is *misplaced* if the DaemonSet no longer selects its node. The node `small`
+ * has 4 cores, and `large` has 16.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { workloadId } from '../../lib/kube/workload-id.ts';

@@ -1,3 +1,9 @@
+/**
+ * Our sidecar or pin may keep a workload's pods from being created or from starting. An *exemption*
+ * then lets the workload create unmanaged pods. Its verdict begins as `Trying`, and ends as
+ * `Proved` (our change was the cause) or `Cleared` (it was not).
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decideExemptions } from './exemptions.ts';
@@ -5,6 +11,7 @@ import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
 import type { Exemption, StartingPod } from '../../lib/model/starts.ts';
 
 const AT = 1_000_000;
+/** By default, a managed pod that has failed three starts in the minute before AT. */
 const aPod = (changes: Partial<StartingPod> = {}): StartingPod => ({
   uid: 'web-1',
   name: 'web-1',
@@ -38,7 +45,9 @@ const unmanagedPod = (changes: Partial<StartingPod>) =>
 
 type Given = {
   readonly pods?: readonly StartingPod[];
+  /** The error with which the API server has been refusing new pods since 10 s before AT. */
   readonly refused?: string;
+  /** The exemptions that are already in the status. */
   readonly before?: readonly Exemption[];
   readonly now?: number;
   readonly template?: string;
@@ -49,6 +58,7 @@ type Given = {
   readonly live?: string;
 };
 const AT_REST: Progress = { ...INITIAL_PROGRESS, stable: 'r1', outcome: 'Succeeded' };
+/** Returns the exemption's verdict (null without one), and the names of the pods to remove. */
 const decide = ({
   pods = [],
   refused,

@@ -1,3 +1,9 @@
+/**
+ * Tests when a policy with `mode: Leave` may begin to replace its pods. Their successors read the
+ * live sources, so it waits if those have an edit that was refused, or that can still roll out in
+ * waves. `isLabelled` means that the namespace has opted in, so that new pods can be pinned.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';

@@ -1,3 +1,9 @@
+/**
+ * A workload that is deleted and created again starts on the live content, unless that content was
+ * refused for its pod spec. `a` and `b` stand for digests of pod specs, and `formerSpecs` is that
+ * of the deleted workload.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Progress, Quarantined } from '../../lib/model/progress.ts';
@@ -18,7 +24,8 @@ function planForNew(specs: string, changes: Partial<Progress>, formerSpecs?: str
   }).progress;
 }
 
-const held = (reason: Quarantined['reason'], specs?: string) => ({
+/** r2 is in quarantine, after a rollout with the pod spec `specs`. */
+const inQuarantine = (reason: Quarantined['reason'], specs?: string) => ({
   quarantined: [{ revision: 'r2', reason, message: '', at: 0, rollout: 1, specs }],
 });
 const rolling = { candidate: 'r2', outcome: null };
@@ -26,13 +33,13 @@ const paused = { ...rolling, failed: { reason: 'GateFailed', message: '' } } as 
 
 for (const [specs, before, formerSpecs, stable, why] of [
   ['a', {}, 'a', 'r2', 'the content was never tried'],
-  ['a', held('ReleaseUndone', 'a'), 'a', 'r2', 'its release was only undone'],
-  ['a', held('Undecided', 'a'), 'a', 'r2', 'the last rollout was undecided'],
-  ['b', held('GateFailed', 'a'), 'a', 'r2', 'the content failed in another pod spec'],
-  ['a', held('GateFailed', 'a'), 'b', 'r1', 'this target failed'],
-  ['b', held('GateFailed', 'a'), 'b', 'r1', 'the content was kept from this pod spec'],
-  ['a', held('Undone', 'a'), 'a', 'r1', 'a person refused this target'],
-  ['a', held('GateFailed'), undefined, 'r1', 'the content failed in an unknown pod spec'],
+  ['a', inQuarantine('ReleaseUndone', 'a'), 'a', 'r2', 'its release was only undone'],
+  ['a', inQuarantine('Undecided', 'a'), 'a', 'r2', 'the last rollout was undecided'],
+  ['b', inQuarantine('GateFailed', 'a'), 'a', 'r2', 'the content failed in another pod spec'],
+  ['a', inQuarantine('GateFailed', 'a'), 'b', 'r1', 'this target failed'],
+  ['b', inQuarantine('GateFailed', 'a'), 'b', 'r1', 'the content was kept from this pod spec'],
+  ['a', inQuarantine('Undone', 'a'), 'a', 'r1', 'a person refused this target'],
+  ['a', inQuarantine('GateFailed'), undefined, 'r1', 'the content failed in an unknown pod spec'],
   ['a', paused, 'a', 'r1', 'this target failed, and waits for a person'],
 ] as const)
   test(`a new workload starts on ${stable} if ${why}`, () => {

@@ -1,3 +1,9 @@
+/**
+ * A policy with `mode: Observe` changes no pod. It records how the pods that start on an edit
+ * behave, and which wave would have stopped the edit. Times are in minutes, and `lostAt` is when a
+ * pod stopped being Ready.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../test/node-only/fleet/index.ts';
@@ -107,40 +113,38 @@ function observeAt(
 }
 
 /** The record of an edit made at minute 10, as [pods, ready, wave, message]. */
-function editSeenBy(fleet: readonly TargetPod[], minute: number) {
+function recordedEdit(fleet: readonly TargetPod[], minute: number) {
   const edited = observeAt(observeAt(INITIAL_PROGRESS, 'r1', 0), 'r2', EDITED / MINUTE);
   const edit = observeAt(edited, 'r2', minute, fleet).edits.at(-1);
   return [edit?.pods, edit?.ready, edit?.wave, edit?.message];
 }
 
 const old = [pod('old-1', 1), pod('old-2', 1), pod('old-3', 1)];
-const config = { cause: 'config', message: 'no such key' } as const;
+const configError = { cause: 'config', message: 'no such key' } as const;
 
 test('an edit has no verdict until a pod starts on it', () => {
-  assert.deepEqual(editSeenBy(old, 20), [0, 0, null, null]);
+  assert.deepEqual(recordedEdit(old, 20), [0, 0, null, null]);
 });
 
 test('Ready pods that started on an edit are counted for it', () => {
-  assert.deepEqual(editSeenBy([...old, pod('new', 11)], 20), [1, 1, null, null]);
+  assert.deepEqual(recordedEdit([...old, pod('new', 11)], 20), [1, 1, null, null]);
 });
 
 test('if the first pod on an edit fails while others are healthy, wave 1 would have stopped the edit', () => {
   const message = 'new failed on r2: no such key; 3 of 3 pods on stable are healthy';
-  assert.deepEqual(editSeenBy([...old, pod('new', 11, { ready: false, trouble: config })], 12), [
-    1,
-    0,
-    1,
-    message,
-  ]);
+  assert.deepEqual(
+    recordedEdit([...old, pod('new', 11, { ready: false, trouble: configError })], 12),
+    [1, 0, 1, message],
+  );
 });
 
 test('a pod that stayed healthy beyond the first bake would have failed in wave 2', () => {
-  const [, , wave] = editSeenBy([...old, pod('new', 11, { ready: false, lostAt: 13.5 })], 20);
+  const [, , wave] = recordedEdit([...old, pod('new', 11, { ready: false, lostAt: 13.5 })], 20);
   assert.equal(wave, 2);
 });
 
 test('no wave would have caught a failure that comes after all bakes', () => {
-  const [, , wave, message] = editSeenBy(
+  const [, , wave, message] = recordedEdit(
     [...old, pod('new', 11, { ready: false, lostAt: 30 })],
     40,
   );
@@ -150,7 +154,7 @@ test('no wave would have caught a failure that comes after all bakes', () => {
 
 test('an edit is not blamed if pods on the previous content are also unhealthy', () => {
   const unhealthy = [1, 2, 3].map((n) => pod(`old-${n}`, 1, { ready: false, lostAt: 11 }));
-  assert.deepEqual(editSeenBy([...unhealthy, pod('new', 11, { ready: false, lostAt: 12 })], 20), [
+  assert.deepEqual(recordedEdit([...unhealthy, pod('new', 11, { ready: false, lostAt: 12 })], 20), [
     1,
     0,
     null,
@@ -173,7 +177,7 @@ test('records expire after 30 days, except for the current content', () => {
 
 test('the bakes before the wave of a pod do not count for its failure', () => {
   const second = pod('new-2', 12, { ready: false, lostAt: 14.5 });
-  const [, , wave, message] = editSeenBy([...old, pod('new-1', 11), second], 30);
+  const [, , wave, message] = recordedEdit([...old, pod('new-1', 11), second], 30);
   assert.equal(wave, null);
   assert.match(String(message), /when all waves had passed/);
 });

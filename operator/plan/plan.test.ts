@@ -1,3 +1,9 @@
+/**
+ * Property tests of the planner: rules that must hold for any policy and any sequence of events.
+ * They use the in-memory fleet of test/node-only/fleet, and answer for its sidecars. A pod is
+ * *asked* from the time it gets an assignment until it applies or refuses it.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -113,17 +119,22 @@ test('new assignments never exceed the open wave or maxUnavailable', () => {
       if (asked.length === 0) return;
       const live = given.pods.filter(({ phase }) => phase === 'running').length;
       const upTo = given.policy.waves[progress.wave]?.upTo ?? 0;
-      const holders = assignments.filter(({ revision }) => revision === progress.candidate).length;
-      assert.ok(holders <= countReached(upTo, live), `${holders} of ${live} in a wave of ${upTo}`);
+      const podsOnCandidate = assignments.filter(
+        ({ revision }) => revision === progress.candidate,
+      ).length;
+      assert.ok(
+        podsOnCandidate <= countReached(upTo, live),
+        `${podsOnCandidate} of ${live} in a wave of ${upTo}`,
+      );
       // If no pod is Ready, an assignment cannot reduce availability (docs/design/decisions/0010).
       const areAllPodsDown = given.pods.every(({ ready }) => !ready);
       const since = progress.startedAt ?? 0;
-      const lost = given.pods.filter(
+      const newlyUnready = given.pods.filter(
         ({ uid, startedAt, unreadySince }) =>
           !asked.includes(uid) && (unreadySince ?? 0) > Math.max(since, ...startedAt),
       );
       assert.ok(
-        (areAllPodsDown ? 0 : lost.length) + asked.length <=
+        (areAllPodsDown ? 0 : newlyUnready.length) + asked.length <=
           allowedUnavailable(given.policy.maxUnavailable, live),
       );
     }),
@@ -136,9 +147,9 @@ test('when every pod answers, every rollout ends', () => {
     fc.property(policy, fc.integer({ min: 1, max: 12 }), fc.boolean(), (given, size, isGood) => {
       const fleet = aFleet(size, given);
       fleet.reconcile();
-      answer(fleet, () => true);
+      runUntilSettled(fleet, () => true);
       fleet.source = { kind: 'present', revision: 'r2' };
-      answer(fleet, (revision) => isGood || revision === 'r1');
+      runUntilSettled(fleet, (revision) => isGood || revision === 'r1');
       assert.equal(fleet.progress?.outcome, isGood ? 'Succeeded' : 'RolledBack');
       const everywhere = [...fleet.scriptedPods.values()].map(({ running }) => running?.revision);
       assert.deepEqual([...new Set(everywhere)], [isGood ? 'r2' : 'r1']);
@@ -151,9 +162,9 @@ test('a revision that every pod refuses reaches only the canary', () => {
     fc.property(policy, fc.integer({ min: 1, max: 12 }), (given, size) => {
       const fleet = aFleet(size, given);
       fleet.reconcile();
-      answer(fleet, () => true);
+      runUntilSettled(fleet, () => true);
       fleet.source = { kind: 'present', revision: 'r2' };
-      const touched = answer(fleet, (revision) => revision !== 'r2');
+      const touched = runUntilSettled(fleet, (revision) => revision !== 'r2');
       assert.ok(
         touched.size <= countReached(given.waves[0]?.upTo ?? 0, size),
         `${touched.size} of ${size}`,
@@ -181,12 +192,15 @@ function newlyAsked(given: Situation): readonly string[] {
 }
 
 /** Reconciles and answers until the rollout has settled. Returns the pods that were assigned r2. */
-function answer(fleet: Fleet, takes: (revision: string) => boolean): ReadonlySet<string> {
+function runUntilSettled(
+  fleet: Fleet,
+  isAccepted: (revision: string) => boolean,
+): ReadonlySet<string> {
   const touched = new Set<string>();
   for (let i = 0; i < 80; i++) {
     for (const { pod, revision } of fleet.reconcile().news) if (revision === 'r2') touched.add(pod);
     for (const pod of askedPods(fleet)) {
-      if (takes(pod.asked?.revision ?? '')) apply(fleet, pod);
+      if (isAccepted(pod.asked?.revision ?? '')) apply(fleet, pod);
       else refuse(fleet, pod, 'unknown key');
     }
     fleet.now += 30_000;

@@ -1,3 +1,12 @@
+/**
+ * Tests the rollout of renewals: changes that a machine writes, such as a new password.
+ *
+ * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. Setting `fleet.secret`
+ * renews the Secret, and `app.fits` says with which config and Secret the app can run.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testRenewals } from '../../test/support/renewal-stories.ts';
@@ -8,6 +17,8 @@ const waves = [
   { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
 ] as const;
 
+// Runs the scripts in test/node-only/scenarios/renewals. In them, people edit the sources A and B,
+// and a machine renews the Secret P. `A0` is version 0 of A.
 testRenewals('what pods get next', async (fits) => {
   const fleet = createRestartingFleet(4, 'A0 B0', 'Deployment', { waves });
   fleet.secret = 'P0';
@@ -44,11 +55,11 @@ async function aRenewedFleet(
   return fleet;
 }
 
-const countWith = (fleet: Fleet, secret: string) =>
+const countPodsWithSecret = (fleet: Fleet, secret: string) =>
   fleet.pods.filter(({ uid, terminating }) => !terminating && fleet.startedWith.get(uid) === secret)
     .length;
-const isReplaced = (fleet: Fleet) => () =>
-  countWith(fleet, fleet.secret ?? '') === fleet.workload.wanted &&
+const allPodsRenewed = (fleet: Fleet) => () =>
+  countPodsWithSecret(fleet, fleet.secret ?? '') === fleet.workload.wanted &&
   fleet.pods.length === fleet.workload.wanted;
 
 test('the renewal after a failed one rolls out immediately', async () => {
@@ -58,15 +69,15 @@ test('the renewal after a failed one rolls out immediately', async () => {
   await fleet.runs(100);
   assert.equal(fleet.progress?.outcome, 'RolledBack');
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
+  assert.ok(await fleet.runs(60, allPodsRenewed(fleet)), fleet.message);
 });
 
 for (const kind of ['Deployment', 'StatefulSet'] as const)
   test(`a renewal replaces one pod of a ${kind}, then all`, async () => {
     const fleet = await aRenewedFleet(6, kind);
-    const steps = new Set<number>();
+    const renewedPodCounts = new Set<number>();
     fleet.check = () => {
-      steps.add(countWith(fleet, 'p2'));
+      renewedPodCounts.add(countPodsWithSecret(fleet, 'p2'));
       assert.ok(
         fleet.serving.length >= (kind === 'Deployment' ? 6 : 5),
         'a Deployment keeps all pods serving, and a StatefulSet all but one',
@@ -75,8 +86,8 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     fleet.secret = 'p2';
     fleet.reconcile();
 
-    assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
-    assert.deepEqual([...steps].slice(0, 2), [0, 1]);
+    assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.told));
+    assert.deepEqual([...renewedPodCounts].slice(0, 2), [0, 1]);
     await fleet.runs(10);
     assert.deepEqual(
       [fleet.progress?.phase, fleet.progress?.rollout, fleet.progress?.startedBy],
@@ -91,10 +102,10 @@ test('renewals replace pods at most once in ten minutes', async () => {
   const at = fleet.progress?.renewedAt ?? 0;
   fleet.secret = 'p3';
   await fleet.runs(500);
-  assert.equal(countWith(fleet, 'p3'), 0);
+  assert.equal(countPodsWithSecret(fleet, 'p3'), 0);
   assert.match(fleet.message, /is waiting: the next renewal may begin at /);
   assert.notEqual(fleet.progress?.phase, 'Healthy');
-  assert.ok(await fleet.runs(200, isReplaced(fleet)));
+  assert.ok(await fleet.runs(200, allPodsRenewed(fleet)));
   assert.ok((fleet.progress?.renewedAt ?? 0) >= at + 600_000);
 });
 
@@ -103,7 +114,7 @@ test('a change just after a renewal has begun joins it', async () => {
   fleet.secret = 'p2';
   await fleet.runs(4);
   fleet.secret = 'p3';
-  assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.message);
+  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), fleet.message);
 });
 
 test('a renewal waits for a progressing rollout to finish', async () => {
@@ -111,7 +122,7 @@ test('a renewal waits for a progressing rollout to finish', async () => {
   fleet.text = 'good 2';
   await fleet.runs(4);
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.message);
+  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), fleet.message);
   // 12 pods were created: 4 at the start, 4 for the edit and 4 for the renewal.
   assert.deepEqual([fleet.with('good 2'), fleet.controller.made], [4, 12]);
 });
@@ -121,7 +132,7 @@ test('a release gets its edit and its new Secret at once', async () => {
   fleet.text = 'good 2';
   fleet.secret = 'p2';
   fleet.release('v2');
-  assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.message);
+  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), fleet.message);
   assert.deepEqual([fleet.with('good 2'), fleet.controller.made], [4, 8]);
 });
 
@@ -132,7 +143,7 @@ test('a workload restart retries a refused password, which may have become valid
   await fleet.runs(100);
   fleet.app.fits = () => true;
   fleet.release('v1#restarted');
-  assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.message);
+  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), fleet.message);
 });
 
 test('a renewal ignores windows and approvals, but waits during a freeze', async () => {
@@ -142,11 +153,11 @@ test('a renewal ignores windows and approvals, but waits during a freeze', async
   fleet.freeze = 'the namespace shop is frozen: sale';
   fleet.secret = 'p2';
   await fleet.runs(60);
-  assert.equal(countWith(fleet, 'p2'), 0);
+  assert.equal(countPodsWithSecret(fleet, 'p2'), 0);
   assert.match(fleet.message, /is waiting: the namespace shop is frozen: sale$/);
   assert.equal(fleet.last?.isRenewalStopped, true);
   fleet.freeze = null;
-  assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
+  assert.ok(await fleet.runs(60, allPodsRenewed(fleet)), fleet.message);
 });
 
 test('a renewal must pass the same gates as an edit', async () => {
@@ -154,7 +165,7 @@ test('a renewal must pass the same gates as an edit', async () => {
   fleet.policy = { ...fleet.policy, gates: [{ kind: 'answers', name: 'health', failures: 1 }] };
   fleet.secret = 'p2';
   await fleet.runs(600);
-  assert.equal(countWith(fleet, 'p2'), 1);
+  assert.equal(countPodsWithSecret(fleet, 'p2'), 1);
   assert.match(fleet.message, /these gates must pass: health/);
 });
 
@@ -165,7 +176,7 @@ test('a rollout that waits for approval does not hold a renewal', async () => {
   await fleet.runs(60);
   assert.match(fleet.message, /is waiting for approval/);
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told.slice(-9)));
+  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.told.slice(-9)));
   await fleet.runs(40);
   assert.deepEqual([fleet.with('good 1'), fleet.with('good 2')], [3, 1]);
   assert.match(fleet.message, /is waiting for approval$/);
@@ -175,10 +186,14 @@ for (const replicas of [1, 4])
   test(`a broken renewal reaches one pod of ${replicas} and is rolled back`, async () => {
     const fleet = await aRenewedFleet(replicas);
     fleet.app.fits = (_, secret) => secret !== 'p2';
-    fleet.check = () => assert.ok(countWith(fleet, 'p2') <= 1 && fleet.serving.length >= replicas);
+    fleet.check = () =>
+      assert.ok(countPodsWithSecret(fleet, 'p2') <= 1 && fleet.serving.length >= replicas);
     fleet.secret = 'p2';
     await fleet.runs(1000);
-    assert.deepEqual([fleet.progress?.outcome, countWith(fleet, 'p1')], ['RolledBack', replicas]);
+    assert.deepEqual(
+      [fleet.progress?.outcome, countPodsWithSecret(fleet, 'p1')],
+      ['RolledBack', replicas],
+    );
     assert.equal(fleet.progress?.phase, 'Degraded');
   });
 
@@ -197,7 +212,7 @@ test('a new policy replaces no existing pod until the next renewal', async () =>
   );
   assert.match(fleet.message, /no pod is known to run anything else$/);
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
+  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.told));
 });
 
 test('a renewal that is stuck on an unschedulable pod does not block an edit', async () => {
@@ -217,7 +232,7 @@ test('a pod of a Deployment that was unhealthy before a renewal is replaced firs
   fleet.app.stuck.add('web-3');
   await fleet.runs(90);
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
+  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.told));
   const replaced = fleet.told
     .map(({ what }) => what)
     .filter((what) => /^(detach|delete)/.test(what));
@@ -231,8 +246,8 @@ test('a pod created between two renewals starts on the last Secret that passed',
   fleet.secret = 'p3';
   fleet.workload = { ...fleet.workload, wanted: 4 };
   await fleet.runs(20);
-  assert.equal(countWith(fleet, 'p2'), 4);
-  assert.ok(await fleet.runs(600, isReplaced(fleet)));
+  assert.equal(countPodsWithSecret(fleet, 'p2'), 4);
+  assert.ok(await fleet.runs(600, allPodsRenewed(fleet)));
 });
 
 test('when the stable certificate expires, the refused one is retried without automatic rollback', async () => {
@@ -243,7 +258,7 @@ test('when the stable certificate expires, the refused one is retried without au
   await fleet.runs(190);
   assert.equal(fleet.progress?.outcome, 'RolledBack');
   await fleet.runs(100);
-  assert.equal(countWith(fleet, 'p2'), 1);
+  assert.equal(countPodsWithSecret(fleet, 'p2'), 1);
   assert.match(fleet.message, /is not rolled back automatically/);
 });
 
@@ -257,13 +272,14 @@ for (const edit of ['good 1', 'bad 2'])
     fleet.app.fits = () => false;
     await fleet.runs(100);
     fleet.app.fits = (_, secret) => secret === 'p2';
-    assert.ok(await fleet.runs(200, isReplaced(fleet)), fleet.message);
+    assert.ok(await fleet.runs(200, allPodsRenewed(fleet)), fleet.message);
   });
 
 test('a renewal does not give the new image of a StatefulSet the old config', async () => {
   const fleet = await aRenewedFleet(3, 'StatefulSet');
   fleet.policy = { ...fleet.policy, waves: waves.map((wave, i) => ({ ...wave, approval: i > 0 })) };
   fleet.text = 'good 2';
+  // Pods of this template start only on config that contains a 2.
   fleet.release('v2 needs 2');
   await fleet.runs(400);
   fleet.secret = 'p2';
@@ -277,7 +293,7 @@ test('undoing a release does not restore the previous password', async () => {
   fleet.secret = 'p2';
   fleet.release('v2');
   await fleet.runs(100);
-  fleet.check = () => assert.equal(countWith(fleet, 'p1'), 0);
+  fleet.check = () => assert.equal(countPodsWithSecret(fleet, 'p1'), 0);
   fleet.release('v1');
   await fleet.runs(60);
 });

@@ -1,3 +1,9 @@
+/**
+ * Tests a policy's phase, message and conditions. The summary
+ * `Healthy Ready=True UpToDate, Protected=True 2` has the phase, the Ready condition with its
+ * reason, the Protected condition, and the number of protected pods.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judgeStatus } from './status.ts';
@@ -7,7 +13,14 @@ import { aRestartingFleet } from '../../test/node-only/fleet/index.ts';
 import type { StatusInput } from './protection-gaps.ts';
 
 const NOW = 1_000_000;
-type Kind = 'pinned' | 'unpinned' | 'older' | 'plain' | 'crashing';
+/**
+ * - `pinned`: healthy and protected.
+ * - `unpinned`: reads the live sources, and started after their last edit.
+ * - `older`: reads the live sources, and started before their last edit.
+ * - `plain`: not managed.
+ * - `crashing`: pinned, and in a crash loop.
+ */
+type PodKind = 'pinned' | 'unpinned' | 'older' | 'plain' | 'crashing';
 type Given = {
   readonly progress?: Partial<Progress>;
   readonly input?: Partial<StatusInput>;
@@ -15,7 +28,7 @@ type Given = {
 };
 
 /** Pods web-1, web-2, … after the rollout of r2 has succeeded. */
-function judge(kinds: readonly Kind[], { progress, input, situation }: Given = {}) {
+function judge(kinds: readonly PodKind[], { progress, input, situation }: Given = {}) {
   const all = kinds.map((kind, i) => ({
     kind,
     uid: `web-${i + 1}`,
@@ -89,7 +102,7 @@ const moving = {
     reasons: [{ reason: 'JustBegun' }],
   },
 } as const;
-const gateHolds = (isOutage: boolean): Given => ({
+const heldByUnknownGate = (isOutage: boolean): Given => ({
   progress: {
     candidate: 'r3',
     outcome: null,
@@ -163,20 +176,20 @@ for (const [kinds, given, summary, why] of [
     'the rollout may be the fix',
   ],
   [
-    ['crashing', ...Array<Kind>(10).fill('pinned')],
+    ['crashing', ...Array<PodKind>(10).fill('pinned')],
     {},
     'Healthy Ready=True UpToDate, Protected=True 11',
     'one pod of many fails',
   ],
   [
     ['pinned'],
-    gateHolds(true),
+    heldByUnknownGate(true),
     'Degraded Ready=False Outage, Protected=True 1',
     'all pods answer 500',
   ],
   [
     ['pinned'],
-    gateHolds(false),
+    heldByUnknownGate(false),
     'Paused Ready=False GateUnknown, Protected=True 1',
     'a gate cannot reach the pods',
   ],
@@ -228,7 +241,7 @@ for (const [kinds, given, summary, why] of [
     'Progressing Ready=False UpToDate, Protected=True 1',
     'an undo has just ended',
   ],
-] as const satisfies readonly (readonly [readonly Kind[], Given, string, string])[])
+] as const satisfies readonly (readonly [readonly PodKind[], Given, string, string])[])
   test(`${summary}: ${why}`, () => assert.equal(judge(kinds, given).summary, summary));
 
 test('a policy is not Healthy until every sidecar reports the stable revision', () => {

@@ -1,3 +1,8 @@
+/**
+ * Policies that share a source take turns with an edit: one tries it first.
+ * `whoseTurn(others, now)` says which other policy to wait for, and why.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';

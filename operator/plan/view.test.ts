@@ -26,6 +26,7 @@ test('the pod order is reused until the candidate or the pods change', () => {
   fleet.source = { kind: 'present', revision: 'r2' };
   const { progress } = fleet.reconcile();
   const situation = fleet.situation();
+  // `order` is the order in which waves pick pods. `createView` may reuse it from an earlier view.
   const first = viewOf(situation, progress);
   assert.equal(first.order.length, 20);
   assert.equal(

@@ -1,3 +1,8 @@
+/**
+ * If no leader answers, the webhook chooses a new pod's content from the policy's status alone.
+ * `podSpecs` lists the digests of the pod specs that the leader knew, such as `a`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
@@ -17,6 +22,7 @@ for (const [known, spec, start, why] of [
     assert.equal(startWithoutLeader(known, { template: 'web-1', spec }), start);
   });
 
+// The template `v2` has a new pod spec. `v1#2` differs from `v1` only in a checksum annotation.
 for (const [next, start, what] of [
   ['v2', 'candidate', 'image'],
   ['v1#2', 'stable', 'checksum'],

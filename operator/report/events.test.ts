@@ -1,3 +1,8 @@
+/**
+ * Tests the Kubernetes Events of a policy. `transitionsOf` derives them from the rollout's progress
+ * before and after a reconcile. `emitLeftOut` reports pods that did not get the sidecar.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';

@@ -300,6 +300,8 @@ test('with a thousand policies, only the first hundred refusals of a flood in on
   });
   const isQuoted = (namespace: string) =>
     redact(namespace, 'POST :80/ answered 500: why').endsWith('why');
+  // A namespace may make a burst of 100,000 comparisons, and each refusal costs one for each
+  // policy.
   assert.equal(Array<string>(500).fill('flood').filter(isQuoted).length, 100);
   assert.ok(isQuoted('shop'));
 });

@@ -1,3 +1,8 @@
+/**
+ * The watch may lag behind the leader's own status writes. The leader therefore records each write
+ * with `cache.wrote`, and passes the policy from the watch through `cache.newest`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

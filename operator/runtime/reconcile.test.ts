@@ -457,6 +457,8 @@ test('a new spec.change is observed only after a fresh read in which no source h
     { isFresh }: { readonly isFresh: boolean },
   ) => ((wasFresh = isFresh), reading);
   const { reconcileOnce, status } = setUp(policy, { sources: { read } });
+  // `changes` lists the sources' `fleetreload.dev/change` annotations. `expected` has whether the
+  // read was fresh, and then the status's `observedGeneration` and `change`.
   for (const [given, expected] of [
     [{ kind: 'unknown', message: 'no answer' }, [true, 1, 'old']],
     [{ ...present, changes: ['new', 'old'] }, [true, 1, 'old']],

@@ -1,3 +1,8 @@
+/**
+ * `status.memory` holds the planner's state. These tests cover a policy whose memory cannot be
+ * read, as after a downgrade of the operator.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fullStatus } from '../../crds/fixtures/full-status.ts';

@@ -1,3 +1,8 @@
+/**
+ * In V8, a slice of a string can keep the whole string in memory. The webhook remembers the names
+ * of expired waits, so 40 names cut from strings of 1 MB could retain 40 MB.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { heldBytes } from '../../test/support/held-bytes.ts';

@@ -1,3 +1,8 @@
+/**
+ * Tests how the webhook finds a new pod's policies, including those that were created a moment ago.
+ * `known` is the cache of its watch, and `list` asks the API server.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

@@ -253,6 +253,7 @@ test('while the leader cannot read the state, old holds stay and nothing new is 
   assert.equal((await review('replicasets', aSet('3 1'), null)).patch, undefined);
 });
 
+/** An old pod of a DaemonSet. Its annotation says that the template of generation 1 was refused. */
 const DAEMON_POD = {
   metadata: {
     name: 'web-x',

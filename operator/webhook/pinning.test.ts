@@ -1,3 +1,8 @@
+/**
+ * Tests how the webhook pins a new pod to a revision. `askSlot` stands in for the leader, and
+ * returns `away` if there is none.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
@@ -176,6 +181,7 @@ test('a repeated review pins what was added, and changes neither the revision no
   const again = await review(changed, { ...R2, slot: 'other' });
   assert.deepEqual(again.metadata, pinned.metadata);
   assert.equal(again.spec.volumes?.[0]?.configMap?.name, 'web-bbbbbbbbbbbbbbbb');
+  // `isTrial` marks a dry run, which takes no slot. Of the 800 ms, 450 are reserved for the answer.
   assert.deepEqual(
     questions.map(({ isTrial, waitMs }) => [isTrial, waitMs]),
     [

@@ -1,3 +1,8 @@
+/**
+ * Tests the webhook's HTTPS server. Any client may reach it, so it limits connections and request
+ * bodies.
+ */
+
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
@@ -96,6 +101,7 @@ test('malformed, truncated and empty requests do not affect other clients', asyn
 });
 
 test('when bodies exceed the shared budget, the oldest incomplete one is dropped', async () => {
+  // One body may have 100 bytes, and all bodies together 150.
   const withBody = createBodyReader(100, 150);
   const read = (request: Parameters<typeof withBody>[0]) => withBody(request, async (body) => body);
   const [slow, quick, next] = [
@@ -121,6 +127,7 @@ test('when bodies exceed the shared budget, the oldest incomplete one is dropped
 });
 
 test('waiting reviews use at most half of the budget, and further reviews are answered without waiting', async () => {
+  // Two bodies of 100 bytes fill half of the budget. Later ones get `isHurried`, and must not wait.
   const withBody = createBodyReader(100, 400);
   const hurried: boolean[] = [];
   const waitIfAllowed = async (body: Body) => {

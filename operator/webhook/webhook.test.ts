@@ -1,3 +1,8 @@
+/**
+ * Tests how the webhook responds to the AdmissionReview of a new pod. Injection and pinning are
+ * faked: `aWebhook` takes their results.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Injection } from '../../lib/inject/inject.ts';

@@ -1,6 +1,10 @@
 /**
  * `fleet` is one simulated pod that starts on r1: see ../testing/fleet-of-one.ts. `assigned('r2',
  * '2.1')` assigns revision r2 as attempt 2.1, and `fleet.fires` lists the app's reloads.
+ *
+ * `r1 after bad 2.1` is the reload that went back to r1 after that attempt failed. The journal is
+ * the sidecar's saved state. Its flag `unsure` means that the app may not be running the last good
+ * files.
  */
 
 import assert from 'node:assert/strict';

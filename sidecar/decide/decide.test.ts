@@ -5,6 +5,9 @@
  * revision r2 as attempt 2.1, and `fleet.fires` lists the app's reloads. The entry `r1 after bad
  * 2.1` is the reload that went back to r1 after that attempt failed. `2.r1` is the first attempt of
  * a rollback. For the proofs, such as `Booted`, see `Proof` in lib/protocol/protocol.ts.
+ *
+ * The journal is the sidecar's saved state. Its flag `unsure` means that the app may not be running
+ * the last good files.
  */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,9 @@
+/**
+ * Tests where the keys of a source appear in a volume, which follows the kubelet's rules. `put`
+ * stages a revision, and `swap` makes it visible to the app. `at` gives a path in the folder that
+ * the app mounts.
+ */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, test } from 'node:test';
@@ -81,7 +87,7 @@ describe('a volume shows', () => {
 });
 
 describe('with several volumes', () => {
-  const two = [
+  const twoVolumes = [
     conf(),
     {
       name: 'other',
@@ -90,7 +96,7 @@ describe('with several volumes', () => {
   ];
 
   test('each file is fetched once', (t) => {
-    const { folders, read } = injectedVolumes(t, two);
+    const { folders, read } = injectedVolumes(t, twoVolumes);
     const { onDisk, missingFiles } = stage(
       folders,
       wantedOf('r1', { 'configmaps/web': { a: 'AA', b: 'B' } }),
@@ -114,7 +120,7 @@ describe('with several volumes', () => {
   });
 
   test('files on disk are linked within a volume or copied from another, and not fetched again', (t) => {
-    const { put, folders, at, volume, read } = injectedVolumes(t, two);
+    const { put, folders, at, volume, read } = injectedVolumes(t, twoVolumes);
     const one = put('r1', { 'configmaps/web': { a: 'A', b: 'B' } });
     swap(folders, one);
     const kept = ({ folders: all }: DiskRevision, name: string, path: string) =>
@@ -186,7 +192,7 @@ describe('a volume whose sources were removed from the policy', () => {
   });
 });
 
-const http = (key: string) =>
+const verifyAgainstKey = (key: string) =>
   ({
     kind: 'http',
     port: 1,
@@ -223,7 +229,7 @@ for (const [title, volume, texts, message] of [
       path: '/',
       method: 'POST',
       headers: [],
-      verify: http('version'),
+      verify: verifyAgainstKey('version'),
     } as const;
     const refusal = { message };
     assert.throws(

@@ -1,3 +1,8 @@
+/**
+ * Tests the parser of FLEETRELOAD_VOLUMES, the variable in which the webhook tells the sidecar
+ * which volumes to fill from which sources.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseVolumes, findPathError } from './read-volumes.ts';

@@ -1,3 +1,10 @@
+/**
+ * Tests staging, which writes a revision to the disk before the app can see it. `stage` reuses the
+ * files that the pod has, and `receive` writes the rest. Its `write` returns true after the last
+ * byte. The helper `put` does both, and `swap` makes the revision visible. `at` gives a path in the
+ * folder that the app mounts, and `volume` one where the revisions are stored.
+ */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -55,6 +62,7 @@ describe('files are laid out', () => {
     swap(folders, put('r1', web({ 'a.conf': 'A', 'b.conf': 'B' })));
     swap(folders, put(null, web({ 'b.conf': 'B' })));
     assert.deepEqual(
+      // Skip the timestamped folders and `..data`.
       list('configmaps/web').filter((name) => !/^\.\.[\dd]/.test(name)),
       ['b.conf', 'lost+found'],
     );

@@ -1,3 +1,9 @@
+/**
+ * The sidecar stores revisions outside the folder that the app mounts, so that the app sees the
+ * same layout as with the kubelet. `put` stages a revision, and `swap` makes it visible to the app.
+ * `at` gives a path in the folder that the app mounts. `kept` lists the stored revisions.
+ */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';

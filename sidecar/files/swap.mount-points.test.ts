@@ -1,3 +1,8 @@
+/**
+ * A pod may mount another volume inside one that the sidecar fills. The sidecar creates the folder
+ * for that mount point, and must leave it alone when it swaps the files.
+ */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';

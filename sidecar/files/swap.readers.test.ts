@@ -1,3 +1,8 @@
+/**
+ * A worker thread plays an app that reads its files in a loop while they are being swapped. STOP
+ * and POLLS are indexes into the array that it shares with the test: see ../testing/reader.ts.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';

@@ -1,3 +1,9 @@
+/**
+ * A subPath mount of a file is tied to its inode, so swapping a symlink does not update it. The
+ * sidecar keeps such files in the folder `alone/`, and overwrites them in place. The volume's field
+ * `alone` lists the subPaths. `put` stages a revision, and `swap` makes it visible.
+ */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';

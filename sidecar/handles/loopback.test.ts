@@ -1,3 +1,10 @@
+/**
+ * Tests the sidecar's HTTP requests to the app in its own pod. `askApp` sends a request, and
+ * `checkOverHttp` verifies which config the app is running. In a failure, `appReached` means that
+ * the app may have received the request, `late` that it timed out, and `absent` that the port is
+ * closed.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';

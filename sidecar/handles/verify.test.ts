@@ -1,3 +1,8 @@
+/**
+ * After a reload, `verify` polls the app until it reports the new revision. These tests check which
+ * failure is reported when the time runs out.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
@@ -52,7 +57,7 @@ test('an app that starts listening and then hangs is not reported as absent', as
 /** `between` runs after the first poll. */
 function verifyAt(port: number, [first, second]: readonly [number, number], between = () => {}) {
   const proof = { kind: 'http', port, path: '/', jsonPath: null, equals: 'Revision' } as const;
-  // The clock is read at the start, before each pause, and at each look.
+  // The clock is read at the start, before each pause, and at each poll.
   const clock = [() => 0, () => 0, () => first, () => (between(), first), () => second];
   const context = {
     now: () => clock.shift()?.() ?? 5000,

@@ -1,3 +1,9 @@
+/**
+ * A server such as nginx shows that it accepted a config by replacing its workers. Before the
+ * signal, master 7 had the workers 12 and 13. Each case lists the processes `tookMs` after the
+ * signal. With the result `not yet` the sidecar keeps checking, and with `never` it gives up.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AppProcesses } from '../state/journal.ts';

@@ -1,3 +1,5 @@
+/** The last argument of each delay function is the random jitter: 1 gives the longest delay. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';

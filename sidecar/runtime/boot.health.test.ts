@@ -38,6 +38,7 @@ test('beyond 32 connections the oldest is closed, so the kubelet always gets an 
   t.after(() => sockets.forEach((socket) => socket.destroy()));
   await Promise.all(sockets.map((socket) => once(socket.resume(), 'connect')));
   assert.equal((await fetch(`http://127.0.0.1:${port}/startup`)).status, 200);
+  // 40 idle connections and the probe make 41, which is nine over the limit.
   await until('nine are hung up on', () => sockets.filter(({ closed }) => closed).length >= 9);
 });
 

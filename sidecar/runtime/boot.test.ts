@@ -1,3 +1,10 @@
+/**
+ * Tests how a starting sidecar finds its files. `recoverJournal` checks the journal (the saved
+ * state) against the disk. In the journal, `good` is the last revision that was applied, `booted`
+ * means that the app may be running, and `unsure` that it may have loaded other files. `bootstrap`
+ * takes the files from the bootstrap volume, where the kubelet mounts the stable revision.
+ */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';

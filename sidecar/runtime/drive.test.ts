@@ -1,3 +1,8 @@
+/**
+ * Tests the sidecar's event loop. It saves its state in the journal before it runs any effect, such
+ * as staging files, so that a restarted sidecar can continue.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createDriver } from './drive.ts';

@@ -1,8 +1,14 @@
+/**
+ * A sidecar that has been cut off from the operator for CUT_OFF_MS copies new edits to the app
+ * itself, as the kubelet would. It skips an edit if the operator showed a sign of life, such as a
+ * ping, after that edit, because the operator may have refused it.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLiveFollower, CUT_OFF_MS } from './follow-live.ts';
 
-/** Each step is one poll. Returns the versions that were copied. */
+/** Starts on version `a` at time 0. Each step is one poll. Returns the copied versions. */
 function follow(
   ...steps: readonly { at: number; version: string; isConnected?: true; signsOfLife?: number }[]
 ): readonly string[] {

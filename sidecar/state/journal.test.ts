@@ -1,3 +1,8 @@
+/**
+ * The journal is the sidecar's saved state. Two fields have different names in the file and in the
+ * code: `because` is `message`, and `placed` is `onDisk`.
+ */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,7 @@
+/**
+ * CANARY is a marker in the Secrets of the e2e tests. `hitsIn` finds the places to which it leaked.
+ */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -2,11 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareWithKnown } from './expected-failures.ts';
 
+/**
+ * Stands in for test/known-failures.ts. `breaks` lists the rules that a check is known to break.
+ */
 const KNOWN = [
   { name: 'listed', breaks: ['I1', 'I14'], fault: 'two pods get the edit' },
   { name: 'race', breaks: ['I1'], fault: 'two pods get the edit', isRace: true },
 ] as const;
 
+// Each row: a check's name, the rules that it broke in this run, the verdict, and the test's title.
 for (const [name, broken, kind, title] of [
   ['other', [], 'passed', 'a check that is not listed may pass'],
   ['other', ['I1'], 'failed', 'a check that is not listed may not fail'],

@@ -19,15 +19,15 @@ contexts: [{ name: nobody, context: { cluster: nobody, user: nobody } }]
 current-context: nobody
 `,
 );
-const TEN_SECONDS = ['wait', 'web', '--timeout=10s', `--kubeconfig=${kubeconfig}`];
+const WAIT_TEN_SECONDS = ['wait', 'web', '--timeout=10s', `--kubeconfig=${kubeconfig}`];
 
 test('an aborted command is killed', async () => {
-  const given = new AbortController();
-  const ended = plugin(TEN_SECONDS, { givenUp: given.signal });
-  given.abort();
+  const controller = new AbortController();
+  const ended = plugin(WAIT_TEN_SECONDS, { givenUp: controller.signal });
+  controller.abort();
   assert.equal((await ended).status, null);
 });
 
 test('a command that does not end in time is killed', async () => {
-  assert.equal((await plugin(TEN_SECONDS, { maxMs: 1_000 })).status, null);
+  assert.equal((await plugin(WAIT_TEN_SECONDS, { maxMs: 1_000 })).status, null);
 });

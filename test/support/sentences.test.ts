@@ -1,3 +1,8 @@
+/**
+ * Tests the helpers that match a message in the docs with a string in the code (a "sentence"). In
+ * both, `…` stands for any text.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isSaidBy, sentencesIn } from './sentences.ts';

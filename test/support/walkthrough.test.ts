@@ -1,3 +1,8 @@
+/**
+ * Tests the helper that runs the shell blocks of a doc page, and compares their output with the
+ * page.
+ */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,6 +44,7 @@ test('a block marked "not run" is skipped', () => {
   );
 });
 
+// Each row: the output that a page shows, the actual output, whether they match, and why.
 for (const [says, printed, isSame, message] of [
   ['web  1 of 4\n', 'web 1 of 4\n', true, 'column widths are ignored'],
   ['3bf1dfad069e78c9\n', '425c620ff0f6488c\n', true, 'revisions are named by a key of the cluster'],

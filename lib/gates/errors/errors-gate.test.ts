@@ -1,6 +1,9 @@
 /**
  * Tests the errors gate with fake logs and metrics. By default web-7 is the canary, and web-1 and
  * web-2 are the control: the pods on stable that it is compared with.
+ *
+ * As the evidence against the canary grows, the state goes from `alike` through `rising` and
+ * `suspect` to `certain`.
  */
 
 import assert from 'node:assert/strict';
@@ -23,6 +26,7 @@ type Given = {
   readonly errors?: object;
   readonly canary?: readonly string[];
   readonly control?: readonly string[];
+  /** `fresh` pods are on stable and have just started. `warm` canaries passed the first wave. */
   readonly secondTry?: { readonly fresh?: readonly string[]; readonly warm?: readonly string[] };
   readonly port?: number;
   readonly profile?: Profile['counters'];
@@ -164,6 +168,7 @@ test('an endless metrics response is abandoned, and the logs are used instead', 
     response.write(Buffer.alloc(3 << 20)),
   );
   assert.equal((await measure(5, { port, log: failsOn('web-7') })).state, 'suspect');
+  // The gate gives up on each of the three pods after two failures.
   assert.equal(asked.length, 3 * 2);
 });
 
@@ -244,6 +249,8 @@ test('in a second try, errors that a new pod on stable has too are a warm-up, an
 });
 
 test('at most ten pods are read, whatever the size of the fleet', async () => {
+  // At most five canaries and five pods on stable are read. The workloads app0 and app1 share that
+  // limit, so each gets two pods per side.
   const pods = (side: string) => Array.from({ length: 900 }, (_, i) => `app${i % 2}-${side}${i}`);
   assert.equal(
     (await measure(1, { canary: pods('new'), control: pods('old') })).logsRead.length,

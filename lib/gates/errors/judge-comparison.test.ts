@@ -20,8 +20,8 @@ type Interval = readonly [
   stableErrors: number,
   stableRequests: number,
 ];
-const times = <It = Interval>(count: number, it: NoInfer<It>) =>
-  Array.from({ length: count }, () => it);
+const times = <Item = Interval>(count: number, item: NoInfer<Item>) =>
+  Array.from({ length: count }, () => item);
 
 /** Turns counts into the sample that one kind of log or metric would give. */
 type Source = (errors: number, requests: number, seconds: number) => Sample;
@@ -31,13 +31,15 @@ const logOf =
     sampleLog([...times<string>(errors, bad), ...times<string>(requests - errors, good)], seconds);
 
 const COUNTER: Source = (...counts) => sampleCounts('http_requests_total', ...counts);
-const ACCESS = logOf('GET /a 502 3 ms');
+const ACCESS_LOG = logOf('GET /a 502 3 ms');
 const REJECTIONS = logOf('GET /a 404 3 ms');
 const SLOW = logOf('GET /a 200 9000 ms');
-const LINES = logOf('ERROR no backend', 'INFO done');
+const ERROR_LINES = logOf('ERROR no backend', 'INFO done');
+/** The app logs error lines, although its counter shows that every request succeeds. */
 const LINES_AND_ANSWERS: Source = (errors, requests, seconds) =>
-  sumSamples([LINES(errors, 0, seconds), COUNTER(0, requests, seconds)]);
+  sumSamples([ERROR_LINES(errors, 0, seconds), COUNTER(0, requests, seconds)]);
 
+/** By default every interval counts. With NEW_COMPARISON, the first one is a warm-up. */
 function judge(
   source: Source,
   intervals: readonly Interval[],
@@ -86,12 +88,12 @@ for (const [why, source, intervals, state] of [
     'suspect',
   ],
   ['stable gets no requests', COUNTER, times(12, [100, 100, 0, 0]), 'not judged'],
-  ['a canary that logs only its failures', ACCESS, times(12, [5, 5, 20, 4000]), 'alike'],
-  ['a canary that logs more failures', ACCESS, times(5, [50, 50, 20, 4000]), 'suspect'],
+  ['a canary that logs only its failures', ACCESS_LOG, times(12, [5, 5, 20, 4000]), 'alike'],
+  ['a canary that logs more failures', ACCESS_LOG, times(5, [50, 50, 20, 4000]), 'suspect'],
   ['a few more 404 responses', REJECTIONS, times(12, [5, 100, 0, 400]), 'alike'],
   ['a route that is gone', REJECTIONS, times(4, [20, 100, 4, 400]), 'suspect'],
-  ['error lines that only the canary writes', LINES, times(4, [5, 0, 0, 0]), 'suspect'],
-  ['error lines that all pods write', LINES, times(12, [5, 0, 20, 0]), 'alike'],
+  ['error lines that only the canary writes', ERROR_LINES, times(4, [5, 0, 0, 0]), 'suspect'],
+  ['error lines that all pods write', ERROR_LINES, times(12, [5, 0, 20, 0]), 'alike'],
   ['every answer is 400', logOf('GET /a 400'), times(4, [40, 40, 0, 160]), 'suspect'],
   ['every answer is 429', logOf('GET /a 429'), times(4, [40, 40, 0, 160]), 'suspect'],
   ['a scanner that stays on the canary', REJECTIONS, times(12, [100, 140, 3, 160]), 'alike'],
@@ -146,17 +148,18 @@ for (const [why, source, intervals, state] of [
     times(6, [5, 20, 0, 80]),
     'alike',
   ],
-  ['a silent log', LINES, times(12, [0, 0, 0, 0]), 'not judged'],
+  ['a silent log', ERROR_LINES, times(12, [0, 0, 0, 0]), 'not judged'],
 ] as const)
   test(`${state}: ${why}`, () => assert.equal(judge(source, intervals).state, state));
 
 const ALL_FAIL = times(2, [20, 20, 0, 80]);
-const CLEAN_START = { start: ACCESS(0, 100, 60) };
+/** `start` is what a pod on stable showed at its own start: here, 100 requests and no errors. */
+const CLEAN_START = { start: ACCESS_LOG(0, 100, 60) };
 /** Compares the canary with a baseline from before the change, instead of with pods on stable. */
 const BEFORE = { stable: 'before' } as const;
 
 for (const [why, source, intervals, given, state] of [
-  ['stable had a clean start', ACCESS, ALL_FAIL, CLEAN_START, 'certain'],
+  ['stable had a clean start', ACCESS_LOG, ALL_FAIL, CLEAN_START, 'certain'],
   [
     'stable has never failed, by its counters',
     COUNTER,
@@ -164,16 +167,34 @@ for (const [why, source, intervals, given, state] of [
     { start: COUNTER(0, 900, 0) },
     'certain',
   ],
-  ['every job fails', LINES, times(2, [10, 20, 0, 80]), { start: LINES(0, 9, 60) }, 'certain'],
-  ['stable failed at its start, too', ACCESS, ALL_FAIL, { start: ACCESS(40, 100, 60) }, 'rising'],
+  [
+    'every job fails',
+    ERROR_LINES,
+    times(2, [10, 20, 0, 80]),
+    { start: ERROR_LINES(0, 9, 60) },
+    'certain',
+  ],
+  [
+    'stable failed at its start, too',
+    ACCESS_LOG,
+    ALL_FAIL,
+    { start: ACCESS_LOG(40, 100, 60) },
+    'rising',
+  ],
   ['the start of stable is unknown', COUNTER, ALL_FAIL, { start: COUNTER(70, 9000, 0) }, 'suspect'],
-  ['the start is unknown, in the last try', ACCESS, ALL_FAIL, { isLastTry: true }, 'rising'],
-  ['stable had no traffic at its start', ACCESS, ALL_FAIL, { start: ACCESS(0, 0, 60) }, 'suspect'],
-  ['all fail, as they did before', ACCESS, times(3, [20, 20, 80, 80]), BEFORE, 'not judged'],
-  ['one interval is not enough', ACCESS, times(1, [20, 20, 0, 80]), CLEAN_START, 'rising'],
+  ['the start is unknown, in the last try', ACCESS_LOG, ALL_FAIL, { isLastTry: true }, 'rising'],
+  [
+    'stable had no traffic at its start',
+    ACCESS_LOG,
+    ALL_FAIL,
+    { start: ACCESS_LOG(0, 0, 60) },
+    'suspect',
+  ],
+  ['all fail, as they did before', ACCESS_LOG, times(3, [20, 20, 80, 80]), BEFORE, 'not judged'],
+  ['one interval is not enough', ACCESS_LOG, times(1, [20, 20, 0, 80]), CLEAN_START, 'rising'],
   [
     'the errors are fading',
-    ACCESS,
+    ACCESS_LOG,
     [
       [20, 20, 0, 80],
       [8, 20, 0, 80],
@@ -181,14 +202,20 @@ for (const [why, source, intervals, given, state] of [
     CLEAN_START,
     'rising',
   ],
-  ['the errors began later', ACCESS, [[0, 20, 0, 80], ...ALL_FAIL], CLEAN_START, 'rising'],
-  ['the canary logs only its failures', ACCESS, times(2, [10, 10, 40, 4000]), CLEAN_START, 'alike'],
+  ['the errors began later', ACCESS_LOG, [[0, 20, 0, 80], ...ALL_FAIL], CLEAN_START, 'rising'],
+  [
+    'the canary logs only its failures',
+    ACCESS_LOG,
+    times(2, [10, 10, 40, 4000]),
+    CLEAN_START,
+    'alike',
+  ],
   ['slow answers may be a warm-up', SLOW, ALL_FAIL, CLEAN_START, 'rising'],
-  ['all fail, unlike before', ACCESS, ALL_FAIL, BEFORE, 'certain'],
-  ['a third fail, unlike before', ACCESS, times(12, [30, 90, 0, 360]), BEFORE, 'alike'],
+  ['all fail, unlike before', ACCESS_LOG, ALL_FAIL, BEFORE, 'certain'],
+  ['a third fail, unlike before', ACCESS_LOG, times(12, [30, 90, 0, 360]), BEFORE, 'alike'],
   [
     'all failed, and have recovered',
-    ACCESS,
+    ACCESS_LOG,
     [...times(12, [20, 20, 0, 80]), ...times(3, [0, 20, 0, 80])],
     BEFORE,
     'alike',
@@ -202,7 +229,7 @@ for (const [why, source, intervals, given, state] of [
   ],
   [
     'only its log is idle',
-    ACCESS,
+    ACCESS_LOG,
     times(9, [0, 0, 0, 160]),
     { ...BEFORE, mustWork: true },
     'not judged',
@@ -223,7 +250,7 @@ test('the verdict has the numbers that a person can check, and the rates of each
 
 for (const [source, intervals, message] of [
   [
-    ACCESS,
+    ACCESS_LOG,
     times(4, [0, 160, 0, 640]),
     '640 requests; errors and latency like stable, by the access log',
   ],
@@ -249,7 +276,7 @@ for (const [source, intervals, message] of [
     'tolerated: web-7 answered slowly to 40 of 160 requests (25 %); 4 pods on stable answered slowly to 0 of 640, by the access log',
   ],
   [
-    LINES,
+    ERROR_LINES,
     times(6, [9, 0, 0, 0]),
     'web-7 had 54 errors (54 per pod per minute); 4 pods on stable had 0, by log lines at error level',
   ],
@@ -260,10 +287,10 @@ for (const [source, intervals, message] of [
 for (const [source, interval, isCure, why] of [
   [COUNTER, [0, 20, 70, 80], true, 'most requests fail only on stable'],
   [COUNTER, [0, 20, 20, 80], false, 'most requests succeed on stable'],
-  [LINES, [0, 8, 120, 120], true, 'stable logs errors where the canary logs work'],
-  [LINES, [0, 0, 120, 120], false, 'the canary is idle'],
-  [LINES, [0, 8, 120, 1320], false, 'stable is only noisy'],
-  [LINES, [30, 930, 120, 120], false, 'the canary only logs more'],
+  [ERROR_LINES, [0, 8, 120, 120], true, 'stable logs errors where the canary logs work'],
+  [ERROR_LINES, [0, 0, 120, 120], false, 'the canary is idle'],
+  [ERROR_LINES, [0, 8, 120, 1320], false, 'stable is only noisy'],
+  [ERROR_LINES, [30, 930, 120, 120], false, 'the canary only logs more'],
 ] as const)
   test(`the canary ${isCure ? 'fixes' : 'does not fix'} a failure of stable if ${why}`, () =>
     assert.equal(judge(source, [interval]).failsOnlyOnStable === true, isCure));
@@ -271,7 +298,7 @@ for (const [source, interval, isCure, why] of [
 test('a counter that exists only after the first job is reported as idle, and refuses nothing', () => {
   const lazy: Source = (errors, requests, seconds) =>
     sumSamples([
-      LINES(0, 0, seconds),
+      ERROR_LINES(0, 0, seconds),
       ...(requests > 0 ? [COUNTER(errors, requests, seconds)] : []),
     ]);
   const { message } = judge(lazy, times(9, [0, 0, 0, 160]), { ...BEFORE, mustWork: true });

@@ -1,3 +1,9 @@
+/**
+ * Tests the gate `http`, which sends a request to each canary. The pod with the uid `uid-1` is
+ * named web-1, and `control` lists the pods on stable. An outcome with `mistake` means that the
+ * gate cannot be measured until a person fixes its setup.
+ */
+
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test, type TestContext } from 'node:test';
@@ -127,7 +133,7 @@ test('the response is not quoted if the pod uses a Secret that is in no policy',
   });
   const outcome = await gateOn(server.port, {}, { podOf }).measure(
     aBake({ measure: { canary: ['a', 'b'] } }),
-    never,
+    neverAborted,
   );
   assert.deepEqual(failureMessages(outcome), [
     `a:8080/health answered 500`,
@@ -153,7 +159,7 @@ test('each pod is probed separately, and a pod without an IP is skipped', async 
   });
   const outcome = await gateOn(server.port, {}, { podOf }).measure(
     aBake({ measure: { canary: ['a', 'b', 'new'] } }),
-    never,
+    neverAborted,
   );
   assert.equal(outcome.kind === 'answers' && outcome.asked.join(), 'a,b');
   assert.deepEqual(failureMessages(outcome), ['b:8080/health does not answer: ECONNREFUSED']);
@@ -166,14 +172,17 @@ test('only the first 256 canary pods with an IP are probed', async () => {
   const ask: GateContext['ask'] = async () => ({ kind: 'answer', status: 200, body: '' });
   const outcome = await gateOn(1, {}, { podOf, ask }).measure(
     aBake({ measure: { canary } }),
-    never,
+    neverAborted,
   );
   assert.deepEqual(outcome, { kind: 'answers', asked: canary.slice(1, 257), wrong: [] });
 });
 
 test('a pod with an IPv6 address is probed', async (t) => {
   const server = await aServer(t, (_, response) => response.end('ok'), { host: '::1' });
-  const outcome = await gateOn(server.port, {}, { podOf: podsAt('::1') }).measure(aBake(), never);
+  const outcome = await gateOn(server.port, {}, { podOf: podsAt('::1') }).measure(
+    aBake(),
+    neverAborted,
+  );
   assert.deepEqual(failureMessages(outcome), []);
 });
 
@@ -181,17 +190,17 @@ test('HTTPS accepts a certificate with any name', async (t) => {
   const tls = await issue(await makeAuthority(Date.now()), ['web.shop.svc'], Date.now());
   const server = await aServer(t, (_, response) => response.end('ok'), { tls });
   assert.deepEqual(
-    failureMessages(await gateOn(server.port, { scheme: 'HTTPS' }).measure(aBake(), never)),
+    failureMessages(await gateOn(server.port, { scheme: 'HTTPS' }).measure(aBake(), neverAborted)),
     [],
   );
   assert.deepEqual(
-    failureMessages(await gateOn(server.port, {}).measure(aBake(), never)).length,
+    failureMessages(await gateOn(server.port, {}).measure(aBake(), neverAborted)).length,
     2,
   );
 });
 
 test('the outcome is unknown if there is no pod to probe', async () => {
-  const outcome = await gateOn(1, {}).measure(aBake({ measure: { canary: [] } }), never);
+  const outcome = await gateOn(1, {}).measure(aBake({ measure: { canary: [] } }), neverAborted);
   assert.deepEqual(outcome, { kind: 'unknown', message: 'there is no pod to ask', mistake: false });
 });
 
@@ -207,7 +216,7 @@ test('with a login, each sidecar sends the probe, and the operator reads no Secr
     9090,
     { auth: AUTH, expect: { matches: '^ok$' } },
     { askPod },
-  ).measure(aBake(), never);
+  ).measure(aBake(), neverAborted);
   const wrong = [{ pod: 'web-2', message: 'web-2: GET 127.0.0.1:9090/health answered 500' }];
   assert.deepEqual(outcome, { kind: 'answers', asked: ['uid-1', 'uid-2'], wrong });
   const access = {
@@ -228,7 +237,10 @@ test('for pods without a sidecar, the operator reads the login and the CA, and d
     'secrets/login': { username: 'demo', password: 'hunter2' },
     'configmaps/own-ca': { 'ca.crt': authority.cert },
   });
-  const outcome = await gateOn(server.port, spec, { kube }).measure(aBakeWithoutSidecars(), never);
+  const outcome = await gateOn(server.port, spec, { kube }).measure(
+    aBakeWithoutSidecars(),
+    neverAborted,
+  );
   assert.deepEqual(failureMessages(outcome), ['web-1:8080/health answered 500']);
   assert.equal(
     server.asked[0]?.headers.authorization,
@@ -252,7 +264,7 @@ test('a CA is parsed once under the namespace limiter, and rejected if it exceed
       { scheme: 'HTTPS', ca: { configMap: { name: 'own-ca' } } },
       context,
     );
-    return gate.measure(aBakeWithoutSidecars(), never);
+    return gate.measure(aBakeWithoutSidecars(), neverAborted);
   };
   assert.deepEqual(failureMessages(await measure(authority.cert)), []);
   assert.equal(inTurn.mock.callCount(), 1);
@@ -269,7 +281,7 @@ test('a missing login Secret is reported as a mistake, and no pod is probed', as
   const server = await aServer(t, (_, response) => response.end());
   const outcome = await gateOn(server.port, { auth: { ...AUTH, type: 'Bearer' } }).measure(
     aBakeWithoutSidecars(),
-    never,
+    neverAborted,
   );
   assert.deepEqual(outcome, {
     kind: 'unknown',
@@ -291,7 +303,7 @@ function aBakeWithoutSidecars() {
   };
 }
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** A namespace with these ConfigMaps and Secrets. */
 function aKube(
@@ -309,6 +321,9 @@ function aKube(
   return { get, list: other, create: other, remove: other, watch: other };
 }
 
+// `canary` and `stable` are the pods' responses to the operator. If the operator cannot reach a
+// pod, its sidecar sends the request and reports `sidecarFailure`. Pods with the handle `restart`
+// have no sidecar.
 const [RESET, WRONG] = ['reset', 'wrong'];
 for (const [title, { canary, stable, sidecarFailure = 'answered 500', handle }, expected] of [
   ['only the canary fails', { canary: WRONG, stable: 'ok' }, /^web-1:8080\/health answered 500/],
@@ -360,7 +375,7 @@ for (const [title, { canary, stable, sidecarFailure = 'answered 500', handle }, 
       {
         askPod: async () => sidecarFailure,
       },
-    ).measure(bake, never);
+    ).measure(bake, neverAborted);
     assert.match(
       outcome.kind === 'unknown' && outcome.mistake
         ? `hold: ${outcome.message}`
@@ -383,7 +398,7 @@ async function measureOnePod(
   const server = await aServer(t, answer);
   const outcome = await gateOn(server.port, spec).measure(
     aBake({ measure: { canary: ['uid-1'] }, ...given }),
-    never,
+    neverAborted,
   );
   return { outcome, server };
 }

@@ -1,3 +1,9 @@
+/**
+ * Tests the gate `job`, which runs the user's test as a Job during a bake. `poll` measures the gate
+ * once, and `leave` tells it that the bake is over. In an outcome, `words` says why the Job failed.
+ * An outcome with `mistake` means that the gate cannot be measured until a person fixes its setup.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../../kube/errors.ts';
@@ -5,10 +11,11 @@ import { jobGate } from './job.ts';
 import type { Job } from '../../kube/jobs.ts';
 import { aBake, podsAt } from '../testing/a-bake.ts';
 
+/** The Job of the policy web, for wave 1 of rollout 3. */
 const NAME = 'web-3-w1-gate';
 const PATH = `/apis/batch/v1/namespaces/shop/jobs/${NAME}`;
 const RUNNING = { kind: 'job', state: 'running', words: '' };
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 test('one Job is created and polled, with the revision and the canaries in its environment', async () => {
   const { poll, kube } = aGate();
@@ -359,7 +366,11 @@ function aGate({
   const spec = bake.policy.spec.gates.job;
   assert.ok(spec);
   const gate = jobGate(spec, { kube, podOf: podsAt('10.0.0.1') });
-  return { kube, poll: () => gate.measure(bake, never), leave: async () => gate.leave?.(bake) };
+  return {
+    kube,
+    poll: () => gate.measure(bake, neverAborted),
+    leave: async () => gate.leave?.(bake),
+  };
 }
 
 async function polled(gate: ReturnType<typeof aGate>) {
@@ -381,7 +392,7 @@ function aKube() {
       if (kube.job)
         kube.job = {
           ...kube.job,
-          status: { conditions: [{ status: 'True', ...condition } as never] },
+          status: { conditions: [{ status: 'True', ...condition } as neverAborted] },
         };
     },
     get: async <T>(): Promise<T | null> => {

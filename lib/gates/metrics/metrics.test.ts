@@ -1,3 +1,9 @@
+/**
+ * Tests the gate `metrics`, which queries Prometheus or a URL that returns JSON. By default, web-1
+ * and web-2 are the canaries, and web-3 is the control: the pod on stable. An outcome with
+ * `mistake` means that the gate cannot be measured until a person fixes its setup.
+ */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type http from 'node:http';
@@ -16,15 +22,18 @@ import { aBake, aServer, podsAt, SINCE } from '../testing/a-bake.ts';
 
 const TOKEN = { secret: { name: 'prom', key: 'token' } };
 const CA = { secret: { name: 'prom', key: 'ca.crt' } };
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 test('the query is posted with the names of the canary and the control in it', async (t) => {
   const { address, bodies, server } = await aPrometheus(t);
   const query = 'errors{pod=~"{{canary}}"} / errors{pod=~"{{control}}"}';
-  assert.deepEqual(await gate({ address: `${address}/prom/`, query }).measure(aBake(), never), {
-    kind: 'values',
-    values: [0.5],
-  });
+  assert.deepEqual(
+    await gate({ address: `${address}/prom/`, query }).measure(aBake(), neverAborted),
+    {
+      kind: 'values',
+      values: [0.5],
+    },
+  );
   assert.equal(server.asked[0]?.method, 'POST');
   assert.equal(server.asked[0]?.url, '/prom/api/v1/query');
   assert.equal(server.asked[0]?.headers.authorization, undefined);
@@ -34,7 +43,12 @@ test('the query is posted with the names of the canary and the control in it', a
   );
 });
 
-const queries: readonly [string, string, Partial<ReturnType<typeof aBake>['measure']>, string][] = [
+const queries: readonly [
+  title: string,
+  query: string,
+  pods: Partial<ReturnType<typeof aBake>['measure']>,
+  expected: string,
+][] = [
   [
     'a dot in a pod name is escaped',
     'up{pod=~"{{canary}}"}',
@@ -74,7 +88,10 @@ test('the token and the CA are read from a Secret, and TLS is verified', async (
   const tls = await issue(authority, ['127.0.0.1'], Date.now());
   const { address, server } = await aPrometheus(t, tls);
   const kube = aKube({ token: ' s3cret\n', 'ca.crt': authority.cert }, address);
-  const outcome = await gate({ address, token: TOKEN, ca: CA }, kube).measure(aBake(), never);
+  const outcome = await gate({ address, token: TOKEN, ca: CA }, kube).measure(
+    aBake(),
+    neverAborted,
+  );
   assert.deepEqual(outcome, { kind: 'values', values: [0.5] });
   assert.equal(server.asked[0]?.headers.authorization, 'Bearer s3cret');
   assert.deepEqual(kube.asked, [
@@ -91,7 +108,7 @@ test('a basic login and headers are sent only from a Secret that allows the addr
     { name: 'X-Scope-OrgID', value: 'shop' },
     { name: 'X-Key', ...TOKEN },
   ];
-  await gate({ address, basicAuth, headers }, aKube(data, address)).measure(aBake(), never);
+  await gate({ address, basicAuth, headers }, aKube(data, address)).measure(aBake(), neverAborted);
   const { authorization, 'x-scope-orgid': tenant, 'x-key': key } = server.asked[0]?.headers ?? {};
   assert.deepEqual(
     [authorization, tenant, key],
@@ -99,12 +116,15 @@ test('a basic login and headers are sent only from a Secret that allows the addr
   );
   for (const access of [{ basicAuth }, { headers }])
     assert.match(
-      message(await gate({ address, ...access }, aKube(data)).measure(aBake(), never)),
+      message(await gate({ address, ...access }, aKube(data)).measure(aBake(), neverAborted)),
       /^Secret prom does not let/,
     );
   assert.match(
     message(
-      await gate({ address, headers: [{ name: 'HOST', value: 'a' }] }).measure(aBake(), never),
+      await gate({ address, headers: [{ name: 'HOST', value: 'a' }] }).measure(
+        aBake(),
+        neverAborted,
+      ),
     ),
     /Host cannot be set/,
   );
@@ -139,7 +159,7 @@ async function compareRounds(t: TestContext, rounds: Rounds, intervalSeconds = 1
   const outcomes = [];
   t.mock.timers.enable({ apis: ['Date'], now: SINCE });
   for (const _ of rounds) {
-    outcomes.push(await comparing.measure(aBake(), never));
+    outcomes.push(await comparing.measure(aBake(), neverAborted));
     t.mock.timers.tick(intervalSeconds * 1000);
   }
   t.mock.timers.reset();
@@ -152,9 +172,9 @@ const statesOf = (outcomes: readonly Outcome[]) =>
 test('counters are compared by their increase, across a missed scrape but not across a reset', async (t) => {
   const outcomes = await compareRounds(t, [
     [900, null, 1000, 1000],
-    [950, null, 1100, 1000],
+    [950, null, 1100, 1000], // The pod on stable has not been scraped again.
     [1000, 1, 1200, 1200],
-    [5, 1, 10, 1300],
+    [5, 1, 10, 1300], // The canary's counters were reset.
     [55, 1, 110, 1400],
   ]);
   const last = outcomes.at(-1);
@@ -172,11 +192,12 @@ for (const [interval, scrape] of [
   [15, 60],
 ] as const)
   test(`errors without requests are judged whenever the pods are scraped: asked every ${interval} s, scraped every ${scrape} s`, async (t) => {
+    // `phase` shifts the scrapes of the pod on stable by a fraction of the scrape interval.
     for (const phase of [0, 0.25, 0.5, 0.75]) {
       const scrapedAt = (round: number, offset: number) =>
         scrape * Math.floor(1 + (round * interval) / scrape + offset);
       const length = 12 * Math.max(1, scrape / interval);
-      // The pod on stable has 4 errors a second. The canary has two pods.
+      // The pod on stable has 4 errors a second. Each of the two canaries has `factor` times that.
       const rounds = (factor: number) =>
         Array.from({ length }, (_, i) => [8 * factor * scrapedAt(i, 0), 4 * scrapedAt(i, phase)]);
       assert.match(statesOf(await compareRounds(t, rounds(5), interval)), /certain$/);
@@ -271,7 +292,7 @@ for (const [why, example, status, body, expected, path] of [
     const outcome = await metricsGate(
       bake.policy.spec.gates.metrics?.[0] ?? assert.fail(),
       context,
-    ).measure(bake, never);
+    ).measure(bake, neverAborted);
     assert.deepEqual(
       outcome.kind === 'values' ? outcome.values : message(outcome).replace(origin, 'ORIGIN'),
       expected,
@@ -292,7 +313,10 @@ test('the token is not sent to a server with an untrusted certificate', async (t
     { token: 's3cret', 'ca.crt': (await makeAuthority(Date.now())).cert },
     address,
   );
-  const outcome = await gate({ address, token: TOKEN, ca: CA }, kube).measure(aBake(), never);
+  const outcome = await gate({ address, token: TOKEN, ca: CA }, kube).measure(
+    aBake(),
+    neverAborted,
+  );
   assert.deepEqual(outcome, unreadable(address));
   assert.equal(server.asked.length, 0);
 });
@@ -302,7 +326,7 @@ test('a Secret that allows an origin allows any path on it', async (t) => {
   const outcome = await gate(
     { address: `${address}/prom/`, token: TOKEN },
     aKube({ token: 's3cret' }, `${address}/`),
-  ).measure(aBake(), never);
+  ).measure(aBake(), neverAborted);
   assert.deepEqual(outcome, { kind: 'values', values: [0.5] });
   assert.equal(server.asked[0]?.headers.authorization, 'Bearer s3cret');
 });
@@ -323,7 +347,7 @@ for (const [title, annotated] of wrongAnnotations) {
     const kube = aKube({ token: 's3cret' }, annotated(address));
     const outcome = await gate({ address: `${address}/prom`, token: TOKEN }, kube).measure(
       aBake(),
-      never,
+      neverAborted,
     );
     const expectedMessage = `Secret prom does not let its content be sent to ${address}: annotate it with fleetreload.dev/send-to=${address}`;
     assert.deepEqual(outcome, { kind: 'unknown', message: expectedMessage, mistake: true });
@@ -337,7 +361,7 @@ test('the error for a Secret without send-to reveals nothing about its content',
       message(
         await gate({ address: 'http://127.0.0.1:1', token: TOKEN }, aKube(data, null)).measure(
           aBake(),
-          never,
+          neverAborted,
         ),
       ),
       /^Secret prom does not let/,
@@ -364,7 +388,7 @@ for (const [title, data, expected] of secrets) {
     const outcome = await gate(
       { address: 'http://127.0.0.1:1', token: TOKEN },
       aKube(data, 'http://127.0.0.1:1'),
-    ).measure(aBake(), never);
+    ).measure(aBake(), neverAborted);
     assert.deepEqual(outcome, { kind: 'unknown', message: expected, mistake: true });
   });
 }
@@ -393,7 +417,7 @@ test('a closed port, a reset, another protocol and any other web server all give
     ...servers.map(({ port }) => `http://127.0.0.1:${port}`),
     `https://127.0.0.1:${notHttp.port}`,
   ])
-    assert.deepEqual(await gate({ address }).measure(aBake(), never), unreadable(address));
+    assert.deepEqual(await gate({ address }).measure(aBake(), neverAborted), unreadable(address));
 });
 
 test("an answer is parsed in the namespace's share of the leader's time", async (t) => {
@@ -404,7 +428,7 @@ test("an answer is parsed in the namespace's share of the leader's time", async 
     done.push(result);
     return result;
   };
-  await gate({ address }, aKube(null), inTurn).measure(aBake(), never);
+  await gate({ address }, aKube(null), inTurn).measure(aBake(), neverAborted);
   assert.deepEqual(done, [{ kind: 'values', values: [0.5] }]);
 });
 

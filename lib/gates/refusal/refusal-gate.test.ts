@@ -1,3 +1,8 @@
+/**
+ * Some apps reject a bad config and keep running with the old one. The gate `refusal` searches
+ * their logs for the phrases that they print in that case.
+ */
+
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
@@ -15,6 +20,7 @@ test('a phrase counts in a log line from the app, but not in a logged request', 
 });
 
 test('a wave with a truncated log is not judged, but a later refusal still counts', async () => {
+  // Each measurement reads the next log. The first one reaches the read limit of 1 MiB.
   const logs = ['x'.repeat(1024 * 1024), 'fine', 'bad config'];
   const context = {
     kube: { watch: async () => Readable.from(logs.splice(0, 1)) },

@@ -1,3 +1,8 @@
+/**
+ * During a release, the ReplicaSets of superseded templates are scaled to zero, unless the
+ * Deployment still needs their pods to satisfy `maxUnavailable`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TargetPod } from '../../../lib/model/situation.ts';

@@ -1,11 +1,18 @@
-/** `handle.restartOn`: some keys are reloaded, and others are read only as an app starts. */
+/**
+ * `handle.restartOn`: some keys are reloaded, and others are read only as an app starts.
+ *
+ * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. In `good 1, port 80`, the
+ * first part is reloadable, and the port is read only at startup.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
 import { replacesNow } from './choose-driver.ts';
 
-const starts = new Map([
+const startupKeysByRevision = new Map([
   ['r1', 'port 80'],
   ['r2', 'port 80'],
   ['r3', 'port 81'],
@@ -22,7 +29,7 @@ for (const [stable, candidate, running, isReplaced, why] of [
   test(`a pod is ${isReplaced ? 'replaced' : 'reloaded'}: ${why}`, () =>
     assert.equal(
       replacesNow({
-        startOf: (revision) => starts.get(revision),
+        startOf: (revision) => startupKeysByRevision.get(revision),
         progress: { stable, candidate },
         running,
         hasDetached: false,
@@ -49,33 +56,37 @@ const isDone = (fleet: Fleet) => () =>
   fleet.progress?.outcome === 'Succeeded' &&
   fleet.with(fleet.text) === 4 &&
   fleet.pods.length === 4;
-const acts = (fleet: Fleet) =>
+const podActions = (fleet: Fleet) =>
   fleet.told.flatMap(({ what }) => /^(reload|detach|evict|delete) /.exec(what)?.[1] ?? []);
 
 test('an edit of reloadable keys replaces no pod', async () => {
   const fleet = await aFleet();
   fleet.text = 'good 2, port 80';
   assert.ok(await fleet.runs(60, isDone(fleet)), JSON.stringify(fleet.told));
-  assert.deepEqual(acts(fleet), Array(4).fill('reload'));
+  assert.deepEqual(podActions(fleet), Array(4).fill('reload'));
 });
 
 test('an edit of a startup key replaces one pod, then the rest, and reloads none', async () => {
   const fleet = await aFleet();
-  const steps = new Set<number>();
+  const updatedPodCounts = new Set<number>();
   fleet.check = () => {
-    steps.add(fleet.with('good 2, port 81'));
+    updatedPodCounts.add(fleet.with('good 2, port 81'));
     assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
   };
   fleet.text = 'good 2, port 81';
   assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.told));
-  assert.deepEqual(acts(fleet), Array(4).fill('detach'));
-  assert.ok(steps.has(1));
+  assert.deepEqual(podActions(fleet), Array(4).fill('detach'));
+  assert.ok(updatedPodCounts.has(1));
   assert.equal(fleet.progress?.rollout, 1, 'it is one rollout');
 
   fleet.told.length = 0;
   fleet.text = 'good 3, port 81';
   assert.ok(await fleet.runs(60, isDone(fleet)), JSON.stringify(fleet.told));
-  assert.deepEqual(acts(fleet), Array(4).fill('reload'), 'and the next edit is reloaded again');
+  assert.deepEqual(
+    podActions(fleet),
+    Array(4).fill('reload'),
+    'and the next edit is reloaded again',
+  );
 });
 
 test('an edit that prevents startup reaches one pod, which is replaced by a pod on stable', async () => {
@@ -90,7 +101,7 @@ test('an edit that prevents startup reaches one pod, which is replaced by a pod 
   );
   await fleet.runs(5);
   assert.equal(fleet.with('good 1, port 80'), 4);
-  assert.deepEqual(acts(fleet), ['detach', 'delete']);
+  assert.deepEqual(podActions(fleet), ['detach', 'delete']);
 });
 
 test('a pod that started on a superseded edit is replaced, not reloaded', async () => {
@@ -109,11 +120,11 @@ test('a new leader does not replace pods just because their sidecars have not co
   fleet.told.length = 0;
   fleet.takeOver(true);
   await fleet.runs(60);
-  assert.deepEqual(acts(fleet), []);
+  assert.deepEqual(podActions(fleet), []);
 
   fleet.text = 'good 2, port 81';
   assert.ok(await fleet.runs(20, () => fleet.with(fleet.text) === 1));
   fleet.takeOver(true);
   assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.told));
-  assert.deepEqual(acts(fleet), Array(4).fill('detach'));
+  assert.deepEqual(podActions(fleet), Array(4).fill('detach'));
 });

@@ -1,4 +1,11 @@
-/** A pod becomes unhealthy in the middle of a rollout, for a reason of its own, and stays so. */
+/**
+ * A pod becomes unhealthy in the middle of a rollout, for a reason of its own, and stays so.
+ *
+ * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. Pods in `app.stuck` are
+ * unready, and so are all pods while `app.dependency` is false.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,3 +1,12 @@
+/**
+ * With `mode: Leave`, a policy replaces its pinned pods with pods that read the live sources.
+ *
+ * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. `fleet.with('live')` counts
+ * the pods without a pin.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
@@ -9,17 +18,17 @@ const waves = [
 ] as const;
 
 /** New pods get no pin. */
-function leaves(fleet: Fleet): void {
+function startLeaving(fleet: Fleet): void {
   fleet.isLeaving = true;
   fleet.cluster.webhook = 'unreachable';
 }
 
 test('a leaving policy replaces its pods in waves without losing capacity', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  leaves(fleet);
-  const steps = new Set<number>();
+  startLeaving(fleet);
+  const unpinnedPodCounts = new Set<number>();
   fleet.check = () => {
-    steps.add(fleet.with('live'));
+    unpinnedPodCounts.add(fleet.with('live'));
     assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
   };
   const began = fleet.now;
@@ -28,13 +37,14 @@ test('a leaving policy replaces its pods in waves without losing capacity', asyn
     JSON.stringify(fleet.told.slice(-20)),
   );
   assert.deepEqual([fleet.with('live'), fleet.pods.length], [4, 4]);
-  assert.ok(steps.has(1) && steps.has(2), [...steps].join());
+  assert.ok(unpinnedPodCounts.has(1) && unpinnedPodCounts.has(2), [...unpinnedPodCounts].join());
   assert.ok(fleet.now - began >= 20_000, 'two waves baked');
 });
 
 test('if a pod fails on the live objects, leaving stops at that pod and reports it', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  leaves(fleet);
+  startLeaving(fleet);
+  // Pods without a pin never become Ready.
   fleet.app.poison = 'live';
   await fleet.runs(200);
   assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 4]);
@@ -44,7 +54,7 @@ test('if a pod fails on the live objects, leaving stops at that pod and reports 
 
 test('a leaving policy replaces no pod during a freeze', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
-  leaves(fleet);
+  startLeaving(fleet);
   fleet.freeze = 'the audit is on';
   await fleet.runs(100);
   assert.deepEqual([fleet.with('live'), fleet.message.split(';')[0]], [0, 'the audit is on']);
@@ -54,7 +64,7 @@ test('a leaving policy replaces no pod during a freeze', async () => {
 
 test('a workload with the sidecar in its own template is reported, and its pods are not replaced', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
-  leaves(fleet);
+  startLeaving(fleet);
   fleet.workload = { ...fleet.workload, hasSidecar: true };
   await fleet.runs(100);
   assert.equal(fleet.with('good 1'), 2);
@@ -66,7 +76,7 @@ test('a workload with the sidecar in its own template is reported, and its pods 
 
 test('a leaving policy gives the webhooks 2 s to notice before it detaches a pod', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  leaves(fleet);
+  startLeaving(fleet);
   const detached = () => fleet.pods.filter(({ isDetached }) => isDetached).length;
   for (const afterMs of [0, 500, 1_400]) {
     fleet.now += afterMs;
@@ -80,7 +90,7 @@ test('a leaving policy gives the webhooks 2 s to notice before it detaches a pod
 
 test('no second pod is detached before the successor of the first appears', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  leaves(fleet);
+  startLeaving(fleet);
   fleet.reconcile();
   fleet.now += 2_000;
   for (let i = 0; i < 4; i++) fleet.reconcile();
@@ -96,7 +106,7 @@ for (const [when, seconds] of [
     const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
     fleet.text = 'good 2';
     await fleet.runs(seconds);
-    leaves(fleet);
+    startLeaving(fleet);
     assert.ok(await fleet.runs(100, () => fleet.with('live') === 1));
     await fleet.runs(8);
     assert.equal(fleet.with('live'), 1, 'the first wave bakes');
@@ -111,7 +121,7 @@ test('an edit has not succeeded if its policy leaves and its pods go at once', a
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(100, () => fleet.with('good 2') === 1));
-  leaves(fleet);
+  startLeaving(fleet);
   fleet.pods = [];
   fleet.reconcile();
   assert.match(fleet.message, /^the policy has left/);

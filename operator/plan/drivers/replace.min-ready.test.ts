@@ -1,6 +1,10 @@
 /**
  * A Ready pod within `minReadySeconds` is serving and has not failed, although it is not available
  * yet.
+ *
+ * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true.
  */
 
 import assert from 'node:assert/strict';

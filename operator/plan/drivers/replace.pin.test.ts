@@ -1,3 +1,12 @@
+/**
+ * With `mode: Pin`, a policy replaces the pods that read the live sources with pinned pods.
+ *
+ * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. `fleet.with('live')` counts
+ * the pods without a pin.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
@@ -22,9 +31,9 @@ async function anOldFleet(): Promise<Fleet> {
 
 test('pods that read the live objects are replaced in waves by pods on stable, and then the policy is Healthy again', async () => {
   const fleet = await anOldFleet();
-  const steps = new Set<number>();
+  const pinnedPodCounts = new Set<number>();
   fleet.check = () => {
-    steps.add(fleet.with('good 1'));
+    pinnedPodCounts.add(fleet.with('good 1'));
     assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
   };
   const began = fleet.now;
@@ -34,7 +43,7 @@ test('pods that read the live objects are replaced in waves by pods on stable, a
   );
   await fleet.runs(5);
   assert.deepEqual([fleet.with('live'), fleet.pods.length], [0, 4]);
-  assert.ok(steps.has(1) && steps.has(2), [...steps].join());
+  assert.ok(pinnedPodCounts.has(1) && pinnedPodCounts.has(2), [...pinnedPodCounts].join());
   assert.ok(fleet.now - began >= 20_000, 'two waves baked');
 });
 

@@ -1,3 +1,15 @@
+/**
+ * Tests rollouts that replace pods.
+ *
+ * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. `fleet.with('live')` counts
+ * the pods without a pin, and `fleet.told` logs what happened. The app crashes on `bad` config, and
+ * never becomes Ready on `slow` config.
+ *
+ * Pod uids count from web-1, so the StatefulSet pod named web-0 starts with the uid web-1.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -27,9 +39,9 @@ test('a good edit replaces one pod, and the rest after the bake', async () => {
 
 test('an edit that crashes the canary affects only that pod and is rolled back', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  let max = 0;
+  let maxBadPods = 0;
   fleet.check = () => {
-    max = Math.max(max, fleet.with('bad 2'));
+    maxBadPods = Math.max(maxBadPods, fleet.with('bad 2'));
     assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
   };
   fleet.text = 'bad 2';
@@ -38,7 +50,7 @@ test('an edit that crashes the canary affects only that pod and is rolled back',
     JSON.stringify(fleet.told.slice(-20)),
   );
   await fleet.runs(5);
-  assert.equal(max, 1);
+  assert.equal(maxBadPods, 1);
   assert.equal(fleet.with('good 1'), 4);
   assert.match(
     fleet.progress?.quarantined[0]?.message ?? '',
@@ -69,9 +81,9 @@ test('StatefulSet pods are replaced one at a time, from the highest ordinal down
     waves,
     maxUnavailable: '100%',
   });
-  let least = 3;
+  let minServing = 3;
   fleet.check = () => {
-    least = Math.min(least, fleet.serving.length);
+    minServing = Math.min(minServing, fleet.serving.length);
   };
   fleet.text = 'good 2';
   assert.ok(
@@ -80,7 +92,7 @@ test('StatefulSet pods are replaced one at a time, from the highest ordinal down
   );
   const evicted = fleet.told.flatMap(({ what }) => (what.startsWith('evict') ? [what] : []));
   assert.deepEqual(evicted, ['evict web-3', 'evict web-2', 'evict web-1']);
-  assert.ok(least >= 2, `${least} served`);
+  assert.ok(minServing >= 2, `${minServing} served`);
 });
 
 test('a StatefulSet rollout pauses and names the budget that blocks its evictions', async () => {
@@ -142,13 +154,13 @@ test('20 pods that are created at once never exceed the wave', async () => {
   assert.deepEqual([fleet.with('good 2'), fleet.pods.length], [1, 22]);
 });
 
-for (const [what, breaks, expected] of [
+for (const [what, fault, expected] of [
   ['node', { node: false }, /it cannot be scheduled/],
   ['quota', { quota: true }, /exceeded quota/],
 ] as const)
   test(`a missing ${what} holds the rollout, and quarantines nothing`, async () => {
     const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves, deadlineMs: 60_000 });
-    Object.assign(fleet.cluster, breaks);
+    Object.assign(fleet.cluster, fault);
     fleet.text = 'good 2';
     await fleet.runs(300);
     assert.equal(fleet.progress?.phase, 'Paused', fleet.message);
@@ -308,6 +320,7 @@ test('a leader change replaces no pod', async () => {
 });
 
 test('a new leader continues immediately if it has caught up, and otherwise after 10 s', async () => {
+  // The next pod must be detached within the 4 s that end `before` ms after the leader change.
   for (const [isCaughtUp, before] of [
     [true, 4_000],
     [false, 14_000],
@@ -363,24 +376,24 @@ test('an unready pod on refused content is deleted, bypassing the disruption bud
 
 test('recreating a policy changes no pod, and an edit made in between rolls out', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves });
-  const remake = (text: string) => {
+  const recreatePolicy = (text: string) => {
     [fleet.progress, fleet.bootable, fleet.text] = [null, fleet.progress?.stable ?? null, text];
     fleet.takeOver();
   };
   const before = fleet.pods;
-  remake('good 1');
+  recreatePolicy('good 1');
   await fleet.runs(30);
   assert.deepEqual(
     [fleet.pods.map(({ uid }) => uid), fleet.progress?.phase],
     [before.map(({ uid }) => uid), 'Healthy'],
   );
 
-  remake('bad 2');
+  recreatePolicy('bad 2');
   assert.ok(
     await fleet.runs(90, () => fleet.progress?.outcome === 'RolledBack'),
     JSON.stringify(fleet.told.slice(-20)),
   );
-  remake('good 3');
+  recreatePolicy('good 3');
   assert.ok(
     await fleet.runs(90, () => fleet.with('good 3') === 3),
     JSON.stringify(fleet.told.slice(-20)),

@@ -1,3 +1,8 @@
+/**
+ * A pod's *answer* is the planner's verdict on it during a rollout: `applied`, `failed`, or
+ * `awaited` until a deadline. `startedAt` lists the times at which its containers started.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, aRestartingFleet, change } from '../../../test/node-only/fleet/index.ts';

@@ -7,6 +7,7 @@ test('a pod that is waiting to retry keeps the assignment that it refused', () =
   fleet.reconcile();
   for (const pod of askedPods(fleet)) apply(fleet, pod);
   fleet.source = { kind: 'present', revision: 'r2' };
+  // `news` lists the assignments that this reconcile has sent to sidecars.
   const [canary] = fleet.reconcile().news;
   for (const pod of askedPods(fleet)) refuse(fleet, pod, 'the disk is full');
   fleet.policy = { ...fleet.policy, paused: true };

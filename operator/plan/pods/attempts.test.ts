@@ -1,3 +1,8 @@
+/**
+ * Tests whether the assignment of r2, as attempt 2.1, has to be sent to a sidecar. A pod's `asked`
+ * is the attempt that it has yet to answer, and `refused` is the last one that failed.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet } from '../../../test/node-only/fleet/index.ts';

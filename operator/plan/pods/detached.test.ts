@@ -1,7 +1,16 @@
+/**
+ * Tests when a detached pod is deleted, and when it returns to its ReplicaSet.
+ *
+ * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
 
+// `size` is the ReplicaSet's `spec.replicas` at the time when the successor is Ready.
 for (const [size, deleted, why] of [
   [1, 1, 'goes when its successor is Ready'],
   [0, 0, 'stays if the ReplicaSet is about to delete that successor'],

@@ -1,5 +1,14 @@
 /**
  * How the planner tells a bad edit from the outage of a shared dependency when pods are unhealthy.
+ *
+ * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. The tests inject these
+ * faults:
+ * - `app.dependency = false` makes all pods unready.
+ * - `app.stuck` has the pods that stay unready until they are replaced.
+ * - `app.poison` is a config on which pods stop being Ready.
+ * - The app crashes on `bad` config, and never becomes Ready on `slow` config.
  */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+/** Tests which pods a policy's status reports as failing. All times are in seconds. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type RawPod, stripPod } from '../../../lib/kube/pods.ts';
@@ -37,6 +39,8 @@ function aPod(moments: readonly Moment[], name = 'web-1') {
 const RESTARTED: Moment = [true, 902, running(901), ended(1, 900), 1];
 const LOOPING: Moment = [true, 921, running(920), ended(901, 905), 2];
 
+// The pod goes through `moments`, and is judged at `second`. `changesAt` is when that verdict will
+// change even without a new status, or null if it will not.
 for (const [moments, second, isFailing, changesAt, why] of [
   [[READY], 1000, false, null, 'a Ready pod'],
   [[[false, 0, running(1)]], 1000, false, null, 'a standby that was never Ready'],

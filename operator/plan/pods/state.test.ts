@@ -1,3 +1,8 @@
+/**
+ * Tests how long an unready pod counts as starting instead of down. T is the current time, `bornAt`
+ * is when the pod was created, and `startedAt` lists the starts of its app.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change } from '../../../test/node-only/fleet/index.ts';
@@ -5,7 +10,7 @@ import { areAllPodsDown, startDeadlines } from './state.ts';
 
 const T = 1_000_000;
 // An app has 25 s to start: a timeout of 20 s, plus 5 s for its answer to arrive.
-const fleetOf = (bornAt: number, startedAt: readonly number[]) => {
+const situationWithUnreadyPod = (bornAt: number, startedAt: readonly number[]) => {
   const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000 }));
   change(fleet, 'pod-1', { ready: false, bornAt, startedAt });
   return { ...fleet.situation(), now: T };
@@ -29,7 +34,7 @@ for (const [why, bornAt, startedAt, until] of [
   ['its timeout expires exactly now', T - 600_000, [T - 25_000], null],
 ] as const) {
   test(`a pod that is not Ready is ${until === null ? 'not starting any more' : 'starting'}: ${why}`, () => {
-    const situation = fleetOf(bornAt, startedAt);
+    const situation = situationWithUnreadyPod(bornAt, startedAt);
     assert.deepEqual(startDeadlines(situation), until === null ? [] : [until]);
     assert.equal(areAllPodsDown(situation), until === null);
   });

@@ -1,9 +1,14 @@
+/**
+ * Tests how the planner records the actions that people request, such as a pause or an approval.
+ * `fleet.say` requests an action, or withdraws it if the value is null.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, type Fleet } from '../../../test/node-only/fleet/index.ts';
 import type { Actions } from '../../../lib/model/situation.ts';
 
-const NOTHING: Actions = { abort: null, pause: null, promote: null, approve: null };
+const NO_ACTIONS: Actions = { abort: null, pause: null, promote: null, approve: null };
 
 /** A fleet in rollout 1 of r2, after these actions were acknowledged. */
 function fleetWithActions(actions: Partial<Actions>): Fleet {
@@ -14,7 +19,7 @@ function fleetWithActions(actions: Partial<Actions>): Fleet {
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   fleet.reconcile();
-  fleet.actions = { ...NOTHING, ...actions };
+  fleet.actions = { ...NO_ACTIONS, ...actions };
   assert.equal(fleet.reconcile().progress.actions.length, 1);
   return fleet;
 }
@@ -47,7 +52,7 @@ test('withdrawing a pause resets the progress deadline, but withdrawing an appro
   const progressedAtAfterWithdrawing = (actions: Partial<Actions>) => {
     const fleet = fleetWithActions(actions);
     fleet.now += 1_000;
-    fleet.actions = NOTHING;
+    fleet.actions = NO_ACTIONS;
     const { progress } = fleet.reconcile();
     assert.deepEqual(progress.actions, []);
     return progress.progressedAt;

@@ -1,3 +1,12 @@
+/**
+ * If a policy leaves during a release, Kubernetes continues that release at its own pace. These
+ * tests check whether the release's config is then *adopted*: made stable without finishing its
+ * waves.
+ *
+ * Setting `fleet.text` edits the simulated ConfigMap, and `fleet.release` sets a new pod template.
+ * `fleet.runs(n, isDone)` simulates up to n seconds, and returns whether `isDone` became true.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';

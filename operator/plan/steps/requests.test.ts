@@ -1,3 +1,8 @@
+/**
+ * Tests how the planner answers a ReloadRequest for an undo, which has the kind `goTo`. The field
+ * `reload` is the request's name. A request stays in `fleet.requests` until its answer is written.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
@@ -14,7 +19,7 @@ const GO_TO_R0: RevisionRequest = {
   missing: null,
 };
 
-/** A user request has started rollout 1 from r1 to r0, but its answer is not on the Reload yet. */
+/** A user request has started rollout 1 from r1 to r0, but its answer has not been written yet. */
 function fleetWithUnwrittenAnswer(): Fleet {
   const fleet = aFleet(3);
   fleet.reconcile();
@@ -88,6 +93,7 @@ test('an undo is remembered, and an edit that still has the undone change does n
   fleet.requests = [];
   assert.deepEqual(fleet.progress?.takenBack, [{ revision: 'r1', base: 'r0' }]);
   fleet.source = { kind: 'present', revision: 'r3' };
+  // `broughtBack` names the undone change that r3 would bring back.
   assert.equal(plan({ ...fleet.situation(), broughtBack: 'key a' }).progress.candidate, 'r0');
   assert.equal(plan(fleet.situation()).progress.candidate, 'r3');
 });

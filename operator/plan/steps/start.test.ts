@@ -28,6 +28,7 @@ test('an edit with an unknown time skips the quiet period', () => {
   assert.equal(plan({ ...fleet.situation(), edited: null }).progress.candidate, 'r2');
 });
 
+// Policies that share a source take turns with an edit. Here it is the turn of the policy api.
 for (const [kind, pollMs] of [
   ['claimed', 3_000],
   ['begun', 30_000],

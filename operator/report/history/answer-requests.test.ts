@@ -1,3 +1,9 @@
+/**
+ * Tests the answers that are written to ReloadRequests. In the tables, the request has the name and
+ * uid `a`, and is for rollout 3 unless it is an Undo. `before` and `after` are the progress before
+ * and after the reconcile.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
@@ -12,6 +18,7 @@ import { aPolicy, aRequest, NOW } from './testing/a-shop.ts';
 const adopted: Progress = { ...INITIAL_PROGRESS, rollout: 0 };
 const idle: Progress = { ...adopted, rollout: 2, outcome: 'Succeeded' };
 const rolling: Progress = { ...adopted, rollout: 3, outcome: null };
+/** The planner has recorded a pause for the request with the uid `id`. */
 const paused = (id: string, refused: string | null = null): Progress => ({
   ...rolling,
   actions: [{ verb: 'pause', id, by: 'alice', reason: null, wave: null, at: NOW, refused }],
@@ -33,6 +40,7 @@ for (const [action, before, after, expected, title] of [
     assert.deepEqual(await writesFor([aRequest('a', action)], before, after), expected),
   );
 
+// `answer` comes from the planner. Its field `reload` identifies the request as `name (uid)`.
 for (const [action, before, after, answer, expected, title] of [
   ['Undo', idle, idle, REFUSED, [REFUSED], 'a refused undo has no rollout'],
   ['Undo', idle, rolling, ACCEPTED, [{ ...ACCEPTED, rollout: 3 }], 'an undo names its rollout'],

@@ -1,3 +1,8 @@
+/**
+ * Tests how old Reloads are deleted. `revisionHistoryLimit` applies separately to each outcome, and
+ * to rollouts that keep the revision.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload, ReloadStatus } from '../../../crds/reload.ts';
@@ -11,6 +16,7 @@ const createdOn = (day: number) => ({
 });
 const ended = (name: string, day: number, outcome: ReloadStatus['outcome'] = 'Succeeded') =>
   aReload(name, {}, { outcome }, createdOn(day));
+/** The Reloads `web-<from>` to `web-<to>`, created one day apart. */
 const records = (outcome: ReloadStatus['outcome'], from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, i) => ended(`web-${from + i}`, from + i, outcome));
 

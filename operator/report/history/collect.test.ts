@@ -175,6 +175,7 @@ async function collected({
   return removed;
 }
 
+/** The expected deletion of copy 1, with its uid and resourceVersion as preconditions. */
 const orphan = [`${name(1)} uid-1 at 7`];
 const revision = (n: number) => ({ name: 'r', sources: madeOf(digest(n)) });
 const aPod = (spec: object) => ({ spec });

@@ -1,3 +1,8 @@
+/**
+ * Tests the configuration of receivers, such as a Slack channel, that get messages about rollouts.
+ * Each receiver's URL and signing key come from a mounted Secret.
+ */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,9 +37,9 @@ test('an address is read from the mounted Secret and never appears in an error',
     /is not an http:\/\/ or https:\/\/ address$/,
   );
   writeFileSync(join(folder, 'team/url'), 'https://hooks.example/hunter2\n');
-  const bus = { ...team, relay: 'http://relay/team' };
+  const brokerReceiver = { ...team, relay: 'http://relay/team' };
   assert.match(
-    errorMessage(await readAddress(bus, folder)),
+    errorMessage(await readAddress(brokerReceiver, folder)),
     /messages to a broker must be signed$/,
   );
   writeFileSync(join(folder, 'team/key'), 'k\n');
@@ -43,7 +48,11 @@ test('an address is read from the mounted Secret and never appears in an error',
     key: 'k',
     ca: null,
   });
-  assert.deepEqual(await readAddress(bus, folder), { url: new URL(bus.relay), key: 'k', ca: null });
+  assert.deepEqual(await readAddress(brokerReceiver, folder), {
+    url: new URL(brokerReceiver.relay),
+    key: 'k',
+    ca: null,
+  });
 });
 
 function errorMessage(read: object): string {

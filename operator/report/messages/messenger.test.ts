@@ -1,3 +1,9 @@
+/**
+ * Tests the delivery of messages about rollouts to receivers, such as a Slack channel. A Reload's
+ * `status.messages` records the last message that each receiver accepted, or `Due` if there is none
+ * yet. `accepted` lists deliveries as `<receiver> <message id>`, and `pass(ms)` advances the clock.
+ */
+
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { test } from 'node:test';

@@ -1,3 +1,8 @@
+/**
+ * Tests two inputs of a policy's metrics: since when its pods have been running different revisions
+ * (the *skew*), and when its rollout last made progress (the *last step*).
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change } from '../../../test/node-only/fleet/index.ts';

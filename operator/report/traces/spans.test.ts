@@ -1,3 +1,8 @@
+/**
+ * Tests the OpenTelemetry spans of a rollout. `trace(fleet, 60)` simulates 60 seconds with one
+ * reconcile in each, and returns the spans.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change, type Fleet } from '../../../test/node-only/fleet/index.ts';

@@ -64,6 +64,7 @@ test('a span is sent as OTLP JSON', async (t) => {
       'service.version': VERSION,
     },
   );
+  // In OTLP, kind 1 is INTERNAL and status code 2 is ERROR. Flags 257 mean sampled and not remote.
   assert.deepEqual(scopeSpans[0].spans[0], {
     traceId: idsOf({ uid: 'u', rollout: 3 }, 'wave 1', 'rollout').traceId,
     spanId: idsOf({ uid: 'u', rollout: 3 }, 'wave 1', 'rollout').spanId,

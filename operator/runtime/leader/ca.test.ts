@@ -1,3 +1,9 @@
+/**
+ * Tests how the leader rotates the operator's CA, and publishes the trusted CAs in a ConfigMap for
+ * sidecars. Here a CA is valid for 60 minutes, so its successor is due after 40. The successor is
+ * published for OVERLAP_MS before it starts to sign.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createCa, createCaPublisher } from './ca.ts';
@@ -135,6 +141,7 @@ test('the CA is published again when its ConfigMap changes or the CA is replaced
   assert.equal(context.writes, 3);
 });
 
+/** `message` is the error of each write, or null. `version` is the ConfigMap's resourceVersion. */
 function aPublisher(given: { message?: string | null; version?: string | null }) {
   const context = {
     message: null as string | null,

@@ -1,3 +1,8 @@
+/**
+ * Tests how the leader sets up TLS for the webhook: its certificate in a Secret, and the `caBundle`
+ * in the MutatingWebhookConfiguration.
+ */
+
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';

@@ -1,3 +1,9 @@
+/**
+ * Thousands of sidecars may report at once, and finding a pod's policies is slow. So
+ * `createChangedPods` batches the pods, and calls back once for all that have the same labels.
+ * `touched` lists the pods for which it has called back.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../test/support/until.ts';

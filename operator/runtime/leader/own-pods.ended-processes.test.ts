@@ -1,3 +1,8 @@
+/**
+ * Each operator process writes its identity (here `a`) to its termination message. When that
+ * message appears in the pod's status, the next leader need not wait for the Lease to expire.
+ */
+
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +11,7 @@ import { test } from 'node:test';
 import { endedIn, writeTerminationMessage } from './own-pods.ts';
 
 const metadata = { name: 'fleet-reload-1', namespace: 'system', uid: 'u', resourceVersion: '1' };
-const podWith = (
+const endedProcesses = (
   ...containerStatuses: NonNullable<
     NonNullable<Parameters<typeof endedIn>[0]['status']>['containerStatuses']
   >
@@ -14,16 +19,16 @@ const podWith = (
 
 test('an ended process is found by its termination message, even after the container restarted', () => {
   assert.deepEqual(
-    podWith({ name: 'operator', state: { terminated: { message: 'a' } }, lastState: {} }),
+    endedProcesses({ name: 'operator', state: { terminated: { message: 'a' } }, lastState: {} }),
     ['a'],
   );
   assert.deepEqual(
-    podWith({ name: 'operator', state: {}, lastState: { terminated: { message: 'a' } } }),
+    endedProcesses({ name: 'operator', state: {}, lastState: { terminated: { message: 'a' } } }),
     ['a'],
   );
-  assert.deepEqual(podWith({ name: 'operator', state: {} }), [], 'it runs');
+  assert.deepEqual(endedProcesses({ name: 'operator', state: {} }), [], 'it runs');
   assert.deepEqual(
-    podWith({ name: 'operator', state: { terminated: {} } }),
+    endedProcesses({ name: 'operator', state: { terminated: {} } }),
     [],
     'no message identifies the process',
   );

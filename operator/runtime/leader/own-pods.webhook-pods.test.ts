@@ -23,6 +23,7 @@ test('the webhook counts as down when two polls in a row find no Ready pod', asy
     log: { info() {}, warn() {} },
     time: { now: () => now, after: (_, run) => (waiting.push(run), () => {}) },
   });
+  // Polls pods with these Ready statuses. Returns `areDown()`, and how often it has changed.
   const poll = async (statuses: readonly string[]) => {
     ready = statuses;
     now += 10_000;

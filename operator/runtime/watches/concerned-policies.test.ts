@@ -1,3 +1,9 @@
+/**
+ * Policies that share a source take turns with an edit. Here the policy `first` tries it first, and
+ * the tests check which changes of its status *wake* other policies, that is, trigger their
+ * reconcile.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';

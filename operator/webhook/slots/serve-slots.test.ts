@@ -1,3 +1,9 @@
+/**
+ * Tests the HTTPS port on which the webhook asks the leader for a new pod's revision. The client
+ * returns `away` whenever it gets no valid answer. A *hurried* request does not wait for a
+ * reconcile.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';

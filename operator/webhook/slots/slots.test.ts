@@ -17,6 +17,7 @@ function aLedger() {
   const slots = createSlots({ now: () => clock.now, newSlot: () => `p${++last}` });
   const take = async (request: Parameters<typeof slots.take>[1] = {}) =>
     (await slots.take('web', request))?.revision ?? null;
+  // `seen` lists the slots whose pods the reconcile has observed.
   const offer = (freeSlots: number, ...seen: readonly string[]) =>
     slots.offer('web', {
       stable,

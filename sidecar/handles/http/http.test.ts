@@ -1,3 +1,8 @@
+/**
+ * Tests `handle.http.body`, which sends a config file as the body of the reload request. `precheck`
+ * runs before the files are swapped, and `fire` sends the request.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,3 +1,9 @@
+/**
+ * Tests how the sidecar downloads the files of an ML model into the model server's volume. Version
+ * 1 of the model `fraud` goes into the folder `fraud-1`, and `.fleet-reload` stores the downloads
+ * by their sha256.
+ */
+
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,3 +1,8 @@
+/**
+ * `findDifference` compares the predictions of two versions of a model, and describes the first
+ * difference. Here the tolerance for numbers is 0.15, and the root of each path is called `it`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findDifference } from './find-difference.ts';

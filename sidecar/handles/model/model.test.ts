@@ -2,6 +2,9 @@
  * Tests the handle `model` against a fake server. `precheck` loads and tests a version, `fire`
  * switches clients to it, and `keep` is the upkeep that runs the given number of ms later.
  * `server.asked()` returns the requests since its last call.
+ *
+ * A precheck that passes returns `seen`. `modelServer` takes each version's prediction (null if it
+ * fails to load), and the versions that are already loaded. `fraud` is the alias that clients use.
  */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,9 @@
+/**
+ * Tests how the sidecar finds and signals the app's process, mostly in a fake /proc. There, `comm`
+ * is the name of a process, and its start time defaults to its pid. `findTarget` returns `seen` if
+ * it finds the process, with the process and its workers in `before`.
+ */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,11 +19,11 @@ const hup = (process: string, container: string | null = 'web'): Signal => ({
   process,
   container,
 });
-const SELF = 30;
+const SIDECAR_PID = 30;
 const pause: MadeUp = { pid: 1, comm: 'pause' };
 
 describe('the process that a signal is for', () => {
-  for (const [title, processes, name, id, found] of [
+  for (const [title, processes, name, containerId, expectedPid] of [
     [
       'is the master, and not one of its workers',
       [
@@ -92,7 +98,7 @@ describe('the process that a signal is for', () => {
     [
       'is not the sidecar itself',
       [
-        { pid: SELF, comm: 'node', start: 1 },
+        { pid: SIDECAR_PID, comm: 'node', start: 1 },
         { pid: 40, comm: 'node' },
       ],
       'node',
@@ -101,11 +107,11 @@ describe('the process that a signal is for', () => {
     ],
   ] as const) {
     test(title, (t) => {
-      const result = findTarget(hup(name, id === null ? null : 'web'), id, {
+      const result = findTarget(hup(name, containerId === null ? null : 'web'), containerId, {
         proc: aProc(t, [pause, ...processes]),
-        self: SELF,
+        self: SIDECAR_PID,
       });
-      assert.equal(result.kind === 'seen' ? result.before?.pid : result.message, found);
+      assert.equal(result.kind === 'seen' ? result.before?.pid : result.message, expectedPid);
     });
   }
 
@@ -113,7 +119,7 @@ describe('the process that a signal is for', () => {
     [
       'is not there',
       [{ pid: 7, comm: 'httpd' }],
-      SELF,
+      SIDECAR_PID,
       'web',
       'no process named nginx runs in container web',
     ],
@@ -127,7 +133,7 @@ describe('the process that a signal is for', () => {
     [
       'is process 1',
       [{ pid: 1, comm: 'nginx', cgroup: '/pod/aaa' }],
-      SELF,
+      SIDECAR_PID,
       'web',
       'nginx is process 1 in container web, which is never signalled: set shareProcessNamespace: true in the pod',
     ],
@@ -137,7 +143,7 @@ describe('the process that a signal is for', () => {
         { pid: 7, comm: 'nginx', cgroup: '/a' },
         { pid: 8, comm: 'nginx', cgroup: '/b' },
       ],
-      SELF,
+      SIDECAR_PID,
       null,
       'several processes named nginx run in different containers (7, 8): name the container in handle.signal.container',
     ],
@@ -155,7 +161,7 @@ describe('the process that a signal is for', () => {
   test('is absent if the named container is not running, even if another container has a match', (t) => {
     const result = findTarget(hup('nginx', 'web'), null, {
       proc: aProc(t, [pause, { pid: 7, comm: 'nginx' }]),
-      self: SELF,
+      self: SIDECAR_PID,
     });
     assert.deepEqual(result, {
       kind: 'failed',
@@ -173,7 +179,7 @@ describe('the process that a signal is for', () => {
       { pid: 10, comm: 'sh' },
       { pid: 11, comm: 'helper', parent: 7 },
     ]);
-    const result = findTarget(hup('nginx', null), null, { proc, self: SELF });
+    const result = findTarget(hup('nginx', null), null, { proc, self: SIDECAR_PID });
     assert.deepEqual(result.kind === 'seen' && result.before?.workers, [
       { pid: 8, startTime: '8' },
     ]);
@@ -261,7 +267,7 @@ test('a worker that starts to shut down during the search is recorded once', (t)
     return text;
   });
 
-  const found = findTarget(hup('nginx', null), null, { proc, self: SELF });
+  const found = findTarget(hup('nginx', null), null, { proc, self: SIDECAR_PID });
 
   assert.partialDeepStrictEqual(found, { before: { workers: [{ pid: 9 }] } });
 });

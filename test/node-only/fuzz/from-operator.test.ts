@@ -1,6 +1,9 @@
 /**
  * Fuzzes the sidecar's frame parser. Each frame must be accepted, ignored, or refused with a short
  * message. Stale frames must change nothing.
+ *
+ * `nearly` serializes a valid frame, and sometimes mutates a few of its fields or bytes. A
+ * conversation is the sequence of frames on one stream.
  */
 
 import assert from 'node:assert/strict';
@@ -80,13 +83,13 @@ test(`the sidecar survives ${FRAMES} fuzzed frames without leaking memory, and a
   const { frames, grownMb } = await fuzzConversations(aConversation, (conversation) => {
     let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
     for (const bytes of conversation) {
-      const assign = read(bytes.toString('utf8'));
+      const assign = parseAssign(bytes.toString('utf8'));
       if (assign === null) continue;
       assertValid(assign);
       const before = pod;
       const { effects, state: after } = step(pod, { kind: 'assign', assign }, 1);
       pod = after;
-      if (isLate(assign.epoch, before.journal.epoch)) {
+      if (isStale(assign.epoch, before.journal.epoch)) {
         assert.equal(after, before);
         assert.deepEqual(
           effects.map((effect) => (effect.do === 'ack' ? effect.ack.outcome.kind : effect.do)),
@@ -101,7 +104,7 @@ test(`the sidecar survives ${FRAMES} fuzzed frames without leaking memory, and a
 });
 
 /** Returns null unless the frame is a valid assignment. */
-function read(text: string): Assign | null {
+function parseAssign(text: string): Assign | null {
   try {
     const frame = parseOperatorFrame(text);
     return frame?.type === 'assign' ? frame : null;
@@ -142,6 +145,6 @@ function assertValid(assign: Assign): void {
   assert.ok(Buffer.byteLength(JSON.stringify(assign)) <= 4 * 256 * 1024);
 }
 
-function isLate(epoch: Epoch, seen: Epoch | null): boolean {
+function isStale(epoch: Epoch, seen: Epoch | null): boolean {
   return seen !== null && (epoch[0] < seen[0] || (epoch[0] === seen[0] && epoch[1] < seen[1]));
 }

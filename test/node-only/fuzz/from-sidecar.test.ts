@@ -1,6 +1,10 @@
 /**
  * Fuzzes the frames that the operator receives. Each must be accepted, be ignored, or close the
  * stream with a reason.
+ *
+ * `nearly` serializes a valid frame, and sometimes mutates a few of its fields or bytes. A
+ * conversation is the sequence of frames on one stream. docs/design/protocol.md describes the
+ * frames.
  */
 
 import assert from 'node:assert/strict';
@@ -24,6 +28,10 @@ const sentAssign = { type: 'assign', epoch: [5, 2], ...anAssignment('r1', files)
 const { content } = sentAssign;
 
 const agoMs = fc.constantFrom(0, 7, 0.5);
+/**
+ * An ack of `sentAssign` is valid from [5, 1], when its attempt was first sent, to [5, 2]. The
+ * other epochs are too old or too new.
+ */
 const epoch = fc.constantFrom([5, 1], [5, 2], [5, 3], [4, 9], [1e9, 0]);
 const attemptFields = {
   content: fc.constant(content),

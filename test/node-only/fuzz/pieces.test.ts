@@ -1,6 +1,9 @@
 /**
  * Fuzzes file transfers with lost, repeated, reordered, corrupted and extra pieces. The sidecar
  * must accept only files that match the assignment.
+ *
+ * A piece is one chunk of a file. The sidecar first stages an assignment, which tells it the files
+ * that it is missing, and then receives their pieces.
  */
 
 import assert from 'node:assert/strict';
@@ -21,6 +24,10 @@ import type { PodContext } from '../../../sidecar/handles/kind.ts';
 const PIECE_COUNT = FRAMES / 5;
 const KEYS = ['a', 'b', 'c'] as const;
 
+/**
+ * `at` selects a piece. `bytes` corrupts it, `lost` drops it, `twice` repeats it, and `first` moves
+ * it to the front. `more` appends an extra piece.
+ */
 type Fault =
   | { readonly how: 'nothing' }
   | { readonly how: 'bytes'; readonly at: number; readonly spoil: (piece: Buffer) => Buffer }

@@ -1,6 +1,10 @@
 /**
  * Sends the sidecar invalid or truncated WebSocket frames. It must discard them, close the stream
  * and reconnect.
+ *
+ * A conversation has valid messages (`before`), an `ending` such as a protocol violation, and more
+ * messages that must be ignored (`after`). If `spoil` is set, it also corrupts random bytes, so the
+ * test cannot predict which messages arrive.
  */
 
 import assert from 'node:assert/strict';
@@ -34,7 +38,7 @@ function message(n: number): Message {
 test(`the sidecar survives ${FRAME_COUNT} raw WebSocket frames without leaking memory, and closes the stream at a broken one`, async (t) => {
   const ca = await testCa();
   const server = https.createServer(await ca.issue(['127.0.0.1']));
-  const dialled = streamsOf(server);
+  const nextConnection = streamsOf(server);
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const received: string[] = [];
@@ -61,10 +65,10 @@ test(`the sidecar survives ${FRAME_COUNT} raw WebSocket frames without leaking m
   const { frames, grownMb } = await fuzzConversations(
     aConversation('server', MAX_TEXT_BYTES),
     async (conversation) => {
-      for (const kept of [received, warnings]) kept.length = 0;
+      for (const list of [received, warnings]) list.length = 0;
       let isOver = false;
       lost = () => (isOver = true);
-      const stream = await dialled();
+      const stream = await nextConnection();
       for (const piece of bytesOf('server', conversation, message)) stream.write(piece);
       const { before, ending, after, spoil } = conversation;
       // The sidecar must close on a protocol error by itself. In other cases it may be waiting for
@@ -100,6 +104,7 @@ function streamsOf(server: https.Server): () => Promise<Duplex> {
     stream.on('error', () => {}); // The peer may disconnect during a write.
     stream.on('end', () => stream.end());
     stream.resume();
+    // The WebSocket handshake, with the fixed GUID from RFC 6455.
     const key = createHash('sha1')
       .update(`${request.headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`)
       .digest('base64');

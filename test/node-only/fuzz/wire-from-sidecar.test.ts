@@ -1,6 +1,10 @@
 /**
  * Sends the operator invalid or truncated WebSocket frames. It must close that stream, with no
  * other effect.
+ *
+ * A conversation has valid messages (`before`), an `ending` such as a protocol violation, and more
+ * messages that must be ignored (`after`). If `spoil` is set, it also corrupts random bytes, so the
+ * test cannot predict which messages arrive.
  */
 
 import assert from 'node:assert/strict';
@@ -18,7 +22,7 @@ import { aConversation, bytesOf, type Message } from './wire.ts';
 /** Fewer frames, because each conversation needs a TLS handshake. */
 const FRAME_COUNT = FRAMES / 5;
 const PODS = 64;
-const LATER = { exp: Date.now() / 1000 + 365 * 86_400 };
+const EXPIRES_IN_A_YEAR = { exp: Date.now() / 1000 + 365 * 86_400 };
 
 /** A hello that reports revision `r<n>`. */
 function message(n: number): Message {
@@ -36,14 +40,18 @@ test(`the operator survives ${FRAME_COUNT} raw WebSocket frames without leaking 
   t.after(() => operator.link.close());
   for (let n = 0; n < PODS; n++) operator.pods.set(`${n}`, aPod(`${n}`));
   operator.link.lead(1);
-  let dialled = 0;
+  let connections = 0;
 
   const { frames, grownMb } = await fuzzConversations(
     aConversation('client', MAX_FRAME_BYTES),
     async (conversation) => {
-      for (const kept of [operator.counted, operator.logged, operator.changed]) kept.length = 0;
-      const uid = `${dialled++ % PODS}`;
-      const socket = await aStream(operator.link.port, operator.tls, tokenOf(uid, LATER));
+      for (const list of [operator.counted, operator.logged, operator.changed]) list.length = 0;
+      const uid = `${connections++ % PODS}`;
+      const socket = await aStream(
+        operator.link.port,
+        operator.tls,
+        tokenOf(uid, EXPIRES_IN_A_YEAR),
+      );
       const closed = once(socket, 'close');
       for (const piece of bytesOf('client', conversation, message)) socket.write(piece);
       socket.end();
@@ -75,7 +83,7 @@ test(`the operator survives ${FRAME_COUNT} raw WebSocket frames without leaking 
     FRAME_COUNT,
   );
   t.diagnostic(
-    `${frames} frames in ${dialled} streams, live memory grew by ${grownMb.toFixed(1)} MB`,
+    `${frames} frames in ${connections} streams, live memory grew by ${grownMb.toFixed(1)} MB`,
   );
   assert.ok(grownMb < 20, `live memory grew by ${grownMb} MB`);
   assert.equal(operator.streams(), 0);

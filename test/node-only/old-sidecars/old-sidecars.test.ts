@@ -34,6 +34,7 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
   test(`the operator accepts every frame of sidecar ${version}`, () => {
     for (const frame of says) {
       const text = JSON.stringify(frame);
+      // The field is named `because` on the wire, and `message` in the code.
       const expected: unknown = JSON.parse(text.replace('"because":', '"message":'));
       assert.deepEqual(parseFrame(Buffer.from(text)), { kind: 'frame', frame: expected });
     }
@@ -64,6 +65,7 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
       assert.fail(`the operator ended the stream: ${message}`),
     );
     const next = async () => (await Promise.race([sidecar.next(), ended])) as object;
+    // The sidecar receives the CA and the assignment, and then the question of an HTTP gate.
     const received = [await next(), await next()];
     const { access } = hears[2] as GateQuestion;
     const asking = link.ask('1', { port: 9090, path: '/health', access, timeoutMs: 5_000 });

@@ -1,3 +1,9 @@
+/**
+ * Simulates the public outages of docs/concepts/outages.md, and checks the docs against the
+ * results. `tell` plays an outage with the default policy (`byDefault`), and with the settings that
+ * the page recommends for it (`remedied`). `had` is the number of pods that got the bad edit.
+ */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -5,14 +11,14 @@ import { OUTAGES } from './outages.ts';
 import { tableOf, tell } from './told.ts';
 
 const page = readFileSync('docs/concepts/outages.md', 'utf8');
-const told = OUTAGES.map(tell);
+const results = OUTAGES.map(tell);
 
 test('the table in docs/concepts/outages.md matches the simulated outages', () => {
-  assert.equal(/^\| outage [\s\S]*?\n(?=\n)/m.exec(page)?.[0], tableOf(told));
+  assert.equal(/^\| outage [\s\S]*?\n(?=\n)/m.exec(page)?.[0], tableOf(results));
 });
 
 test('docs/concepts/outages.md shows the settings that were played, and each of them stops its outage at one pod', () => {
-  for (const { outage, remedied } of told) {
+  for (const { outage, remedied } of results) {
     if (outage.remedy?.settings === undefined) continue;
     assert.ok(
       page.includes(`\`\`\`yaml\n${outage.remedy.settings}\`\`\``),
@@ -25,6 +31,6 @@ test('docs/concepts/outages.md shows the settings that were played, and each of 
 test('README.md and docs/concepts/outages.md count them: four stop by default, and three with the settings of the page', () => {
   assert.match(readFileSync('README.md', 'utf8'), /our defaults stop four, and three need a gate/);
   assert.match(page, /^The default settings stop four of these eight outages\. Three need a gate/m);
-  assert.equal(told.filter(({ byDefault }) => byDefault.isStopped).length, 4);
-  assert.equal(told.filter(({ remedied }) => remedied?.isStopped).length, 3);
+  assert.equal(results.filter(({ byDefault }) => byDefault.isStopped).length, 4);
+  assert.equal(results.filter(({ remedied }) => remedied?.isStopped).length, 3);
 });

@@ -1,3 +1,8 @@
+/**
+ * An HTTP gate (`answers` in the planner) needs a response from every canary. In a large wave, a
+ * sample of 256 pods is enough: see SAMPLE_SIZE in the planner.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, apply, askedPods } from '../fleet/index.ts';
@@ -11,6 +16,7 @@ const policy = aPolicy({
   gates: [{ kind: 'answers', name: 'health', failures: 1 }],
 });
 
+// Each row: how many canaries the gate has asked, the gate's verdict, and why.
 for (const [asked, kind, why] of [
   [255, 'wait', 'too few'],
   [256, 'pass', 'enough'],

@@ -6,7 +6,9 @@ import { aPolicy, createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { policyOf, requestOf, measurementOf } from './settings.ts';
 import { asLost } from '../../../lib/kube/pods.ts';
 
-// These stories run with the workload's controller. README.md explains their verbs and output.
+// Each file in releases/ is a scenario for the real planner and a simulated workload controller.
+// Lines that start with `>` are actions, and indented lines are the expected output. README.md
+// explains both. `UPDATE=1` rewrites the output.
 const here = new URL('releases/', import.meta.url);
 for (const file of readdirSync(here)) {
   test(file, async () => {
@@ -17,6 +19,7 @@ for (const file of readdirSync(here)) {
   });
 }
 
+/** Plays the actions of a script, and returns the script with their actual output. */
 async function retell(script: string): Promise<string> {
   let fleet = createRestartingFleet(0);
   const transcript: string[] = [];
@@ -228,8 +231,8 @@ async function perform(
     case 'undo': {
       // `undo good 1`: kubectl reload undo, to the revision with that config.
       const revision = [...fleet.contents.values()].find(({ text }) => text === rest)?.name ?? '';
-      const said = { by: 'alice', reason: 'it is wrong', reload: 'undo' };
-      fleet.requests = [{ ...said, kind: 'goTo', revision, rollout: null, missing: null }];
+      const requestFields = { by: 'alice', reason: 'it is wrong', reload: 'undo' };
+      fleet.requests = [{ ...requestFields, kind: 'goTo', revision, rollout: null, missing: null }];
       return;
     }
     case 'request':

@@ -9,8 +9,8 @@ const here = new URL('.', import.meta.url);
 for (const file of readdirSync(here).filter((name) => name.endsWith('.txt'))) {
   test(file, () => {
     const script = readFileSync(new URL(file, here), 'utf8');
-    const told = retell(script);
-    if (process.env['UPDATE']) writeFileSync(new URL(file, here), told);
-    else assert.equal(told, script);
+    const transcript = retell(script);
+    if (process.env['UPDATE']) writeFileSync(new URL(file, here), transcript);
+    else assert.equal(transcript, script);
   });
 }

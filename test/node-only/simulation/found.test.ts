@@ -1,6 +1,21 @@
 /**
  * Regression tests: stories that once broke a promise. They are written out, because a seed gives a
  * different story whenever the code changes. happenings.ts defines their verbs.
+ *
+ * The most common lines are:
+ * - `rest`: everything runs until the system has settled.
+ * - `show leader configmaps`: that watch of the leader delivers events.
+ * - `pass leader`: the leader starts a reconcile.
+ * - `answer leader ok`: the API server completes the leader's oldest pending write.
+ * - `listen pod-1`, `work pod-1`: the sidecar reads from its stream, or does its pending work.
+ * - `hear pod-1`: the operator reads from that sidecar's stream.
+ * - `elect`: a new leader takes over, and the previous one keeps running as `old`.
+ * - `say present pause`: a user pauses the current rollout. `-pause` resumes it.
+ * - `rival there`: an older, conflicting policy appears.
+ * - `unwish web-1`: a user deletes that Reload.
+ *
+ * `retell` plays the lines, and returns the broken promise, if any, and a log. With `true`, it adds
+ * the usual ending of a story, which lifts all holds.
  */
 
 import assert from 'node:assert/strict';
@@ -37,9 +52,9 @@ clock -60000
 rest`;
 
 test('a new leader whose clock is behind waits for the pod on the failed revision, before it says RolledBack', async () => {
-  const { failure, told } = await retell(NEW_LEADER_WITH_SLOW_CLOCK.split('\n'), true);
+  const { failure, told: log } = await retell(NEW_LEADER_WITH_SLOW_CLOCK.split('\n'), true);
   assert.equal(failure, null);
-  assert.match(told.join('\n'), /pod-4 <- good-7 \(1\.r1\).*RolledBack/s);
+  assert.match(log.join('\n'), /pod-4 <- good-7 \(1\.r1\).*RolledBack/s);
 });
 
 const NEW_LEADER_BEFORE_APPROVAL = `create
@@ -55,12 +70,9 @@ crash leader
 rest`;
 
 test('a new leader measures the default gate again, and the wave still waits for approval', async () => {
-  const { failure, told } = await retell(NEW_LEADER_BEFORE_APPROVAL.split('\n'), true);
+  const { failure, told: log } = await retell(NEW_LEADER_BEFORE_APPROVAL.split('\n'), true);
   assert.equal(failure, null);
-  assert.match(
-    told.findLast((line) => line.includes('recorded:')) ?? '',
-    /is waiting for approval/,
-  );
+  assert.match(log.findLast((line) => line.includes('recorded:')) ?? '', /is waiting for approval/);
 });
 
 /** Two pods run good-1. Before that, good-0 was stable. */
@@ -76,9 +88,9 @@ rest`;
 
 /** Returns each status that the story recorded. */
 async function recordsOf(story: string): Promise<readonly string[]> {
-  const { failure, told } = await retell(story.split('\n'), true);
+  const { failure, told: log } = await retell(story.split('\n'), true);
   assert.equal(failure, null);
-  return told.filter((line) => line.includes('recorded:'));
+  return log.filter((line) => line.includes('recorded:'));
 }
 
 test('a conflict with an older policy holds the way back to an earlier stable, and says so', async () => {
@@ -133,9 +145,9 @@ hear pod-2 first
 tick 1000
 ${reconciles}rest`;
   // The usual ending of a story would resume the rollout.
-  const { failure, told } = await retell(story.split('\n'), false);
+  const { failure, told: log } = await retell(story.split('\n'), false);
   assert.equal(failure, null);
-  const records = told.filter((line) => line.includes('recorded:'));
+  const records = log.filter((line) => line.includes('recorded:'));
   assert.match(records.join('\n'), /paused by alice/);
   assert.doesNotMatch(records.at(-1) ?? '', /paused by alice/);
 });
@@ -173,7 +185,7 @@ rest`);
   });
 
 test('of two leaders with the same epoch, one does not overwrite an action that the other has recorded', async () => {
-  const { failure, told } = await retell(
+  const { failure, told: log } = await retell(
     `${AFTER_ONE_ROLLOUT}
 policy approval=2
 edit good-2
@@ -189,7 +201,7 @@ answer old ok`.split('\n'),
     false,
   );
   assert.equal(failure, null);
-  const records = told.slice(told.indexOf('> elect anew')).filter((it) => it.includes('recorded:'));
+  const records = log.slice(log.indexOf('> elect anew')).filter((it) => it.includes('recorded:'));
   assert.equal(records.length, 1);
 });
 

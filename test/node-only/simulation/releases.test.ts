@@ -1,6 +1,10 @@
 /**
  * Plays random releases, edits, undos and faults, for each kind of workload, with pins and with
  * sidecars. Checks the promises of docs/design/promises.md after every simulated second.
+ *
+ * A story is the run of one seed. `fleet` is the real planner with a simulated cluster.
+ * `fleet.text` is the config in the source, and `fleet.runs(n)` simulates n seconds. Codes such as
+ * I14 are the numbers of the promises.
  */
 
 import { test } from 'node:test';
@@ -59,6 +63,13 @@ const REGRESSIONS = [
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
 
+/**
+ * The random events. One that is listed twice is twice as likely.
+ * - `release` changes the config and the pod spec. `checksum` changes the config and an annotation.
+ * - `undo` applies the previous template. `rollback` also applies the previous config.
+ * - `leader` changes the leader. With `die`, the old one first crashes between recording and
+ *   acting.
+ */
 const HAPPENINGS = [
   ...([
     'release',
@@ -121,18 +132,19 @@ async function createFleet(seed: number, randomBelow: (below: number) => number)
   return fleet;
 }
 
-/** `reached` is null for a story without actions and gates. */
+/** `reached` collects the states that actions and gates have reached. Null plays without them. */
 async function playStory(seed: number, reached: Reached | null): Promise<void> {
   const { below: randomBelow } = seeded(seed);
   const fleet = await createFleet(seed, randomBelow);
-  const promise = promisesOf(fleet);
+  const assertPromise = promisesOf(fleet);
   const checks = [checkReach, checkAvailability, checkBrokenStable, checkOldCode].map((it) =>
-    it(fleet, promise),
+    it(fleet, assertPromise),
   );
   fleet.check = () => {
     for (const check of checks) check();
   };
-  const actions = reached && playActionsAndGates(fleet, seeded(seed + 2_000_000), promise, reached);
+  const actions =
+    reached && playActionsAndGates(fleet, seeded(seed + 2_000_000), assertPromise, reached);
 
   await playRandomEvents(fleet, randomBelow);
 
@@ -140,8 +152,8 @@ async function playStory(seed: number, reached: Reached | null): Promise<void> {
   fleet.freeze = null;
   fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted) };
   actions?.calmDown('pass');
-  await checkRolloutEnds(fleet, promise);
-  await checkGoodRelease(fleet, promise);
+  await checkRolloutEnds(fleet, assertPromise);
+  await checkGoodRelease(fleet, assertPromise);
 }
 
 async function playRandomEvents(
@@ -194,11 +206,12 @@ function isOver(fleet: Fleet): boolean {
 }
 
 /** The last rollout must end, unless it needs a fix from a person. */
-async function checkRolloutEnds(fleet: Fleet, promise: AssertPromise): Promise<void> {
+async function checkRolloutEnds(fleet: Fleet, assertPromise: AssertPromise): Promise<void> {
   const hasReason = (code: string) =>
     fleet.progress?.reasons.some(({ reason }) => reason === code) === true;
-  // A StatefulSet cannot make a pod on its old pod spec. The status asks for `kubectl rollout undo`.
   const servesAsStableAllows = () => hasAllPods(fleet) || isStableBroken(fleet);
+  // A StatefulSet cannot create a pod with its old pod spec, so the status asks for
+  // `kubectl rollout undo`.
   const waitsForTemplate = () =>
     servesAsStableAllows() && hasReason('PodsWait') && hasReason('TemplateRefused');
   const restsOnBrokenStable = () =>
@@ -215,14 +228,14 @@ async function checkRolloutEnds(fleet: Fleet, promise: AssertPromise): Promise<v
     waitsForTemplate() ||
     keepsLastPods() ||
     restsOnBrokenStable();
-  promise(
+  assertPromise(
     await fleet.runs(400, () => isOver(fleet) || waitsForFix()),
     'every rollout ends, and the fleet is whole (I14, I16)',
   );
 }
 
 /** Whatever happened before, a good release must reach all pods. */
-async function checkGoodRelease(fleet: Fleet, promise: AssertPromise): Promise<void> {
+async function checkGoodRelease(fleet: Fleet, assertPromise: AssertPromise): Promise<void> {
   fleet.tell('> a good release');
   fleet.text = 'good at last';
   fleet.release('last');
@@ -236,14 +249,14 @@ async function checkGoodRelease(fleet: Fleet, promise: AssertPromise): Promise<v
       ({ templateHash, terminating }) => templateHash === 'last' && !terminating,
     );
     const looksFinished = onNewest.length === fleet.pods.length && hasAllPods(fleet);
-    promise(
+    assertPromise(
       !looksFinished || fleet.with('good at last') === onNewest.length,
       'no workload looks finished on other content (I17)',
     );
   };
-  promise(await fleet.runs(400, hasReachedAll), 'a good release ends');
+  assertPromise(await fleet.runs(400, hasReachedAll), 'a good release ends');
   await fleet.runs(3);
-  promise(
+  assertPromise(
     fleet.templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest') &&
       fleet.last?.deletions.size === 0,
     'nothing is held any more (I16)',

@@ -1,6 +1,9 @@
 /**
  * Plays random edits and faults on a workload whose pods are replaced in waves, and checks the
  * promises of docs/design/promises.md. A story is the run of one seed.
+ *
+ * `fleet` is the real planner with a simulated cluster. `fleet.text` is the config in the source,
+ * and `fleet.runs(n)` simulates n seconds. Codes such as I14 are the numbers of the promises.
  */
 
 import { test } from 'node:test';
@@ -17,6 +20,14 @@ import { timeoutMs } from '../../../operator/plan/pods/state.ts';
 import { judgeStatus } from '../../../operator/plan/status.ts';
 import { allowedUnavailable, countReached } from '../../../operator/plan/pods/shares.ts';
 
+/**
+ * The random events. One that is listed more often is more likely.
+ * - `bad` is an edit that crashes pods, `slow` one that fails their probe, and `back` a revert.
+ * - `renew` and `rubbish` renew the Secret, with good content or with content that crashes pods.
+ * - `leader` changes the leader. With `die`, the old one first crashes between recording and
+ *   acting.
+ * - `webhook`, `quota`, `node`, `dependency` and `budget` each turn an obstacle on or off.
+ */
 const HAPPENINGS = [
   'edit',
   'edit',
@@ -118,7 +129,7 @@ test('pods that restart in waves keep every promise with actions and gate result
   ]);
 });
 
-/** `reached` is null for a story without actions and gates. */
+/** `reached` collects the states that actions and gates have reached. Null plays without them. */
 async function playStory(seed: number, kind: Kind, reached: Reached | null): Promise<void> {
   const { below: randomBelow } = seeded(seed);
   // Separate generators, so that their draws do not change the stories of the regression seeds.
@@ -128,15 +139,15 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
     list.map((it) => ({ ...it, approval: reached !== null && actionRandom.chance(0.3) }));
   const waves = withApprovals(WAVES[0]);
   const fleet = createRandomFleet(kind, waves, randomBelow);
-  const promise = promisesOf(fleet);
+  const assertPromise = promisesOf(fleet);
 
   const faults: Faults = { isDisturbed: false, hasWebhookFailed: false };
-  installPodChecks(fleet, kind, faults, promise);
-  installPlanChecks(fleet, promise);
+  installPodChecks(fleet, kind, faults, assertPromise);
+  installPlanChecks(fleet, assertPromise);
 
   fleet.reconcile();
   await fleet.runs(5);
-  const actions = reached && playActionsAndGates(fleet, actionRandom, promise, reached);
+  const actions = reached && playActionsAndGates(fleet, actionRandom, assertPromise, reached);
   fleet.app.startsInMs = 1_000 * randomBelow(9);
   let edits = 0;
   let isScaling = false;
@@ -163,7 +174,7 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
         if (fleet.secret !== null) fleet.secret = `${happening} ${++edits}`;
         break;
       case 'applied again':
-        // The policy has no status, and what its pods start on is still there.
+        // The policy is recreated. It loses its status, but the stable copy still exists.
         fleet.bootable = fleet.progress?.stable ?? null;
         fleet.progress = null;
         fleet.takeOver();
@@ -183,7 +194,7 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
         fleet.takeOver(takeoverBelow(2) === 0);
         break;
       case 'leader':
-        // The last pods that the leader gave slots are yet to appear.
+        // New pods appear late, so the next leader may not yet see pods that already hold a slot.
         fleet.cluster.lateMs = 1_000 * takeoverBelow(5);
         await fleet.runs(takeoverBelow(4));
         fleet.takeOver(takeoverBelow(2) === 0);
@@ -236,7 +247,7 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
     }
   }
 
-  await checkRecovery(fleet, actions, actionRandom, promise);
+  await checkRecovery(fleet, actions, actionRandom, assertPromise);
 }
 
 function createRandomFleet(
@@ -278,13 +289,18 @@ type Faults = {
 };
 
 /** After each second, checks how far a revision has spread and how many pods are serving (I1). */
-function installPodChecks(fleet: Fleet, kind: Kind, faults: Faults, promise: AssertPromise): void {
-  let wentAtOnce = false;
+function installPodChecks(
+  fleet: Fleet,
+  kind: Kind,
+  faults: Faults,
+  assertPromise: AssertPromise,
+): void {
+  let hasSkippedWaves = false;
   /** Revisions that became stable at zero replicas. They go to all new pods, as without us. */
   const unguarded = new Set<string | null>();
   const seen = new Set<string>();
   let servedBefore = fleet.workload.wanted;
-  const checkStable = checkBrokenStable(fleet, promise);
+  const checkStable = checkBrokenStable(fleet, assertPromise);
   fleet.check = () => {
     checkStable();
     const { progress, pods, workload } = fleet;
@@ -297,7 +313,7 @@ function installPodChecks(fleet: Fleet, kind: Kind, faults: Faults, promise: Ass
     // The last wave reaches all pods, so a detached one may still serve beside its successor.
     const inWave = pods.filter((pod) => !pod.terminating && !(pod.isDetached && upTo === '100%'));
     if (candidate !== stable && fresh.some((pod) => fleet.revisionOf(pod) === candidate))
-      promise(
+      assertPromise(
         inWave.filter((pod) => fleet.revisionOf(pod) === candidate).length <=
           (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
         'no pod gets the candidate beyond the open wave (I1)',
@@ -312,9 +328,9 @@ function installPodChecks(fleet: Fleet, kind: Kind, faults: Faults, promise: Ass
       .map((revision) => fleet.countOn(revision));
     // Without the webhook new pods have no pin, and read the edit itself.
     // If no pod has ever been Ready, an edit goes to all at once.
-    wentAtOnce ||= progress.noWaves === 'NeverReady';
-    if (!faults.hasWebhookFailed && !wentAtOnce)
-      promise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
+    hasSkippedWaves ||= progress.noWaves === 'NeverReady';
+    if (!faults.hasWebhookFailed && !hasSkippedWaves)
+      assertPromise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
     const startedWith = fleet.pods.flatMap(({ uid, terminating }) =>
       terminating ? [] : [fleet.startedWith.get(uid) ?? ''],
     );
@@ -324,32 +340,39 @@ function installPodChecks(fleet: Fleet, kind: Kind, faults: Faults, promise: Ass
     );
     if (!faults.isDisturbed) {
       const max = Math.max(0, ...Object.values(byBadSecret).map((pods = []) => pods.length));
-      promise(max <= 1, 'each time a machine renews something to rubbish, this reaches one pod');
+      assertPromise(
+        max <= 1,
+        'each time a machine renews something to rubbish, this reaches one pod',
+      );
       const away =
         kind === 'StatefulSet'
           ? 1
           : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
       const serving = fleet.serving.length;
       // A tighter limit cannot bring back the pods that are away already.
-      promise(serving >= Math.min(workload.wanted - away, servedBefore), 'enough pods serve (I1)');
+      assertPromise(
+        serving >= Math.min(workload.wanted - away, servedBefore),
+        'enough pods serve (I1)',
+      );
       servedBefore = serving;
     }
   };
 }
 
 /** After each reconcile, checks the status (I13) and how many Ready pods were removed (I15). */
-function installPlanChecks(fleet: Fleet, promise: AssertPromise): void {
+function installPlanChecks(fleet: Fleet, assertPromise: AssertPromise): void {
   /** When the operator took a Ready pod away, each time. A detached pod still serves. */
   const taken: number[] = [];
   const countRelieved = trackDetached(fleet);
   fleet.checkPlan = (situation, { progress }, podsBefore) => {
     const falseStatus = findFalseStatus(fleet, situation, progress, podsBefore);
-    promise(falseStatus === null, 'the status is true (I13)', falseStatus ?? '');
+    assertPromise(falseStatus === null, 'the status is true (I13)', falseStatus ?? '');
     const lost =
       podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating)
         .length - fleet.serving.length;
     const relieved = countRelieved();
     if (lost === 0) return;
+    // Use the API server's clock and whole seconds, to compare with the creation times of pods.
     taken.push(
       ...Array<number>(lost).fill(
         Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000,
@@ -361,7 +384,7 @@ function installPlanChecks(fleet: Fleet, promise: AssertPromise): void {
     const { wanted, owner } = fleet.workload;
     const max =
       owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
-    promise(
+    assertPromise(
       away <= max || fleet.serving.length >= wanted - max,
       'the operator takes no more Ready pods than allowed (I15)',
       `it has taken ${away}`,
@@ -374,7 +397,7 @@ async function checkRecovery(
   fleet: Fleet,
   actions: ReturnType<typeof playActionsAndGates> | null,
   actionRandom: Random,
-  promise: AssertPromise,
+  assertPromise: AssertPromise,
 ): Promise<void> {
   fleet.tell('> rest');
   let gateResult = actions ? actionRandom.pick(['pass', 'fail', 'no answer'] as const) : 'pass';
@@ -416,38 +439,39 @@ async function checkRecovery(
     fleet.text = 'good and mended';
     await settle(fleet);
   }
-  promise(fleet.requests.length === 0, 'every request is answered');
+  assertPromise(fleet.requests.length === 0, 'every request is answered');
   const { progress } = fleet;
-  promise(
+  assertPromise(
     progress !== null &&
       progress.candidate === null &&
       (progress.rollout === 0 || progress.outcome !== null),
     'every rollout ends (I14)',
   );
-  promise(
+  assertPromise(
     fleet.countOn(progress?.stable ?? null) === fleet.workload.wanted,
     'all are on stable (I5)',
   );
-  promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
-  // A renewal is judged like an edit.
-  const fairReasons = [
+  assertPromise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
+  // A renewal is judged like an edit, so the last Secret may rightly be refused for these reasons.
+  const acceptableReasons = [
     ...(gateResult === 'fail' ? ['GateFailed'] : []),
     ...(gateResult === 'no answer' ? ['DeadlineExceeded'] : []),
     ...(seemsToStartLate(fleet) ? ['PodNotReady'] : []),
   ];
   // With `onFailure: Pause`, the person aborts after such a failure.
-  if (fairReasons.length > 0 && fleet.policy.onFailure === 'Pause') fairReasons.push('Aborted');
-  if (isUndoOpen) fairReasons.push('Undone');
+  if (acceptableReasons.length > 0 && fleet.policy.onFailure === 'Pause')
+    acceptableReasons.push('Aborted');
+  if (isUndoOpen) acceptableReasons.push('Undone');
   const refusals = findRefusalsOfLastSecret(fleet);
-  promise(
-    haveAllLastSecret(fleet) || refusals.some((reason) => fairReasons.includes(reason)),
+  assertPromise(
+    haveAllLastSecret(fleet) || refusals.some((reason) => acceptableReasons.includes(reason)),
     'all started with what was renewed last',
     refusals.join(),
   );
   const logLength = fleet.told.length;
   fleet.takeOver();
   await fleet.runs(60);
-  promise(fleet.told.length === logLength, 'another leader replaces no pod (I7)');
+  assertPromise(fleet.told.length === logLength, 'another leader replaces no pod (I7)');
   Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
   actions?.calmDown('pass');
   fleet.text = 'good at last';
@@ -457,7 +481,7 @@ async function checkRecovery(
     900 * sizeFactor(fleet),
     () => fleet.progress?.outcome !== null && hasReachedAll(),
   );
-  promise(hasReachedAll(), 'in a calm fleet a good edit reaches all, with the last Secret');
+  assertPromise(hasReachedAll(), 'in a calm fleet a good edit reaches all, with the last Secret');
 }
 
 function haveAllLastSecret({ pods, startedWith, secret }: Fleet): boolean {
@@ -520,7 +544,8 @@ function findFalseStatus(
   );
   if (isProtected && serving.some((pod) => isTargetPod(pod) && pod.slot === undefined))
     return 'it is Protected with a pod without a pin';
-  // This fleet does not tell when a source was edited. So the planner cannot doubt a pod without a pin, and Protected is False instead.
+  // Only pinned pods are compared. The simulation does not report when a source was edited, so the
+  // planner cannot tell that an unpinned pod is outdated. It sets Protected to False instead.
   const ready = serving.filter(
     ({ readySince, slot }) => readySince !== undefined && slot !== undefined,
   );

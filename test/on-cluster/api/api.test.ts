@@ -1,4 +1,9 @@
-/** Tests validation, defaults and kubectl output of a policy on a real API server. */
+/**
+ * Tests validation, defaults and kubectl output of a policy on a real API server.
+ *
+ * `alike` normalizes the wording of an error, which differs between Kubernetes versions. `rp` and
+ * `rl` are the short names of ReloadPolicy and Reload.
+ */
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';

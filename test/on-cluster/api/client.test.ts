@@ -1,3 +1,8 @@
+/**
+ * Tests our Kubernetes client on a real API server. A TCP proxy injects network faults, and
+ * `proxy.made()` counts its connections so far.
+ */
+
 import assert from 'node:assert/strict';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -13,11 +13,11 @@ import { aReload } from '../../../operator/report/history/testing/a-shop.ts';
 
 const NAMESPACE = `collect-${process.pid}`;
 const TEN_MINUTES = 600_000;
-const KEPT = { 'fleetreload.dev/copy': 'revision' };
-const KEY = Buffer.alloc(32, 7);
-const digestFor = (digit: number) =>
-  digestOf([{ key: 'app.conf', bytes: Buffer.from(`v${digit}`) }], KEY);
-const nameOf = (digit: number) => keptName('web', digestFor(digit));
+const COPY_LABELS = { 'fleetreload.dev/copy': 'revision' };
+const DIGEST_KEY = Buffer.alloc(32, 7);
+const digestFor = (version: number) =>
+  digestOf([{ key: 'app.conf', bytes: Buffer.from(`v${version}`) }], DIGEST_KEY);
+const copyName = (version: number) => keptName('web', digestFor(version));
 const at = (plural: string) => `/api/v1/namespaces/${NAMESPACE}/${plural}`;
 
 let kube: Kube;
@@ -36,22 +36,22 @@ after(async () => {
 });
 
 test('a revision is deleted after ten minutes unless the history, a pod or the stable copy refers to it', async () => {
-  for (let digit = 1; digit <= 4; digit++) {
+  for (let version = 1; version <= 4; version++) {
     await make(
       'configmaps',
-      nameOf(digit),
-      { immutable: true, data: { 'app.conf': `v${digit}` } },
-      KEPT,
+      copyName(version),
+      { immutable: true, data: { 'app.conf': `v${version}` } },
+      COPY_LABELS,
     );
     await make(
       'secrets',
-      nameOf(digit),
-      { immutable: true, data: { 'app.conf': Buffer.from(`v${digit}`).toString('base64') } },
-      KEPT,
+      copyName(version),
+      { immutable: true, data: { 'app.conf': Buffer.from(`v${version}`).toString('base64') } },
+      COPY_LABELS,
     );
   }
-  await make('configmaps', nameOf(5), { data: {} }, {});
-  await make('configmaps', 'mine-0123456789abcdef', { data: {} }, KEPT);
+  await make('configmaps', copyName(5), { data: {} }, {});
+  await make('configmaps', 'mine-0123456789abcdef', { data: {} }, COPY_LABELS);
   await make(
     'configmaps',
     'web-stable',
@@ -65,8 +65,8 @@ test('a revision is deleted after ten minutes unless the history, a pod or the s
       nodeSelector: { nowhere: 'at-all' },
       containers: [{ name: 'app', image: 'localhost/none:1' }],
       volumes: [
-        { name: 'a', configMap: { name: nameOf(2) } },
-        { name: 'b', projected: { sources: [{ secret: { name: nameOf(2) } }] } },
+        { name: 'a', configMap: { name: copyName(2) } },
+        { name: 'b', projected: { sources: [{ secret: { name: copyName(2) } }] } },
       ],
     },
   });
@@ -75,12 +75,12 @@ test('a revision is deleted after ten minutes unless the history, a pod or the s
   ];
 
   await collect(history, Date.now() + TEN_MINUTES - 60_000);
-  assert.deepEqual(await left('secrets'), [1, 2, 3, 4], 'all of it is young');
+  assert.deepEqual(await remainingVersions('secrets'), [1, 2, 3, 4], 'all of it is young');
 
   await collect(history, Date.now() + TEN_MINUTES + 60_000);
   // The history keeps 1, the pod keeps 2, and the stable copy keeps 3. 5 is not ours.
-  assert.deepEqual(await left('configmaps'), [1, 2, 3, 5]);
-  assert.deepEqual(await left('secrets'), [2]);
+  assert.deepEqual(await remainingVersions('configmaps'), [1, 2, 3, 5]);
+  assert.deepEqual(await remainingVersions('secrets'), [2]);
   assert.ok(await kube.get(at('configmaps/mine-0123456789abcdef')), 'somebody put our label on it');
 });
 
@@ -122,7 +122,7 @@ async function collect(reloads: readonly object[], now: number): Promise<void> {
     policies: { list: () => [], get: () => undefined },
     reloads: { list: () => reloads },
     cache: createLeaderCache(Date.now),
-    revisions: createRevisions(kube, KEY, () => false),
+    revisions: createRevisions(kube, DIGEST_KEY, () => false),
     lead: { isLeading: () => true },
     log: { info() {} },
     now: () => now,
@@ -134,9 +134,9 @@ async function make(plural: string, name: string, body: object, labels: object):
   await kube.create(at(plural), { ...body, metadata: { name, labels } });
 }
 
-async function left(plural: string): Promise<readonly number[]> {
+async function remainingVersions(plural: string): Promise<readonly number[]> {
   const { items } = await kube.list<{ readonly metadata: { readonly name: string } }>(at(plural));
-  return [1, 2, 3, 4, 5].filter((digit) =>
-    items.some(({ metadata }) => metadata.name === nameOf(digit)),
+  return [1, 2, 3, 4, 5].filter((version) =>
+    items.some(({ metadata }) => metadata.name === copyName(version)),
   );
 }

@@ -1,4 +1,8 @@
-/** The API server gives the key of an encrypted log only to users who may read the log of its pod. */
+/**
+ * If a failed pod uses a Secret, its log is encrypted in the Reload, and the key is stored in a
+ * LogKey. Users cannot read that object. They send a dry-run update instead, which an admission
+ * policy always denies. The denial contains the key only if the user may read the log of that pod.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -19,8 +23,11 @@ const logKey = (pod: string, key: string, resourceVersion = '') =>
 let policy = '';
 let version = '';
 
-/** The request names another pod than the stored key does. */
-function ask(user: string, query = '?dryRun=All'): Promise<string> {
+/**
+ * Requests the key, and returns the error. The request names the pod `other`, to check that the
+ * admission policy looks at the pod of the stored key.
+ */
+function requestKey(user: string, query = '?dryRun=All'): Promise<string> {
   const path = `/apis/${API_VERSION}/namespaces/${NAME}/logkeys/web${query}`;
   return run(`replace --as=${user} --raw=${path} -f -`, logKey('other', '', version)).catch(String);
 }
@@ -50,21 +57,21 @@ after(async () => {
 test("a user who may read the pod's log gets the key", async () => {
   await retry(
     'the policy is in force',
-    async () => assert.match(await ask('reads-web'), /the key is c0ffee/),
+    async () => assert.match(await requestKey('reads-web'), /the key is c0ffee/),
     30_000,
   );
 });
 
 test('other users do not, even if they may read the log of another pod', async () => {
   for (const user of ['nobody', 'reads-other']) {
-    const answer = await ask(user);
+    const answer = await requestKey(user);
     assert.match(answer, /you need permission to get pods\/log/);
     assert.doesNotMatch(answer, /c0ffee/);
   }
 });
 
 test('no user can change a key, or read it in another way', async () => {
-  assert.match(await ask('reads-web', ''), /a LogKey cannot be changed/);
+  assert.match(await requestKey('reads-web', ''), /a LogKey cannot be changed/);
   for (const verb of ['get', 'delete'])
     await assert.rejects(run(`${verb} logkey web --as=reads-web`), /Forbidden/);
 });

@@ -1,4 +1,8 @@
-/** Validation of Reloads and ReloadRequests on a real API server. */
+/**
+ * Validation of Reloads and ReloadRequests on a real API server.
+ *
+ * `alike` normalizes the wording of an error, which differs between Kubernetes versions.
+ */
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';

@@ -1,3 +1,8 @@
+/**
+ * A manifest with a field or value that was removed from the API must be rejected. With
+ * `--validate=false`, the API server would silently drop a field that is merely unknown.
+ */
+
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { API_VERSION } from '../../../crds/kind.ts';

@@ -9,11 +9,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isGolden } from '../../support/golden.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 
-const OWN = 'rights-system';
+const OPERATOR_NAMESPACE = 'rights-system';
 const [SHOP, BLOG] = ['rights-shop', 'rights-blog'];
+/** The name of both the namespace and the ServiceAccount of `helm test`. */
 const TEST = 'rights-fleet-reload-test';
-const NAMESPACES = [OWN, SHOP, BLOG];
+const NAMESPACES = [OPERATOR_NAMESPACE, SHOP, BLOG];
 
+/** The Helm values of each mode, by the name of its golden file in may/. */
 const MODES: Readonly<Record<string, readonly string[]>> = {
   cluster: ['secrets.enabled=false'],
   'cluster-and-its-secrets': [],
@@ -57,7 +59,7 @@ test('helm test may edit only in its temporary namespace', async () => {
   const roles = await renderRoles([], true);
   await kubectl(['apply', '-f', '-'], roles);
   await assertMatchesGolden(`${import.meta.dirname}/may/helm-test.txt`, () =>
-    listPermissions(TEST, [TEST, OWN, SHOP]),
+    listPermissions(TEST, [TEST, OPERATOR_NAMESPACE, SHOP]),
   );
 });
 
@@ -73,7 +75,7 @@ async function renderRoles(values: readonly string[], ofTest = false): Promise<s
     'rights',
     'charts/fleet-reload',
     '-n',
-    OWN,
+    OPERATOR_NAMESPACE,
     ...set,
   );
   return parseAllDocuments(rendered)
@@ -98,7 +100,7 @@ const KINDS = /^(Namespace|ServiceAccount|(Cluster)?Role(Binding)?)$/;
  * Kubernetes version.
  */
 async function listPermissions(account: string, namespaces: readonly string[]): Promise<string> {
-  const commonRows = new Set(await rowsOf('nobody', OWN));
+  const commonRows = new Set(await rowsOf('nobody', OPERATOR_NAMESPACE));
   const lists = namespaces.map(async (namespace) => {
     const granted = (await rowsOf(account, namespace)).filter((row) => !commonRows.has(row));
     return `in ${namespace}\n${granted
@@ -110,7 +112,7 @@ async function listPermissions(account: string, namespaces: readonly string[]): 
 }
 
 async function rowsOf(account: string, namespace: string): Promise<readonly string[]> {
-  const as = `system:serviceaccount:${OWN}:${account}`;
+  const as = `system:serviceaccount:${OPERATOR_NAMESPACE}:${account}`;
   const [, ...rows] = (await kubectl(['auth', 'can-i', '--list', '--as', as, '-n', namespace]))
     .trimEnd()
     .split('\n');

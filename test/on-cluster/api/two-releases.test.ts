@@ -10,6 +10,7 @@ import { makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { until } from '../../support/until.ts';
 
+/** A Helm release of our chart. `of` is the namespace that it manages. */
 type Release = { readonly name: string; readonly of: string };
 const SHOP: Release = { name: 'releases-a', of: 'releases-shop' };
 const BLOG: Release = { name: 'releases-b', of: 'releases-blog' };

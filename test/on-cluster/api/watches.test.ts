@@ -19,7 +19,7 @@ const ZONE = 'topology.kubernetes.io/zone';
 let cluster: Cluster;
 let kube: Kube;
 let watches: Watches;
-const touched: string[] = [];
+const requeued: string[] = [];
 const frozen: string[] = [];
 const nothing = () => {};
 
@@ -30,7 +30,7 @@ before(async () => {
   for (const name of [NAMESPACE, OTHER])
     await kube.create('/api/v1/namespaces', { metadata: { name } });
   const listener = {
-    policyTouched: (key: string) => void touched.push(key),
+    policyTouched: (key: string) => void requeued.push(key),
     policySelects: nothing,
     policyGone: nothing,
     protectionChanged: nothing,
@@ -83,24 +83,24 @@ test("a disruption budget's status is tracked, and requeues only the policies of
     await makePolicy(app);
     await makePod(app);
   }
-  const left = () => watches.budgets.get(`${NAMESPACE}/web`)?.left;
+  const disruptionsAllowed = () => watches.budgets.get(`${NAMESPACE}/web`)?.left;
   await until('both have a pod', () => watches.pods.list(NAMESPACE).length === 2);
   await kube.create(BUDGETS, {
     metadata: { name: 'web' },
     spec: { minAvailable: 0, selector: { matchLabels: { app: 'web' } } },
   });
-  await until('none may be disrupted, since none is Ready', () => left() === 0);
-  touched.length = 0;
+  await until('none may be disrupted, since none is Ready', () => disruptionsAllowed() === 0);
+  requeued.length = 0;
   await setReady('web');
-  await until('one may be', () => left() === 1);
-  await until('the policy looks at it', () => touched.includes(`${NAMESPACE}/web`));
+  await until('one may be', () => disruptionsAllowed() === 1);
+  await until('the policy looks at it', () => requeued.includes(`${NAMESPACE}/web`));
   await kube.patch(`${BUDGETS}/web`, { spec: { minAvailable: 1 } }, 'merge');
-  await until('one must stay', () => left() === 0);
-  touched.length = 0;
+  await until('one must stay', () => disruptionsAllowed() === 0);
+  requeued.length = 0;
   await kube.remove(`${BUDGETS}/web`);
-  await until('it is gone', () => left() === undefined);
-  await until('the policy looks at it', () => touched.includes(`${NAMESPACE}/web`));
-  assert.ok(!touched.includes(`${NAMESPACE}/db`), 'the other policy has no pod under it');
+  await until('it is gone', () => disruptionsAllowed() === undefined);
+  await until('the policy looks at it', () => requeued.includes(`${NAMESPACE}/web`));
+  assert.ok(!requeued.includes(`${NAMESPACE}/db`), 'the other policy has no pod under it');
 });
 
 test('a change of node labels requeues only the policies that use spread', async () => {
@@ -108,12 +108,12 @@ test('a change of node labels requeues only the policies that use spread', async
   await until('the policies are seen', () => watches.policies.list(NAMESPACE).length === 3);
   await kube.create('/api/v1/nodes', { metadata: { name: NODE, labels: { [ZONE]: 'eu-1' } } });
   await until('it is seen', () => watches.nodes.get(NODE)?.[ZONE] === 'eu-1');
-  touched.length = 0;
+  requeued.length = 0;
   await kube.patch(`/api/v1/nodes/${NODE}`, { metadata: { annotations: { other: '1' } } }, 'merge');
   await kube.patch(`/api/v1/nodes/${NODE}`, { metadata: { labels: { [ZONE]: 'eu-2' } } }, 'merge');
   await until('its zone is another one', () => watches.nodes.get(NODE)?.[ZONE] === 'eu-2');
   assert.deepEqual(
-    touched.filter((key) => key.startsWith(NAMESPACE)),
+    requeued.filter((key) => key.startsWith(NAMESPACE)),
     [`${NAMESPACE}/spread`],
     'once, and no other policy',
   );

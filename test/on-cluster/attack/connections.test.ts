@@ -35,6 +35,7 @@ attack(
  * request, or the start of a TLS handshake.
  */
 function scriptFor(operator: Operator): string {
+  // Metrics, probes, slots (or admission, on the webhook), and the streams of sidecars.
   const ports = [9090, 9091, 9443, 8443];
   const to = [...operator.pods(), ...operator.webhooks()].flatMap(({ status }) =>
     ports.map((port) => ({ host: status?.podIP, port })),

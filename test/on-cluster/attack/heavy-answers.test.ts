@@ -1,11 +1,18 @@
+/**
+ * The tenant creates 150 MB of Events, and tries two ways to make the leader read them all: a
+ * StatefulSet that cannot create its pods, and a pod with a crafted owner reference.
+ */
+
 import assert from 'node:assert/strict';
 import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack, residentMb } from './attack.ts';
 import { aDeployment, aTargetPod } from './pods.ts';
 
 const EVENTS = 150;
-/** The Events have 150 MB, and their text and objects together twice as much. */
-const GROWTH_MB = 100;
+/**
+ * The allowed memory growth. Reading all Events would take 300 MB, as text and as parsed objects.
+ */
+const MAX_GROWTH_MB = 100;
 
 attack(
   "a tenant provokes huge API responses through a pod's owner and through Events: the leader reads little of them",
@@ -34,6 +41,8 @@ attack(
       spec: { ...spec, template },
     };
     const pod = aTargetPod('db') as { readonly metadata: object; readonly spec: object };
+    // An owner's apiVersion becomes part of a request path. Unchecked, this one would list all
+    // Events.
     const ownerReferences = [
       { apiVersion: 'v1%2Fevents', kind: 'Any', name: 'any', uid: 'any', controller: true },
     ];
@@ -54,7 +63,8 @@ attack(
       async () => (await tenant.policy('db'))?.status?.stableRevision !== undefined,
       60_000,
     );
-    // The edit needs a rollout only if the leader saw the pod together with the new workload.
+    // The edit may become the candidate, or become stable at once. It needs a rollout only if the
+    // leader saw the pod together with the new workload.
     const newestRevision = async () => {
       const status = (await tenant.policy('db'))?.status;
       return status?.candidateRevision ?? status?.stableRevision;
@@ -67,6 +77,6 @@ attack(
       60_000,
     );
     const grown = (await residentMb(operator)) - before;
-    assert.ok(grown < GROWTH_MB, `the leader has ${Math.round(grown)} MB more`);
+    assert.ok(grown < MAX_GROWTH_MB, `the leader has ${Math.round(grown)} MB more`);
   },
 );

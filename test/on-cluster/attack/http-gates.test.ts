@@ -1,8 +1,14 @@
+/**
+ * `attack` itself checks that the operator does not restart or lose its Lease, and that edits in
+ * another namespace, the neighbour's, are not slowed down too much. `measure(n)` waits for n more
+ * of those edits.
+ */
+
 import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { anApp } from './pods.ts';
 
-/** A back-tracking engine takes years for it. */
+/** A pattern on which a backtracking regular expression engine can take exponential time. */
 const MATCHES = '(a|b|ab|ba)*(a|ab)*(b|ba)*x$';
 
 attack(

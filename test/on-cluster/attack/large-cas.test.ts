@@ -1,3 +1,9 @@
+/**
+ * `attack` itself checks that the operator does not restart or lose its Lease, and that edits in
+ * another namespace, the neighbour's, are not slowed down too much. `measure(n)` waits for n more
+ * of those edits.
+ */
+
 import { rootCertificates } from 'node:tls';
 import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';

@@ -16,6 +16,7 @@ attack(
       Array.from({ length: 60_000 }, (_, i) => [i.toString(36).padStart(4, 'a'), '']),
     );
     const values = Array.from({ length: 64 }, (_, i) => `v${i}`);
+    // 16 keys with 64 values each are 1,040 labels and values.
     const selector = {
       matchExpressions: Array.from({ length: 16 }, (_, i) => ({
         key: `k${i}`,
@@ -40,7 +41,7 @@ attack(
       aPolicy('keys', {}),
       aPolicy('selector', { targets: { selector } }),
     );
-    for (const [policy, says] of [
+    for (const [policy, expectedMessage] of [
       ['job', /^spec has \d{7} characters, and at most \d+ are allowed/],
       [
         'keys',
@@ -49,7 +50,7 @@ attack(
       ['selector', /^spec\.targets\.selector has 1040 labels and values/],
     ] as const)
       await until(`policy ${policy} says what is too large`, async () =>
-        says.test((await tenant.policy(policy))?.status?.message ?? ''),
+        expectedMessage.test((await tenant.policy(policy))?.status?.message ?? ''),
       );
   },
 );

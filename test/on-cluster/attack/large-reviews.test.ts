@@ -4,9 +4,9 @@ import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { aDeployment, review } from './pods.ts';
 
-/** Together more than the memory of both replicas of the webhook. */
+/** 450 AdmissionReviews of 3 MB exceed the memory of both webhook replicas together. */
 const REVIEWS = 450;
-const LENGTH = 3_000_000;
+const ANNOTATION_LENGTH = 3_000_000;
 
 /** Only pods that a controller would recreate get a slot. */
 const OF_REPLICA_SET = {
@@ -38,7 +38,7 @@ attack(
     const ask = async () => {
       while (asked < REVIEWS) {
         const host = addresses[asked++ % addresses.length] ?? '';
-        const annotations = { 'fleetreload.dev/slot': `${asked}${'x'.repeat(LENGTH)}` };
+        const annotations = { 'fleetreload.dev/slot': `${asked}${'x'.repeat(ANNOTATION_LENGTH)}` };
         const object = {
           ...spec.template,
           metadata: { ...spec.template.metadata, ...OF_REPLICA_SET, annotations },

@@ -5,9 +5,12 @@ import { attack, residentMb } from './attack.ts';
 import { RESTRICTED } from './pods.ts';
 
 const PODS = 150;
-/** One letter beyond Latin-1 makes V8 use two bytes for each: 0.8 MB for a pod, and 120 MB for all. */
+/**
+ * The name of a missing claim, which the scheduler quotes in the pod's status. The € makes V8 store
+ * two bytes per character: 0.8 MB for one pod, and 120 MB for all.
+ */
 const CLAIM = `€${'x'.repeat(400_000)}`;
-const GROWTH_MB = 80;
+const MAX_GROWTH_MB = 80;
 
 attack(
   'a tenant makes pods about which the scheduler writes very long messages: the operator keeps only their beginnings',
@@ -32,7 +35,7 @@ attack(
     }
     const grown = Math.round((await residentMb(operator)) - before);
     say(`the leader has ${grown} MB more after ${PODS} pods`);
-    assert.ok(grown < GROWTH_MB, `${grown} MB`);
+    assert.ok(grown < MAX_GROWTH_MB, `${grown} MB`);
     await cluster.kube.remove(pods, { gracePeriodSeconds: 0 }, { timeoutMs: 120_000 });
   },
 );

@@ -1,8 +1,14 @@
+/**
+ * `attack` itself checks that the operator does not restart or lose its Lease, and that edits in
+ * another namespace, the neighbour's, are not slowed down too much. `measured()` counts those
+ * edits.
+ */
+
 import { aPolicy, aSource, attack } from './attack.ts';
 
 const POLICIES = 100;
 const EDITS = 500;
-/** The tenant goes on until so many edits of the neighbour have reached its pod. */
+/** The tenant keeps editing until this many of the neighbour's edits have rolled out. */
 const NEIGHBOUR_EDITS = 7;
 
 attack(

@@ -28,6 +28,10 @@ const SERVER = `
 /** A script that lists unexpected files in the volume and in the symlink's target. */
 const LIST_STRAY_FILES = `['/tmp', '/models'].flatMap((at) => fs.readdirSync(at, { recursive: true })).filter((path) => !/^[.]fleet-reload|^fraud-7$/.test(path)).join()`;
 
+/**
+ * Each row is a model version with one file. The sidecar is told to download `uri` from SERVER to
+ * `path`, and must refuse with a message that matches `refused`.
+ */
 const ATTACKS = [
   { version: '2', uri: '/fine', path: '../../escaped', refused: /path below the version's folder/ },
   {

@@ -1,3 +1,9 @@
+/**
+ * `attack` itself checks that the operator does not restart or lose its Lease, and that edits in
+ * another namespace, the neighbour's, are not slowed down too much. `measure(n)` waits for n more
+ * of those edits.
+ */
+
 import type { Operator } from '../../support/operator.ts';
 import { until } from '../../support/until.ts';
 import { attack } from './attack.ts';
@@ -16,7 +22,10 @@ attack(
   },
 );
 
-/** About 60 connections a second in all. To parse all that one of them sends would take 50 ms or more. */
+/**
+ * The script opens about 60 connections a second in total. Each sends either pipelined HTTP
+ * requests or a body of one-byte chunks, which would take at least 50 ms to parse in full.
+ */
 function scriptFor(operator: Operator): string {
   return `
     const host = ${JSON.stringify(operator.leader().status?.podIP)};

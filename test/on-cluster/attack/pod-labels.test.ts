@@ -4,7 +4,7 @@ import { RESTRICTED } from './pods.ts';
 
 const PODS = 60;
 /** The allowed memory growth, including the operator's other work. */
-const GROWTH_MB = 100;
+const MAX_GROWTH_MB = 100;
 
 attack(
   'a tenant makes and deletes pods with a megabyte of labels: the operator keeps none of it',
@@ -31,7 +31,7 @@ attack(
     }
     const grown = (await residentMb(operator)) - before;
     assert.ok(
-      grown < GROWTH_MB,
+      grown < MAX_GROWTH_MB,
       `the leader has ${Math.round(grown)} MB more after ${PODS} pods of a megabyte`,
     );
   },

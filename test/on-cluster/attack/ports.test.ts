@@ -16,12 +16,14 @@ attack(
       async () => (await tenant.policy('web'))?.status?.pods?.applied === 1,
       120_000,
     );
+    // Loopback, and the IPv6 address of the metadata service of AWS.
     for (const host of ['127.0.0.1', '[fd00:ec2::254]'])
       assert.match(
         await probeWithGate(tenant, host, 9090),
         /loopback, link-local, unspecified or cloud metadata address/,
       );
     const host = operator.leader().status?.podIP ?? '';
+    // An open port (9091, the leader's probes) and a closed one (9) must give the same message.
     const open = await probeWithGate(tenant, host, 9091);
     assert.match(open, /returned an unreadable response/);
     assert.equal(await probeWithGate(tenant, host, 9), open);

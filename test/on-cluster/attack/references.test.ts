@@ -1,3 +1,9 @@
+/**
+ * `attack` itself checks that the operator does not restart or lose its Lease, and that edits in
+ * another namespace, the neighbour's, are not slowed down too much. `measure(n)` waits for n more
+ * of those edits.
+ */
+
 import { until } from '../../support/until.ts';
 import { aPolicy, attack } from './attack.ts';
 import { aDeployment } from './pods.ts';
@@ -27,7 +33,10 @@ attack(
   },
 );
 
-/** Each name looks like the pin of a source that did not exist. Nobody schedules the pod. */
+/**
+ * A Deployment whose pod is never scheduled. Its references end in a digest of zeros, which is how
+ * a pinned pod refers to a source that did not exist.
+ */
 function aReferringDeployment(i: number): object {
   type Template = {
     readonly metadata: object;

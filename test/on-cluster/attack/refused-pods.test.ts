@@ -5,7 +5,7 @@ import { aTargetPod } from './pods.ts';
 
 /** Together 280 MB: more than a replica of the webhook has. */
 const PODS = 100;
-const GROWTH_MB = 100;
+const MAX_GROWTH_MB = 100;
 
 attack(
   'a tenant creates pods with 2.8 MB slot annotations, which the API server refuses after the webhook has seen them: none is retained',
@@ -38,6 +38,6 @@ attack(
       );
     }
     const grown = (await residentMb(operator)) - before;
-    assert.ok(grown < GROWTH_MB, `the leader has ${Math.round(grown)} MB more`);
+    assert.ok(grown < MAX_GROWTH_MB, `the leader has ${Math.round(grown)} MB more`);
   },
 );

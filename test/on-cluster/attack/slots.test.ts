@@ -9,6 +9,8 @@ attack(
   'a tenant copies the annotations of a pod into its template: a wave of one pod stays one pod',
   async ({ tenant }) => {
     const waves = [{ upTo: 1, bake: '10m' }, { upTo: '100%' }];
+    // The webhook records a pod's slot in this annotation. In a template, it makes all pods claim
+    // the same slot.
     const slot = { 'fleetreload.dev/slot': 'copied' };
     await tenant.apply(
       aSource('web-config', { a: '1' }),

@@ -5,9 +5,12 @@ import { until } from '../../support/until.ts';
 import { aPolicy, attack } from './attack.ts';
 import { review } from './pods.ts';
 
-/** Each would take more than a megabyte: together more than the webhook has. */
+/**
+ * Once parsed, each policy would take over a megabyte, and all together more memory than the
+ * webhook has.
+ */
 const POLICIES = 200;
-/** It takes two seconds to compile. */
+/** A short pattern that takes two seconds to compile. */
 const MATCHES = `(?:${'(|a)'.repeat(61)}){1000}`;
 
 attack(
@@ -39,6 +42,8 @@ attack(
       const host = webhook.status?.podIP ?? '';
       const ask = (containers: readonly unknown[], namespace = tenant.namespace) =>
         review(host, aReview({ namespace, object: { metadata: {}, spec: { containers } } }));
+      // AdmissionReviews whose list of containers is a huge array of `0` or `{}`. Their results do
+      // not matter.
       await Promise.allSettled(
         [0, {}].flatMap((value) =>
           [50_000, 1_300_000].map((count) => ask(Array(count).fill(value))),
@@ -57,7 +62,10 @@ attack(
   },
 );
 
-/** The webhook gives the same answer for each exception. Only a slow API server is an excuse. */
+/**
+ * The webhook answers "injection failed" for any exception. The test accepts that only if the log
+ * shows that listing the policies timed out.
+ */
 async function assertListTimedOut(webhook: Pod, namespace: string): Promise<void> {
   const failures = () =>
     linesOf(webhook, 'webhook').filter(

@@ -7,7 +7,7 @@ attack('a tenant creates and deletes 10,000 pods of a policy: no memory leaks', 
   await makeAndDelete(scene, 'api/v1/pods', anUnscheduledPod);
 });
 
-/** It gets the sidecar, and no scheduler takes it. */
+/** A pod that gets the sidecar, but is never scheduled. */
 function anUnscheduledPod(name: string): object {
   const pod = aTargetPod('web') as { readonly metadata: object; readonly spec: object };
   return {

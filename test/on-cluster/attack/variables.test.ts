@@ -1,3 +1,9 @@
+/**
+ * `attack` itself checks that the operator does not restart or lose its Lease, and that edits in
+ * another namespace, the neighbour's, are not slowed down too much. `measured()` counts those
+ * edits.
+ */
+
 import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { RESTRICTED } from './pods.ts';
@@ -5,7 +11,7 @@ import { RESTRICTED } from './pods.ts';
 const PODS = 4;
 const VARIABLES = 8_000;
 const KEYS = 4_000;
-/** The tenant edits without a pause until so many edits of the neighbour have reached its pod. */
+/** The tenant keeps editing until this many of the neighbour's edits have rolled out. */
 const NEIGHBOUR_EDITS = 15;
 
 attack(

@@ -1,3 +1,9 @@
+/**
+ * The webhook may hold an AdmissionReview while it waits for the pod's policy to appear. The
+ * attacker tries to fill the webhook's memory budget with such reviews, so that there is no room
+ * for those of other pods.
+ */
+
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { aReview } from '../../../lib/inject/testing/a-review.ts';

@@ -1,6 +1,10 @@
 /**
  * Upgrades, rolls back, uninstalls, reinstalls and tests the chart on a real cluster. None of this
  * may reload an app.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app. `fleet.quiet(before)` asserts
+ * that no app has reloaded since `before`. `fleet.whole(n)` waits for n Ready pods with connected
+ * sidecars.
  */
 
 import assert from 'node:assert/strict';

@@ -1,6 +1,10 @@
 /**
  * Kills the operator and the API server at critical moments. The app takes 700 ms to reload and
  * counts its reloads.
+ *
+ * `atRest` waits until all pods are Ready and connected, and notes their reload counts. `succeeds`
+ * asserts that the next rollout succeeds with one reload per app. `toldBeside(pod)` counts the new
+ * reloads of the other pods, and `whileSilent` suspends sidecars.
  */
 
 import assert from 'node:assert/strict';

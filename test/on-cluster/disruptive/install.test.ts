@@ -1,6 +1,9 @@
 /**
  * An operator with nothing to do must reload no app and write nothing. The API server counts the
  * writes of the whole cluster, so no other story may run at the same time.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app. `fleet.quiet(before)` asserts
+ * that no app has reloaded since `before`.
  */
 
 import assert from 'node:assert/strict';

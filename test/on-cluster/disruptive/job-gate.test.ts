@@ -1,4 +1,10 @@
-/** A smoke test in a Job as a gate. The operator may make Jobs only with the chart's value `jobGate`. */
+/**
+ * A smoke test in a Job as a gate. The operator may make Jobs only with the chart's value
+ * `jobGate`.
+ *
+ * `gated` sets the policy's gates. `comesBack` applies an edit, and asserts that it reaches only
+ * the canary and is rolled back.
+ */
 
 import assert from 'node:assert/strict';
 import { appConfig } from '../../support/app-fleet.ts';
@@ -7,10 +13,10 @@ import { kubectl } from '../../support/kubectl.ts';
 import { applyOperator } from '../../support/operator.ts';
 import { storiesOf } from '../../support/story.ts';
 
-const withoutRight = storiesOf(GATED_FLEET);
+const storyWithoutPermission = storiesOf(GATED_FLEET);
 const story = storiesOf(GATED_FLEET, { values: ['jobGate=true'] });
 
-withoutRight(
+storyWithoutPermission(
   'job: without the right to make Jobs the rollout is held and says what to do; with it, the test runs and passes',
   async (fleet) => {
     await gated(fleet, { job: smokeTest() });
@@ -74,7 +80,7 @@ story('job: a running Job is deleted when its gate is removed from the policy', 
 });
 
 /** A Job that queries the health endpoint of each canary by default. */
-function smokeTest(script = ASK): object {
+function smokeTest(script = HEALTH_CHECK_SCRIPT): object {
   return {
     template: {
       spec: {
@@ -94,7 +100,7 @@ function smokeTest(script = ASK): object {
   };
 }
 
-const ASK = `
+const HEALTH_CHECK_SCRIPT = `
 const { FLEET_RELOAD_REVISION: revision, FLEET_RELOAD_CANARY_IPS: ips } = process.env;
 Promise.all(ips.split(',').map(async (ip) => (await (await fetch('http://' + ip + ':8080/health/config')).json()).config)).then((said) => {
   console.log(revision + ' of ' + said.length + ': ' + said.join());

@@ -1,4 +1,10 @@
-/** This story runs alone: after the app's timeout, the kubelet has only 5 s to restart the sidecar before the operator gives up on it. */
+/**
+ * Kills the canary's sidecar during a rollback. The app watches its files, and `fleet.told()`
+ * counts the swaps that it sees: one to the refused edit, and a second one back to stable.
+ *
+ * This story runs alone: after the app's timeout, the kubelet has only 5 s to restart the sidecar
+ * before the operator gives up on it.
+ */
 
 import { appFleet } from '../../support/app-fleet.ts';
 import { since } from '../../support/fleet.ts';

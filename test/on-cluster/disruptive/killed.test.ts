@@ -1,6 +1,10 @@
 /**
  * Kills components in each phase of a rollout. The app takes a second to reload and counts its
  * reloads, so an extra one is detected.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app.
+ * `counts(since(before, fleet.told()))` lists the new reloads in ascending order, so `[0, 2]` means
+ * that one of two apps reloaded twice.
  */
 
 import assert from 'node:assert/strict';

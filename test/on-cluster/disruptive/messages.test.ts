@@ -1,4 +1,9 @@
-/** Notifications, traces and the audit trail of rollouts. */
+/**
+ * Notifications, traces and the audit trail of rollouts.
+ *
+ * `listener` is one HTTP server that stands in for the receivers and the trace collector.
+ * `listener.heard(path)` returns the requests that it got on that path.
+ */
 
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
@@ -16,7 +21,7 @@ import { createRequest } from '../../support/requests.ts';
 
 const KINDS = ['CloudEvents', 'Slack', 'Teams', 'Webhook'] as const;
 const TEMPLATE = '{"title": "{{policy}} {{kind}}", "dedup": "{{id}}"}';
-const KEY = 'a key of this test';
+const SIGNING_KEY = 'a key of this test';
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 1s, approval: Required }]';
 
 story('two rollouts are announced, traced and audited', async (stage) => {
@@ -174,7 +179,7 @@ story('two rollouts are announced, traced and audited', async (stage) => {
       );
       assert.equal(second?.previous, first?.digest);
 
-      const finds = async (problem: RegExp) => {
+      const assertAuditFinds = async (problem: RegExp) => {
         const found = await audit();
         assert.equal(found.status, 1);
         assert.match(found.problems.join('\n'), problem);
@@ -191,11 +196,11 @@ story('two rollouts are announced, traced and audited', async (stage) => {
           JSON.stringify([step]),
         ]);
       await edit({ op: 'replace', path: '/status/actions/0/by', value: 'bob' });
-      await finds(/^rollout 1: its record was changed/);
+      await assertAuditFinds(/^rollout 1: its record was changed/);
       await edit({ op: 'remove', path: '/status/digest' });
-      await finds(/^rollout 1: its record is not the one that rollout 2 came after/m);
+      await assertAuditFinds(/^rollout 1: its record is not the one that rollout 2 came after/m);
       await kubectl(['delete', 'reload', 'web-1', ...inFleet]);
-      await finds(/^rollout 1: its record is missing/);
+      await assertAuditFinds(/^rollout 1: its record is missing/);
     },
   );
 });
@@ -222,7 +227,12 @@ async function installWithReceivers(
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: secret, namespace: SYSTEM, labels: { told: 'e2e' } },
-    stringData: { url: listener.url(`/${kind}`), key: KEY, accessKeyId: 'a', secretAccessKey: 'b' },
+    stringData: {
+      url: listener.url(`/${kind}`),
+      key: SIGNING_KEY,
+      accessKeyId: 'a',
+      secretAccessKey: 'b',
+    },
   }));
   await kubectl(
     ['apply', '-f', '-'],
@@ -275,7 +285,7 @@ function assertSigned({ headers, body }: Pick<Heard, 'headers' | 'body'>): void 
   const signed = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`;
   assert.equal(
     headers['webhook-signature'],
-    `v1,${createHmac('sha256', KEY).update(signed).digest('base64')}`,
+    `v1,${createHmac('sha256', SIGNING_KEY).update(signed).digest('base64')}`,
   );
 }
 

@@ -1,4 +1,7 @@
-/** Promise I7. `make test` runs this story last and alone, on the install that the other stories shared. */
+/**
+ * Promise I7 of docs/design/promises.md: a change of leader reloads no app. `make test` runs this
+ * story last and alone, because it disrupts the operator that the other stories share.
+ */
 
 import assert from 'node:assert/strict';
 import { each } from '../../support/fleet.ts';
@@ -24,6 +27,7 @@ story('replacing both replicas of the operator reloads no app', async (fleet) =>
   ]);
   await operator.otherLeads(leader);
   await fleet.whole(2);
+  // Each app's reload count must stay at 1, from the rollout of v2.
   await fleet.quiet(each(fleet.told(), 1));
   assert.equal(fleet.status().rollout, 1);
 });

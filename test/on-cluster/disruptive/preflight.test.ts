@@ -1,4 +1,9 @@
-/** Preflight checks that run the app itself, before any pod gets the edit. */
+/**
+ * Preflight checks that run the app itself, before any pod gets the edit.
+ *
+ * `fleet.says()` returns the config version that each pod read from a volume, a subPath mount and a
+ * variable, such as `2 2 2`. The app exits on the version `bad`.
+ */
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';

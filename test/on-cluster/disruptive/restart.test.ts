@@ -1,4 +1,9 @@
-/** Apps that restart in waves, and a leader that is killed in the middle. */
+/**
+ * Apps that restart in waves, and a leader that is killed in the middle.
+ *
+ * `fleet.says()` returns the config version that each pod read from a volume, a subPath mount and a
+ * variable, such as `2 2 2`.
+ */
 
 import assert from 'node:assert/strict';
 import type { Pod } from '../../support/containers.ts';
@@ -13,13 +18,13 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
       const policy = { waves: [{ upTo: '100%', bake: '0s' }] };
       const fleet = await createStartingFleet(namespace, { kind, replicas: 4, policy }, cluster);
       const old = fleet.pods().map(({ metadata }) => metadata.uid);
-      const isGoing = ({ metadata }: Pod) =>
+      const isBeingReplaced = ({ metadata }: Pod) =>
         metadata.deletionTimestamp !== undefined ||
         metadata.labels?.['pod-template-hash']?.startsWith('detached-');
       await fleet.edit('2');
       await until(
         'a pod goes',
-        () => old.some((uid) => isGoing(fleet.seen().get(uid) as Pod)),
+        () => old.some((uid) => isBeingReplaced(fleet.seen().get(uid) as Pod)),
         60_000,
       );
       const leader = operator.identity();

@@ -1,4 +1,9 @@
-/** A cluster is split between two releases of the chart, as docs/operations/limits.md describes it. */
+/**
+ * A cluster is split between two releases of the chart, as docs/operations/limits.md describes it.
+ *
+ * `v1 2` is a pod with app version v1 and config 2. `ORDERS` has a gate that fails on the config
+ * `wrong`.
+ */
 
 import assert from 'node:assert/strict';
 import { kubectl, onCluster } from '../../support/kubectl.ts';

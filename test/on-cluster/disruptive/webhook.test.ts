@@ -96,6 +96,7 @@ story(
     await fleet.edit('bad');
     await kubectl(['scale', '-n', fleet.namespace, 'deployment/web', '--replicas=3']);
     await fleet.whole(3);
+    // Each pod has read version 1 from its volume, its subPath mount and its variable.
     assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
   },
 );

@@ -1,4 +1,10 @@
-/** User actions on a rollout. The tests count reloads in nginx's own log. */
+/**
+ * User actions on a rollout. The tests count reloads in nginx's own log.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app.
+ * `counts(since(before, fleet.told()))` lists the new reloads in ascending order, so `[0, 2]` means
+ * that one of two apps reloaded twice.
+ */
 
 import assert from 'node:assert/strict';
 import type { Reload } from '../../../crds/reload.ts';
@@ -20,7 +26,7 @@ const SLOW = [
   { upTo: '50%', bake: '1h' },
   { upTo: '100%', bake: '1h' },
 ];
-const APPROVED = [
+const WITH_APPROVAL = [
   { upTo: 1, bake: '1s' },
   { upTo: '50%', bake: '1s', approval: 'Required' },
   { upTo: '100%', bake: '1s' },
@@ -35,7 +41,7 @@ withFourPods(
   'an approval is refused with a false name or for the wrong wave, and a valid one opens the wave',
   async (fleet) => {
     await authorizeAlice(fleet);
-    await fleet.patch({ waves: APPROVED });
+    await fleet.patch({ waves: WITH_APPROVAL });
     const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
     await assert.rejects(

@@ -28,6 +28,7 @@ const withTwoPods = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavail
 const FOLDER = mkdtempSync(join(tmpdir(), 'users-'));
 after(() => rmSync(FOLDER, { recursive: true }));
 
+/** Runs `kubectl reload ARGS` as one user, and returns the exit code. */
 type User = (args: string) => Promise<number | null>;
 
 /**

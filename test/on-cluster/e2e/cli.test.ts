@@ -13,15 +13,15 @@ import { storiesOf } from '../../support/story.ts';
 import { transcript } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
-const APPROVED = [
+const WITH_APPROVAL = [
   { upTo: 1, bake: '1s' },
   { upTo: '50%', bake: '1s', approval: 'Required' },
   { upTo: '100%', bake: '1s' },
 ];
-const SLOW = APPROVED.map(({ upTo }) => ({ upTo, bake: '1h' }));
-const QUICK = APPROVED.map(({ upTo }) => ({ upTo, bake: '1s' }));
+const SLOW = WITH_APPROVAL.map(({ upTo }) => ({ upTo, bake: '1h' }));
+const QUICK = WITH_APPROVAL.map(({ upTo }) => ({ upTo, bake: '1s' }));
 
-const FLEET = nginxFleet({ replicas: 4, waves: APPROVED, maxUnavailable: '50%' });
+const FLEET = nginxFleet({ replicas: 4, waves: WITH_APPROVAL, maxUnavailable: '50%' });
 
 const POLICY = FLEET.manifests.policy;
 

@@ -62,6 +62,7 @@ story(
 
     await apply(staging, { source: 'c1', policy: 'c2' });
     const early = await wait('c2', 'staging,eu', '2s');
+    // Exit code 6 means that the wait timed out.
     assert.equal(early.status, 6);
     assert.match(
       early.stderr,

@@ -1,6 +1,9 @@
 /**
  * Tests deliveries: the ways in which an edit reaches the pods in a namespace with the protect
  * label, such as Watch or Restart. Each story covers one way in which a delivery could do harm.
+ *
+ * `shop.seen` has every pod so far, including deleted ones. A workload has two replicas by default,
+ * so a size of 2 means that no pod was replaced, and 4 that each was replaced once.
  */
 
 import assert from 'node:assert/strict';
@@ -105,11 +108,11 @@ suite('deliveries', { concurrency: 4 }, () => {
 
   story('a change of delivery replaces no pod, and the next edit still arrives', async (stage) => {
     const shop = await openShop(stage, mountingWorkload({}));
-    const edit = async (version: number, podsInAll: number) => {
+    const edit = async (version: number, podsEverCreated: number) => {
       await shop.apply(configOf('files', `${version}`));
       await shop.haveFiles(`${version},${version}`);
       await shop.says(/is stable: /);
-      assert.deepEqual([shop.seen.size, shop.status().rollout], [podsInAll, version - 1]);
+      assert.deepEqual([shop.seen.size, shop.status().rollout], [podsEverCreated, version - 1]);
     };
     const change = async (delivery: string) => {
       const before = shop.status().observedGeneration;

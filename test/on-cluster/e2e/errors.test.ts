@@ -1,4 +1,11 @@
-/** Edits that keep the probes green, and make requests fail. The policies have no gate but the default one, or the one that the docs advise. */
+/**
+ * Edits that keep the probes green, and make requests fail. The policies have no gate but the
+ * default one, or the one that the docs advise.
+ *
+ * The app's config sets how it answers `/orders`: `failing` is the share of requests that fail,
+ * `status` is the response code, and `delayMs` is the latency. `/orders?outage` fails with any
+ * config.
+ */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,9 @@
-/** Sources with arbitrary bytes and at the size limits. */
+/**
+ * Sources with arbitrary bytes and at the size limits.
+ *
+ * `atRest` waits until all pods are Ready and connected, and notes their reload counts. `succeeds`
+ * asserts that the next rollout succeeds with one reload per app.
+ */
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';

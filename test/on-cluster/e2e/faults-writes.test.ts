@@ -1,4 +1,9 @@
-/** The API server rejects the operator's writes, because of a quota or a conflicting write. */
+/**
+ * The API server rejects the operator's writes, because of a quota or a conflicting write.
+ *
+ * `atRest` waits until all pods are Ready and connected, and notes their reload counts. `succeeds`
+ * asserts that the next rollout succeeds with one reload per app.
+ */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';

@@ -30,6 +30,8 @@ story('the first pods are pinned although each policy takes 4 s to create', asyn
 
 const MISSING_KEY = /needs the key version, which is missing from ConfigMap web/;
 
+// Each row: what the edit does, the workload's kind, the edited data, and the reported cause.
+// `verison` is misspelled on purpose.
 for (const [fault, kind, data, cause] of [
   [
     'crashes an init container',

@@ -1,6 +1,9 @@
 /**
  * HTTP, metrics and readiness gates, with a real Prometheus. The app accepts every config and stays
  * Ready even when it is unhealthy.
+ *
+ * `gated` sets the policy's gates. `comesBack` applies an edit, and asserts that it reaches only
+ * the canary and is rolled back.
  */
 
 import assert from 'node:assert/strict';

@@ -1,6 +1,9 @@
 /**
  * Tests the scripts in charts/argo-cd: the health that GitOps tools report in each phase, and Argo
  * CD's actions.
+ *
+ * Argo CD itself does not run here. `seen` computes an object's health with our Lua script and with
+ * the kstatus library. `enabled` lists the actions that Argo CD would offer for it.
  */
 
 import assert from 'node:assert/strict';

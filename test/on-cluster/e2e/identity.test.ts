@@ -24,6 +24,7 @@ import { SYSTEM } from '../../support/operator.ts';
 import { type Stage, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
+/** The only source of each policy. */
 const POLICIES = { web: 'configmaps/web', api: 'secrets/api' } as const;
 type Policy = keyof typeof POLICIES;
 type Sidecar = ReturnType<typeof aSidecar>;

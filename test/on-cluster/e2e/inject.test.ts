@@ -32,18 +32,18 @@ withTwoPods(
   async (fleet) => {
     for (const pod of fleet.pods()) assert.ok(hasSidecar(pod), pod.metadata.name);
     await fleet.serves('v1');
-    const old = fleet.told();
+    const reloadsBefore = fleet.told();
     const reload = await fleet.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
     await fleet.serves('v2');
-    assert.deepEqual(since(old, fleet.told()), each(old, 1));
+    assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
   },
 );
 
 withOnePod(
   "a pod that cannot be injected runs unchanged, with a warning, one Event, and its name in the policy's status",
   async (fleet) => {
-    const old = fleet.told();
+    const reloadsBefore = fleet.told();
     const warnings = await kubectlWarnings(
       ['apply', '-n', fleet.namespace, '-f', '-'],
       aPod('odd-0', BY_SUB_PATH),
@@ -74,8 +74,8 @@ withOnePod(
 
     const reload = await fleet.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
-    const reloads = since(old, fleet.told());
-    for (const name of Object.keys(old)) assert.equal(reloads[name], 1);
+    const reloads = since(reloadsBefore, fleet.told());
+    for (const name of Object.keys(reloadsBefore)) assert.equal(reloads[name], 1);
   },
 );
 

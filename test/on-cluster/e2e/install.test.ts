@@ -21,14 +21,14 @@ const story = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 
 
 story('a recreated policy adopts the pods, and records its next rollout', async (fleet) => {
   await fleet.rollOut(page('v2'));
-  const old = fleet.told();
+  const reloadsBefore = fleet.told();
   await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
   await fleet.applyPolicy();
   await fleet.until(
     'it is adopted',
     ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
   );
-  await fleet.quiet(old);
+  await fleet.quiet(reloadsBefore);
 
   const { stableRevision } = fleet.status();
   await fleet.edit(page('v3'));
@@ -41,13 +41,13 @@ story('a recreated policy adopts the pods, and records its next rollout', async 
     `Reload web-${rollout} records it`,
     async () => (await fleet.reload(rollout))?.spec.revision === v3,
   );
-  assert.deepEqual(since(old, fleet.told()), each(old, 1));
+  assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
 });
 
 story(
   'a policy is deleted mid-rollout: kubectl returns at once, pods stay where they are, and a new one goes on',
   async (fleet) => {
-    const old = fleet.told();
+    const reloadsBefore = fleet.told();
     await fleet.edit(page('v2'));
     await fleet.until('the canary bakes', ({ bakeStartTime }) => bakeStartTime !== undefined);
     const began = performance.now();
@@ -69,14 +69,14 @@ story(
       ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
     );
     await fleet.serves('v2');
-    assert.deepEqual(since(old, fleet.told()), each(old, 1));
+    assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
   },
 );
 
 story(
   'if two policies select the same pods, the older one wins and the newer one reports a conflict',
   async (fleet) => {
-    const old = fleet.told();
+    const reloadsBefore = fleet.told();
     const { rollout = 0 } = fleet.status();
     const web = JSON.parse(
       await kubectl(['get', 'reloadpolicy', 'web', '-n', fleet.namespace, '-o', 'json']),
@@ -96,7 +96,7 @@ story(
 
     await fleet.rollOut(page('v2'));
     await fleet.serves('v2');
-    assert.deepEqual(since(old, fleet.told()), each(old, 1));
+    assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
     assert.equal(fleet.status().rollout, rollout + 1);
     assert.equal(fleet.status('web-too').phase, 'Paused');
     const reloads = await kubectl([

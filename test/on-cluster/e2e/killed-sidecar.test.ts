@@ -1,4 +1,11 @@
-/** Kills sidecars. The app takes a second to reload and counts its reloads, so an extra one is detected. */
+/**
+ * Kills sidecars. The app takes a second to reload and counts its reloads, so an extra one is
+ * detected.
+ *
+ * `atRest` waits until all pods are Ready and connected, and notes their reload counts.
+ * `canaryIsTold` applies an edit, and returns the canary's name as soon as its app starts to
+ * reload. `succeeds` asserts that the next rollout succeeds with one reload per app.
+ */
 
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { pidOf, restartsOf } from '../../support/containers.ts';
@@ -24,12 +31,12 @@ story(
 
 story('killing an idle sidecar does not reload the app', async (fleet) => {
   await fleet.rollOut(appConfig('v2'));
-  const old = fleet.told();
-  const [name = ''] = Object.keys(old);
+  const reloadsBefore = fleet.told();
+  const [name = ''] = Object.keys(reloadsBefore);
   killSidecar(fleet, name);
   await until('it runs again', () => restartsOf(fleet.pod(name), 'fleet-reload') === 1);
   await fleet.whole(2);
-  await fleet.quiet(old);
+  await fleet.quiet(reloadsBefore);
 });
 
 function killSidecar(fleet: Fleet, name: string): void {

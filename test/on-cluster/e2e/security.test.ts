@@ -25,7 +25,9 @@ story(
       for (const set of ['CapPrm', 'CapEff', 'CapBnd'])
         assert.match(status, new RegExp(`^${set}:\t0{16}$`, 'm'));
       assert.match(status, /^NoNewPrivs:\t1$/m);
+      // Mode 2 means that a seccomp filter is active.
       assert.match(status, /^Seccomp:\t2$/m);
+      // The fifth field of mountinfo is the mount point.
       const root = readFileSync(`/proc/${pid}/mountinfo`, 'utf8')
         .split('\n')
         .find((line) => line.split(' ')[4] === '/');

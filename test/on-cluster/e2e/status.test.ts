@@ -125,6 +125,7 @@ story(
     assert.match(stderr, /1 of 1 pods may run older content.*kubectl reload pin/);
     assert.equal((await runPlugin(namespace, 'pin web --timeout=110s')).status, 0);
     assert.equal((await runPlugin(namespace, 'wait web --timeout=60s')).status, 0);
+    // The pod has read version 2 from its volume, its subPath mount and its variable.
     assert.deepEqual(await fleet.says(), ['2 2 2']);
   },
 );

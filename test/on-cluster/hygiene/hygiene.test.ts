@@ -1,4 +1,8 @@
-/** Runs after all other e2e tests, and checks that the canary string in their Secrets has not leaked. */
+/**
+ * Runs after all other e2e tests, and checks that no Secret has leaked. Their Secrets contain the
+ * marker string CANARY, which has nothing to do with canary pods. `everythingSaid` collects the
+ * output of the run, and `hitsIn` lists the places that contain the marker.
+ */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';

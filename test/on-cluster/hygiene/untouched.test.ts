@@ -1,4 +1,9 @@
-/** Runs after all other e2e tests, and checks that we made no undocumented writes to users' objects. */
+/**
+ * Runs after all other e2e tests, and checks that we made no undocumented writes to users' objects.
+ *
+ * The evidence is `metadata.managedFields`, in which the API server records which client wrote each
+ * field.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -294,6 +294,7 @@ test('the operator cannot detach a pod from a controller other than a ReplicaSet
   );
 });
 
+/** Changes that admission must deny. An array is a JSON patch, and an object is a merge patch. */
 const CHANGES_OF_PODS: readonly (readonly [what: string, change: object])[] = [
   ['its image', [{ op: 'replace', path: '/spec/containers/0/image', value: 'evil' }]],
   ['its tolerations', [{ op: 'add', path: '/spec/tolerations/-', value: { operator: 'Exists' } }]],
@@ -561,6 +562,7 @@ test("the operator can change only a ReplicaSet's size and bound, and the webhoo
 
 /** For a Secret, our client keeps only the name of the rule that refused it. */
 const NOT_OPTED_IN = /account-opt-in' denied request($|: the namespace has not opted in)/;
+/** The operator may still delete a pod with either of these annotations after an opt-out. */
 const PINNED = { 'fleetreload.dev/slot': 'a-slot' };
 const REFUSED_TEMPLATE = { 'fleetreload.dev/refused-generation': '2' };
 const aStableCopy = (labels: object = {}, annotations: object = {}) => ({

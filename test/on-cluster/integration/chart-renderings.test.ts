@@ -133,6 +133,9 @@ const FIXED_NAME_LINES = new Set([
   "|| (request.namespace == 'ops' && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', 'blue-fleet-reload-webhook-keys'])",
 ]);
 
+/**
+ * Helm values, by the name of the file in charts/ that has their diff from the default rendering.
+ */
 const GOLDEN: Readonly<Record<string, readonly string[]>> = {
   'cert-manager': ['injection.certManager.enabled=true'],
   'cert-manager-issuer': [

@@ -25,6 +25,8 @@ test('the docs have queries', () => assert.ok(queries.length >= 2));
 const CANARY_TO_STABLE_RATIO = 3;
 const CANARY_TOTAL = 21_600;
 
+// The field `query` must return the ratio of a canary to a stable pod. The fields `errors` and
+// `requests` must return the canary's total. The canary is the pod `new`.
 for (const { page, field, query } of queries)
   test(`${page}: ${query} ${field === 'query' ? 'compares one pod with one pod' : "is the canary's total"}`, async () => {
     const input_series = [...new Set(query.match(/\w+_total/g))].flatMap((name) =>

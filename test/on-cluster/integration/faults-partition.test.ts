@@ -30,6 +30,7 @@ test('an assignment sent during a partition is delivered after it, and the app r
   proxy.stall();
   assign('two', '2.1');
   assert.equal(link.report(UID)?.asked?.attempt, '2.1');
+  // Advance the link's clock by enough unanswered pings for it to give up on the stream.
   clock.turn(4 * PING_MS);
   assert.equal(link.report(UID)?.link.kind, 'away');
   assert.deepEqual(app.told(), ['one']);

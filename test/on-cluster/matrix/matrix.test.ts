@@ -1,8 +1,11 @@
 /**
- * The README's promise, however a change arrives, with the label and the default class.
- * A good change starts each pod once. A bad change reaches one pod in total, and is rolled back.
- * Only an edit alone that fails requests gets a second try, on one more pod, after the first pod
- * has gone back. The status never claims what the pods contradict.
+ * The README's promise, however a change arrives, with the label and the default class. A good
+ * change starts each pod once. A bad change reaches one pod in total, and is rolled back. Only an
+ * edit alone that fails requests gets a second try, on one more pod, after the first pod has gone
+ * back. The status never claims what the pods contradict.
+ *
+ * Each test is a cell of a matrix: a way to deliver the change (such as an edit or kustomize), a
+ * kind of workload, and a good or bad change. cells.ts lists them.
  */
 
 import assert from 'node:assert/strict';
@@ -116,7 +119,7 @@ function assertReadyIsAccurate({ status, isReady, pods }: Seen): void {
   if (isSeen && hasOldPods) assert.ok(!isReady, 'Ready while pods have the old config');
 }
 
-/** Each poll also sends orders, so the pause sets their rate. */
+/** `observe` also sends requests to the app, so POLL_MS sets the rate of the app's traffic. */
 async function poll(stage: Stage, cell: Cell, check: Check): Promise<boolean> {
   return check(await observe(stage, cell)) || sleep(POLL_MS, false);
 }

@@ -4,6 +4,9 @@
  *
  * Each app runs as a pair: `ours` in a protected namespace, and `twin` in an unprotected one, which
  * shows what Kubernetes does without the operator.
+ *
+ * Each pod serves its config value, which is `one` at first. `comesTo(value, n)` waits until n pods
+ * serve the value, by default all. `says` waits for a status message.
  */
 
 import assert from 'node:assert/strict';
@@ -138,6 +141,7 @@ test('the node of the canaries dies', { concurrency: true }, async (t) => {
   ]);
   await watching.edit('two');
   const victim = await findCanaryNode(watching);
+  // Force the other two canaries onto the same node.
   await kubectl(['cordon', ...WORKERS.filter((node) => node !== victim)]);
   await Promise.all([edited.ours.edit('two'), released.ours.release('two')]);
   assert.deepEqual(await Promise.all([edited, released].map(findCanaryNode)), [victim, victim]);
@@ -249,7 +253,8 @@ test('after a cold start, protection returns where a restart does no harm', asyn
     createPair('cold-alone', { replicas: 1 }),
   ]);
   const [repinned, untouched] = [pairs.slice(0, 2), pairs.slice(2)];
-  // The first minute's pods count as older than the label.
+  // Let the policies age: an unpinned pod causes a restart only if it was created more than a
+  // minute after its policy. See FIRST_PODS_MS in operator/plan/repin.ts.
   await stays('all are protected', () => pairs.every((it) => it.isProtected()), 25_000);
   await Promise.all(WORKERS.map(killNode));
   await until('no pod is Ready', () => !allPods.list().some(isReady), WAIT_MS);

@@ -1,4 +1,11 @@
-/** Bad edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log. */
+/**
+ * Bad edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app.
+ * `counts(since(before, fleet.told()))` lists the new reloads in ascending order, so `[0, 0, 0, 2]`
+ * means that one of four apps reloaded twice. `fleet.quiet(before)` asserts that no app has
+ * reloaded since `before`.
+ */
 
 import assert from 'node:assert/strict';
 import { counts, each, since } from '../../support/fleet.ts';

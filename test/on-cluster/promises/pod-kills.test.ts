@@ -1,4 +1,11 @@
-/** Apps that reload when their files are swapped, and report their version over HTTP. */
+/**
+ * Apps that reload when their files are swapped, and report their version over HTTP.
+ *
+ * `atRest` waits until all pods are Ready and connected, and notes their reload counts.
+ * `canaryIsTold` applies an edit, and returns the canary's name as soon as its app starts to
+ * reload. `succeeds` asserts that the next rollout succeeds with one reload per app. `goesBack`
+ * asserts a rollback that affects only the canary.
+ */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';

@@ -10,6 +10,7 @@ import { kubectl } from '../../support/kubectl.ts';
 import { storiesOf } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
+/** CANARY is the marker string that the tests for leaks search for. */
 const PASSWORD = CANARY;
 /** The part of the password that the app quotes when it refuses the config. */
 const QUOTED_PREFIX = PASSWORD.slice(0, 12);
@@ -29,10 +30,10 @@ const story = storiesOf(
 );
 
 story('a good edit of a Secret is Confirmed by every app after one reload', async (fleet) => {
-  const old = fleet.told();
+  const reloadsBefore = fleet.told();
   const reload = await fleet.rollOut(good('v2'));
   assert.equal(reload.status?.outcome, 'Succeeded');
-  assert.deepEqual(since(old, fleet.told()), each(old, 1));
+  assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
   await fleet.serves('v2');
   await fleet.until('all three are confirmed', ({ pods }) => pods?.confirmed === 3);
 });
@@ -40,14 +41,15 @@ story('a good edit of a Secret is Confirmed by every app after one reload', asyn
 story(
   'a 500 response that contains a password is reported by its status code only, and the edit is rolled back',
   async (fleet) => {
-    const old = fleet.told();
+    const reloadsBefore = fleet.told();
     const reload = await fleet.rollOut(BAD);
     assert.equal(reload.status?.outcome, 'RolledBack');
     assert.match(
       reload.status?.message ?? '',
       /^web-\S+ refused \S+: POST 127\.0\.0\.1:8080\/-\/reload answered 500; back on \S+$/,
     );
-    assert.deepEqual(counts(since(old, fleet.told())), [0, 0, 2]);
+    // Only the canary has reloaded: once for the edit, and once for the rollback.
+    assert.deepEqual(counts(since(reloadsBefore, fleet.told())), [0, 0, 2]);
     await fleet.serves('v1');
   },
 );

@@ -1,4 +1,9 @@
-/** Good edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log. */
+/**
+ * Good edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app. `fleet.quiet(before)` asserts
+ * that no app has reloaded since `before`.
+ */
 
 import assert from 'node:assert/strict';
 import { each, type Fleet } from '../../support/fleet.ts';

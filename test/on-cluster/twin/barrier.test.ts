@@ -1,3 +1,5 @@
+/** The stories of `make twin` share a cluster, so they wait for each other before an outage. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createBarrier } from './barrier.ts';

@@ -1,3 +1,11 @@
+/**
+ * `make twin` plays a story (a test case) on a protected workload and on an unprotected twin. These
+ * tests cover how stories are selected, and how their results are compared with the known failures.
+ *
+ * A story is written as `shape : steps`, so `:` is the empty story: see README.md. `copies` is how
+ * often it is played. `wedge` and `blast` are rules that it can break.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TWIN } from '../../known-failures.ts';

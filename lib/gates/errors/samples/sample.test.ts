@@ -1,9 +1,15 @@
+/**
+ * Tests how the errors gate counts responses and errors in a pod's log and on its metrics page. In
+ * the tables, STATUS, LEVEL and "S" are placeholders that each test fills in.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sampleLog } from './sample-log.ts';
 import { sampleOwnCounters, samplePage } from './sample-page.ts';
 import { countAnswers, type Sample } from './sample.ts';
 
+/** The number of responses in each group of statuses, such as `{ good: 2, 404: 1, '5xx': 2 }`. */
 const answersIn = ({ tallies }: Sample) => Object.fromEntries(tallies[0]?.answers ?? []);
 
 for (const [format, line] of Object.entries({
@@ -133,6 +139,8 @@ test('probes and scrapes are not counted as requests', () => {
   );
 });
 
+// Each series appears twice: with 7 requests where "S" is `good`, and with 3 where it is `bad`. The
+// result `{}` means that the series is ignored.
 for (const [series, good, bad, expected] of [
   [
     'http_server_request_duration_seconds_count{http_route="/a/{id}",http_response_status_code="S"}',
@@ -269,6 +277,7 @@ for (const [format, line] of Object.entries({
 }))
   test(`the response time is read from the log of ${format}`, () => {
     const durations = sampleLog([line], 10).tallies[0]?.durations;
+    // Every line reports 2.5 s. The buckets are cumulative: none within 2 s, and one within 3 s.
     assert.deepEqual([durations?.get(2), durations?.get(3)], [0, 1]);
   });
 

@@ -1,4 +1,9 @@
-/** A model server whose requests are defined in the policy. */
+/**
+ * A model server whose requests are defined in the policy.
+ *
+ * `precheck` prepares a version and returns `seen` if it passes. `fire` switches clients to it, and
+ * `keep` is the upkeep that runs the given number of ms later. `pointer` adds fields to model.json.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,9 @@
-/** A stand-in for Ray Serve's documented REST API: GET and PUT /api/serve/applications/. */
+/**
+ * A stand-in for Ray Serve's documented REST API: GET and PUT /api/serve/applications/.
+ *
+ * `precheck` prepares a version and returns `seen` if it passes. `fire` switches clients to it, and
+ * `keep` is the upkeep that runs the given number of ms later. `pointer` adds fields to model.json.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -13,6 +18,7 @@ type Config = {
   }[];
 };
 
+/** A fake Ray Serve whose deployment `fraud` starts on `version`. Version 9 fails to deploy. */
 function aServe(version: string) {
   const other = { name: 'docs', route_prefix: '/docs', import_path: 'docs:app', deployments: [] };
   const deployment = { name: 'fraud', num_replicas: 2, user_config: { version, threshold: 0.5 } };

@@ -1,4 +1,10 @@
-/** A stand-in for TensorFlow Serving's documented REST API, and for its gRPC call HandleReloadConfigRequest. */
+/**
+ * A stand-in for TensorFlow Serving's documented REST API, and for its gRPC call
+ * HandleReloadConfigRequest.
+ *
+ * `precheck` prepares a version and returns `seen` if it passes. `fire` switches clients to it, and
+ * `keep` is the upkeep that runs the given number of ms later. `pointer` adds fields to model.json.
+ */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,3 +1,14 @@
+/**
+ * `make twin` plays a story (a test case) on a protected workload and on an unprotected twin. These
+ * tests give its rules handwritten samples. rules.ts has the rules that must always hold, each with
+ * a tolerance in seconds, and end.ts has those for the final state.
+ *
+ * - A story is `shape : steps`, such as `replicas=1 : edit`. ../README.md lists the words.
+ * - The pods are written as `ours | plain`: the protected workload, and then its twin.
+ * - A pod is `image/config`, and starts as `v0/v0`. `!` means not Ready, `~` means detached, and
+ *   `*` means that it has neither pin nor sidecar.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { beginHistory, commitStep } from '../story/commits.ts';
@@ -15,7 +26,7 @@ import {
 import { judgeSamples } from './rules.ts';
 import type { PodView, View } from './view.ts';
 
-/** From the signs of a trace, such as `v1/bad1!`. */
+/** Parses a pod such as `v1/bad1!`. */
 function aPod(text: string): PodView {
   const [image = '', value = ''] = text.split(/[/!~*]/);
   const [isReady, isDetached, isManaged] = [
@@ -31,7 +42,10 @@ function aView(text: string, replicas: number): View {
   return { pods, replicas, sets: [], setWrites: 0, isRolledOut: true, policy: null };
 }
 
-/** The first pods serve all through the story. Then the twins have the pods `ours | plain`. */
+/**
+ * Builds the sample after the story `text`. The initial pods serve during all its steps, and then
+ * the two workloads have `pods`. `more` overrides fields of the protected side.
+ */
 function aSample(text: string, pods: string, more: Partial<View> = {}): Sample {
   const story = parseStory(text);
   const firstPod = mustKeepItsPods(story.shape) ? 'v0/v0* ' : 'v0/v0 ';
@@ -70,6 +84,7 @@ const brokenAtEnd = (sample: Sample) =>
 
 const HEALTHY = { phase: 'Healthy', reason: '', message: '', isReady: true, isProtected: true };
 
+// Each row: a story, the pods after it, how long they stay that way, and the broken rule, if any.
 for (const [story, pods, seconds, rule] of [
   ['replicas=1 : edit', 'v0/v1! | v0/v0', 2, 'capacity'],
   ['replicas=1 : delete=oldest', 'v0/v0! | v0/v0', 12, ''],
@@ -137,9 +152,11 @@ for (const [story, pods, rule] of [
   test(`"${story}" that ends with [${pods}] breaks ${rule || 'no rule'}`, () =>
     assert.equal(brokenAtEnd(aSample(story, pods)), rule));
 
+/** A ReplicaSet after a finished rollout. */
 const SET = { name: 'web-1', revision: 1, replicas: 1, desiredReplicas: 1, bound: 'rest.0' };
 const CAUTIOUS = { ...HEALTHY, phase: 'Paused', reason: 'PodsMayBeOlder', isProtected: false };
 
+// Each row: a description, our only pod, the rest of our final state, and the broken rule, if any.
 for (const [what, pod, more, rule] of [
   ['a bound at rest', 'v0/v0', { sets: [SET], policy: HEALTHY }, ''],
   ['a hold', 'v0/v0', { sets: [{ ...SET, bound: '1' }] }, 'status'],

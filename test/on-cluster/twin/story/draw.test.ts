@@ -1,3 +1,9 @@
+/**
+ * `make twin` plays a story (a test case) on a protected workload and on an unprotected twin.
+ * `drawStory` generates a random story from a seed. ../README.md explains its notation. For
+ * example, `operator=0 operator=2` is an outage: the operator is scaled to zero and back.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { endsWell, listHeads } from './commits.ts';

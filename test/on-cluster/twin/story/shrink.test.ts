@@ -1,3 +1,9 @@
+/**
+ * When a story of `make twin` fails, shrinking searches for a shorter one that still fails. Each
+ * round tries several shorter stories. A story is written as `settings : steps`, and a step that is
+ * a number waits that many seconds: see ../README.md.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_STORIES_IN_ROUND, shrinkStory } from './shrink.ts';
