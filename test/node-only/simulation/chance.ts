@@ -16,12 +16,12 @@ const MAX_PODS = 9;
 /**
  * The profile of one seed. It uses only some kinds of disturbance, so each of them occurs often.
  */
-export type Luck = {
+export type StoryOptions = {
   readonly random: Random;
   /** The probability that the next line is a disturbance. */
-  readonly unrest: number;
+  readonly disturbanceRate: number;
   /** The disturbances to choose from. */
-  readonly outside: readonly LineGenerator[];
+  readonly disturbances: readonly LineGenerator[];
   /** The policy settings that this story varies. */
   readonly settings: readonly SettingGenerator[];
 };
@@ -29,17 +29,17 @@ type LineGenerator = (context: Context, random: Random) => string;
 type SettingGenerator = (random: Random) => string;
 
 /** Quiet stories get far into a rollout, and turbulent ones reach corner cases. */
-const UNREST = [0.01, 0.03, 0.1, 0.2];
+const DISTURBANCE_RATES = [0.01, 0.03, 0.1, 0.2];
 
-export function luckOf(random: Random): Luck {
-  const unrest = random.pick(UNREST);
-  const outside = [...ALWAYS, ...SOMETIMES.filter(() => random.chance(0.35)).flat()];
+export function pickStoryOptions(random: Random): StoryOptions {
+  const disturbanceRate = random.pick(DISTURBANCE_RATES);
+  const disturbances = [...ALWAYS, ...SOMETIMES.filter(() => random.chance(0.35)).flat()];
   const settings = [...BASIC_SETTINGS, ...OPTIONAL_SETTINGS.filter(() => random.chance(0.3))];
-  return { random, unrest, outside, settings };
+  return { random, disturbanceRate, disturbances, settings };
 }
 
 /** The first lines of a story: a policy and 2 to 7 pods, settled on their first revision. */
-export function beginning({ random, settings }: Luck): readonly string[] {
+export function beginning({ random, settings }: StoryOptions): readonly string[] {
   const pods = Array.from({ length: 2 + random.below(6) }, (_, i) => `join pod-${i + 1}`);
   return [
     'create',
@@ -52,16 +52,16 @@ export function beginning({ random, settings }: Luck): readonly string[] {
 }
 
 /** Picks the next line: usually a step that is due, and sometimes a disturbance. */
-export function nextLine(context: Context, luck: Luck): string {
-  const { random, unrest } = luck;
+export function nextLine(context: Context, options: StoryOptions): string {
+  const { random, disturbanceRate } = options;
   if (random.chance(0.003)) return 'rest';
-  if (random.chance(unrest)) return pickDisturbance(context, luck);
+  if (random.chance(disturbanceRate)) return pickDisturbance(context, options);
   const lines = due(context);
   // Everything is waiting for a timer. Skip to the first one, unless a disturbance comes first.
   if (lines.length === 0) {
     const next = nextDue(context);
     return next === null || random.chance(0.2)
-      ? pickDisturbance(context, luck)
+      ? pickDisturbance(context, options)
       : `tick ${next - context.time.now()}`;
   }
   return random.chance(0.05)
@@ -69,7 +69,10 @@ export function nextLine(context: Context, luck: Luck): string {
     : random.pick(lines);
 }
 
-function pickDisturbance(context: Context, { random, outside: lines, settings }: Luck): string {
+function pickDisturbance(
+  context: Context,
+  { random, disturbances: lines, settings }: StoryOptions,
+): string {
   if (random.chance(0.1)) return `policy ${random.pick(settings)(random)}`;
   return random.pick(lines)(context, random);
 }

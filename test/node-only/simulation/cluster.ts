@@ -1,7 +1,7 @@
 /** Writes the state of the simulated cluster to its API server. */
 
 import { put, SYSTEM, NAMESPACE } from './api.ts';
-import { isAsTold, isReady, kubePod } from './pod.ts';
+import { matchesStoredPod, isReady, kubePod } from './pod.ts';
 import type { Context } from './world.ts';
 
 /** Creates the namespaces and nodes that every story starts with. */
@@ -22,5 +22,5 @@ export function tellPods({ api, pods, wall }: Context): void {
     app.unreadySince = isReady(app) ? null : (app.unreadySince ?? wall());
   }
   for (const pod of pods.values())
-    if (!isAsTold(pod, tables.pods.get(pod.uid))) put(api, 'pods', pod.uid, kubePod(pod));
+    if (!matchesStoredPod(pod, tables.pods.get(pod.uid))) put(api, 'pods', pod.uid, kubePod(pod));
 }

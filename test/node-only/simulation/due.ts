@@ -32,9 +32,9 @@ export function nextDue(context: Context): number | null {
     if (time !== null && time > now && (next === null || time < next)) next = time;
   };
   consider(context.time.next());
-  for (const [, { wakeAt, notBefore, isTouched }] of operatorsOf(context)) {
+  for (const [, { wakeAt, notBefore, needsReconcile }] of operatorsOf(context)) {
     consider(wakeAt);
-    if (isTouched) consider(notBefore);
+    if (needsReconcile) consider(notBefore);
   }
   for (const pod of context.pods.values()) {
     if (pod.stopped) continue;
@@ -55,12 +55,12 @@ export function operatorsOf({
 }
 
 function operatorSteps(context: Context, name: string, operator: Operator): readonly string[] {
-  const { watches, calls, asking } = operator;
+  const { watches, calls, pendingMeasurements } = operator;
   const lines: string[] = [];
   if (calls.length > 0) lines.push(`answer ${name} ok`);
   for (const table of TABLES)
     if (isBehind(context.api, watches, table)) lines.push(`show ${name} ${table}`);
-  for (const { gate } of asking) lines.push(`measure ${name} ${gate} holds`);
+  for (const { gate } of pendingMeasurements) lines.push(`measure ${name} ${gate} holds`);
   if (isReconcileDue(context, operator)) lines.push(`pass ${name}`);
   return lines;
 }
@@ -76,8 +76,8 @@ function podSteps(context: Context): readonly string[] {
 }
 
 function addStepsOfPod(context: Context, pod: Pod, lines: string[]): void {
-  const { name, app, sidecar, stream, managed, stopped, leaves } = pod;
-  if (leaves !== 'no') lines.push(`leave ${name}`);
+  const { name, app, sidecar, stream, managed, stopped, termination } = pod;
+  if (termination !== 'no') lines.push(`leave ${name}`);
   if (app.alive && !app.warm) lines.push(`ready ${name}`);
   if (mayRestart(context, pod)) lines.push(`restart ${name}`);
   if (stopped) return;
@@ -88,7 +88,7 @@ function addStepsOfPod(context: Context, pod: Pod, lines: string[]): void {
   if (
     sidecar !== null &&
     stream === null &&
-    leaves === 'no' &&
+    termination === 'no' &&
     context.leader?.watches.pods.known.has(pod.uid)
   )
     lines.push(`dial ${name} leader`);
@@ -103,7 +103,7 @@ function addStepsOfPod(context: Context, pod: Pod, lines: string[]): void {
 function nextReplaced({ pods, template }: Context): string | null {
   let oldest: string | null = null;
   for (const pod of pods.values()) {
-    if (pod.leaves !== 'no' || (pod.template === template && !isReady(pod.app))) return null;
+    if (pod.termination !== 'no' || (pod.template === template && !isReady(pod.app))) return null;
     if (pod.template !== template) oldest ??= pod.name;
   }
   return oldest;

@@ -52,7 +52,7 @@ clock -60000
 rest`;
 
 test('a new leader whose clock is behind waits for the pod on the failed revision, before it says RolledBack', async () => {
-  const { failure, told: log } = await retell(NEW_LEADER_WITH_SLOW_CLOCK.split('\n'), true);
+  const { failure, log } = await retell(NEW_LEADER_WITH_SLOW_CLOCK.split('\n'), true);
   assert.equal(failure, null);
   assert.match(log.join('\n'), /pod-4 <- good-7 \(1\.r1\).*RolledBack/s);
 });
@@ -70,7 +70,7 @@ crash leader
 rest`;
 
 test('a new leader measures the default gate again, and the wave still waits for approval', async () => {
-  const { failure, told: log } = await retell(NEW_LEADER_BEFORE_APPROVAL.split('\n'), true);
+  const { failure, log } = await retell(NEW_LEADER_BEFORE_APPROVAL.split('\n'), true);
   assert.equal(failure, null);
   assert.match(log.findLast((line) => line.includes('recorded:')) ?? '', /is waiting for approval/);
 });
@@ -88,7 +88,7 @@ rest`;
 
 /** Returns each status that the story recorded. */
 async function recordsOf(story: string): Promise<readonly string[]> {
-  const { failure, told: log } = await retell(story.split('\n'), true);
+  const { failure, log } = await retell(story.split('\n'), true);
   assert.equal(failure, null);
   return log.filter((line) => line.includes('recorded:'));
 }
@@ -145,7 +145,7 @@ hear pod-2 first
 tick 1000
 ${reconciles}rest`;
   // The usual ending of a story would resume the rollout.
-  const { failure, told: log } = await retell(story.split('\n'), false);
+  const { failure, log } = await retell(story.split('\n'), false);
   assert.equal(failure, null);
   const records = log.filter((line) => line.includes('recorded:'));
   assert.match(records.join('\n'), /paused by alice/);
@@ -185,7 +185,7 @@ rest`);
   });
 
 test('of two leaders with the same epoch, one does not overwrite an action that the other has recorded', async () => {
-  const { failure, told: log } = await retell(
+  const { failure, log } = await retell(
     `${AFTER_ONE_ROLLOUT}
 policy approval=2
 edit good-2

@@ -13,7 +13,7 @@ import { logOf } from './operator-context.ts';
 import type { Context } from './world.ts';
 
 /** A pending measurement. A `measure` line of the story ends it, and chooses its result. */
-export type Asking = {
+export type PendingMeasurement = {
   readonly gate: string;
   readonly kind: 'metrics' | 'http' | 'job';
   readonly measure: Measure;
@@ -29,7 +29,7 @@ export function gatesOf(context: Context, self: () => Operator): Gates {
   const measuring = keepMeasuring({
     gatesOf: (spec) => fakeGates(spec, self),
     onNews: () => {
-      self().isTouched = true;
+      self().needsReconcile = true;
     },
     clock: { now: context.wall, after: context.time.after, every: context.time.after },
     log: logOf(context, self),
@@ -61,7 +61,7 @@ function quietErrorsGate(name: string): MeasuredGate {
 
 function scriptedGate(
   name: string,
-  kind: Asking['kind'],
+  kind: PendingMeasurement['kind'],
   spec: object,
   self: () => Operator,
 ): MeasuredGate {
@@ -72,8 +72,8 @@ function scriptedGate(
     everyMs: EVERY_MS,
     measure: ({ measure }, signal) =>
       new Promise((resolve) => {
-        const { asking } = self();
-        const pending: Asking = {
+        const { pendingMeasurements } = self();
+        const pending: PendingMeasurement = {
           gate: name,
           kind,
           measure,
@@ -83,8 +83,12 @@ function scriptedGate(
           },
         };
         const forget = () =>
-          asking.splice(0, asking.length, ...asking.filter((other) => other !== pending));
-        asking.push(pending);
+          pendingMeasurements.splice(
+            0,
+            pendingMeasurements.length,
+            ...pendingMeasurements.filter((other) => other !== pending),
+          );
+        pendingMeasurements.push(pending);
         signal.addEventListener('abort', forget);
       }),
   };
@@ -100,7 +104,7 @@ function scriptedGate(
 export type Finding = (typeof FINDINGS)[number];
 export const FINDINGS = ['holds', 'fails', 'nothing', 'unknown', 'mistake', 'runs'] as const;
 
-export function end({ kind, measure, end: finish }: Asking, finding: Finding): void {
+export function end({ kind, measure, end: finish }: PendingMeasurement, finding: Finding): void {
   if (finding === 'unknown' || finding === 'mistake')
     return finish({ kind: 'unknown', message: 'nobody answers', mistake: finding === 'mistake' });
   switch (kind) {

@@ -38,7 +38,7 @@ import type { Context } from './world.ts';
 /** Plays one line. An impossible step is ignored, so a story stays valid if any line is removed. */
 export async function happen(context: Context, line: string): Promise<void> {
   context.steps++;
-  context.told.push(`> ${line}`);
+  context.log.push(`> ${line}`);
   await dispatch(context, line.split(' '));
   tellPods(context);
 }
@@ -50,7 +50,7 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
   switch (action) {
     // Time.
     case 'tick':
-      context.time.pass(Number(subject));
+      context.time.advance(Number(subject));
       // Let the code that was waiting for these timers run.
       return await settle();
     case 'clock':
@@ -98,7 +98,8 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
       return pod ? undefined : join(context, subject, argument !== 'unmanaged');
     case 'terminate':
     case 'replace':
-      if (pod?.leaves === 'no') pod.leaves = action === 'replace' ? 'replaced' : 'for good';
+      if (pod?.termination === 'no')
+        pod.termination = action === 'replace' ? 'replaced' : 'for good';
       return;
     case 'leave':
       return pod && leave(context, pod);
@@ -165,8 +166,8 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
       operator?.calls.shift()?.end(argument as Answer);
       return await settle();
     case 'measure': {
-      const asking = operator?.asking.find(({ gate }) => gate === argument);
-      if (asking) end(asking, words[3] as Finding);
+      const pending = operator?.pendingMeasurements.find(({ gate }) => gate === argument);
+      if (pending) end(pending, words[3] as Finding);
       return await settle();
     }
     case 'collect':
@@ -177,7 +178,7 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
       return operator ? show(context, operator, argument as Table, words[3] ?? '') : undefined;
     case 'notice':
       // The old leader learns that it has lost the Lease, possibly in the middle of a reconcile.
-      if (context.old) context.old.hasNoticed = true;
+      if (context.old) context.old.hasNoticedLeaseLoss = true;
       return;
     case 'crash':
       return operator ? crash(context, operator) : undefined;
@@ -191,7 +192,7 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
 }
 
 function join(context: Context, name: string, isManaged: boolean): void {
-  const pod = aPod(name, ++context.born, context.wall(), isManaged, context.template);
+  const pod = aPod(name, ++context.podsCreated, context.wall(), isManaged, context.template);
   context.pods.set(name, pod);
   if (isManaged) startSidecar(context, pod);
   else startApp(pod.app, null, context.wall());
@@ -202,7 +203,7 @@ function leave(context: Context, pod: Pod): void {
   context.pods.delete(pod.name);
   // Watches must see the deletion before they see the successor.
   tellPods(context);
-  if (pod.leaves === 'replaced') join(context, pod.name, pod.managed);
+  if (pod.termination === 'replaced') join(context, pod.name, pod.managed);
 }
 
 /** The kubelet restarts the app's container. */
@@ -223,7 +224,7 @@ function kill(context: Context, pod: Pod, when: string): void {
   if (sidecar === null) return;
   if (when === 'after-work') work(context, pod, true);
   if (when === 'after-record') {
-    sidecar.fate = 'dies after record';
+    sidecar.lifecycle = 'dies after record';
     if (sidecar.inFlight) work(context, pod);
     else listen(context, pod);
   }
@@ -232,7 +233,7 @@ function kill(context: Context, pod: Pod, when: string): void {
 
 /** Delivers an earlier assignment again. `back` is 1 for the latest. */
 function replay(context: Context, pod: Pod, back: number): void {
-  const frame = context.promises.heardBy(pod).at(-back);
+  const frame = context.promises.receivedAssigns(pod).at(-back);
   if (frame !== undefined && pod.stream !== null) assigned(context, pod, JSON.stringify(frame));
 }
 

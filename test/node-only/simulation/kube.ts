@@ -45,7 +45,7 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
     },
     create: async <T>(path: string, body: object) => {
       const { plural } = parsePath(path);
-      context.promises.speaks(self(), body, plural);
+      context.promises.onOperatorOutput(self(), body, plural);
       if (plural === 'events') return body as T;
       return (await ask(self(), `create ${plural}`, () =>
         create(context, self(), plural, copyOf(body)),
@@ -53,12 +53,12 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
     },
     replace: async <T>(path: string, body: object) => {
       const { plural } = parsePath(path);
-      context.promises.speaks(self(), body, plural);
+      context.promises.onOperatorOutput(self(), body, plural);
       return (await ask(self(), `replace ${plural}`, () => replace(context, copyOf(body)))) as T;
     },
     patch: async <T>(path: string, body: object) => {
       const { plural, name } = parsePath(path);
-      context.promises.speaks(self(), body, plural);
+      context.promises.onOperatorOutput(self(), body, plural);
       if (plural === 'reloadpolicies')
         return (await ask(self(), 'record', () =>
           patchPolicyStatus(context, self(), name ?? '', copyOf(body) as readonly Operation[]),
@@ -75,7 +75,7 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
         const { uid } = object.metadata;
         if ((body?.preconditions?.uid ?? uid) !== uid)
           throw apiError('the uid has changed', 409, 'Conflict');
-        context.promises.removes(self(), plural, name ?? '');
+        context.promises.onObjectDelete(self(), plural, name ?? '');
         put(api, REMOVABLE[plural] ?? 'configmaps', name ?? '', null);
         return true;
       });
@@ -86,18 +86,19 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
 }
 
 /** Queues a write until the story answers it. `run` applies it, even if the response is lost. */
-export function ask<T>(operator: Operator, what: string, run: () => T): Promise<T> {
+export function ask<T>(operator: Operator, description: string, run: () => T): Promise<T> {
   return new Promise((resolve, reject) => {
     const end = (how: Answer) => {
       try {
         const done = how === 'outage' ? null : run();
         if (how === 'ok') resolve(done as T);
-        else reject(new KubeError(`${what}: no answer`, { status: null, reason: 'NoAnswer' }));
+        else
+          reject(new KubeError(`${description}: no answer`, { status: null, reason: 'NoAnswer' }));
       } catch (error) {
         reject(error);
       }
     };
-    operator.calls.push({ what, end });
+    operator.calls.push({ description, end });
   });
 }
 
@@ -130,7 +131,7 @@ function create(context: Context, operator: Operator, plural: string, body: obje
   if (plural === 'reloads') {
     const reload = Reload.parse(made);
     put(api, 'reloads', name, reload);
-    context.promises.created(operator, reload);
+    context.promises.onReloadCreated(operator, reload);
   } else put(api, 'configmaps', name, made as unknown as ConfigMap);
   return made;
 }
@@ -166,8 +167,8 @@ function patchPolicyStatus(
     status: ReloadPolicy.shape.status.parse(status),
   };
   put(api, 'policies', name, written);
-  context.promises.recorded(operator, before, written);
-  operator.wrote = written;
+  context.promises.onStatusWritten(operator, before, written);
+  operator.lastWrittenPolicy = written;
   operator.observed = { ...operator.observed, policy: written };
   return written;
 }
@@ -213,7 +214,7 @@ function patchStatus(
   }
   const after = ReloadRequest.parse(patched);
   put(api, 'requests', name, after);
-  context.promises.answered(operator, before, after);
+  context.promises.onRequestAnswered(operator, before, after);
   return after;
 }
 
@@ -246,9 +247,9 @@ function tableOf({ api }: Context, plural: string): ReadonlyMap<string, object> 
   return new Map();
 }
 
-function assertReadable({ api }: Context, what: string): void {
+function assertReadable({ api }: Context, description: string): void {
   if (!api.readable)
-    throw new KubeError(`${what}: no answer`, { status: null, reason: 'NoAnswer' });
+    throw new KubeError(`${description}: no answer`, { status: null, reason: 'NoAnswer' });
 }
 
 function apiError(message: string, status: number, reason: string): KubeError {

@@ -101,7 +101,7 @@ export function contextOf(
     link: {
       report: (uid) => self().roster.report(uid),
       assign: (uid, assignment, bytes) => {
-        context.promises.assigns(self(), assignment);
+        context.promises.onRevisionAssigned(self(), assignment);
         self().isPublishing = true;
         self().roster.assign(uid, assignment, bytes);
         self().isPublishing = false;
@@ -117,7 +117,7 @@ export function contextOf(
             ? textOfBytes(reading.revision.sources[0]?.files[0]?.bytes)
             : null;
         self().observed = { ...self().observed, text, isGone: reading.kind === 'held' };
-        context.promises.reads(self(), text);
+        context.promises.onSourceRead(self(), text);
         return reading;
       },
     },
@@ -146,7 +146,7 @@ export function contextOf(
         transitions: () => self().epoch,
         since: self().since,
         hasCaughtUp: () => false,
-        isLeading: () => !self().hasNoticed,
+        isLeading: () => !self().hasNoticedLeaseLoss,
         raiseAbove,
       };
     },
@@ -171,17 +171,24 @@ export function contextOf(
 /** A log that passes each line to the promises, which check it for leaked secrets. */
 export function logOf(context: Context, self: () => Operator): Log {
   const say = (fields: object, message: string) =>
-    context.promises.speaks(self(), { ...fields, message }, 'log');
+    context.promises.onOperatorOutput(self(), { ...fields, message }, 'log');
   return { debug: say, info: say, warn: say, error: say };
 }
 
 /** The policy that a reconcile uses: the watch's copy or its own last write, whichever is newer. */
-function newestPolicy({ watches, wrote }: Operator): NonNullable<Operator['wrote']> | null {
+function newestPolicy({
+  watches,
+  lastWrittenPolicy,
+}: Operator): NonNullable<Operator['lastWrittenPolicy']> | null {
   const known = watches.policies.known.get(POLICY);
-  if (known === undefined || wrote === null || wrote.metadata.uid !== known.metadata.uid)
+  if (
+    known === undefined ||
+    lastWrittenPolicy === null ||
+    lastWrittenPolicy.metadata.uid !== known.metadata.uid
+  )
     return known ?? null;
-  return Number(wrote.metadata.resourceVersion) > Number(known.metadata.resourceVersion)
-    ? wrote
+  return Number(lastWrittenPolicy.metadata.resourceVersion) > Number(known.metadata.resourceVersion)
+    ? lastWrittenPolicy
     : known;
 }
 

@@ -7,7 +7,7 @@ import { createSession } from '../../../operator/link/pod-stream.ts';
 import { reconcile } from '../../../operator/runtime/reconcile.ts';
 import { collectRevisions } from '../../../operator/report/history/collect.ts';
 import { type Objects, POLICY, NAMESPACE, type Table } from './api.ts';
-import { gatesOf, type Asking } from './gates.ts';
+import { gatesOf, type PendingMeasurement } from './gates.ts';
 import { never } from './kube.ts';
 import { nothingObserved, type Observed } from './observed.ts';
 import { logOf, RAISE, contextOf } from './operator-context.ts';
@@ -19,7 +19,7 @@ import {
   listAgain,
   nextChange,
   createWatches,
-  type Told,
+  type WatchEvent,
   type Watches,
 } from './watches.ts';
 import type { Context } from './world.ts';
@@ -39,34 +39,34 @@ export type Operator = {
   /** Pending writes, oldest first. */
   readonly calls: Call[];
   /** Measurements under way. */
-  readonly asking: Asking[];
+  readonly pendingMeasurements: PendingMeasurement[];
   /** When another process took the Lease, by the monotonic clock. This one may not have noticed. */
   deposedAt: number | null;
-  hasNoticed: boolean;
+  hasNoticedLeaseLoss: boolean;
   /** Something has changed, so a reconcile is needed. */
-  isTouched: boolean;
+  needsReconcile: boolean;
   /** When the last reconcile asked to run again, by the monotonic clock. */
   wakeAt: number | null;
   /** The end of the backoff after a failed reconcile. */
   notBefore: number;
   /** A reconcile is running. */
-  isPassing: boolean;
+  isReconciling: boolean;
   isCollecting: boolean;
   /** A reconcile is handing an assignment to the roster right now. */
   isPublishing: boolean;
   /** The input of the latest reconcile. Its `policy` is updated by each status write. */
   observed: Observed;
   /** The revisions assigned since the latest reconcile began. */
-  readonly stated: Set<string>;
+  readonly assignedRevisions: Set<string>;
   /**
    * By pod uid: the new content requested since the latest reconcile began, except for rollbacks.
    */
   readonly asked: Map<string, string>;
   /** The policy as of this operator's last status write. */
-  wrote: ReloadPolicy | null;
+  lastWrittenPolicy: ReloadPolicy | null;
 };
 
-export type Call = { readonly what: string; readonly end: (how: Answer) => void };
+export type Call = { readonly description: string; readonly end: (how: Answer) => void };
 /**
  * How a write ends. `outage`: it is not applied. `lost`: it is applied, but the response is lost.
  */
@@ -78,11 +78,11 @@ const BACKOFF_MS = 1_000;
 /** Creates a process that has just taken the Lease. Its watches start up to date. */
 export function createOperator(context: Context, epoch: number): Operator {
   const touch = () => {
-    operator.isTouched = true;
+    operator.needsReconcile = true;
     // As in the real leader: a sidecar may know a higher epoch if the Lease was deleted or
     // restored.
     const seen = roster.outrankedBy();
-    if (seen !== null && !operator.calls.some(({ what }) => what === RAISE))
+    if (seen !== null && !operator.calls.some(({ description }) => description === RAISE))
       operator.context.lead.raiseAbove(seen[0]).catch(touch);
   };
   const self = () => operator;
@@ -99,19 +99,19 @@ export function createOperator(context: Context, epoch: number): Operator {
     gates,
     watches: createWatches(context.api),
     calls: [],
-    asking: [],
+    pendingMeasurements: [],
     deposedAt: null,
-    hasNoticed: false,
-    isTouched: true,
+    hasNoticedLeaseLoss: false,
+    needsReconcile: true,
     wakeAt: null,
     notBefore: 0,
-    isPassing: false,
+    isReconciling: false,
     isCollecting: false,
     isPublishing: false,
     observed: nothingObserved(context.wall()),
-    stated: new Set(),
+    assignedRevisions: new Set(),
     asked: new Map(),
-    wrote: null,
+    lastWrittenPolicy: null,
     context: contextOf(context, self, gates),
   };
   roster.lead(epoch);
@@ -121,10 +121,10 @@ export function createOperator(context: Context, epoch: number): Operator {
 /** Starts a reconcile. It goes on with each answer of the API server. */
 export function reconcileOnce(context: Context, operator: Operator): void {
   if (!isReconcileDue(context, operator)) return;
-  operator.isTouched = false;
-  operator.isPassing = true;
+  operator.needsReconcile = false;
+  operator.isReconciling = true;
   operator.wakeAt = null;
-  context.promises.passes(operator);
+  context.promises.onReconcileStart(operator);
   void reconcile(KEY, operator.context)
     .then((wakeAt) => {
       if (wakeAt !== null)
@@ -132,22 +132,22 @@ export function reconcileOnce(context: Context, operator: Operator): void {
     })
     .catch((error: unknown) => {
       if (!(error instanceof KubeError)) context.failed(error);
-      operator.isTouched = true;
+      operator.needsReconcile = true;
       operator.notBefore = context.time.now() + BACKOFF_MS;
     })
     .finally(() => {
-      operator.isPassing = false;
+      operator.isReconciling = false;
     });
 }
 
 export function isReconcileDue(
   { time }: Context,
-  { isPassing, isTouched, wakeAt, notBefore }: Operator,
+  { isReconciling, needsReconcile, wakeAt, notBefore }: Operator,
 ): boolean {
   return (
-    !isPassing &&
+    !isReconciling &&
     time.now() >= notBefore &&
-    (isTouched || (wakeAt !== null && time.now() >= wakeAt))
+    (needsReconcile || (wakeAt !== null && time.now() >= wakeAt))
   );
 }
 
@@ -194,7 +194,7 @@ export function accept(context: Context, operator: Operator, pod: Pod): void {
     return {
       ...session,
       sendAssign: (assign, since, bytes) => {
-        context.promises.sends(operator, pod, assign);
+        context.promises.onAssignSend(operator, pod, assign);
         return session.sendAssign(assign, since, bytes);
       },
     };
@@ -226,17 +226,22 @@ export function show({ api }: Context, operator: Operator, table: Table, how: st
  * status write, it must not repeat an older version of the policy. In a real cluster that happens
  * only after a restore of etcd, and then the leader has to accept the older status.
  */
-function countRepeatable(api: Context['api'], { watches, wrote }: Operator, table: Table): number {
+function countRepeatable(
+  api: Context['api'],
+  { watches, lastWrittenPolicy }: Operator,
+  table: Table,
+): number {
   const max = 3;
-  if (table !== 'policies' || wrote === null) return max;
+  if (table !== 'policies' || lastWrittenPolicy === null) return max;
   const shown =
-    watches.policies.seen - api.changes.policies.findLastIndex((it) => it.object === wrote);
+    watches.policies.seen -
+    api.changes.policies.findLastIndex((it) => it.object === lastWrittenPolicy);
   return shown < 0 ? max : Math.min(max, shown);
 }
 
 /** Mirrors the real leader's watch handlers. */
-function handleWatchEvent(operator: Operator, { table, before, object }: Told): void {
-  operator.isTouched = true;
+function handleWatchEvent(operator: Operator, { table, before, object }: WatchEvent): void {
+  operator.needsReconcile = true;
   if (table === 'policies')
     forgetDeletedPolicy(
       operator,

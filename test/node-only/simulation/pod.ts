@@ -17,7 +17,7 @@ export type Pod = {
   readonly template: number;
   readonly node: string;
   /** Whether the pod is terminating. A `replaced` pod gets a successor with the same name. */
-  leaves: 'no' | 'for good' | 'replaced';
+  termination: 'no' | 'for good' | 'replaced';
   /** The emptyDir: it lives as long as the pod. */
   readonly disk: Disk;
   readonly app: App;
@@ -57,10 +57,10 @@ export type App = {
   poisoned: boolean;
 };
 
-/** `born` is a serial number, which makes the uid unique. */
+/** `serial` is a serial number, which makes the uid unique. */
 export function aPod(
   name: string,
-  born: number,
+  serial: number,
   bornAt: number,
   managed: boolean,
   template: number,
@@ -77,12 +77,12 @@ export function aPod(
   };
   return {
     name,
-    uid: `${name}-${born}`,
+    uid: `${name}-${serial}`,
     bornAt,
     managed,
     template,
-    node: `node-${1 + (born % 3)}`,
-    leaves: 'no',
+    node: `node-${1 + (serial % 3)}`,
+    termination: 'no',
     disk: { journal: null, inPlace: null, folder: null, staged: 0, assign: null },
     app,
     sidecar: null,
@@ -92,7 +92,16 @@ export function aPod(
 }
 
 /** The pod as the API server shows it. */
-export function kubePod({ name, uid, bornAt, managed, app, template, node, leaves }: Pod): KubePod {
+export function kubePod({
+  name,
+  uid,
+  bornAt,
+  managed,
+  app,
+  template,
+  node,
+  termination,
+}: Pod): KubePod {
   const { alive, startedAt } = app;
   return {
     uid,
@@ -100,7 +109,7 @@ export function kubePod({ name, uid, bornAt, managed, app, template, node, leave
     namespace: NAMESPACE,
     labels: { app: 'web' },
     phase: startedAt === null ? 'Pending' : 'Running',
-    terminating: leaves !== 'no',
+    terminating: termination !== 'no',
     bornAt: toSecond(bornAt),
     unreadySince: app.unreadySince && toSecond(app.unreadySince),
     node,
@@ -127,11 +136,11 @@ function toSecond(at: number): number {
 }
 
 /** Whether the API server's copy of the pod is up to date. */
-export function isAsTold({ app, leaves }: Pod, stored: KubePod | undefined): boolean {
+export function matchesStoredPod({ app, termination }: Pod, stored: KubePod | undefined): boolean {
   const container = stored?.containers[0];
   return (
     container !== undefined &&
-    stored?.terminating === (leaves !== 'no') &&
+    stored?.terminating === (termination !== 'no') &&
     (stored.phase === 'Pending') === (app.startedAt === null) &&
     container.ready === isReady(app) &&
     (container.id !== null) === app.alive &&

@@ -30,7 +30,7 @@ export type Promises = ReturnType<typeof createPromises>;
 export function createPromises(context: () => Context) {
   const judge = createJudge(context);
   return {
-    heardBy: judge.heardBy,
+    receivedAssigns: judge.receivedAssigns,
     ...hooked([
       budgetAndReach(judge),
       recordedFirst(judge),

@@ -77,7 +77,7 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
       const isOrderedByPerson =
         text === candidate && (goesBack || (isPromoted(fleet) && !booted.includes(pod)));
       if (text.startsWith('bad') && !isOrderedByPerson)
-        promise(refusing <= 1, 'a revision that every pod refuses reaches one (I1)', text);
+        promise(refusing <= 1, 'a revision that every pod refuses reaches only one pod (I1)', text);
     }
   };
 }

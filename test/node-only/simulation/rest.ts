@@ -24,14 +24,14 @@ export async function rest(context: Context): Promise<void> {
   context.api.readable = true;
   if (context.old !== null) await happen(context, 'crash old');
   if (context.leader === null) await happen(context, 'elect');
-  context.promises.rests();
+  context.promises.onSettleStart();
   let steps = 0;
   let quietSince = context.time.now();
   let idlePolls = 0;
   let deadlines = 0;
   while (steps < MAX_STEPS) {
     const lines = due(context);
-    const logLengthBefore = context.told.length;
+    const logLengthBefore = context.log.length;
     for (const line of lines) {
       await happen(context, line);
       if (context.failure !== null) return;
@@ -39,10 +39,10 @@ export async function rest(context: Context): Promise<void> {
     steps += lines.length;
     if (lines.some((line) => !POLLING_LINE.test(line))) idlePolls = 0;
     const hasOnlyReconciled = lines.every((line) => line.startsWith('pass'));
-    const hasLoggedEffects = context.told.length > logLengthBefore + lines.length;
+    const hasLoggedEffects = context.log.length > logLengthBefore + lines.length;
     if (!hasOnlyReconciled || hasLoggedEffects) quietSince = context.time.now();
     if (due(context).length > 0) continue;
-    context.promises.waits();
+    context.promises.onIdle();
     const next = nextDue(context);
     // A clock that was set back delays a deadline, so a timer that is due soon is still awaited.
     const isQuiet =
@@ -51,7 +51,7 @@ export async function rest(context: Context): Promise<void> {
     const isStill = isQuiet || idlePolls++ > MAX_IDLE_POLLS;
     const deadlineMs = activeDeadlineMs(context) ?? windowOpensIn(context);
     if (isStill && (deadlineMs === null || deadlines === MAX_DEADLINES))
-      return context.promises.atRest();
+      return context.promises.onSettled();
     if (isStill) {
       deadlines++;
       idlePolls = 0;
@@ -62,7 +62,7 @@ export async function rest(context: Context): Promise<void> {
     );
     steps++;
   }
-  context.promises.restless(due(context));
+  context.promises.onSettleTimeout(due(context));
 }
 
 /** Kills the leader and all containers of a fleet at rest. Checks I12 once the pods have settled. */
@@ -71,12 +71,12 @@ export async function restartWithoutOperator(context: Context): Promise<void> {
   for (const line of ['crash leader', ...kills]) await happen(context, line);
   const lastStep = context.steps + MAX_STEPS;
   while (context.failure === null) {
-    if (context.steps > lastStep) return context.promises.restless(due(context));
+    if (context.steps > lastStep) return context.promises.onSettleTimeout(due(context));
     const lines = due(context);
     for (const line of lines) await happen(context, line);
     if (lines.length > 0) continue;
     const next = nextDue(context);
-    if (next === null) return context.promises.alone();
+    if (next === null) return context.promises.onSettledWithoutOperator();
     await happen(context, `tick ${next - context.time.now()}`);
   }
 }

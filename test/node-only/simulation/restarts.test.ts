@@ -330,7 +330,10 @@ function installPodChecks(
     // If no pod has ever been Ready, an edit goes to all at once.
     hasSkippedWaves ||= progress.noWaves === 'NeverReady';
     if (!faults.hasWebhookFailed && !hasSkippedWaves)
-      assertPromise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
+      assertPromise(
+        Math.max(0, ...bad) <= 1,
+        'a revision that every pod refuses reaches only one pod (I1)',
+      );
     const startedWith = fleet.pods.flatMap(({ uid, terminating }) =>
       terminating ? [] : [fleet.startedWith.get(uid) ?? ''],
     );
@@ -340,10 +343,7 @@ function installPodChecks(
     );
     if (!faults.isDisturbed) {
       const max = Math.max(0, ...Object.values(byBadSecret).map((pods = []) => pods.length));
-      assertPromise(
-        max <= 1,
-        'each time a machine renews something to rubbish, this reaches one pod',
-      );
+      assertPromise(max <= 1, 'each broken renewal reaches only one pod');
       const away =
         kind === 'StatefulSet'
           ? 1
@@ -449,9 +449,9 @@ async function checkRecovery(
   );
   assertPromise(
     fleet.countOn(progress?.stable ?? null) === fleet.workload.wanted,
-    'all are on stable (I5)',
+    'all pods are on stable (I5)',
   );
-  assertPromise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
+  assertPromise(fleet.pods.length === fleet.workload.wanted, 'no pod is left behind (I5)');
   // A renewal is judged like an edit, so the last Secret may rightly be refused for these reasons.
   const acceptableReasons = [
     ...(gateResult === 'fail' ? ['GateFailed'] : []),
@@ -465,7 +465,7 @@ async function checkRecovery(
   const refusals = findRefusalsOfLastSecret(fleet);
   assertPromise(
     haveAllLastSecret(fleet) || refusals.some((reason) => acceptableReasons.includes(reason)),
-    'all started with what was renewed last',
+    'all pods started with the latest renewal',
     refusals.join(),
   );
   const logLength = fleet.told.length;
@@ -481,7 +481,10 @@ async function checkRecovery(
     900 * sizeFactor(fleet),
     () => fleet.progress?.outcome !== null && hasReachedAll(),
   );
-  assertPromise(hasReachedAll(), 'in a calm fleet a good edit reaches all, with the last Secret');
+  assertPromise(
+    hasReachedAll(),
+    'without disturbances, a good edit reaches all pods, with the latest Secret',
+  );
 }
 
 function haveAllLastSecret({ pods, startedWith, secret }: Fleet): boolean {

@@ -39,7 +39,7 @@ export async function shrink(story: Story, limitMs: number): Promise<Story> {
 
 /** Replays `lines`. Returns null unless they break the same promise as `story`. */
 async function reproduce(story: Story, lines: readonly string[]): Promise<Story | null> {
-  const replayed = await retell(lines, !story.isBrokenBefore);
+  const replayed = await retell(lines, !story.isEpilogueSkipped);
   return brokenPromise(replayed) === brokenPromise(story) ? replayed : null;
 }
 

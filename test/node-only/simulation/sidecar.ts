@@ -27,7 +27,7 @@ export type Sidecar = {
     answer: ReturnType<typeof tell> | null;
   } | null;
   /** `dies after record`: the sidecar is killed right after the next write of its journal. */
-  fate: 'lives' | 'dies after record' | 'dead';
+  lifecycle: 'lives' | 'dies after record' | 'dead';
 };
 
 export const BOOT_TIMEOUT_MS = 3_000;
@@ -39,19 +39,19 @@ export function startSidecar(context: Context, pod: Pod): void {
     startedAt: now,
     driver: PLACEHOLDER_DRIVER,
     inFlight: null,
-    fate: 'lives',
+    lifecycle: 'lives',
   };
   pod.sidecar = sidecar;
   sidecar.driver = createDriver(resume(journal, now), {
     now: context.time.now,
     write: (updated) => {
-      if (sidecar.fate === 'dead') return;
-      context.promises.wrote(pod, updated);
+      if (sidecar.lifecycle === 'dead') return;
+      context.promises.onJournalWrite(pod, updated);
       pod.disk.journal = JSON.stringify(updated);
-      if (sidecar.fate === 'dies after record') sidecar.fate = 'dead';
+      if (sidecar.lifecycle === 'dies after record') sidecar.lifecycle = 'dead';
     },
     run: (effect) => {
-      if (sidecar.fate === 'dead') return;
+      if (sidecar.lifecycle === 'dead') return;
       switch (effect.do) {
         case 'work':
           sidecar.inFlight = {
@@ -69,7 +69,7 @@ export function startSidecar(context: Context, pod: Pod): void {
           sidecar.inFlight = null;
           return;
         case 'ack':
-          context.promises.acked(pod, effect.ack);
+          context.promises.onAck(pod, effect.ack);
           return sendFrame(pod, effect.ack);
         case 'collect':
           return;
@@ -81,7 +81,7 @@ export function startSidecar(context: Context, pod: Pod): void {
 
 /** Also closes the stream. The operator still receives the frames that were already sent. */
 export function killSidecar(pod: Pod): void {
-  if (pod.sidecar) pod.sidecar.fate = 'dead';
+  if (pod.sidecar) pod.sidecar.lifecycle = 'dead';
   pod.sidecar = null;
   pod.stream?.up.push(null);
   pod.stream = null;
@@ -90,7 +90,7 @@ export function killSidecar(pod: Pod): void {
 export function sayHello(context: Context, pod: Pod): void {
   if (!pod.sidecar) return;
   const frame = buildHello(pod.sidecar.driver.state().journal, context.time.now(), null);
-  context.promises.greets(pod, frame);
+  context.promises.onHello(pod, frame);
   sendFrame(pod, frame);
 }
 
@@ -110,7 +110,7 @@ export function assigned(context: Context, pod: Pod, text: string): void {
   if (frame?.type !== 'assign' || pod.sidecar === null) return;
   const before = pod.disk.journal;
   pod.sidecar.driver.post({ kind: 'assign', assign: frame });
-  context.promises.heard(pod, frame, before);
+  context.promises.onAssignReceived(pod, frame, before);
 }
 
 function loseStream(pod: Pod): void {
@@ -122,7 +122,7 @@ function loseStream(pod: Pod): void {
 function receiveFile(context: Context, pod: Pod, piece: Uint8Array): void {
   const pending = pod.sidecar?.inFlight;
   if (pending?.work.kind !== 'receive') return;
-  context.promises.received(
+  context.promises.onFileReceived(
     pod,
     createHash('sha256').update(piece).digest('hex') === pending.work.missingFiles[0]?.sha256,
   );

@@ -22,7 +22,7 @@ export function simulate(isOurs: (seed: number) => boolean): void {
 async function play(seed: number): Promise<void> {
   const story = await tell(seed, STEPS_PER_SEED);
   if (story.failure === null) return;
-  const { failure, lines, told } = await shrink(story, SHRINK_MS);
+  const { failure, lines, log } = await shrink(story, SHRINK_MS);
   const shortStory = [
     `In short (${lines.length} of ${story.lines.length} lines):`,
     ...lines.map((line) => `  ${line}`),
@@ -31,6 +31,6 @@ async function play(seed: number): Promise<void> {
     failure instanceof Broken ? failure.message : inspect(failure),
     ...(SHRINK_MS > 0 ? shortStory : []),
     'How it ended:',
-    ...told.slice(-PRINTED_LOG_LINES),
+    ...log.slice(-PRINTED_LOG_LINES),
   ]);
 }

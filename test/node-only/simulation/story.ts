@@ -4,7 +4,7 @@
  * Both can finish with the same epilogue, in which the fleet must come to rest and stay there.
  */
 
-import { beginning, luckOf, nextLine } from './chance.ts';
+import { beginning, pickStoryOptions, nextLine } from './chance.ts';
 import { happen } from './happenings.ts';
 import { seeded } from './random.ts';
 import { restartWithoutOperator } from './rest.ts';
@@ -15,24 +15,24 @@ export type Story = {
   /** How many lines were executed, including those that `rest` ran. */
   readonly steps: number;
   /** The log: each executed line, followed by its effects. */
-  readonly told: readonly string[];
+  readonly log: readonly string[];
   /** Null where every promise was kept. */
   readonly failure: unknown;
   /** The epilogue did not run, so any failure comes from `lines` alone. */
-  readonly isBrokenBefore: boolean;
+  readonly isEpilogueSkipped: boolean;
 };
 
 /** Plays random lines for `steps` steps, and then the epilogue. Stops at the first failure. */
 export async function tell(seed: number, steps: number): Promise<Story> {
-  const luck = luckOf(seeded(seed));
+  const options = pickStoryOptions(seeded(seed));
   const context = createContext();
   const lines: string[] = [];
   const play = async (line: string) => {
     lines.push(line);
     await happen(context, line);
   };
-  for (const line of beginning(luck)) if (context.failure === null) await play(line);
-  while (context.failure === null && context.steps < steps) await play(nextLine(context, luck));
+  for (const line of beginning(options)) if (context.failure === null) await play(line);
+  while (context.failure === null && context.steps < steps) await play(nextLine(context, options));
   return { lines, ...(await playEpilogue(context)) };
 }
 
@@ -78,19 +78,22 @@ async function playEpilogue(context: Context): Promise<Omit<Story, 'lines'>> {
     ...LIFT_HOLDS,
     'rest',
   ]);
-  context.promises.isCalm(true);
+  context.promises.onQuietPeriod(true);
   const pods = names.flatMap((pod) => [`kill ${pod} now`, `break ${pod}`]);
   await happenAll(
     context,
     [...HARMLESS_LINES, ...pods].flatMap((line) => [line, 'rest']),
   );
-  context.promises.isCalm(false);
+  context.promises.onQuietPeriod(false);
   if (context.failure === null) await restartWithoutOperator(context);
   return storyOf(context, false);
 }
 
-function storyOf({ steps, told, failure }: Context, isBrokenBefore: boolean): Omit<Story, 'lines'> {
-  return { steps, told, failure, isBrokenBefore };
+function storyOf(
+  { steps, log, failure }: Context,
+  isEpilogueSkipped: boolean,
+): Omit<Story, 'lines'> {
+  return { steps, log, failure, isEpilogueSkipped };
 }
 
 async function happenAll(context: Context, lines: readonly string[]): Promise<void> {

@@ -3,7 +3,7 @@ export type Time = {
   readonly now: () => number;
   /** Sets a timer. Returns the function that cancels it. */
   readonly after: (ms: number, run: () => void) => () => void;
-  readonly pass: (ms: number) => void;
+  readonly advance: (ms: number) => void;
   /** When the next timer is due; null where there is none. */
   readonly next: () => number | null;
 };
@@ -23,7 +23,7 @@ export function createTime(): Time {
       timers.add(timer);
       return () => void timers.delete(timer);
     },
-    pass: (ms) => {
+    advance: (ms) => {
       const end = now + ms;
       for (let timer = earliest(); timer !== null && timer.at <= end; timer = earliest()) {
         timers.delete(timer);

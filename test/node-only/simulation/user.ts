@@ -10,7 +10,7 @@ import { ReloadRequest, type RequestAction } from '../../../crds/reload-request.
 
 /** kubectl apply of the source. */
 export function edit(context: Context, text: Text): void {
-  context.say(text);
+  context.registerText(text);
   writeSource(context, text);
 }
 
@@ -84,7 +84,7 @@ export function wipeStatus(context: Context): void {
     ...rest,
     metadata: { ...policy.metadata, resourceVersion: String(++api.version) },
   });
-  context.promises.wiped();
+  context.promises.onStatusCleared();
 }
 
 const ACTIONS: Readonly<Record<string, RequestAction>> = {
@@ -146,7 +146,7 @@ function createRequest({ api, wall, promises }: Context, name: string, spec: obj
     spec: { policy: POLICY, ...spec },
   });
   put(api, 'requests', name, created);
-  promises.said(created);
+  promises.onRequestCreated(created);
 }
 
 /** Deletes a Reload or a ReloadRequest. */

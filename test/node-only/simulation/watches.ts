@@ -30,7 +30,7 @@ export function copyWatches(watches: Watches): Watches {
 }
 
 /** A watch event. `before` is the cached object, and `object` is null for a deletion. */
-export type Told = {
+export type WatchEvent = {
   readonly table: Table;
   readonly key: string;
   readonly before: Objects[Table] | undefined;
@@ -38,7 +38,7 @@ export type Told = {
 };
 
 /** Applies the next change to the cache, and returns it. Null if the watch is up to date. */
-export function nextChange(api: Api, watches: Watches, table: Table): Told | null {
+export function nextChange(api: Api, watches: Watches, table: Table): WatchEvent | null {
   const watch: Watch<unknown> = watches[table];
   const change = api.changes[table][watch.seen];
   if (change === undefined) return null;
@@ -64,12 +64,12 @@ function withEarlierStarts(
 }
 
 /** Relists after a broken watch. Returns only the net changes: states in between are missed. */
-export function listAgain(api: Api, watches: Watches, table: Table): readonly Told[] {
+export function listAgain(api: Api, watches: Watches, table: Table): readonly WatchEvent[] {
   const watch: Watch<unknown> = watches[table];
   const current: ReadonlyMap<string, Objects[Table]> = api.tables[table];
   const keys = new Set([...watch.known.keys(), ...current.keys()]);
   watch.seen = api.changes[table].length;
-  return [...keys].flatMap((key): Told[] => {
+  return [...keys].flatMap((key): WatchEvent[] => {
     const before = watch.known.get(key) as Objects[Table] | undefined;
     const object = current.get(key) ?? null;
     if (before === object || (before === undefined && object === null)) return [];

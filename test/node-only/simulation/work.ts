@@ -103,7 +103,7 @@ function fire(
 function reloadApp(context: Context, pod: Pod, assign: Assign): ReturnType<typeof tell> {
   const { disk, app, uid } = pod;
   const text = context.textOf(disk.inPlace);
-  context.promises.told(pod, assign, disk.inPlace ?? '');
+  context.promises.onAppReload(pod, assign, disk.inPlace ?? '');
   const answer = tell(app, text, `${uid} ${text} ${assign.attempt}`);
   if (text.startsWith('poison'))
     context.time.after(POISON_MS, () => {

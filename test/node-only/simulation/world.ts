@@ -28,14 +28,14 @@ export type Context = {
   /** How often the Lease has changed its holder. */
   transitions: number;
   /** How many pods were created. It gives a new uid to a pod that reuses a name. */
-  born: number;
+  podsCreated: number;
   /** The template that the Deployment makes new pods of. */
   template: number;
   readonly promises: Promises;
   /** How many lines of the story were executed. */
   steps: number;
   /** The log that a failure prints: each executed line, followed by its effects. */
-  readonly told: string[];
+  readonly log: string[];
   /** The first error that was passed to `failed`, or null. */
   failure: unknown;
   readonly failed: (error: unknown) => void;
@@ -47,7 +47,7 @@ export type Context = {
   /** The name of the revision's immutable copy. */
   readonly objectOf: (revision: string | undefined) => string | null;
   /** Registers a text of the source, so that the four lookups above know it. */
-  readonly say: (text: Text) => void;
+  readonly registerText: (text: Text) => void;
 };
 
 const START = Date.parse('2026-11-24T12:00:00Z');
@@ -67,11 +67,11 @@ export function createContext(): Context {
     leader: null,
     old: null,
     transitions: 0,
-    born: 0,
+    podsCreated: 0,
     template: 1,
     promises: createPromises(() => context),
     steps: 0,
-    told: [],
+    log: [],
     failure: null,
     failed: (error) => {
       context.failure ??= error;
@@ -87,7 +87,7 @@ export function createContext(): Context {
       const digest = revisions.get(revision ?? '')?.sources[0]?.digest;
       return digest == null ? null : keptName(SOURCE, digest);
     },
-    say: (text) => {
+    registerText: (text) => {
       const revision = revisionFor(text);
       texts.set(revision.content, text);
       revisions.set(revision.name, revision);

@@ -23,22 +23,22 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
     reason: string | undefined,
   ) => `${reload} ${action} ${wave} ${reason}`;
   return {
-    said: ({ spec: { rollout, action, wave, reason } }) =>
+    onRequestCreated: ({ spec: { rollout, action, wave, reason } }) =>
       void requested.add(actionKey(`web-${rollout}`, action.toLowerCase(), wave, reason)),
-    answered: (_, request) => {
+    onRequestAnswered: (_, request) => {
       handled.add(requestId(request));
       answered.add(requestId(request));
     },
     // Without the status, only its answer shows that a request was handled.
-    wiped: () => {
+    onStatusCleared: () => {
       handled = new Set(answered);
     },
-    recorded: (_, { status: before = {} }, { status: after = {} }) => {
+    onStatusWritten: (_, { status: before = {} }, { status: after = {} }) => {
       if (after.rollout !== before.rollout) return;
       const newActions = rememberedIn(after).actions.filter(
         (it) => !rememberedIn(before).actions.some((last) => isDeepStrictEqual(it, last)),
       );
-      check('a pass hears at most one verb', newActions.length <= 1, () =>
+      check('a reconcile acknowledges at most one action', newActions.length <= 1, () =>
         JSON.stringify(newActions),
       );
       for (const it of newActions) checkAction(it, before, after);
@@ -51,7 +51,7 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
     after: ReloadPolicyStatus,
   ): void {
     check(
-      'what is heard was said',
+      'every acknowledged action was requested',
       requested.has(
         actionKey(`web-${after.rollout}`, verb, wave ?? undefined, reason ?? undefined),
       ),
@@ -80,7 +80,7 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
         );
       case 'promote':
         return check(
-          'promote forgives, and opens nothing at once',
+          'promote forgives failures, and opens no wave in the same reconcile',
           changed.every((it) => ['failed', 'forgiven', 'progressedAt'].includes(it)),
           () => changed.join(', '),
         );

@@ -11,7 +11,7 @@ import type { Judge } from './judge.ts';
 export function attempts(judge: Judge): Partial<Hooks> {
   const { check, note, textOf } = judge;
   return {
-    sends: (operator, pod, assign) => {
+    onAssignSend: (operator, pod, assign) => {
       note(`${pod.name} <- ${textOf(assign.content)} (${assign.attempt})`);
       const frame = frameOf(judge, operator, pod, assign);
       if (frame === null || !frame.isNew) return;
@@ -22,7 +22,7 @@ export function attempts(judge: Judge): Partial<Hooks> {
         isInFlight ||
         (assign.attempt.startsWith(series) && /^[0-9]+$/.test(assign.attempt.slice(series.length)));
       check(
-        'a try is named for its rollout, and one on the way back for that',
+        'an attempt is named after its rollout or rollback',
         isNamedCorrectly,
         () => `${assign.attempt} in ${series}`,
       );

@@ -28,11 +28,11 @@ export type Frame = {
   /** The pod's report as the latest reconcile observed it. */
   readonly before: Report | undefined;
   /** The frame starts an attempt, and does not merely repeat one. */
-  readonly isAsk: boolean;
-  /** `isAsk`, for content that the pod does not hold yet: see `holds`. */
+  readonly startsAttempt: boolean;
+  /** `startsAttempt`, for content that the pod does not hold yet: see `holds`. */
   readonly isNew: boolean;
-  /** `isAsk`, for a retry of content that the pod has refused. */
-  readonly isAgain: boolean;
+  /** `startsAttempt`, for a retry of content that the pod has refused. */
+  readonly isRetry: boolean;
   /** The pod moves to the candidate, or catches up with stable. It is not being rolled back. */
   readonly isForward: boolean;
   /**
@@ -59,16 +59,16 @@ export function frameOf(
   const seen = observed.pods.find(({ uid }) => uid === pod.uid);
   const isRescued =
     assign.revision !== status.candidateRevision && hasFailedOnEdit(seen, before, status);
-  const isAsk = afterAssign(report, assign, 0).asked !== report.asked;
+  const startsAttempt = afterAssign(report, assign, 0).asked !== report.asked;
   return {
     policy,
     status,
     report,
     before,
-    isAsk,
-    isNew: isAsk && !holds(report, assign.content, status),
-    isAgain:
-      isAsk &&
+    startsAttempt,
+    isNew: startsAttempt && !holds(report, assign.content, status),
+    isRetry:
+      startsAttempt &&
       before?.asked === null &&
       before.refused?.content === assign.content &&
       before.refused.attempt !== assign.attempt,
@@ -77,8 +77,13 @@ export function frameOf(
   };
 }
 
-export function isLate({ deposedAt, isPublishing, isPassing, isTouched }: Operator): boolean {
-  return deposedAt !== null || (!isPublishing && (isPassing || isTouched));
+export function isLate({
+  deposedAt,
+  isPublishing,
+  isReconciling,
+  needsReconcile,
+}: Operator): boolean {
+  return deposedAt !== null || (!isPublishing && (isReconciling || needsReconcile));
 }
 
 function isForward(
@@ -89,7 +94,7 @@ function isForward(
 ): boolean {
   if (revision === status.candidateRevision) return true;
   // A pod that is still booting starts on stable, which is not a move forward.
-  return before !== undefined && before.booted && !isCalledBack(before, status, revisionOf);
+  return before !== undefined && before.booted && !isRollingBack(before, status, revisionOf);
 }
 
 /**
@@ -113,7 +118,7 @@ function hasFailedOnEdit(
  * Whether the app is being reloaded with the assigned content, and not rolled back. For an app that
  * watches its files, the swap is the reload.
  */
-export function isToldForward({ sidecar }: Pod): boolean {
+export function isReloadingForward({ sidecar }: Pod): boolean {
   const step = sidecar?.driver.state().journal.try?.step;
   return step === 'fire' || step === 'swap';
 }
@@ -123,7 +128,7 @@ export function isToldForward({ sidecar }: Pod): boolean {
  * the pod is mid-attempt, or runs unknown, failed or abandoned content. A pod on an earlier stable
  * revision is only catching up.
  */
-export function isCalledBack(
+export function isRollingBack(
   { asked, running }: Report,
   status: ReloadPolicyStatus,
   revisionOf: Judge['revisionOf'],

@@ -14,79 +14,83 @@ import type { ReloadRequest } from '../../../../crds/reload-request.ts';
 export type Hooks = {
   // Operators.
   /** A reconcile begins. */
-  readonly passes: (operator: Operator) => void;
+  readonly onReconcileStart: (operator: Operator) => void;
   /** A reconcile has read the source. */
-  readonly reads: (operator: Operator, text: string | null) => void;
+  readonly onSourceRead: (operator: Operator, text: string | null) => void;
   /** A reconcile assigns a revision to one pod. */
-  readonly assigns: (operator: Operator, assignment: Assignment) => void;
+  readonly onRevisionAssigned: (operator: Operator, assignment: Assignment) => void;
   /** A frame is about to leave for a pod. */
-  readonly sends: (operator: Operator, pod: Pod, assign: Assign) => void;
+  readonly onAssignSend: (operator: Operator, pod: Pod, assign: Assign) => void;
   /** The operator writes an object or a log line. `where` is the resource's plural, or `log`. */
-  readonly speaks: (operator: Operator, words: object, where: string) => void;
+  readonly onOperatorOutput: (operator: Operator, output: object, where: string) => void;
   // The API server.
   /** The policy's status was written. */
-  readonly recorded: (operator: Operator, before: ReloadPolicy, after: ReloadPolicy) => void;
-  readonly created: (operator: Operator, reload: Reload) => void;
+  readonly onStatusWritten: (operator: Operator, before: ReloadPolicy, after: ReloadPolicy) => void;
+  readonly onReloadCreated: (operator: Operator, reload: Reload) => void;
   /** A ReloadRequest's status was written. */
-  readonly answered: (operator: Operator, before: ReloadRequest, after: ReloadRequest) => void;
-  readonly removes: (operator: Operator, plural: string, name: string) => void;
+  readonly onRequestAnswered: (
+    operator: Operator,
+    before: ReloadRequest,
+    after: ReloadRequest,
+  ) => void;
+  readonly onObjectDelete: (operator: Operator, plural: string, name: string) => void;
   /** A user has requested an action. */
-  readonly said: (request: ReloadRequest) => void;
+  readonly onRequestCreated: (request: ReloadRequest) => void;
   /** The policy's status was taken away. */
-  readonly wiped: () => void;
+  readonly onStatusCleared: () => void;
   // Sidecars.
   /** The sidecar is writing its journal. `pod.disk` still has the previous one. */
-  readonly wrote: (pod: Pod, journal: Journal) => void;
+  readonly onJournalWrite: (pod: Pod, journal: Journal) => void;
   /** The sidecar has handled an assignment frame. */
-  readonly heard: (pod: Pod, assign: Assign, journalBefore: string | null) => void;
+  readonly onAssignReceived: (pod: Pod, assign: Assign, journalBefore: string | null) => void;
   /** A file has arrived. `isRight`: it has the expected digest. */
-  readonly received: (pod: Pod, isRight: boolean) => void;
-  readonly greets: (pod: Pod, hello: Hello) => void;
-  readonly acked: (pod: Pod, ack: Ack) => void;
+  readonly onFileReceived: (pod: Pod, isRight: boolean) => void;
+  readonly onHello: (pod: Pod, hello: Hello) => void;
+  readonly onAck: (pod: Pod, ack: Ack) => void;
   /**
    * The app is told to reload: by its handle, or by the swap if it watches its files. After a
    * refusal this happens once more, for the previous files. `inPlace` is the digest of the files.
    */
-  readonly told: (pod: Pod, assign: Assign, inPlace: string) => void;
+  readonly onAppReload: (pod: Pod, assign: Assign, inPlace: string) => void;
   // The simulation as a whole.
   /** Disturbances stop, and the system begins to settle. */
-  readonly rests: () => void;
+  readonly onSettleStart: () => void;
   /** While settling: nothing can happen until the clock advances. */
-  readonly waits: () => void;
+  readonly onIdle: () => void;
   /** The system has settled. */
-  readonly atRest: () => void;
+  readonly onSettled: () => void;
   /** The system did not settle within the step limit. */
-  readonly restless: (due: readonly string[]) => void;
+  readonly onSettleTimeout: (due: readonly string[]) => void;
   /** A period begins or ends in which no app should be reloaded. */
-  readonly isCalm: (begins: boolean) => void;
+  readonly onQuietPeriod: (begins: boolean) => void;
   /** The pods are running without an operator. */
-  readonly alone: () => void;
+  readonly onSettledWithoutOperator: () => void;
 };
 
 const NAMES: readonly (keyof Hooks)[] = [
-  'passes',
-  'reads',
-  'assigns',
-  'sends',
-  'speaks',
-  'recorded',
-  'created',
-  'answered',
-  'removes',
-  'said',
-  'wiped',
-  'wrote',
-  'heard',
-  'received',
-  'greets',
-  'acked',
-  'told',
-  'rests',
-  'waits',
-  'atRest',
-  'restless',
-  'isCalm',
-  'alone',
+  'onReconcileStart',
+  'onSourceRead',
+  'onRevisionAssigned',
+  'onAssignSend',
+  'onOperatorOutput',
+  'onStatusWritten',
+  'onReloadCreated',
+  'onRequestAnswered',
+  'onObjectDelete',
+  'onRequestCreated',
+  'onStatusCleared',
+  'onJournalWrite',
+  'onAssignReceived',
+  'onFileReceived',
+  'onHello',
+  'onAck',
+  'onAppReload',
+  'onSettleStart',
+  'onIdle',
+  'onSettled',
+  'onSettleTimeout',
+  'onQuietPeriod',
+  'onSettledWithoutOperator',
 ];
 
 /** Returns hooks that forward each event to all promises that listen to it. */

@@ -18,17 +18,17 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
   const { check } = judge;
   return {
     // A reconcile begins, so the operator has assigned nothing yet.
-    passes: ({ stated, asked }) => {
-      stated.clear();
+    onReconcileStart: ({ assignedRevisions, asked }) => {
+      assignedRevisions.clear();
       asked.clear();
     },
-    sends: (operator, pod, assign) => {
+    onAssignSend: (operator, pod, assign) => {
       const frame = frameOf(judge, operator, pod, assign);
       // Pods that the same reconcile rolls back are not counted.
-      if (frame === null || !frame.isForward || !frame.isAsk || frame.isLate) return;
+      if (frame === null || !frame.isForward || !frame.startsAttempt || frame.isLate) return;
       if (frame.isNew && assign.revision === frame.status.candidateRevision)
         checkReach(operator, pod, assign, frame);
-      if (frame.isNew || frame.isAgain) {
+      if (frame.isNew || frame.isRetry) {
         checkStartupTime(operator, pod, assign, frame);
         checkBudget(operator, pod, frame);
       }
@@ -66,13 +66,13 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
   }
 
   function checkStartupTime(operator: Operator, pod: Pod, assign: Assign, frame: Frame): void {
-    const { policy, status, isAgain } = frame;
+    const { policy, status, isRetry } = frame;
     const { pods, at } = operator.observed;
     const observedPod = pods.find(({ uid }) => uid === pod.uid);
     const startedAt = Math.min(...(observedPod?.containers ?? []).flatMap(({ starts }) => starts));
     check(
-      'nobody is asked before its app has had time to start (I1)',
-      isAgain ||
+      'no pod is assigned the candidate before its app has had time to start (I1)',
+      isRetry ||
         observedPod === undefined ||
         rememberedIn(status).unhealthy.includes(pod.name) ||
         isAllReady(observedPod) ||

@@ -21,7 +21,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
   const { broken, check, textOf, contentOf } = judge;
   const stables = new Set<string | undefined>();
   return {
-    sends: (operator, pod, assign) => {
+    onAssignSend: (operator, pod, assign) => {
       const frame = frameOf(judge, operator, pod, assign);
       if (frame === null)
         return check(
@@ -37,13 +37,13 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
         () => `${pod.name} is newly assigned ${assign.revision}, which status does not name`,
       );
     },
-    recorded: (operator, { status: before = {} }, { status: after = {} }) => {
+    onStatusWritten: (operator, { status: before = {} }, { status: after = {} }) => {
       const isNewRollout = after.rollout !== before.rollout;
       const opened = isNewRollout ? 0 : (before.waves?.length ?? 0);
       const isOpening = (after.waves?.length ?? 0) > opened;
       const isSuccess = after.outcome === 'Succeeded' && before.outcome !== 'Succeeded';
       check(
-        'a pass opens at most one wave',
+        'a reconcile opens at most one wave',
         (after.waves?.length ?? 0) <= opened + 1,
         () => `${opened} were open, and now ${after.waves?.length}`,
       );
@@ -54,7 +54,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       stables.add(after.stableRevision);
       if (isOpening && isGoingBack(after))
         check(
-          'only what was stable goes without waves (I18)',
+          'only a previously stable revision skips waves (I18)',
           stables.has(after.candidateRevision),
           () => `${after.message}`,
         );
@@ -90,7 +90,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       () => `wave ${opened + 1} opened`,
     );
     check(
-      'who approved is recorded',
+      'the approver is recorded',
       (waves.at(-1)?.approvedBy !== undefined) === isApproved,
       () => `wave ${opened + 1}: ${waves.at(-1)?.approvedBy}`,
     );
@@ -142,7 +142,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
     const allowed = allowedFailures(maxFailures, live.length) + forgiven;
     const isProved = good.length > 0 || (bad <= forgiven && !isSuccess);
     check(
-      'unknown is not passed (I13)',
+      'a pod in an unknown state does not count as passed (I13)',
       isProved && bad <= allowed,
       () => `${bad} of ${asked.length} are not on it, and ${allowed} may fail`,
     );
@@ -153,7 +153,9 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       () => `${temper} passed wave ${before.wave}`,
     );
     const wrong = isGoingBack(before) ? [] : wrongGates(observed, before);
-    check('a wave opens only when its gates hold (I2)', wrong.length === 0, () => wrong.join('; '));
+    check('a wave opens only after the gates have passed (I2)', wrong.length === 0, () =>
+      wrong.join('; '),
+    );
   }
 }
 

@@ -7,10 +7,10 @@ import { compareEpochs } from '../../../../lib/protocol/protocol.ts';
  * I3 in docs/design/promises.md: a sidecar never applies an assignment with a lower epoch than one
  * that it has seen. Nor does an older leader overwrite the status of a newer one.
  */
-export function epochsRise({ check, heardBy }: Judge): Partial<Hooks> {
+export function epochsRise({ check, receivedAssigns }: Judge): Partial<Hooks> {
   return {
     // The sidecar is about to write its journal. The disk still has the previous one.
-    wrote: (pod, { epoch }) => {
+    onJournalWrite: (pod, { epoch }) => {
       const before =
         pod.disk.journal === null ? null : (JSON.parse(pod.disk.journal) as Journal).epoch;
       check(
@@ -20,10 +20,10 @@ export function epochsRise({ check, heardBy }: Judge): Partial<Hooks> {
       );
     },
     // The sidecar has handled an assignment. `journal` is the journal from before that.
-    heard: (pod, assign, journal) => {
+    onAssignReceived: (pod, assign, journal) => {
       const { epoch, revision } = assign;
       // Keep recent assignments, so that the simulation can deliver them again as stale duplicates.
-      const frames = heardBy(pod);
+      const frames = receivedAssigns(pod);
       frames.push(assign);
       if (frames.length > 20) frames.shift();
       const seen = journal === null ? null : (JSON.parse(journal) as Journal).epoch;
@@ -31,10 +31,10 @@ export function epochsRise({ check, heardBy }: Judge): Partial<Hooks> {
       check(
         'a lower epoch is never applied (I3)',
         pod.disk.journal === journal,
-        () => `${pod.name} saw ${seen?.join('.')}, and heeds ${revision} of ${epoch.join('.')}`,
+        () => `${pod.name} saw ${seen?.join('.')}, and applies ${revision} of ${epoch.join('.')}`,
       );
     },
-    recorded: (_, { status: before }, { status: after }) =>
+    onStatusWritten: (_, { status: before }, { status: after }) =>
       check(
         'a lower epoch never overwrites a higher one (I3)',
         (after?.memory?.epoch ?? 0) >= (before?.memory?.epoch ?? 0),

@@ -1,4 +1,4 @@
-import { isToldForward } from './facts.ts';
+import { isReloadingForward } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -9,25 +9,25 @@ import type { Judge } from './judge.ts';
  */
 export function filesAreWhole({ check, textOf }: Judge): Partial<Hooks> {
   return {
-    received: (pod, isRight) =>
+    onFileReceived: (pod, isRight) =>
       check(
-        'a file is never taken for another (I4)',
+        'a received file has the expected digest (I4)',
         isRight,
-        () => `${pod.name} was sent other bytes than it wants`,
+        () => `${pod.name} received unexpected bytes`,
       ),
     // The app is told to reload. `inPlace` is the digest of the files that it sees.
-    told: (pod, { content }, inPlace) => {
-      const isForward = isToldForward(pod);
+    onAppReload: (pod, { content }, inPlace) => {
+      const isForward = isReloadingForward(pod);
       check(
-        'the files in place are those that the app is told of (I4)',
+        'the assigned files are in place when the app reloads (I4)',
         !isForward || inPlace === content,
         () => `${pod.name} has ${textOf(inPlace)}`,
       );
     },
-    acked: (pod, { outcome, content, revision }) => {
+    onAck: (pod, { outcome, content, revision }) => {
       if (outcome.kind === 'applied')
         check(
-          'a sidecar says applied only of what is in place (I4)',
+          'a sidecar acks Applied only for files that are in place (I4)',
           pod.disk.inPlace === content,
           () => `${pod.name} and ${revision}`,
         );

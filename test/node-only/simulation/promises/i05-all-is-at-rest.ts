@@ -18,18 +18,18 @@ export function allIsAtRest({
   contentOf,
 }: Judge): Partial<Hooks> {
   return {
-    restless: (lines) =>
+    onSettleTimeout: (lines) =>
       broken(
-        'when nothing happens any more, all comes to rest (I5)',
+        'the system settles after disturbances stop (I5)',
         `still due: ${lines.slice(0, 5).join('; ')}`,
       ),
-    atRest: () => {
+    onSettled: () => {
       const context = contextOf();
       const policy = policyIn(context.api);
       if (policy === undefined) return;
       const { status } = policy;
       if (status?.rollout === undefined)
-        return broken('what stands is recorded (I5)', 'nothing was ever recorded');
+        return broken('the settled state is recorded (I5)', 'nothing was ever recorded');
       const text = sourceText(context.api);
       const quarantined = (status.quarantined ?? []).map(({ revision }) => revision);
       const known = [
@@ -47,7 +47,7 @@ export function allIsAtRest({
       const isAnswered =
         text === null || isInStatus(revisionFor(text).name) || waitsForPerson(status);
       check(
-        'every edit is answered (I5)',
+        'the status accounts for the latest edit (I5)',
         isAnswered,
         () => `the source says ${text}; ${status.phase}: ${status.message}`,
       );
@@ -91,10 +91,10 @@ export function allIsAtRest({
     check(
       'a reason is stated (I5)',
       !hasOtherContent || phase !== 'Healthy',
-      () => `${name} is elsewhere, and the policy is Healthy: ${message}`,
+      () => `${name} has other content, and the policy is Healthy: ${message}`,
     );
     check(
-      'no try is left open (I5)',
+      'no attempt is left open (I5)',
       journal.try === null,
       () => `${name} is at ${journal.try?.step}`,
     );
@@ -107,7 +107,7 @@ export function allIsAtRest({
     // `elder` is an older policy that claims the same pods: see `rival` in user.ts.
     const hasRivalPolicy = contextOf().api.tables.policies.has('elder');
     check(
-      'the leader waits for nobody who has answered (I5)',
+      'the leader does not wait for a pod that has answered (I5)',
       hasRivalPolicy || report === undefined || report.asked === null,
       () => `for ${name}, at ${report?.asked?.attempt}`,
     );

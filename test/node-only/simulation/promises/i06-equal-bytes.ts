@@ -1,4 +1,4 @@
-import { isToldForward } from './facts.ts';
+import { isReloadingForward } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -10,15 +10,15 @@ export function equalBytes({ check, textOf }: Judge): Partial<Hooks> {
   /** By pod uid: the content that was last acked as applied, unless the app has reloaded since. */
   const appliedContent = new Map<string, string>();
   return {
-    acked: ({ uid }, { outcome, content }) => {
+    onAck: ({ uid }, { outcome, content }) => {
       if (outcome.kind === 'applied') appliedContent.set(uid, content);
     },
     // The app is told to reload. `inPlace` is the digest of the files that it sees.
-    told: (pod, _, inPlace) => {
+    onAppReload: (pod, _, inPlace) => {
       const journal = pod.sidecar?.driver.state().journal;
       const hasEqualBytes = appliedContent.get(pod.uid) === inPlace;
       // After a failed or interrupted reload, the sidecar cannot know what the app has loaded.
-      const mayRunOtherContent = !isToldForward(pod) || journal?.unsure;
+      const mayRunOtherContent = !isReloadingForward(pod) || journal?.unsure;
       check(
         'equal bytes cause no signal (I6)',
         !hasEqualBytes || Boolean(mayRunOtherContent),

@@ -16,20 +16,20 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
     return object === null || context().api.tables.configmaps.has(object);
   };
   return {
-    assigns: (operator, { revision }) => {
+    onRevisionAssigned: (operator, { revision }) => {
       check(
-        'what is assigned is kept as an object (I8)',
+        'an assigned revision is stored as an object (I8)',
         isKept(revision),
         () => `${revision} is not kept`,
       );
-      operator.stated.add(revision);
+      operator.assignedRevisions.add(revision);
       check(
-        'at most two revisions are alive (I8)',
-        operator.stated.size <= 2,
-        () => `one pass assigns ${[...operator.stated].join(', ')}`,
+        'a reconcile assigns at most two revisions (I8)',
+        operator.assignedRevisions.size <= 2,
+        () => `one reconcile assigns ${[...operator.assignedRevisions].join(', ')}`,
       );
     },
-    recorded: (_operator, _before, { status }) => {
+    onStatusWritten: (_operator, _before, { status }) => {
       for (const revision of [status?.stableRevision, status?.candidateRevision])
         check(
           'stable and candidate exist as objects (I8)',
@@ -37,7 +37,7 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
           () => `${revision} is recorded, and not kept`,
         );
     },
-    removes: (_, plural, name) => {
+    onObjectDelete: (_, plural, name) => {
       const { api } = context();
       if (plural === 'reloadrequests') return checkRequestRemoval(name);
       if (plural !== 'configmaps') return checkReloadRemoval(name);
@@ -54,7 +54,7 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
           : [keptName(SOURCE, revisionFor(bootstrapText).sources[0]?.digest ?? '')]),
       ];
       check(
-        'what is referred to is never collected (I8)',
+        'a referenced revision is never deleted (I8)',
         !referenced.includes(name),
         () => `${name} is deleted`,
       );
@@ -64,7 +64,7 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
   function checkRequestRemoval(name: string): void {
     const hasAnswer = context().api.tables.requests.get(name)?.status !== undefined;
     check(
-      'only what has ended is collected (I8)',
+      'only finished Reloads and requests are deleted (I8)',
       hasAnswer,
       () => `request ${name} has no answer`,
     );
@@ -73,7 +73,7 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
   function checkReloadRemoval(name: string): void {
     const reload = context().api.tables.reloads.get(name);
     check(
-      'only what has ended is collected (I8)',
+      'only finished Reloads and requests are deleted (I8)',
       reload?.status?.outcome !== undefined,
       () => `Reload ${name} is deleted, and has not ended`,
     );

@@ -12,13 +12,13 @@ const QUOTED_CHANGE = /ConfigMap web, key app\.conf( [+-]\\"[^"]*")+/g;
  */
 export function secretsStay({ broken }: Judge): Partial<Hooks> {
   return {
-    speaks: (_, output, where) => {
+    onOperatorOutput: (_, output, where) => {
       if (where === 'configmaps') return;
       const text = JSON.stringify(output);
       const withoutRecordDigests =
         where === 'reloads' ? JSON.stringify(output, dropRecordDigests) : text;
       if (text.replaceAll(QUOTED_CHANGE, '').includes(SECRET) || DIGEST.test(withoutRecordDigests))
-        broken('what sources say is in no log, event or status (I9)', `${where}: ${text}`);
+        broken('no log, event or status contains source content (I9)', `${where}: ${text}`);
     },
   };
 }

@@ -14,9 +14,9 @@ import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 export function holdsHold(judge: Judge): Partial<Hooks> {
   const { check } = judge;
   return {
-    sends: (operator, pod, assign) => {
+    onAssignSend: (operator, pod, assign) => {
       const frame = frameOf(judge, operator, pod, assign);
-      if (frame === null || frame.isLate || !frame.isForward || !(frame.isNew || frame.isAgain))
+      if (frame === null || frame.isLate || !frame.isForward || !(frame.isNew || frame.isRetry))
         return;
       const hold = findHold(
         operator.observed,
@@ -24,12 +24,12 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
         assign.revision === frame.status.candidateRevision,
       );
       check(
-        'what is held sends nothing new forward (I10)',
+        'a hold stops further pods from moving forward (I10)',
         hold === null,
         () => `${pod.name} is assigned ${assign.revision}, and ${hold}`,
       );
     },
-    recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
+    onStatusWritten: ({ observed }, { status: before = {} }, { status: after = {} }) => {
       const isNewRollout = after.rollout !== before.rollout;
       const isOpening =
         (after.waves?.length ?? 0) > (isNewRollout ? 0 : (before.waves?.length ?? 0));
@@ -41,7 +41,7 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
       };
       const hold = findHold(observed, { ...after, memory: { progress } }, true);
       check(
-        'what is held opens no wave (I10)',
+        'a held rollout opens no wave (I10)',
         hold === null,
         () => `wave ${after.waves?.length} opens, and ${hold}`,
       );

@@ -1,4 +1,4 @@
-import { isToldForward } from './facts.ts';
+import { isReloadingForward } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -10,12 +10,12 @@ export function oneEffect({ check, note, textOf }: Judge): Partial<Hooks> {
   const effects = new Set<string>();
   return {
     // The app is told to reload. `inPlace` is the digest of the files that it sees.
-    told: (pod, { content, attempt }, inPlace) => {
+    onAppReload: (pod, { content, attempt }, inPlace) => {
       note(`${pod.name} is told of ${textOf(inPlace)} by ${attempt}`);
-      const isForward = isToldForward(pod);
+      const isForward = isReloadingForward(pod);
       const key = `${pod.uid} ${content} ${attempt} ${isForward ? 'forward' : 'back'}`;
       check(
-        'one try has at most one effect (I11)',
+        'one attempt has at most one effect (I11)',
         !effects.has(key),
         () => `${pod.name}, ${textOf(content)}, ${attempt}`,
       );

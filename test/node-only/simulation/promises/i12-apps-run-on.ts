@@ -9,7 +9,7 @@ import type { Judge } from './judge.ts';
 export function appsRunOn({ context: contextOf, check, textOf }: Judge): Partial<Hooks> {
   return {
     // The end of each story kills the operator and all containers, and lets the pods start again.
-    alone: () => {
+    onSettledWithoutOperator: () => {
       for (const { name, app, sidecar, disk, managed } of contextOf().pods.values()) {
         if (!managed || disk.inPlace === null) continue;
         const { good, booted } = sidecar?.driver.state().journal ?? { good: null, booted: false };
@@ -17,12 +17,12 @@ export function appsRunOn({ context: contextOf, check, textOf }: Judge): Partial
         // The kubelet starts the app once the sidecar has booted. Some config crashes the app.
         const canAppStart = booted && boots(text);
         check(
-          'without an operator, pods start on the last good (I12)',
+          'without an operator, pods start on their last good files (I12)',
           good === null || good.content === disk.inPlace,
           () => `${name} has ${text}`,
         );
         check(
-          'without an operator, apps run on (I12)',
+          'without an operator, apps keep running (I12)',
           !canAppStart || (app.alive && app.runs === text),
           () => `${name} runs ${app.runs}, and has ${text}`,
         );

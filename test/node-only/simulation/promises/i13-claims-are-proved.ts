@@ -1,14 +1,14 @@
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import { policyIn } from '../api.ts';
 import type { Operator } from '../operator.ts';
-import { isCalledBack, isLive } from './facts.ts';
+import { isRollingBack, isLive } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
 /**
  * I13 in docs/design/promises.md: a sidecar reports content as applied only if its app runs it, and
  * the status claims no more than the sidecars have reported. For example, Delivered does not count
- * as Confirmed. `said` collects those reports, from each hello (`greets`) and each ack.
+ * as Confirmed. `reportedContent` collects those reports, from each hello (`onHello`) and each ack.
  */
 export function claimsAreProved({
   context: contextOf,
@@ -17,28 +17,30 @@ export function claimsAreProved({
   textOf,
   contentOf,
   revisionOf,
-  said,
+  reportedContent,
 }: Judge): Partial<Hooks> {
   return {
-    greets: ({ uid }, { running }) => {
+    onHello: ({ uid }, { running }) => {
       if (running !== null)
-        said.add(`${uid} ${running.content}`).add(`${uid} ${running.content} ${running.proof}`);
+        reportedContent
+          .add(`${uid} ${running.content}`)
+          .add(`${uid} ${running.content} ${running.proof}`);
     },
-    acked: (pod, { outcome, content, revision }) => {
+    onAck: (pod, { outcome, content, revision }) => {
       note(
         `${pod.name} says of ${textOf(content)}: ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.message}`,
       );
       if (outcome.kind !== 'applied') return;
-      said.add(`${pod.uid} ${content}`).add(`${pod.uid} ${content} ${outcome.proof}`);
+      reportedContent.add(`${pod.uid} ${content}`).add(`${pod.uid} ${content} ${outcome.proof}`);
       const { app } = pod;
       const runs = !app.alive || app.runs === textOf(content);
       check(
-        'a sidecar says applied only of what the app runs (I13)',
+        'a sidecar acks Applied only for content that the app runs (I13)',
         runs,
         () => `${pod.name} runs ${app.runs}, and says ${revision}`,
       );
     },
-    recorded: (operator, { status: before = {} }, { status: after = {} }) => {
+    onStatusWritten: (operator, { status: before = {} }, { status: after = {} }) => {
       checkPodCounts(operator, after);
       if (after.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
         checkReadyCondition(operator, after);
@@ -46,7 +48,7 @@ export function claimsAreProved({
       if (isReturned && before.outcome === undefined && before.candidateRevision === undefined)
         checkRollbackComplete(operator, after);
     },
-    atRest: () => {
+    onSettled: () => {
       const { pods, leader, api } = contextOf();
       if (policyIn(api) === undefined) return;
       for (const { name, uid, app, sidecar, stopped, disk } of pods.values()) {
@@ -54,7 +56,7 @@ export function claimsAreProved({
         if (app.startedAt === null || journal === undefined || stopped) continue;
         const knows = leader?.roster.report(uid)?.running?.content ?? null;
         check(
-          'the leader knows who runs what (I13)',
+          'the leader knows which content each pod runs (I13)',
           knows === (journal.unsure ? null : disk.inPlace),
           () => `of ${name} it knows ${textOf(knows)}`,
         );
@@ -69,7 +71,7 @@ export function claimsAreProved({
     const content = contentOf(candidateRevision ?? stableRevision);
     if (pods === undefined || content === null) return;
     const countReporting = (proof: string) =>
-      observed.pods.filter(({ uid }) => said.has(`${uid} ${content}${proof}`)).length;
+      observed.pods.filter(({ uid }) => reportedContent.has(`${uid} ${content}${proof}`)).length;
     const claim = 'status claims no more than acks prove (I13)';
     check(
       claim,
@@ -96,7 +98,7 @@ export function claimsAreProved({
         (reports.get(pod.uid)?.running?.content ?? stable) !== stable,
     );
     const holds = others.length === 0 && sourceRevision === stableRevision;
-    check('Ready means that all pods run what the sources say (I13)', holds, () =>
+    check('Ready means that all pods run the content of the sources (I13)', holds, () =>
       others.map(({ name }) => name).join(', '),
     );
   }
@@ -119,10 +121,10 @@ export function claimsAreProved({
       // A pod that is still on an earlier stable revision does not count either.
       return (
         report.asked !== null ||
-        (report.running?.content !== stable && isCalledBack(report, status, revisionOf))
+        (report.running?.content !== stable && isRollingBack(report, status, revisionOf))
       );
     });
-    check('rolled back means that all are back (I13)', left.length === 0, () =>
+    check('after a rollback, all reached pods are on stable (I13)', left.length === 0, () =>
       left.map(({ name }) => name).join(', '),
     );
   }

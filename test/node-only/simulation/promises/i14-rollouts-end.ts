@@ -20,18 +20,18 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
     progressedAt = contextOf().time.now();
   };
   return {
-    rests: () => {
+    onSettleStart: () => {
       isResting = true;
       noteProgress();
     },
-    acked: noteProgress,
-    recorded: (_, { status: before = {} }, { status: after = {} }) => {
+    onAck: noteProgress,
+    onStatusWritten: (_, { status: before = {} }, { status: after = {} }) => {
       if (JSON.stringify(progressFields(before)) !== JSON.stringify(progressFields(after)))
         noteProgress();
       // The deadline counts from the end of a hold, such as a closed window.
       if (waitsForPerson(before) && !waitsForPerson(after)) noteProgress();
     },
-    waits: () => {
+    onIdle: () => {
       const { api, time, pods } = contextOf();
       const policy = policyIn(api);
       if (
@@ -50,7 +50,7 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
         () => `nothing for ${sinceMs / 1000} s: ${status.message}`,
       );
     },
-    atRest: () => {
+    onSettled: () => {
       isResting = false;
       const { api, pods } = contextOf();
       const policy = policyIn(api);

@@ -29,9 +29,9 @@ export type Judge = {
   /** The name of the revision, or null for unknown content. */
   readonly revisionOf: (content: string) => string | null;
   /** All content that sidecars have reported, as `UID CONTENT` and `UID CONTENT PROOF`. */
-  readonly said: Set<string>;
+  readonly reportedContent: Set<string>;
   /** The last assignments that the pod's sidecar received. The caller appends to this list. */
-  readonly heardBy: (pod: Pod) => Assign[];
+  readonly receivedAssigns: (pod: Pod) => Assign[];
 };
 
 export function createJudge(context: () => Context): Judge {
@@ -43,12 +43,12 @@ export function createJudge(context: () => Context): Judge {
     check: (promise, holds, fact) => {
       if (!holds) broken(promise, fact());
     },
-    note: (line) => void context().told.push(`  ${line}`),
+    note: (line) => void context().log.push(`  ${line}`),
     textOf: (content) => (content === null ? 'none' : context().textOf(content)),
     contentOf: (revision) => context().contentOf(revision),
     revisionOf: (content) => context().revisionOf(content),
-    said: new Set(),
-    heardBy: ({ uid }) => {
+    reportedContent: new Set(),
+    receivedAssigns: ({ uid }) => {
       const received = frames.get(uid) ?? [];
       frames.set(uid, received);
       return received;

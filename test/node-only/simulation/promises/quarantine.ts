@@ -15,7 +15,7 @@ const MAX_QUARANTINED = 20;
 export function quarantineLasts(judge: Judge): Partial<Hooks> {
   const { check } = judge;
   return {
-    sends: (operator, pod, assign) => {
+    onAssignSend: (operator, pod, assign) => {
       const frame = frameOf(judge, operator, pod, assign);
       if (frame === null || !frame.isNew) return;
       const { quarantined, stableRevision } = frame.status;
@@ -23,12 +23,12 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
         quarantined?.some(({ revision }) => revision === assign.revision) &&
         assign.revision !== stableRevision;
       check(
-        'what failed a gate is newly assigned to nobody',
+        'a quarantined revision is not newly assigned to any pod',
         !hasFailed,
         () => `${pod.name} is assigned ${assign.revision}`,
       );
     },
-    recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
+    onStatusWritten: ({ observed }, { status: before = {} }, { status: after = {} }) => {
       const hasRevision = (list: typeof before.quarantined, revision: string | undefined) =>
         list?.some((it) => it.revision === revision) ?? false;
       const removed = (before.quarantined ?? []).filter(
@@ -43,13 +43,13 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
           (retried?.spec.action === 'Retry' && retried.spec.rollout === rollout),
       );
       check(
-        'quarantine forgets nothing that nobody lifted before it is full',
+        'a revision leaves quarantine only if it is retried or unproved, or the list is full',
         removed.length === lifted.length || after.quarantined?.length === MAX_QUARANTINED,
         () => JSON.stringify(removed),
       );
       const isNew = after.candidateRevision !== undefined && after.rollout !== before.rollout;
       check(
-        'what is in quarantine is never a candidate',
+        'a quarantined revision never becomes the candidate',
         !isNew || !hasRevision(after.quarantined, after.candidateRevision),
         () => `${after.candidateRevision} is a candidate again`,
       );

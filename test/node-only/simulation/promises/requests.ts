@@ -12,8 +12,8 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
   const begun = new Set<string>();
   const refused = new Set<string>();
   return {
-    said: (request) => void created.add(requestName(request)),
-    recorded: (_, { status: before = {} }, { status: after = {} }) => {
+    onRequestCreated: (request) => void created.add(requestName(request)),
+    onStatusWritten: (_, { status: before = {} }, { status: after = {} }) => {
       const { request } = rememberedIn(after);
       if (request === null || after.rollout === before.rollout) return;
       check(
@@ -21,7 +21,11 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
         !begun.has(request),
         () => `${request} begins another one`,
       );
-      check('what begins a rollout was said', created.has(request), () => `${request} was not`);
+      check(
+        'a request that begins a rollout was created by a user',
+        created.has(request),
+        () => `${request} was not`,
+      );
       check(
         'a refused request begins no rollout',
         !refused.has(request),
@@ -29,7 +33,7 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
       );
       begun.add(request);
     },
-    answered: (_, before, after) => {
+    onRequestAnswered: (_, before, after) => {
       if (readAnswer(after)?.refused) refused.add(requestName(after));
       check(
         'a request has one answer',
@@ -37,7 +41,7 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
         () => `${after.metadata.name}: ${JSON.stringify([before.status, after.status])}`,
       );
     },
-    atRest: () => {
+    onSettled: () => {
       const { api } = contextOf();
       const policy = policyIn(api);
       if (policy?.status?.rollout === undefined || sourceText(api) === null) return;

@@ -17,7 +17,7 @@ export function rolloutsAreCounted({
   context,
 }: Judge): Partial<Hooks> {
   return {
-    recorded: ({ observed }, { status: before = {}, spec }, { status: after }) => {
+    onStatusWritten: ({ observed }, { status: before = {}, spec }, { status: after }) => {
       if (after === undefined) return;
       const revisions = `stable ${textOf(contentOf(after.stableRevision))}, candidate ${textOf(contentOf(after.candidateRevision))}`;
       note(
@@ -56,7 +56,7 @@ export function rolloutsAreCounted({
           before.startTime !== undefined &&
           Math.max(0, sinceMs) < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
         check(
-          'rollouts begin minInterval apart, but for a person and the way back',
+          'rollouts begin minInterval apart, except for requests and rollbacks',
           !isWithinMinInterval ||
             rememberedIn(after).request !== null ||
             rememberedIn(after).noWaves === 'GoingBack',
@@ -68,7 +68,7 @@ export function rolloutsAreCounted({
         return;
       const isSuccess = after.outcome === 'Succeeded' && before.outcome !== 'Succeeded';
       check(
-        'stable is what passed its last gate',
+        'only a successful candidate becomes stable',
         isSuccess && after.stableRevision === before.candidateRevision,
         () => `${after.stableRevision}`,
       );
