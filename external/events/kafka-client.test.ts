@@ -50,7 +50,7 @@ test('a partition without a leader does not stop the others, and the listener st
   const listening = listen(address, t.signal);
   await Promise.race([
     listening,
-    until('the other partition is heard', () => offsets.length === 1),
+    until('a message from the other partition is received', () => offsets.length === 1),
   ]);
   isDown = false;
   await assert.rejects(listening, /has a leader again/);
@@ -148,7 +148,7 @@ test('a listener logs in to one broker at a time', async (t) => {
     .open({ address, topic: 'config', mechanism: 'PLAIN' })
     .listen(context)
     .catch(() => {});
-  await until('all brokers are heard', () => offsets.length === 5);
+  await until('messages from all brokers are received', () => offsets.length === 5);
   assert.equal(maxRunning, 1);
 });
 

@@ -1,6 +1,6 @@
 /**
  * Tests the RabbitMQ client against a fake server. `listenWith` replaces some of the server's replies,
- * and listens until the connection ends. It returns the received messages as `heard`, where null
+ * and listens until the connection ends. It returns the messages as `received`, where null
  * means "something may have changed", and the listener's error as `message`.
  */
 
@@ -45,8 +45,8 @@ test('once the queue exists, a listener triggers one poll and receives messages'
     message(''),
     close(CONNECTION_FORCED),
   ]);
-  const { heard, message: reason } = await listenWith(t, { [BASIC_CONSUME]: consuming });
-  assert.deepEqual(heard, [null, '{"a":1}', '']);
+  const { received, message: reason } = await listenWith(t, { [BASIC_CONSUME]: consuming });
+  assert.deepEqual(received, [null, '{"a":1}', '']);
   assert.equal(reason, 'RabbitMQ ended the connection with 320');
 });
 
@@ -77,9 +77,9 @@ test('messages do not pile up while the program is busy: one null stands for the
   // The second report is the first message of the flood.
   const blockOnce = () =>
     void (++reports === 2 && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000));
-  const { heard } = await listenWith(t, { [BASIC_CONSUME]: flood }, blockOnce);
-  assert.ok(heard.length < 5_000, `${heard.length} messages`);
-  assert.ok(heard.filter((text) => text === null).length > 1);
+  const { received } = await listenWith(t, { [BASIC_CONSUME]: flood }, blockOnce);
+  assert.ok(received.length < 5_000, `${received.length} messages`);
+  assert.ok(received.filter((text) => text === null).length > 1);
 });
 
 test('a wrong password is reported', async (t) => {

@@ -113,8 +113,8 @@ export async function aRabbit(t: TestContext, answers: Readonly<Record<string, B
 }
 
 /**
- * Runs the real listener against a fake server until the connection ends. Returns the received
- * messages as `heard`, and the listener's error as `message`.
+ * Runs the real listener against a fake server until the connection ends. Returns the
+ * messages as `received`, and the listener's error as `message`.
  */
 export async function listenWith(
   t: TestContext,
@@ -122,7 +122,7 @@ export async function listenWith(
   onMessage = () => {},
 ) {
   const port = await aRabbit(t, { ...ANSWERS, ...overrides });
-  const heard: (string | null)[] = [];
+  const received: (string | null)[] = [];
   const spec = {
     address: `tcp://127.0.0.1:${port}`,
     vhost: '/',
@@ -131,7 +131,7 @@ export async function listenWith(
   };
   const context = aContext({
     onMessage: (text) => {
-      heard.push(text);
+      received.push(text);
       onMessage();
     },
   });
@@ -142,5 +142,5 @@ export async function listenWith(
       () => 'the end',
       (error: Error) => error.message,
     );
-  return { heard, message };
+  return { received, message };
 }

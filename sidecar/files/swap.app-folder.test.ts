@@ -54,7 +54,7 @@ test('a watch on a single file sees a deletion, as with the kubelet, even if the
     [false, false],
   );
   deleteReplacedFiles(folders);
-  await until('both were heard of', () => gone.every((isGone) => isGone()));
+  await until('both deletions are reported', () => gone.every((isGone) => isGone()));
 });
 
 test('after a restart, a damaged file is restored from the kept copy', (t) => {

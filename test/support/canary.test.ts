@@ -7,7 +7,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { CANARY, hitsIn } from './canary.ts';
-import { processesWhere } from './said.ts';
+import { processesWhere } from './cluster-text.ts';
 
 for (const [how, text] of [
   ['as it is', `{"password":"${CANARY}"}`],

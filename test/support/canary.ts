@@ -21,10 +21,10 @@ const ENCODINGS: readonly string[] = [
 ];
 
 /** A text to search for leaks, and where it came from. */
-export type Said = { readonly where: string; readonly text: string };
+export type SearchText = { readonly where: string; readonly text: string };
 
 /** Returns the places whose text contains the marker. */
-export function hitsIn(texts: readonly Said[]): readonly string[] {
+export function hitsIn(texts: readonly SearchText[]): readonly string[] {
   return texts
     .filter(({ text }) => ENCODINGS.some((encoding) => text.includes(encoding)))
     .map(({ where }) => where);

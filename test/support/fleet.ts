@@ -11,7 +11,7 @@ import { isReady, linesOf, type Pod } from './containers.ts';
 import { kubectl } from './kubectl.ts';
 import type { Operator } from './operator.ts';
 import { podsAreLetIn } from './pods-let-in.ts';
-import { keepLogs } from './said.ts';
+import { keepLogs } from './cluster-text.ts';
 import { stays } from './stays.ts';
 import { until } from './until.ts';
 

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { machine } from './machine.ts';
 
 /** A request that the listener received. */
-export type Heard = {
+export type ReceivedRequest = {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
@@ -17,17 +17,17 @@ export type Heard = {
 export type Listener = {
   readonly url: (path: string) => string;
   /** The requests for this path, oldest first. */
-  readonly heard: (path: string) => readonly Heard[];
+  readonly received: (path: string) => readonly ReceivedRequest[];
   /** With false, the server reads each request and then drops the connection without a response. */
-  readonly answers: (shouldAnswer: boolean) => void;
+  readonly setAnswering: (shouldAnswer: boolean) => void;
   /** Stops listening, so that connections are refused. */
   readonly close: () => void;
   /** Listens again at the same address. */
-  readonly comeBack: () => Promise<void>;
+  readonly reopen: () => Promise<void>;
 };
 
 export async function createListener(answer = '{}'): Promise<Listener> {
-  const heard: Heard[] = [];
+  const received: ReceivedRequest[] = [];
   let isAnswering = true;
   const server = createServer(({ url: path = '', headers: sent, socket }, response) => {
     const headers = Object.fromEntries(
@@ -36,7 +36,7 @@ export async function createListener(answer = '{}'): Promise<Listener> {
     // An aborted request is not recorded.
     void text(response.req).then(
       (body) => {
-        heard.push({ path, headers, body, isAnswered: isAnswering });
+        received.push({ path, headers, body, isAnswered: isAnswering });
         if (isAnswering) response.end(answer);
         else socket.destroy();
       },
@@ -49,12 +49,12 @@ export async function createListener(answer = '{}'): Promise<Listener> {
   const { port } = server.address() as AddressInfo;
   return {
     url: (path) => `http://${host}:${port}${path}`,
-    heard: (path) => heard.filter((each) => each.path === path),
-    answers: (shouldAnswer) => void (isAnswering = shouldAnswer),
+    received: (path) => received.filter((each) => each.path === path),
+    setAnswering: (shouldAnswer) => void (isAnswering = shouldAnswer),
     close: () => {
       server.close();
       server.closeAllConnections();
     },
-    comeBack: () => listen(port),
+    reopen: () => listen(port),
   };
 }

@@ -10,7 +10,7 @@ import type { Cluster } from './cluster.ts';
 import { isReady, type Pod } from './containers.ts';
 import { makeAnew } from './fleet.ts';
 import { kubectl, onCluster } from './kubectl.ts';
-import { keepLogs } from './said.ts';
+import { keepLogs } from './cluster-text.ts';
 import { ask } from './starting-fleet.ts';
 import { until } from './until.ts';
 import { createRequest } from './requests.ts';

@@ -5,7 +5,7 @@ import type { Cluster } from './cluster.ts';
 import { isReady, type Pod, SOME_CPU } from './containers.ts';
 import { makeAnew } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
-import { keepLogs } from './said.ts';
+import { keepLogs } from './cluster-text.ts';
 import { until } from './until.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;

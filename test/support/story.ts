@@ -10,7 +10,7 @@ import { linesOf } from './containers.ts';
 import { type Fleet, type Kind, createFleet } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import { installOperator, type Operator } from './operator.ts';
-import { keepWords } from './said.ts';
+import { keepNamespaceText } from './cluster-text.ts';
 
 /**
  * The fixtures of a story. `namespace` is only a name: the story creates the namespace itself,
@@ -73,7 +73,7 @@ async function removeNamespaces({ namespace, cluster: { kube }, operator }: Stag
     .map(({ metadata }) => metadata.name)
     .filter((it) => `${it}-`.startsWith(`${namespace}-`))) {
     // The tier `hygiene` searches these for the bytes of Secrets.
-    if (process.env['HYGIENE'] !== undefined) await keepWords(name, operator);
+    if (process.env['HYGIENE'] !== undefined) await keepNamespaceText(name, operator);
     await kube.remove(`/api/v1/namespaces/${name}`).catch(() => {});
   }
 }

@@ -12,7 +12,7 @@ import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { linesOf } from '../../support/containers.ts';
 import { createFleet } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { type Heard, type Listener, createListener } from '../../support/listener.ts';
+import { type ReceivedRequest, type Listener, createListener } from '../../support/listener.ts';
 import { applyOperator, SYSTEM } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
 import { type Stage, story } from '../../support/story.ts';
@@ -52,9 +52,11 @@ story('two rollouts are announced, traced and audited', async (stage) => {
       await createRequest(fleet, { action: 'Approve', rollout: 1, wave: 2 });
       assert.equal((await fleet.ended(1)).status?.outcome, 'Succeeded');
       await until(
-        'all have heard the end',
+        'all endpoints have received the final message',
         () =>
-          KINDS.every((kind) => /succeeded/i.test(listener.heard(`/${kind}`).at(-1)?.body ?? '')),
+          KINDS.every((kind) =>
+            /succeeded/i.test(listener.received(`/${kind}`).at(-1)?.body ?? ''),
+          ),
         60_000,
       );
 
@@ -63,7 +65,7 @@ story('two rollouts are announced, traced and audited', async (stage) => {
         ['started', 'awaitingapproval', 'succeeded'],
       );
       const [slack, teams, webhook] = ['Slack', 'Teams', 'Webhook'].map(
-        (kind) => listener.heard(`/${kind}`).at(-1)?.body ?? '',
+        (kind) => listener.received(`/${kind}`).at(-1)?.body ?? '',
       );
       const successText = uniqueEvents(listener)[2]?.data.text ?? '';
       assert.match(successText, new RegExp(`^test: ${namespace}/web, rollout 1 succeeded: `));
@@ -74,13 +76,13 @@ story('two rollouts are announced, traced and audited', async (stage) => {
         dedup: uniqueEvents(listener)[2]?.id,
       });
       for (const kind of KINDS)
-        for (const message of listener.heard(`/${kind}`)) assertSigned(message);
+        for (const message of listener.received(`/${kind}`)) assertSigned(message);
 
-      const bodies = (messages: readonly Pick<Heard, 'body'>[]) => [
+      const bodies = (messages: readonly Pick<ReceivedRequest, 'body'>[]) => [
         ...new Set(messages.map(({ body }) => body)),
       ];
       await until('the broker has all three', () => bodies(queued(queue)).length === 3, 60_000);
-      assert.deepEqual(bodies(queued(queue)), bodies(listener.heard('/CloudEvents')));
+      assert.deepEqual(bodies(queued(queue)), bodies(listener.received('/CloudEvents')));
       for (const message of queued(queue)) assertSigned(message);
 
       await until(
@@ -99,7 +101,7 @@ story('two rollouts are announced, traced and audited', async (stage) => {
     'unreachable receivers do not block a rollout, and get the same message ids later, even from a new leader',
     async () => {
       const before = events(listener).length;
-      listener.answers(false);
+      listener.setAnswering(false);
       assert.equal(
         (await fleet.rollOut(appConfig('v3', { refuse: 'unknown key' }))).status?.outcome,
         'RolledBack',
@@ -114,8 +116,8 @@ story('two rollouts are announced, traced and audited', async (stage) => {
         'the next leader finds nobody there',
         () => /"a message did not arrive/.test(log()) && log().includes('ECONNREFUSED'),
       );
-      listener.answers(true);
-      await listener.comeBack();
+      listener.setAnswering(true);
+      await listener.reopen();
       const delivered = () =>
         events(listener)
           .filter(({ isAnswered }) => isAnswered)
@@ -257,9 +259,9 @@ type CloudEvent = {
   readonly data: { readonly text: string; readonly command?: string; readonly digest?: string };
 };
 
-function events(listener: Listener): readonly (CloudEvent & Pick<Heard, 'isAnswered'>)[] {
+function events(listener: Listener): readonly (CloudEvent & Pick<ReceivedRequest, 'isAnswered'>)[] {
   return listener
-    .heard('/CloudEvents')
+    .received('/CloudEvents')
     .map(({ body, isAnswered }) => ({ ...JSON.parse(body), isAnswered }));
 }
 
@@ -269,8 +271,8 @@ function uniqueEvents(listener: Listener): ReturnType<typeof events> {
 }
 
 /** The messages as a consumer of the queue would receive them. */
-function queued(queue: Listener): readonly Pick<Heard, 'headers' | 'body'>[] {
-  return queue.heard('/').map(({ body }) => {
+function queued(queue: Listener): readonly Pick<ReceivedRequest, 'headers' | 'body'>[] {
+  return queue.received('/').map(({ body }) => {
     const { MessageBody, MessageAttributes } = JSON.parse(body);
     const attributes = Object.entries<{ readonly StringValue: string }>(MessageAttributes);
     return {
@@ -281,7 +283,7 @@ function queued(queue: Listener): readonly Pick<Heard, 'headers' | 'body'>[] {
 }
 
 /** Checks the signature as https://www.standardwebhooks.com specifies it. */
-function assertSigned({ headers, body }: Pick<Heard, 'headers' | 'body'>): void {
+function assertSigned({ headers, body }: Pick<ReceivedRequest, 'headers' | 'body'>): void {
   const signed = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`;
   assert.equal(
     headers['webhook-signature'],
@@ -298,7 +300,7 @@ type Span = {
 
 function spans(listener: Listener): readonly Span[] {
   return listener
-    .heard('/v1/traces')
+    .received('/v1/traces')
     .flatMap(({ body }) => JSON.parse(body).resourceSpans[0].scopeSpans[0].spans as Span[]);
 }
 

@@ -9,7 +9,7 @@ import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { CANARY, hitsIn } from '../../support/canary.ts';
 import { type Fleet, makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { everythingSaid } from '../../support/said.ts';
+import { collectClusterText } from '../../support/cluster-text.ts';
 import { storiesOf, story } from '../../support/story.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]';
@@ -27,7 +27,7 @@ withSecret(
   async (fleet) => {
     const { namespace, operator } = fleet;
     await rollOutGoodAndBad(fleet);
-    const outputs = await everythingSaid(operator);
+    const outputs = await collectClusterText(operator);
     for (const where of [
       new RegExp(`/podlogs/${namespace}_web-\\S+/fleet-reload/`),
       /\/podlogs\/fleet-reload-system_fleet-reload-\S+\/operator\//,
@@ -58,7 +58,7 @@ story(
     for (const [name, text] of Object.entries(planted))
       await kubectl(['create', 'configmap', name, '-n', namespace, `--from-literal=a=${text}`]);
     try {
-      const hits = hitsIn(await everythingSaid(operator));
+      const hits = hitsIn(await collectClusterText(operator));
       assert.deepEqual(
         hits.toSorted(),
         Object.keys(planted).map((name) => `ConfigMap ${namespace}/${name}`),

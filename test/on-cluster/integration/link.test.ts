@@ -160,7 +160,7 @@ test('a pod that is gone from our cache gets no stream, though the API server st
   assert.equal(await refusal(await dial(token)), '503 the pod is not known here yet');
 });
 
-test('the token of a deleted pod is refused, though our cache has not heard of it', async () => {
+test('the token of a deleted pod is refused, though our cache has not seen the deletion', async () => {
   const pod = await aPod();
   const token = await tokenOfPod(kube, pod);
   await removePod(kube, pod);

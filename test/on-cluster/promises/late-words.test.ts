@@ -82,7 +82,7 @@ test('a former leader sends nothing to a pod that knows a newer epoch, counts th
   proxyTarget.port = old.link.port;
   proxy.reset();
   await until(
-    'the leader of before has heard of it',
+    'the previous leader has received the report',
     () => old.link.report(UID)?.running?.revision === 'one',
   );
   assert.deepEqual(old.link.outrankedBy(), [6, 1]);

@@ -12,14 +12,14 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import type { Said } from './canary.ts';
+import type { SearchText } from './canary.ts';
 import type { Pod } from './containers.ts';
 import { kubectl } from './kubectl.ts';
 import { keepManagers, type Managed, objectsIn } from './managers.ts';
 import type { Operator } from './operator.ts';
 
 const clusterFolder = () => dirname(process.env.KUBECONFIG ?? '');
-const savedPath = (...path: readonly string[]) => join(clusterFolder(), 'said', ...path);
+const savedPath = (...path: readonly string[]) => join(clusterFolder(), 'saved-text', ...path);
 
 /** Hard-links the pod's log files, so that they can be read after the pod is deleted. */
 export function keepLogs({ metadata: { namespace, name, uid } }: Pick<Pod, 'metadata'>): void {
@@ -41,26 +41,26 @@ export function keepLogs({ metadata: { namespace, name, uid } }: Pick<Pod, 'meta
  * Saves the namespace's objects except Secrets, their field managers and the operator's metrics,
  * before the namespace is deleted.
  */
-export async function keepWords(namespace: string, operator: Operator): Promise<void> {
+export async function keepNamespaceText(namespace: string, operator: Operator): Promise<void> {
   const objects = await objectsIn(namespace);
   keepManagers(namespace, objects);
-  mkdirSync(savedPath('words'), { recursive: true });
-  const words = [
+  mkdirSync(savedPath('texts'), { recursive: true });
+  const texts = [
     ...objects.filter(({ kind }) => kind !== 'Secret').map(toSearchText),
     ...(await metricsOf(operator)),
   ];
-  writeFileSync(savedPath('words', `${namespace}-${Date.now()}.json`), JSON.stringify(words));
+  writeFileSync(savedPath('texts', `${namespace}-${Date.now()}.json`), JSON.stringify(texts));
 }
 
 /** All text of the run, both saved and current. */
-export async function everythingSaid(operator: Operator): Promise<readonly Said[]> {
+export async function collectClusterText(operator: Operator): Promise<readonly SearchText[]> {
   const cluster = new RegExp(`/kube-${process.env.CLUSTER}(-sys)?(/|$)`, 'm');
   return [
-    ...['log', 'podlogs', 'said/logs']
+    ...['log', 'podlogs', 'saved-text/logs']
       .flatMap((folder) => filesBelow(join(clusterFolder(), folder)))
       .map((file) => ({ where: file, text: read(file) })),
-    ...filesBelow(savedPath('words')).flatMap(
-      (file) => JSON.parse(readFileSync(file, 'utf8')) as readonly Said[],
+    ...filesBelow(savedPath('texts')).flatMap(
+      (file) => JSON.parse(readFileSync(file, 'utf8')) as readonly SearchText[],
     ),
     ...(await everyObject()),
     ...(await metricsOf(operator)),
@@ -68,18 +68,20 @@ export async function everythingSaid(operator: Operator): Promise<readonly Said[
   ];
 }
 
-async function metricsOf(operator: Operator): Promise<readonly Said[]> {
-  const scrapes = operator.pods().map(async ({ metadata, status }): Promise<readonly Said[]> => {
-    const answer = await fetch(`http://${status?.podIP}:9090/metrics`).catch(() => null);
-    return answer === null
-      ? []
-      : [{ where: `metrics of ${metadata.name}`, text: await answer.text() }];
-  });
+async function metricsOf(operator: Operator): Promise<readonly SearchText[]> {
+  const scrapes = operator
+    .pods()
+    .map(async ({ metadata, status }): Promise<readonly SearchText[]> => {
+      const answer = await fetch(`http://${status?.podIP}:9090/metrics`).catch(() => null);
+      return answer === null
+        ? []
+        : [{ where: `metrics of ${metadata.name}`, text: await answer.text() }];
+    });
   return (await Promise.all(scrapes)).flat();
 }
 
 /** The arguments and the environment of each matching process. */
-export function processesWhere(isOurs: (pid: number) => boolean): readonly Said[] {
+export function processesWhere(isOurs: (pid: number) => boolean): readonly SearchText[] {
   return readdirSync('/proc')
     .filter((entry) => /^\d+$/.test(entry) && isOurs(Number(entry)))
     .flatMap((pid) => [
@@ -89,7 +91,7 @@ export function processesWhere(isOurs: (pid: number) => boolean): readonly Said[
 }
 
 /** Every object that can be listed except Secrets, with its managedFields. */
-async function everyObject(): Promise<readonly Said[]> {
+async function everyObject(): Promise<readonly SearchText[]> {
   const kinds = (await kubectl(['api-resources', '--verbs=list', '-o', 'name'])).trim().split('\n');
   const nonSecretKinds = kinds.filter((kind) => kind !== 'secrets').join();
   const found = await kubectl([
@@ -103,7 +105,7 @@ async function everyObject(): Promise<readonly Said[]> {
   return (JSON.parse(found) as { readonly items: readonly Managed[] }).items.map(toSearchText);
 }
 
-function toSearchText(object: Managed): Said {
+function toSearchText(object: Managed): SearchText {
   const { kind, metadata } = object;
   return {
     where: `${kind} ${[metadata.namespace, metadata.name].filter(Boolean).join('/')}`,
