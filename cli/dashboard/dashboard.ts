@@ -51,7 +51,7 @@ export function createSite(
         // The promise is taken before the state is read, so that a change during the write or the sleep is not missed.
         const nextChange = clusterWatch.changed();
         const update: PageUpdate = {
-          ...clusterWatch.see(),
+          ...clusterWatch.currentView(),
           now: Date.now(),
           server: kube.server,
           namespace,
@@ -77,10 +77,10 @@ export function createSite(
   const actions = createActions(kube, clusterWatch);
   const listActions = (query: URLSearchParams) =>
     actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
-  // `answers` are the GET handlers, and `offers` are the POST handlers. A read-only dashboard has no POST handler.
+  // A read-only dashboard has no POST handler.
   return {
-    answers: { '/diff': diff, ...(canAct && { '/actions': listActions }) },
-    offers: canAct ? { '/act': actions.act } : {},
+    getHandlers: { '/diff': diff, ...(canAct && { '/actions': listActions }) },
+    postHandlers: canAct ? { '/act': actions.act } : {},
     stream: streamUpdates,
   };
 }

@@ -37,7 +37,7 @@ export type Live = {
   /** True after the first list of policies has arrived or failed. */
   readonly isKnown: () => boolean;
   /** The current data of the page. */
-  readonly see: () => LiveView;
+  readonly currentView: () => LiveView;
   readonly policies: () => readonly ReloadPolicy[];
   /** Oldest first. */
   readonly reloads: (namespace: string) => readonly Reload[];
@@ -127,7 +127,7 @@ export function watchCluster(
   };
   return {
     isKnown: () => policies.isSynced() || watchFailure(policies) !== null,
-    see: () => ({
+    currentView: () => ({
       policies: targets()
         .map(viewOf)
         .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)),
@@ -157,11 +157,11 @@ const MAX_OUTDATED_LOGS = 1000;
 type CachedReport = {
   readonly report: PodReport | Problem;
   /** The number of the batch that read the log. */
-  readonly turn: number;
+  readonly batchNumber: number;
   /** The policy's resourceVersion at that time. */
   readonly version: string;
   /** The rollout, its candidate and the number of updated pods at that time, as one string. */
-  readonly stage: string;
+  readonly rolloutState: string;
 };
 
 function keyOf(policy: ReloadPolicy, pod: Pod): string {
@@ -179,7 +179,7 @@ function listDueLogs({ policy, pods }: PolicyPods, cache: ReadonlyMap<string, Ca
   const sidecarIn = sidecarOf(policy);
   const version = policy.metadata.resourceVersion;
   const { rollout, candidateRevision, stableRevision, pods: counts } = policy.status ?? {};
-  const stage = `${rollout} ${candidateRevision} ${counts?.applied}`;
+  const rolloutState = `${rollout} ${candidateRevision} ${counts?.applied}`;
   return pods.flatMap((pod) => {
     const key = keyOf(policy, pod);
     const last = cache.get(key);
@@ -191,8 +191,10 @@ function listDueLogs({ policy, pods }: PolicyPods, cache: ReadonlyMap<string, Ca
       last !== undefined &&
       !(last.report instanceof Problem) &&
       last.report.running?.revision === (candidateRevision ?? stableRevision);
-    const isOutdated = last?.stage !== stage && !runsTarget;
-    return [{ key, pod, sidecar, version, stage, isOutdated, turn: last?.turn ?? 0 }];
+    const isOutdated = last?.rolloutState !== rolloutState && !runsTarget;
+    return [
+      { key, pod, sidecar, version, rolloutState, isOutdated, batchNumber: last?.batchNumber ?? 0 },
+    ];
   });
 }
 
@@ -202,25 +204,27 @@ function listDueLogs({ policy, pods }: PolicyPods, cache: ReadonlyMap<string, Ca
  */
 function createReportCache(kube: Kube) {
   let cache = new Map<string, CachedReport>();
-  let turn = 0;
+  let batchNumber = 0;
 
   return {
     pods: ({ policy, pods }: PolicyPods) =>
       withReports(policy, pods, (pod) => cache.get(keyOf(policy, pod))?.report),
     /** Reads the next batch of logs. `hasOutdated`: more logs are outdated, so the next batch should follow at once. */
     read: async (targets: readonly PolicyPods[]) => {
-      turn += 1;
+      batchNumber += 1;
       const due = targets.flatMap((target) => listDueLogs(target, cache));
       // Outdated logs come first, then those that were read longest ago.
       const outdated = due.filter(({ isOutdated }) => isOutdated).length;
       const batch = due
-        .toSorted((a, b) => Number(b.isOutdated) - Number(a.isOutdated) || a.turn - b.turn)
+        .toSorted(
+          (a, b) => Number(b.isOutdated) - Number(a.isOutdated) || a.batchNumber - b.batchNumber,
+        )
         .slice(0, Math.max(MAX_LOGS_AT_ONCE, Math.min(outdated, MAX_OUTDATED_LOGS)));
       const results = await pLimit(MAX_LOGS_AT_ONCE).map(
         batch,
-        async ({ key, pod, sidecar, version, stage }) => {
+        async ({ key, pod, sidecar, version, rolloutState }) => {
           const report = await readSidecarReport(kube, pod, sidecar);
-          return [key, { report, turn, version, stage }] as const;
+          return [key, { report, batchNumber, version, rolloutState }] as const;
         },
       );
       const hasNewReport = results.some(

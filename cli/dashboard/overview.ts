@@ -94,8 +94,8 @@ export function createOverview(
     return isUsable ? last.answer : { context, policies: [], failing: 'waiting for an answer' };
   };
   const overview: Site = {
-    answers: { '/overview': async () => overviewOf(clusters.map(lastAnswer)) },
-    offers: {},
+    getHandlers: { '/overview': async () => overviewOf(clusters.map(lastAnswer)) },
+    postHandlers: {},
   };
   // The pods of a cluster are watched only after somebody has opened its page.
   const sites = new Map<string, Site>();

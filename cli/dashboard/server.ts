@@ -12,9 +12,9 @@ import { describeError } from '../terminal/outcome.ts';
 /** The data endpoints behind one page: the dashboard of one cluster, or the overview of several. */
 export type Site = {
   /** The GET handlers, by path. */
-  readonly answers: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
+  readonly getHandlers: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
   /** The POST handlers, by path. Each handler gets the parsed JSON body. */
-  readonly offers: Readonly<Record<string, (body: unknown) => Promise<object>>>;
+  readonly postHandlers: Readonly<Record<string, (body: unknown) => Promise<object>>>;
   /** Writes lines of JSON until the signal aborts. */
   readonly stream?: (write: Write, signal: AbortSignal) => Promise<void>;
 };
@@ -111,13 +111,17 @@ async function routeRequest(
   response: ServerResponse,
 ): Promise<void> {
   const { pathname } = url;
-  const postHandler = Object.hasOwn(site.offers, pathname) ? site.offers[pathname] : undefined;
+  const postHandler = Object.hasOwn(site.postHandlers, pathname)
+    ? site.postHandlers[pathname]
+    : undefined;
   if (request.method === 'POST' && postHandler !== undefined) {
     if (Number(request.headers['content-length'] ?? MAX_BODY_BYTES) >= MAX_BODY_BYTES)
       return sendJson(response, 413, { message: 'that is too long' });
     return sendJson(response, 200, await postHandler(JSON.parse(await text(request))));
   }
-  const getHandler = Object.hasOwn(site.answers, pathname) ? site.answers[pathname] : undefined;
+  const getHandler = Object.hasOwn(site.getHandlers, pathname)
+    ? site.getHandlers[pathname]
+    : undefined;
   if (request.method === 'GET' && getHandler !== undefined)
     return sendJson(response, 200, await getHandler(url.searchParams));
   if (request.method === 'GET' && pathname === '/live' && site.stream)
