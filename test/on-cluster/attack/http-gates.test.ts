@@ -8,7 +8,10 @@ import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { anApp } from './pods.ts';
 
-/** A pattern on which a backtracking regular expression engine can take exponential time. */
+/**
+ * The app answers `abab…ab x`. Only the final `x` matches, and a backtracking engine takes
+ * exponential time to find that out.
+ */
 const MATCHES = '(a|b|ab|ba)*(a|ab)*(b|ba)*x$';
 
 attack(
@@ -27,7 +30,7 @@ attack(
       aPolicy('web', { gates: { http }, waves: [{ upTo: '100%', bake: '10m' }] }),
     );
     await tenant.apply(
-      anApp('web', { configMap: { name: 'web-config' } }, `to.end('ab'.repeat(14000) + 'x')`),
+      anApp('web', { configMap: { name: 'web-config' } }, `to.end('ab'.repeat(14000) + ' x')`),
     );
     await until(
       'the pod is connected',
