@@ -278,7 +278,9 @@ test('pods that predate their policy are not replaced until there is an edit', a
   fleet.workload = { ...fleet.workload, wanted: 3 };
   fleet.progress = null;
   await fleet.runs(100);
-  assert.deepEqual([fleet.with('live'), fleet.progress], [3, fleet.progress]);
+  assert.equal(fleet.with('live'), 3);
+  const progress = fleet.last?.progress;
+  assert.deepEqual([progress?.phase, progress?.rollout, progress?.candidate], ['Healthy', 0, null]);
   assert.ok(!fleet.told.some(({ what }) => /detach|evict|delete/.test(what)));
   fleet.cluster.webhook = 'answers';
   fleet.text = 'good 2';
