@@ -79,11 +79,11 @@ test('adding a source to a policy is not an edit, but a later change to it is on
   );
 
   const edit = aRevision({ web: '1', extra: '2' });
-  const pod = {
+  const pod: Partial<Pod> = {
     labels: {},
     owner: null,
     containers: [],
-    place: 'p',
+    slot: 'p',
     refersTo: [`ConfigMap/${keptName('web', digestIn('1'))}`, 'ConfigMap/extra'],
   };
   const input = {
@@ -94,7 +94,7 @@ test('adding a source to a policy is not an edit, but a later change to it is on
     unreplaced: new Map(),
   };
   const { pin } = restartingPod(
-    pod as unknown as Pod,
+    pod as Pod,
     input as unknown as Parameters<typeof restartingPod>[1],
   );
   assert.deepEqual(pin?.on, [stable.name]);
