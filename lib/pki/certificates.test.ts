@@ -6,7 +6,7 @@ import { certificatesIn, faultOf, issue, makeAuthority } from './certificates.ts
 const DAY = 24 * 3_600_000;
 const NOW = Date.parse('2026-11-24T12:00:00Z');
 
-test('the CA is good for ten years and signs servers', async () => {
+test('a new CA has a P-256 key and is valid for ten years', async () => {
   const authority = await makeAuthority(NOW);
   const ca = new X509Certificate(authority.cert);
   assert.ok(ca.ca);
