@@ -53,30 +53,42 @@ for (const [title, args, input, status, expectedStderr] of [
     1,
     /^-, document 1: Pod web is refused by policy web: no volume/,
   ],
-  ['no policy', ['inject', '-f', '-'], POD_WITHOUT_CONFIG, 2, /^there is no ReloadPolicy/],
-  ['no file', ['inject'], '', 2, /^error: required option '-f, --filename <file>' not specified/],
   [
-    'a file that is not there',
+    'inject without a policy',
+    ['inject', '-f', '-'],
+    POD_WITHOUT_CONFIG,
+    2,
+    /^there is no ReloadPolicy/,
+  ],
+  [
+    'inject without a file',
+    ['inject'],
+    '',
+    2,
+    /^error: required option '-f, --filename <file>' not specified/,
+  ],
+  [
+    'a missing file',
     ['inject', '-f', 'nowhere.yaml'],
     '',
     2,
     /no such file or directory, open 'nowhere.yaml'/,
   ],
   [
-    'a command that is not there',
+    'an unknown command',
     ['injct'],
     '',
     2,
     /^error: unknown command 'injct'\n\(Did you mean inject\?\)/,
   ],
   [
-    'an option that is not there',
+    'an unknown option',
     ['inject', '-f', '-', '--imag', 'x'],
     '',
     2,
     /^error: unknown option '--imag'\n\(Did you mean --image\?\)/,
   ],
-  ['no command', [], '', 2, /^Usage: kubectl reload COMMAND/],
+  ['an empty command line', [], '', 2, /^Usage: kubectl reload COMMAND/],
 ] as const) {
   test(`${title} exits with ${status} and writes nothing`, () => {
     const result = reload(args, input);

@@ -7,15 +7,15 @@ import { createProgram, completions } from './program.ts';
 const names = async (argument: string) => (argument === 'name' ? ['web', 'checkout'] : null);
 
 for (const [words, expected, why] of [
-  [['ap'], ['approve'], 'a command that is begun'],
-  [['get', ''], ['web', 'checkout'], 'the policies that there are'],
-  [['get', 'w'], ['web'], 'one that is begun'],
-  [['get', '-n', 'shop', '-w', ''], ['web', 'checkout'], 'after options, too'],
-  [['get', 'web', ''], [], 'there is one name only'],
-  [['get', 'web', '-o', ''], ['json', 'yaml', 'wide'], 'what an option takes'],
-  [['promote', 'web', '--f'], ['--full'], 'an option that is begun'],
+  [['ap'], ['approve'], 'a partial command'],
+  [['get', ''], ['web', 'checkout'], 'all existing policies'],
+  [['get', 'w'], ['web'], 'a partial policy name'],
+  [['get', '-n', 'shop', '-w', ''], ['web', 'checkout'], 'a policy name after options'],
+  [['get', 'web', ''], [], 'the command takes only one name'],
+  [['get', 'web', '-o', ''], ['json', 'yaml', 'wide'], 'the values of an option'],
+  [['promote', 'web', '--f'], ['--full'], 'a partial option'],
   [['lint', ''], [], 'a command without an argument'],
-  [['nothing', ''], [], 'a command that is not there'],
+  [['nothing', ''], [], 'an unknown command'],
 ] as const)
   test(`${words.join(' ')}| is completed by ${expected.join(', ') || 'nothing'}: ${why}`, async () =>
     assert.deepEqual(await completions(createProgram(), words, names), expected));

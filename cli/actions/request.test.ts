@@ -123,9 +123,9 @@ for (const [status, expected, why] of [
   [
     { ...rolling, outcome: 'Succeeded' },
     'no rollout of web is under way: web-7 ended Succeeded',
-    'it has ended',
+    'the rollout has ended',
   ],
-  [{ rollout: 0 }, 'web has had no rollout yet', 'there was none'],
+  [{ rollout: 0 }, 'web has had no rollout yet', 'the policy has had no rollout'],
 ] as const)
   test(`no request is written if it would not be handled: ${why}`, async () => {
     const { writes, cluster } = aCluster({});
@@ -157,14 +157,14 @@ const ended = (outcome: 'Succeeded' | 'RolledBack', spec: object = {}) =>
   aReload(7, spec, { outcome });
 
 for (const [reloads, revision, why] of [
-  [[ended('Succeeded')], STABLE, 'the rollout that brought stable names where it came from'],
-  [[], null, 'an adopted fleet has no record'],
-  [[ended('RolledBack')], null, 'one that failed brought nothing'],
-  [[ended('Succeeded', { policy: 'other' })], null, 'another policy says nothing of this one'],
+  [[ended('Succeeded')], STABLE, 'the rollout of stable records the previous revision'],
+  [[], null, 'an adopted revision has no Reload'],
+  [[ended('RolledBack')], null, 'a failed rollout is ignored'],
+  [[ended('Succeeded', { policy: 'other' })], null, 'a rollout of another policy is ignored'],
   [
     [ended('Succeeded', { from: 'older' }), ended('Succeeded', { from: 'newer' })],
     'newer',
-    'of two that brought it, the last one counts',
+    'the latest rollout of stable is used',
   ],
 ] as const)
   test(`the revision before stable is ${revision}: ${why}`, () =>

@@ -33,31 +33,31 @@ contexts:
 
 for (const [title, args, status, expected] of [
   [
-    'an API server that is away',
+    'an unreachable API server',
     ['get'],
     1,
     /^the API server does not answer: connect ECONNREFUSED 127\.0\.0\.1:1\n$/,
   ],
   [
-    'a context that is not there',
+    'an unknown context',
     ['get', '--context', 'hre'],
     2,
     /^the kubeconfig has no context 'hre': it has here, there\n$/,
   ],
   [
-    'a kubeconfig that is not there',
+    'a missing kubeconfig',
     ['get', '--kubeconfig', '/nowhere'],
     2,
     /^ENOENT: no such file or directory, open '\/nowhere'\n$/,
   ],
   [
-    'a kubeconfig that is none',
+    'an invalid kubeconfig',
     ['get', '--kubeconfig', join(FOLDER, 'broken')],
     2,
     /^the kubeconfig is not valid YAML: [^\n]+ \(\d:\d\)\n$/,
   ],
   [
-    'a format that is not there',
+    'an unknown output format',
     ['get', '-o', 'table'],
     2,
     /^error: option '-o, --output <format>' argument 'table' is invalid\. Allowed/,

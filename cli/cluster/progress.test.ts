@@ -34,47 +34,47 @@ for (const [status, versions, kind, why] of [
     { conditions: [condition('Ready')] },
     LIVE_VERSIONS,
     'succeeded',
-    'the whole fleet is on the sources',
+    'all pods run the current sources',
   ],
   [
     { conditions: [condition('Ready')], observedSources: observed('7') },
     LIVE_VERSIONS,
     'unseen',
-    'what was said of an older edit is not believed',
+    'the status describes an older edit',
   ],
   [
     { conditions: [condition('Ready')], observedGeneration: 0 },
     LIVE_VERSIONS,
     'unseen',
-    'nor what was said of an older spec',
+    'the status describes an older spec',
   ],
   [
     { conditions: [condition('Ready')] },
     new Map(),
     'succeeded',
-    'a source that may not be read is left to the operator',
+    'the status is trusted if the user may not read the source',
   ],
   [
     { conditions: [condition('Ready', 'False'), condition('Stalled')] },
     LIVE_VERSIONS,
     'failed',
-    'a person must look: to wait on helps nobody',
+    'the policy is stalled',
   ],
   [
     { conditions: [condition('Ready', 'False'), condition('Reconciling')] },
     LIVE_VERSIONS,
     'waits',
-    'it is under way',
+    'a rollout is in progress',
   ],
-  [{}, LIVE_VERSIONS, 'waits', 'nobody has said anything yet'],
+  [{}, LIVE_VERSIONS, 'waits', 'the status has no conditions yet'],
   [
     { conditions: [condition('Ready')] },
     new Map([...LIVE_VERSIONS, ['Secret/web-tls', '9']]),
     'unseen',
-    'a source that came since, such as an optional one, is an edit that nobody has seen',
+    'the operator has not yet seen a newly created source',
   ],
 ] as const)
-  test(`${kind}: ${why}`, () =>
+  test(`the progress is "${kind}": ${why}`, () =>
     assert.equal(judgeProgress(policyWith(status), versions).kind, kind));
 
 /** Three pods have the new files, but no app has confirmed that it reloaded them. */

@@ -38,11 +38,18 @@ function failingPod(hash: string): object {
 // `type` and `reason` are the policy's condition. `state` changes the finished Deployment, and
 // `template` names its ReplicaSet. One pod always fails: by default, one of the old template web-1.
 for (const [type, reason, state, template, expected, why] of [
-  ['Ready', 'Succeeded', {}, 'web-2', 'succeeded', 'both have finished'],
+  [
+    'Ready',
+    'Succeeded',
+    {},
+    'web-2',
+    'succeeded',
+    'the policy and the controller have both finished',
+  ],
   ['Ready', 'Succeeded', { observedGeneration: 1 }, 'web-2', 'unseen', 'its controller is behind'],
   ['Ready', 'Succeeded', { replicas: 2 }, 'web-2', 'waits', 'an old pod is left'],
   ['Stalled', 'GateFailed', { replicas: 2 }, 'web-2', 'failed', 'its template has failed'],
-  ['Stalled', 'GateFailed', {}, 'web-3', 'unseen', 'the template before has failed'],
+  ['Stalled', 'GateFailed', {}, 'web-3', 'unseen', 'only its previous template has failed'],
   ['Stalled', 'PodsFailing', { replicas: 2 }, 'web-2', 'waits', 'failing pods are being replaced'],
   [
     'Stalled',

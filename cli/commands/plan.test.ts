@@ -79,7 +79,7 @@ for (const [overrides, expected, why] of [
   [
     { quarantineMessage: 'web-b refused it' },
     'It would be skipped: it is in quarantine, web-b refused it.',
-    'it failed before',
+    'the revision is quarantined',
   ],
   [
     { freeze: 'the namespace shop is frozen: the audit' },
@@ -104,7 +104,7 @@ for (const [overrides, expected, why] of [
   [
     { policy: aPolicy(healthy, 'web', window('0 10 * * *')), now: NOW + 14.5 * 60_000 },
     'Its window is open until 2026-11-02T11:00:00Z; the next one opens at 2026-11-03T10:00:00Z. It would not finish by then, and would continue in the next one.',
-    'an open window that closes sooner than it ends',
+    'a window that closes before the rollout would end',
   ],
   [
     { policy: aPolicy(healthy, 'web', window('0 2 30 2 *')) },
@@ -114,25 +114,29 @@ for (const [overrides, expected, why] of [
   [
     { policy: aPolicy(rolling) },
     'web-7 is under way: it would be superseded.',
-    'another one is under way',
+    'another revision is rolling out',
   ],
   [
     { policy: aPolicy(rolling), isCandidate: true },
     'web-7 is already rolling it out.',
-    'it is the one that is under way',
+    'this revision is already rolling out',
   ],
   [
     { policy: aPolicy(rolling, 'web', { onNewRevision: 'Finish' }) },
     'web-7 is under way: it would end first.',
-    'that one is to finish',
+    'the current rollout must finish first',
   ],
   [
     { olderPolicy: 'all' },
     'It would send nothing: all is older and has some of these pods. Make their selectors exclude each other.',
-    'another policy has them',
+    'an older policy selects the same pods',
   ],
   [pods(0, 0), 'No pod is selected now.', 'no pod is selected'],
-  [pods(5, 3), '2 of 5 pods take no part: edits reach them without waves.', 'some take no part'],
+  [
+    pods(5, 3),
+    '2 of 5 pods take no part: edits reach them without waves.',
+    'some pods are not managed',
+  ],
   [
     pods(5, 5, ['a', 'b', 'c', 'd']),
     '  readiness: every updated pod is Ready, and none of its containers restarts; now 1 of 5 are Ready, and not a, b, c and more',
@@ -141,7 +145,7 @@ for (const [overrides, expected, why] of [
   [
     { gates: [{ name: 'errors', result: '0.5 is\nabove 0.01' }] },
     '  errors: 0.5 is above 0.01',
-    'a gate that is measured now, in a line',
+    "a gate's current result is shown on one line",
   ],
 ] as const)
   test(`the plan lists obstacles and checks: ${why}`, () => {

@@ -55,9 +55,9 @@ for (const [status, expected, why] of [
   [
     rolling,
     'web Progressing, wave 2 of 3, 1 of 5 applied: wave 2 of 3 is baking\n',
-    'a rollout is somewhere',
+    'a rollout shows its current wave',
   ],
-  [{}, 'web has not been reconciled yet\n', 'a new policy knows nothing'],
+  [{}, 'web has not been reconciled yet\n', 'a new policy has no status yet'],
 ] as const)
   test(`a policy's one-line summary: ${why}`, () =>
     assert.equal(renderSummary(aPolicy(status)), expected));

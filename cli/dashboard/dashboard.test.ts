@@ -255,9 +255,9 @@ test('actions are disabled without --actions', async (t) => {
 
 for (const [title, headers, status] of [
   ['the page itself', {}, 200],
-  ['the page by another name of this machine', { host: 'localhost:PORT' }, 200],
-  ['somebody without the token', { authorization: '' }, 401],
-  ['somebody with another token', { authorization: 'Bearer x' }, 401],
+  ['the page opened as localhost', { host: 'localhost:PORT' }, 200],
+  ['a request without the token', { authorization: '' }, 401],
+  ['a request with the wrong token', { authorization: 'Bearer x' }, 401],
   ['another website', { origin: 'https://evil.example' }, 403],
   ['another port of this machine', { origin: 'http://127.0.0.1:1' }, 403],
   ['a website whose name points to this machine', { host: 'evil.example:PORT' }, 403],

@@ -115,7 +115,7 @@ const failedFor = (reason: string) => ({
 });
 
 for (const [status, verdict, message] of [
-  [{ ...rolling, bakeStartTime: '2026-11-02T10:44:00Z' }, 'Pass', 'a wave bakes'],
+  [{ ...rolling, bakeStartTime: '2026-11-02T10:44:00Z' }, 'Pass', 'a wave is baking'],
   [rolling, null, 'the bake has not begun'],
   [failedFor('PodRestarted'), 'Fail', 'the canary crashed, and was rolled back'],
   [failedFor('PodNotReady'), 'Fail', 'the canary did not get Ready, and was rolled back'],

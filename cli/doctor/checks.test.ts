@@ -23,26 +23,26 @@ const unprotected = (reason: string, message: string) => [
 ];
 
 for (const [status, expected, expectedUnknown, why] of [
-  [{ ...healthy, pods: allPods }, null, undefined, 'one at rest'],
-  [{ ...rolling, pods: allPods }, null, undefined, 'one that rolls out'],
-  [{}, /^it has not been reconciled yet$/, true, 'one that is new'],
+  [{ ...healthy, pods: allPods }, null, undefined, 'the policy is idle'],
+  [{ ...rolling, pods: allPods }, null, undefined, 'a rollout is in progress'],
+  [{}, /^it has not been reconciled yet$/, true, 'the policy has not been reconciled yet'],
   [
     { ...healthy, phase: 'Degraded', message: 'web-1 refused it' },
     /^it is Degraded, web-1 refused it: for details, run kubectl reload get web$/,
     undefined,
-    'one that failed',
+    'a rollout has failed',
   ],
   [
     { ...healthy, phase: 'Paused', message: 'ConfigMap web-config is not there' },
     /^it is Paused, ConfigMap web-config is not there/,
     true,
-    'one that is held, as a person may want it',
+    'the policy is paused, which may be intended',
   ],
   [
     { ...healthy, conditions: unprotected('NoPods', 'the selector matches no pod') },
     /^it is not protected: the selector matches no pod$/,
     true,
-    'one that is not protected',
+    'the policy protects no pods',
   ],
   [
     {
@@ -53,13 +53,13 @@ for (const [status, expected, expectedUnknown, why] of [
     },
     /^it is not protected: web-1 takes no part$/,
     true,
-    'one that is held for that reason says it once',
+    'an unmanaged pod that also pauses the policy is reported once',
   ],
   [
     { ...healthy, pods: { ...allPods, connected: 2 } },
     /^2 of 4 sidecars are not connected: to list them, run kubectl reload get web$/,
     true,
-    'one with pods that are away',
+    'some sidecars are disconnected',
   ],
 ] as const satisfies readonly (readonly [
   status: ReloadPolicyStatus,

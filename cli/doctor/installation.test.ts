@@ -23,17 +23,17 @@ const lease = (renewTime: string) => ({
 });
 
 for (const [found, expected, why] of [
-  [lease('2026-11-02T10:44:50Z'), null, 'it was renewed just now'],
+  [lease('2026-11-02T10:44:50Z'), null, 'the Lease was just renewed'],
   [
     lease('2026-11-02T10:44:00Z'),
     /^fleet-reload-x has not renewed the Lease in system since/,
-    'its holder is gone',
+    'the Lease has expired',
   ],
-  [{ spec: {} }, /^nobody holds the Lease/, 'it was given back'],
+  [{ spec: {} }, /^nobody holds the Lease/, 'the Lease was released'],
   [
     null,
     /^nobody holds the Lease my-fleet-reload in system: a running replica/,
-    'there never was one',
+    'the Lease does not exist',
   ],
 ] as const)
   test(`doctor checks that the operator has a leader: ${why}`, () => {
@@ -116,12 +116,12 @@ const definition = (version?: string) => ({
 });
 
 for (const [found, expected, why] of [
-  [[definition('0.2.0')], null, 'they came with the operator'],
-  [[definition()], null, 'somebody applied them by hand, and nobody can tell'],
+  [[definition('0.2.0')], null, 'the versions are the same'],
+  [[definition()], null, 'CRDs that were applied by hand have no version to compare'],
   [
     [definition('0.2.0'), definition('0.1.0')],
     'reloads.fleetreload.dev is of 0.1.0, the operator 0.2.0: upgrade the release with crds.install=true, or apply the CRDs of 0.2.0',
-    'one of them was left out of an upgrade',
+    'one CRD was not upgraded',
   ],
 ] as const)
   test(`doctor checks that the CRDs match the operator: ${why}`, () =>
@@ -141,12 +141,12 @@ function pod(image: string, kind: 'initContainers' | 'containers' = 'initContain
 }
 
 for (const [pods, expected, why] of [
-  [[pod('sidecar:2'), pod('sidecar:2', 'containers')], null, 'all are of now'],
-  [[{ metadata: { name: 'app', uid: '2', resourceVersion: '1' } }], null, 'none has one'],
+  [[pod('sidecar:2'), pod('sidecar:2', 'containers')], null, 'all sidecars have the current image'],
+  [[{ metadata: { name: 'app', uid: '2', resourceVersion: '1' } }], null, 'no pod has a sidecar'],
   [
     [pod('sidecar:2'), pod('sidecar:1'), pod('sidecar:1')],
     '2 of 3 have sidecar:1, and new pods get sidecar:2: they keep working; recreate them with kubectl rollout restart',
-    'some are from before the upgrade',
+    'some sidecars have an older image',
   ],
 ] as const)
   test(`doctor checks that the sidecars are up to date: ${why}`, () =>

@@ -79,14 +79,14 @@ for (const [pod, policies, report, expected, why] of [
     [POLICY, aPolicy(healthy, 'too')],
     HEALTHY_REPORT,
     /has ConfigMap web-config in a volume that belongs to the older policy too/,
-    'two have one source',
+    'two policies share a source',
   ],
   [
     withSpec({ initContainers: [] }),
     [POLICY],
     HEALTHY_REPORT,
     /^nothing prevents it: label the namespace/,
-    'it was made without the sidecar',
+    'it was created without the sidecar',
   ],
   [
     withSpec({ initContainers: [], volumes: [] }),
@@ -100,72 +100,78 @@ for (const [pod, policies, report, expected, why] of [
     [POLICY],
     HEALTHY_REPORT,
     /set spec\.shareProcessNamespace: true/,
-    'the sidecar does not see the app',
+    'the process namespace is not shared',
   ],
   [
     withSpec({ initContainers: [{ ...SIDECAR, securityContext: { runAsUser: 65532 } }] }),
     [POLICY],
     HEALTHY_REPORT,
     /^the sidecar runs as 65532, the app as 101: set one runAsUser/,
-    'it may not signal it',
+    'the sidecar and the app run as different users',
   ],
   [
     podWithProxy(1000),
     [signalsProxy],
     HEALTHY_REPORT,
     /^the sidecar runs as 101, the app as 1000: set one runAsUser/,
-    'it may not signal a native sidecar of another user',
+    'the signalled native sidecar runs as another user',
   ],
   [
     withSpec({ securityContext: {} }),
     [POLICY],
     HEALTHY_REPORT,
     /^only the app's image says which that is: set runAsUser/,
-    'nobody can tell whether the sidecar may signal it',
+    "the app's user is unknown",
   ],
   [
     { ...withSpec({ initContainers: [SIDECAR, { name: 'proxy', restartPolicy: 'Always' }] }) },
     [aPolicy(healthy, 'web', { handle: { signal: { process: 'envoy', container: 'envoy' } } })],
     HEALTHY_REPORT,
     /^it has nginx, proxy: set spec\.handle\.signal\.container to one of them$/,
-    'the container that is signalled is not there',
+    'the signalled container does not exist',
   ],
   [
     POD,
     [POLICY],
     { ...HEALTHY_REPORT, running: { revision: CANDIDATE, proof: 'Confirmed' } },
     /^they are 9c01d2e4b6a83f2a, and stable is 3f2a9c01d2e4b6a8; it has no assignment yet: for details, run kubectl reload get web$/,
-    'it runs what nobody assigns',
+    'its revision is neither stable nor assigned',
   ],
   [
     POD,
     [POLICY],
     { ...HEALTHY_REPORT, running: null, assignment: { ...REFUSED, at: 0 } },
     /^the end of its log does not say which they are/,
-    'its log is too long',
+    "the end of the sidecar's log does not name the revision",
   ],
   [
     POD,
     [POLICY],
     { ...HEALTHY_REPORT, running: null },
     /^its sidecar has logged nothing recently: check that it is running/,
-    'it was never started',
+    'the sidecar has logged nothing recently',
   ],
   [
     POD,
     [POLICY],
     { ...HEALTHY_REPORT, trouble: 'not connected to the operator: ECONNREFUSED' },
     /ECONNREFUSED/,
-    'nobody answers it',
+    'the sidecar cannot connect to the operator',
   ],
   [
     POD,
     [POLICY],
     { ...HEALTHY_REPORT, assignment: { ...REFUSED, at: 0 }, refused: REFUSED },
     /^it refused 9c01d2e4b6a83f2a: nginx kept/,
-    'its app refused',
+    'the app refused the revision',
   ],
-  [POD, [POLICY], new Problem('pods "web" is forbidden'), /forbidden/, 'its log may not be read'],
+  [
+    POD,
+    [POLICY],
+    new Problem('pods "web" is forbidden'),
+    /forbidden/,
+    "the user may not read the sidecar's log",
+  ],
 ] as const)
   test(`doctor reports a problem with a pod: ${why}`, () => {
     const [problem = '', ...more] = findProblems(pod, [...policies], report);
@@ -223,19 +229,19 @@ for (const [metadata, isNamespaceLabelled, expected, why] of [
     [
       /^its namespace has not opted in: kubectl label namespace shop fleetreload.dev\/protect=manual --overwrite$/,
     ],
-    'nothing is labelled',
+    'neither the pod nor its namespace has opted in',
   ],
   [
     { ...ownedByDeployment, labels: HASH },
     null,
     [/^you may not read the labels of its namespace/],
-    'its namespace may not be read',
+    'the user may not read its namespace',
   ],
   [
     { ...ownedByDeployment, labels: { ...HASH, 'fleetreload.dev/inject': 'false' } },
     true,
     [/^it has the label fleetreload.dev\/inject: "false": remove that from the pod template$/],
-    'it is left out by its label',
+    'it has opted out with a label',
   ],
   [
     {
@@ -251,7 +257,7 @@ for (const [metadata, isNamespaceLabelled, expected, why] of [
     { annotations: PINNED },
     true,
     [/^no controller recreates it: run it in a Deployment$/],
-    'it was made by hand',
+    'it has no controller',
   ],
   [
     { ownerReferences: [{ kind: 'Job', name: 'once', controller: true }], annotations: PINNED },
@@ -259,16 +265,16 @@ for (const [metadata, isNamespaceLabelled, expected, why] of [
     [
       /^it belongs to Job once, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends$/,
     ],
-    'a Job replaces no pod',
+    'it belongs to a Job',
   ],
   [
     { ...ownedByArgoRollout, labels: { 'rollouts-pod-template-hash': '77' }, annotations: PINNED },
     true,
     [/^it belongs to an Argo Rollout, and only/],
-    'a Rollout is not known',
+    'it belongs to an Argo Rollout',
   ],
 ] as const)
-  test(`a pod that restarts needs no sidecar: ${why}`, () => {
+  test(`doctor finds ${expected.length === 0 ? 'no' : 'a'} problem with a pod that needs no sidecar: ${why}`, () => {
     const pod = {
       ...withSpec({ initContainers: [] }),
       metadata: {

@@ -36,7 +36,7 @@ for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.in.yaml'
 // In every YAML style, the output must parse to the same pod that the webhook would produce.
 for (const [style, write] of Object.entries({
   'in block style': (value: unknown) => stringify(value),
-  'with lists as deep as their keys': (value: unknown) => stringify(value, { indentSeq: false }),
+  'with unindented lists': (value: unknown) => stringify(value, { indentSeq: false }),
   'with four spaces': (value: unknown) => stringify(value, { indent: 4 }),
   'in one line': (value: unknown) => stringify(value, { collectionStyle: 'flow', lineWidth: 0 }),
   'as JSON': (value: unknown) => JSON.stringify(value, null, 2),
@@ -87,7 +87,7 @@ const CONFIG_VOLUMES = '[{ name: conf, configMap: { name: web-config } }]';
 
 for (const [title, files, exitCode, stderr] of [
   [
-    'a refusal says file, document and object, and nothing is written',
+    'a refusal names the file, document and object, and nothing is written',
     [
       POLICY,
       `${deployment(CONFIG_VOLUMES)}---${deployment('[]')}---${deployment(CONFIG_VOLUMES, 'other')}`,
@@ -98,19 +98,19 @@ for (const [title, files, exitCode, stderr] of [
     ],
   ],
   [
-    'a pod of another namespace is not selected, and is said to stay',
+    'a pod in another namespace is not selected, and is reported as unchanged',
     [POLICY, deployment(CONFIG_VOLUMES, 'other')],
     0,
     ['2.yaml, document 1: Deployment web stays as it is: no ReloadPolicy selects the pod'],
   ],
   [
-    'no policy at all',
+    'input without a policy is an error',
     [deployment(CONFIG_VOLUMES)],
     2,
     ['there is no ReloadPolicy in the files: name a file that has it with --policy'],
   ],
   [
-    'a policy that the API server would refuse',
+    'a policy that the API server would refuse is an error',
     [POLICY.replace('port: 8080', 'port: 0')],
     2,
     [
@@ -118,7 +118,7 @@ for (const [title, files, exitCode, stderr] of [
     ],
   ],
   [
-    'no YAML',
+    'invalid YAML is an error',
     [POLICY, 'a: [1, 2'],
     2,
     [
@@ -126,7 +126,7 @@ for (const [title, files, exitCode, stderr] of [
     ],
   ],
   [
-    'a template that is none',
+    'an invalid pod template is an error',
     [POLICY, deployment('{}')],
     2,
     [
@@ -134,7 +134,7 @@ for (const [title, files, exitCode, stderr] of [
     ],
   ],
   [
-    'a Deployment without a template',
+    'a Deployment without a template is an error',
     [POLICY, 'kind: Deployment\nspec: {}\n'],
     2,
     [

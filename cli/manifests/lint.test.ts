@@ -138,43 +138,47 @@ for (const [texts, expected, why] of [
   [
     [POLICY.replace('100%', '50%')],
     /^all\.yaml, document 1: ReloadPolicy web: spec\.waves: the last wave must reach 100%$/,
-    'a rule of the CRD',
+    'a violated CRD rule',
   ],
   [
     [POLICY.replace('waves:', 'wavs:')],
     /ReloadPolicy web: spec\.wavs is not a field of a ReloadPolicy$/,
-    'a field that would be dropped in silence',
+    'an unknown field that would be silently dropped',
   ],
   [
     [POLICY.replace('upTo: 1 ', 'upTo: 1, bak: 2m ')],
     /spec\.waves\[0\]\.bak is not a field/,
-    'one deep inside',
+    'an unknown nested field',
   ],
   [
     [POLICY.replace('upTo: 1 ', 'upto: 1 ')],
     /ReloadPolicy web: spec\.waves\[0\] has no upTo: it has upto$/,
-    'a name that is mistyped',
+    'a misspelled required field',
   ],
   [
     [POLICY.replace('handle:', 'handel:')],
     /: spec\.handel is not a field of a ReloadPolicy$/,
-    'another one',
+    'a misspelled optional field',
   ],
   [
     [POLICY.replace('handle:', 'constructor:')],
     /: spec\.constructor is not a field of a ReloadPolicy$/,
-    'a name that every object has',
+    'an unknown field named constructor',
   ],
-  [[POLICY.replace('8080', '0')], /: spec\.handle\.http\.port: Too small/, 'a value that is none'],
+  [
+    [POLICY.replace('8080', '0')],
+    /: spec\.handle\.http\.port: Too small/,
+    'a value that is out of range',
+  ],
   [
     [POLICY, POD.replace('app: web', 'app: wbe')],
     /spec\.targets\.selector selects none of the pods in the files/,
-    'a selector that misses its pods',
+    'a selector that matches no pods',
   ],
   [
     [POLICY, CONFIG.replace('app.conf', 'nginx.conf')],
     /ConfigMap web-config has no key app\.conf: it has nginx\.conf$/,
-    'a key that is not there',
+    'a missing key',
   ],
   [
     [POLICY, `${CONFIG}immutable: true\n`],
@@ -197,7 +201,7 @@ for (const [texts, expected, why] of [
   [
     [`${POLICY}  windows: [{ cron: "0 2 * * 1-5", duration: 1h, timeZone: Europe/Berln }]\n`],
     /spec\.windows\[0\]\.timeZone "Europe\/Berln" is not understood/,
-    'a zone that there is not',
+    'an unknown time zone',
   ],
 ] as const)
   test(`lint reports a problem: ${why}`, () => {

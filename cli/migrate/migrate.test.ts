@@ -42,28 +42,32 @@ const MORE = { configMap: { name: 'web-more' } };
 const LOGIN = { secret: { name: 'web-login' } };
 
 for (const [annotations, sources, why] of [
-  ['reloader.stakater.com/auto: "true"', null, 'all that its pods refer to'],
-  ['configmap.reloader.stakater.com/auto: "true"', [CONFIG, MORE], 'ConfigMaps alone'],
-  ['secret.reloader.stakater.com/auto: "true"', [LOGIN], 'Secrets alone'],
-  ['configmap.reloader.stakater.com/reload: "web-more, other"', [MORE], 'those that it names'],
+  ['reloader.stakater.com/auto: "true"', null, 'every source that the pods refer to'],
+  ['configmap.reloader.stakater.com/auto: "true"', [CONFIG, MORE], 'only ConfigMaps'],
+  ['secret.reloader.stakater.com/auto: "true"', [LOGIN], 'only Secrets'],
+  [
+    'configmap.reloader.stakater.com/reload: "web-more, other"',
+    [MORE],
+    'the sources that the annotation names',
+  ],
   [
     'configmap.reloader.stakater.com/reload: "web-.*"',
     [CONFIG, MORE],
-    'a name there is a regular expression',
+    'a name in the annotation is a regular expression',
   ],
   [
     'reloader.stakater.com/auto: "true", configmaps.exclude.reloader.stakater.com/reload: "web-more"',
     [CONFIG, LOGIN],
-    'all but one',
+    'every source except the excluded one',
   ],
-  ['reloader.stakater.com/search: "true"', [MORE], 'those that are marked'],
+  ['reloader.stakater.com/search: "true"', [MORE], 'the sources that are annotated as a match'],
   [
     'wave.pusher.com/update-on-config-change: "true"',
     null,
-    'wave restarts for all that its pods refer to',
+    'Wave watches every source that the pods refer to',
   ],
 ] as const)
-  test(`${annotations} is a policy that names ${sources === null ? 'its targets alone' : `${sources.length} sources`}: ${why}`, () => {
+  test(`${annotations} becomes a policy that names ${sources === null ? 'only its targets' : `${sources.length} sources`}: ${why}`, () => {
     const marked =
       'kind: ConfigMap\nmetadata: { name: web-more, annotations: { reloader.stakater.com/match: "true" } }\n';
     const { exitCode, stdout } = migrated(`${aWorkload(annotations)}---\n${marked}`);

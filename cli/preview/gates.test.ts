@@ -70,19 +70,19 @@ for (const [gates, answers, expected, why] of [
       [`${PODS}/https:b:8080/proxy/healthz?full`]: 500,
     },
     'is failing now: b:8080/healthz?full answered 500',
-    'one of them is not well',
+    'one pod returns an error over HTTPS',
   ],
   [
     { http: [health] },
     { [`${PODS}/a:8080/proxy/healthz?full`]: 'ok', [`${PODS}/b:8080/proxy/healthz?full`]: 503 },
     'is failing now: b:8080/healthz?full answered 503',
-    'its own answer is no outage of the API server',
+    "a pod's 503 is not mistaken for an API server outage",
   ],
   [
     { http: [health] },
     {},
     'cannot be measured from here: pods "a:8080" is forbidden',
-    'we may not ask it',
+    'the user may not proxy to the pod',
   ],
   [
     { metrics: [errors('http://prometheus.monitoring:9090')] },
@@ -100,7 +100,7 @@ for (const [gates, answers, expected, why] of [
     },
     { [`/api/v1/namespaces/monitoring/services/https:prometheus:443/${QUERY}`]: vector('0.5') },
     'is failing now: 0.5 is above 0.01',
-    'over TLS, where the API server trusts it',
+    'its Prometheus is queried over TLS through the API server',
   ],
   [
     { metrics: [errors('https://prometheus.example.com')] },
@@ -124,10 +124,10 @@ for (const [gates, answers, expected, why] of [
     { job: { template: { spec: {} } } },
     {},
     'it is measured only during a bake',
-    'a Job is run in bakes only',
+    'a preview does not run a Job',
   ],
 ] as const)
-  test(`a gate ${expected}: ${why}`, async () => {
+  test(`a gate's preview is "${expected}": ${why}`, async () => {
     const policy = aPolicy(
       { ...healthy, gates: [{ name: 'errors', verdict: 'Pass', message: 'holds' }] },
       'web',

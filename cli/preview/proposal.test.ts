@@ -116,21 +116,25 @@ test('a name selects one of several policies in a file, and the file sets the na
 });
 
 for (const [options, expected, why] of [
-  [{ name: undefined }, /^specify a policy by name, or a file with -f/, 'nothing is named'],
+  [
+    { name: undefined },
+    /^specify a policy by name, or a file with -f/,
+    'neither a policy nor a file is given',
+  ],
   [
     { name: undefined, filename: [file('two-more.yaml', policy('a'), policy('b'))] },
     /^the files have several policies: choose one of a, b$/,
-    'there are two',
+    'the file has two policies',
   ],
   [
     { name: 'c', filename: [file('a.yaml', policy('a'))] },
     /^the files have a, and no c$/,
-    'it is not in the file',
+    'the named policy is not in the file',
   ],
   [
     { name: undefined, filename: [file('none.yaml', config('a'))] },
     /^there is no ReloadPolicy in the files$/,
-    'the file has none',
+    'the file has no policy',
   ],
   [
     {
@@ -138,18 +142,18 @@ for (const [options, expected, why] of [
       filename: [file('wrong.yaml', policy('a').replace('paused: true', 'paused: 1'))],
     },
     /wrong\.yaml, document 1: ReloadPolicy a: spec\.paused: /,
-    'it is none',
+    'the policy has a value of the wrong type',
   ],
   [
     { name: undefined, filename: [file('unknown.yaml', policy('a').replace('paused', 'pausd'))] },
     /unknown\.yaml, document 1: ReloadPolicy a: spec\.pausd is not a field of a ReloadPolicy$/,
-    'it has a field that the API server would refuse',
+    'the policy has an unknown field',
   ],
-  [{ name: undefined, filename: [FOLDER] }, /proposed-.*: EISDIR/, 'it is a folder'],
+  [{ name: undefined, filename: [FOLDER] }, /proposed-.*: EISDIR/, 'the path is a folder'],
   [
     { name: undefined, filename: [file('broken.yaml', 'a: [')] },
     /broken\.yaml: .* at line 1/,
-    'it is not valid YAML',
+    'the file is not valid YAML',
   ],
   [
     { name: undefined, filename: [join(FOLDER, 'nowhere.yaml')] },
@@ -159,17 +163,17 @@ for (const [options, expected, why] of [
   [
     { name: 'b', filename: [file('elsewhere.yaml', policy('b', 'elsewhere'))], namespace: 'shop' },
     /^b is in the namespace elsewhere, but --namespace is shop$/,
-    'two namespaces are named',
+    "the policy's namespace differs from --namespace",
   ],
   [
     { name: 'web', with: [file('typo.yaml', config('web-confg'))] },
     /typo\.yaml, document 1: ConfigMap web-confg is not a source of web, which has ConfigMap web-config$/,
-    'it edits what is no source',
+    'the edited ConfigMap is not a source',
   ],
   [
     { name: 'web', with: [file('number.yaml', config('web-config', '{ port: 80 }'))] },
     /ConfigMap web-config: data\.port: a string is required/,
-    'a value is no text',
+    'a ConfigMap value is not a string',
   ],
 ] as const)
   test(`invalid input is reported as an error: ${why}`, () =>

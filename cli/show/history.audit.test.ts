@@ -51,19 +51,19 @@ const cases: readonly [
   ['whole records have no problem', [first, second, third, fourth], 10, []],
   ['nor have they where the oldest were collected', [third, fourth], 2, []],
   [
-    'a record that was changed shows',
+    'a changed record is detected',
     [first, changed(second, { outcome: 'Aborted' }), third, fourth],
     10,
     [/^rollout 2: its record was changed/],
   ],
   [
-    'it shows also where somebody made a new digest',
+    'a changed record is detected even if its digest was recomputed',
     [first, resealed(changed(second, { outcome: 'Aborted' })), third, fourth],
     10,
     [/^rollout 2: its record is not the one that rollout 3 came after/],
   ],
   [
-    'a record that was deleted shows',
+    'a deleted record is detected',
     [first, third, fourth],
     10,
     [/^rollout 2: its record is missing/],
@@ -72,7 +72,7 @@ const cases: readonly [
   ['and where all were deleted, the last one', [], 10, [/^rollout 4: its record is missing/]],
   ['one that was collected is not missing', [first, third, fourth], 2, []],
   [
-    'a changed record shows also where its digest was removed',
+    'a changed record is detected even if its digest was removed',
     [first, without(changed(second, { outcome: 'Aborted' }), 'digest'), third, fourth],
     10,
     [
@@ -81,19 +81,19 @@ const cases: readonly [
     ],
   ],
   [
-    'so does the newest record without its digest',
+    'a missing digest on the newest record is detected',
     [first, second, third, without(fourth, 'digest')],
     10,
     [/^rollout 4: its record was changed/],
   ],
   [
-    'and a record that was made to look like a running rollout',
+    'a record that is disguised as a running rollout is detected',
     [first, without(second, 'digest', 'outcome'), third, fourth],
     10,
     [/^rollout 2: its record is not the one that rollout 3 came after/],
   ],
   [
-    'a changed name in status.actions shows',
+    'a changed name in status.actions is detected',
     [
       first,
       changed(second, {
@@ -106,25 +106,25 @@ const cases: readonly [
     [/^rollout 2: its record was changed/],
   ],
   [
-    'the oldest records show as missing where the limit would have kept them',
+    'the oldest records are reported missing if the limit would have kept them',
     [third, fourth],
     10,
     [/^rollout 2: its record is missing/],
   ],
   [
-    'records that a lower limit collected are not missing after the limit was raised',
+    'records pruned under a lower limit are not reported missing after the limit is raised',
     chain(4, 2).slice(2),
     10,
     [],
   ],
   [
-    'nothing is missing before a record that came after none',
+    'nothing is reported missing before a record that has no predecessor',
     [resealed(without(fourth, 'previous'))],
     10,
     [],
   ],
   [
-    'a rollout that runs has no digest yet',
+    'a running rollout has no digest yet',
     [first, second, third, fourth, without(aReload(5), 'outcome')],
     10,
     [],

@@ -109,25 +109,25 @@ for (const [reloads, seconds, expected, why] of [
     [aRolloutTaking({ 1: 12 }, [], 'RolledBack' as 'Succeeded')],
     62,
     'It takes 62s of bakes at least: there is no successful rollout yet to estimate the rest from.',
-    'what failed tells nothing',
+    'failed rollouts are ignored',
   ],
   [
     [quick],
     122,
     'It takes about 2m: 62s of bakes, and the rest as in the last rollout that succeeded.',
-    'its waves took 10, 20 and 30 seconds beside their bakes',
+    "the last rollout's waves took 10, 20 and 30 seconds plus their bakes",
   ],
   [
     [quick, slow, quick],
     122,
     'It takes about 2m: 62s of bakes, and the rest as in the last 3 rollouts that succeeded.',
-    'one that was held for hours makes no other one longer',
+    'a rollout that was held for hours does not raise the estimate',
   ],
   [
     [aRolloutTaking({ 1: 4000, '50%': 40, '100%': 40 }, ['50%'])],
     92,
     'It takes about 92s: 62s of bakes, and the rest as in the last rollout that succeeded.',
-    'the first wave waited for a person, and is taken to be as the others',
+    'a wave that waited for an approval is estimated from the other waves',
   ],
 ] as const)
   test(`a rollout takes ${seconds}s: ${why}`, () =>

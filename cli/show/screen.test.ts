@@ -36,13 +36,13 @@ test('without a terminal, only new output is written', () => {
 });
 
 for (const [ms, expected, why] of [
-  [0, '0s', 'nothing has passed'],
+  [0, '0s', 'no time has passed'],
   [-5000, '0s', 'the clocks of two machines differ'],
   [59_000, '59s', 'seconds below two minutes'],
   [119_000, '119s', 'seconds below two minutes'],
-  [120_000, '2m', 'minutes from then on'],
+  [120_000, '2m', 'minutes from two minutes on'],
   [7_100_000, '118m', 'minutes below two hours'],
   [3 * 3_600_000, '3h', 'hours below two days'],
-  [50 * 3_600_000, '2d', 'days from then on'],
+  [50 * 3_600_000, '2d', 'days from two days on'],
 ] as const)
   test(`${ms} ms are ${expected}: ${why}`, () => assert.equal(formatDuration(ms), expected));

@@ -58,11 +58,11 @@ const barText = (count: number, total: number) =>
     .join('');
 
 for (const [count, total, expected, why] of [
-  [0, 4, '[░░░░░░░░░░░░░░░░░░░░] 0 of 4', 'nobody'],
-  [1, 1000, '[█░░░░░░░░░░░░░░░░░░░] 1 of 1000', 'one of many is seen'],
-  [2, 4, '[██████████░░░░░░░░░░] 2 of 4', 'half'],
-  [999, 1000, '[███████████████████░] 999 of 1000', 'one that is missing is seen, too'],
-  [4, 4, '[████████████████████] 4 of 4', 'all'],
-  [0, 0, '[░░░░░░░░░░░░░░░░░░░░] 0 of 0', 'a fleet of nobody'],
+  [0, 4, '[░░░░░░░░░░░░░░░░░░░░] 0 of 4', 'the bar is empty'],
+  [1, 1000, '[█░░░░░░░░░░░░░░░░░░░] 1 of 1000', 'a single pod fills one cell'],
+  [2, 4, '[██████████░░░░░░░░░░] 2 of 4', 'the bar is half full'],
+  [999, 1000, '[███████████████████░] 999 of 1000', 'a single missing pod leaves one cell empty'],
+  [4, 4, '[████████████████████] 4 of 4', 'the bar is full'],
+  [0, 0, '[░░░░░░░░░░░░░░░░░░░░] 0 of 0', 'the bar is empty if there are no pods'],
 ] as const)
   test(`${count} of ${total}: ${why}`, () => assert.equal(barText(count, total), expected));

@@ -25,22 +25,22 @@ for (const [error, expected, why] of [
       ),
     ),
     'reloads.fleetreload.dev "web-7" is forbidden: User "bob" cannot patch it',
-    "the API server's words are enough",
+    "the API server's message is shown unchanged",
   ],
   [
     outageOf(PATCH, new Error('connect ECONNREFUSED 127.0.0.1:1')),
     'the API server does not answer: connect ECONNREFUSED 127.0.0.1:1',
-    'nobody is there',
+    'the connection is refused',
   ],
   [
     refusalOf('GET /apis/fleetreload.dev/v1alpha1/reloads', 404, null),
     'the API server does not know the kinds of Fleet Reload: install its CRDs, or choose another --context',
-    'it is another cluster, as a rule',
+    'a 404 usually means the wrong cluster',
   ],
   [
     new Error('there is no namespace shop'),
     'there is no namespace shop',
-    'it is a sentence already',
+    'a plain error keeps its message',
   ],
 ] as const)
   test(`${expected}: ${why}`, () => assert.equal(describeError(error), expected));
@@ -51,17 +51,17 @@ for (const [typed, names, expected, why] of [
     'chekout',
     ['checkout', 'checkout-api'],
     ': did you mean checkout?',
-    'one is left out, and the nearest is taken',
+    'a letter is missing, and the closest name is suggested',
   ],
   [
     'webb',
     ['webs', 'web'],
     ': did you mean web?',
-    'of two that are as near the first one is taken',
+    'only one of two equally close names is suggested',
   ],
-  ['nobody', ['web'], '', 'nothing is near'],
-  ['a', ['xyz'], '', 'a name of one letter is near to nothing longer'],
-  ['web', [], '', 'there is none'],
+  ['nobody', ['web'], '', 'no name is similar'],
+  ['a', ['xyz'], '', 'a single letter does not match an unrelated name'],
+  ['web', [], '', 'there are no names to suggest'],
 ] as const)
   test(`${typed}${expected || ' has no close match'}: ${why}`, () =>
     assert.equal(suggestName(typed, names), expected));
