@@ -10,7 +10,7 @@ import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { createAssumeRole } from './aws-roles.ts';
 import { createLocate } from './locate.ts';
-import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 const S3 = 'https://s3.eu-central-1.amazonaws.com';
 const ARN = 'arn:aws:iam::123456789012:role/shop';
@@ -156,7 +156,7 @@ test('an object of S3 is read with a role, and the server does not get the token
     key: 'a',
     file: 'a',
   };
-  const poll = aLooker(shop.kube, undefined, undefined, assumeRole);
+  const poll = aPoller(shop.kube, undefined, undefined, assumeRole);
   await poll(aConfig({ s3: { ...object, credentials: { serviceAccount: { name: 'reader' } } } }));
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'limit: 5' });
   const headers = server.asked[0]?.headers;

@@ -1,6 +1,6 @@
 /**
- * Tests single polls of an HTTP server. `aShop` is a fake namespace, `aSource` is a fake config
- * server, and `aLooker` returns a function that polls once.
+ * Tests single polls of an HTTP server. `aShop` is a fake namespace, and `aSource` is a fake config
+ * server.
  */
 
 import assert from 'node:assert/strict';
@@ -12,7 +12,7 @@ import { aServer } from '../../lib/gates/testing/a-bake.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { createLocate } from '../client/locate.ts';
-import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 const serveFile =
   (body: string, headers: http.OutgoingHttpHeaders = {}): http.RequestListener =>
@@ -30,7 +30,7 @@ test('a file becomes a ConfigMap that the ExternalConfig owns, with its version 
     file: 'app.json',
     changedBy: { jsonPath: '$.meta.by' },
   };
-  const result = await aLooker(shop.kube)(aConfig({ http }));
+  const result = await aPoller(shop.kube)(aConfig({ http }));
   assert.equal(result.kind, 'copied');
   const configMap = shop.read('configmaps', 'app');
   assert.deepEqual(configMap?.data, {
@@ -56,7 +56,7 @@ test('a file becomes a ConfigMap that the ExternalConfig owns, with its version 
 test('a version that is a number keeps its digits', async (t) => {
   const server = await aSource(t);
   server.answers(serveFile('{"version": 1.10}'));
-  const result = await aLooker(aShop().kube)(
+  const result = await aPoller(aShop().kube)(
     aConfig({ http: { address: server.address, file: 'a', version: { jsonPath: '$.version' } } }),
   );
   assert.equal(result.kind === 'copied' && result.content?.version, '1.10');
@@ -68,7 +68,7 @@ test('the first value of a repeated header is used', async (t) => {
   server.answers((_, response) =>
     response.writeHead(200, ['etag', '"v1"', 'etag', '"v2"']).end('limit: 5'),
   );
-  await aLooker(shop.kube)(aConfig({ http: { address: server.address, file: 'a' } }));
+  await aPoller(shop.kube)(aConfig({ http: { address: server.address, file: 'a' } }));
   assert.equal(
     shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'],
     'v1',
@@ -82,7 +82,7 @@ test('a file that has not changed is neither sent nor written again', async (t) 
     if (request.headers['if-none-match'] === '"v1"') response.writeHead(304).end();
     else response.writeHead(200, { etag: '"v1"' }).end('limit: 5\n');
   });
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   const config = aConfig({ http: { address: `${server.address}/app.yaml`, file: 'app.yaml' } });
   await poll(config);
   await poll(config);
@@ -106,7 +106,7 @@ test('a poll that finds no change reads only the metadata of the ConfigMap', asy
     reads.push(options?.metadataOnly);
     return shop.kube.get(path);
   };
-  const poll = aLooker({ ...shop.kube, get });
+  const poll = aPoller({ ...shop.kube, get });
   const config = aConfig({ http: { address: server.address, file: 'a' } });
   await poll(config);
   reads.splice(0);
@@ -122,7 +122,7 @@ test("a manual edit of the ConfigMap is overwritten with the server's content", 
       ? response.writeHead(304).end()
       : response.writeHead(200, { etag: '"v1"' }).end('ours'),
   );
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
   await poll(config);
   shop.put('configmaps', 'app', { ...shop.read('configmaps', 'app'), data: { a: 'theirs' } });
@@ -133,7 +133,7 @@ test("a manual edit of the ConfigMap is overwritten with the server's content", 
 test('a write conflict causes another poll at once', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
   server.answers(serveFile('ours'));
   await poll(config);
@@ -154,7 +154,7 @@ test('the ETag is hidden if the target is a Secret, because it may be a digest o
     { http: { address: server.address, file: 'a' } },
     { to: { secret: { name: 'app' } } },
   );
-  const result = await aLooker(aShop().kube)(config);
+  const result = await aPoller(aShop().kube)(config);
   assert.equal(result.kind === 'copied' && result.content?.version, null);
 });
 
@@ -163,7 +163,7 @@ test('the message for a 403 points out clock skew', async (t) => {
   server.answers((_, response) =>
     response.writeHead(403, { date: new Date(Date.now() - 20 * 60_000).toUTCString() }).end(),
   );
-  const result = await aLooker(aShop().kube)(
+  const result = await aPoller(aShop().kube)(
     aConfig({ http: { address: server.address, file: 'a' } }),
   );
   assert.match(
@@ -177,7 +177,7 @@ test('an existing ConfigMap is never taken over, and the server is not contacted
   const server = await aSource(t);
   server.answers(serveFile('ours'));
   shop.put('configmaps', 'app', { data: { a: 'theirs' } });
-  const result = await aLooker(shop.kube)(
+  const result = await aPoller(shop.kube)(
     aConfig({ http: { address: server.address, file: 'a' } }),
   );
   assert.deepEqual(result, {
@@ -282,7 +282,7 @@ for (const [title, trouble, reason, message] of troubles) {
       timeOut = run;
       return () => {};
     };
-    const poll = aLooker(shop.kube, undefined, { ...machineClock, after });
+    const poll = aPoller(shop.kube, undefined, { ...machineClock, after });
     const config = aConfig({ http: { address: server.address, file: 'app.json' } });
     await poll(config);
     server.answers((request, response) => trouble(request, response, timeOut));
@@ -304,7 +304,7 @@ test('a redirect is not followed, wherever it leads', async (t) => {
   const elsewhere = await aSource(t);
   const server = await aSource(t);
   server.answers((_, response) => response.writeHead(302, { location: elsewhere.address }).end());
-  const result = await aLooker(aShop().kube)(
+  const result = await aPoller(aShop().kube)(
     aConfig({ http: { address: server.address, file: 'a' } }),
   );
   assert.equal(result.kind === 'refused' && result.reason, 'Redirected');
@@ -328,7 +328,7 @@ test('a Secret is sent only to the origin that its own annotation names', async 
     metadata: { name: 'login', annotations: { 'fleetreload.dev/send-to': 'http://other' } },
     data,
   });
-  assert.deepEqual(await aLooker(shop.kube)(config), {
+  assert.deepEqual(await aPoller(shop.kube)(config), {
     kind: 'refused',
     reason: 'LoginMissing',
     message: `Secret login does not let its content be sent to ${server.address}: annotate it with fleetreload.dev/send-to=${server.address}`,
@@ -339,7 +339,7 @@ test('a Secret is sent only to the origin that its own annotation names', async 
     metadata: { name: 'login', annotations: { 'fleetreload.dev/send-to': server.address } },
     data,
   });
-  assert.equal((await aLooker(shop.kube)(config)).kind, 'copied');
+  assert.equal((await aPoller(shop.kube)(config)).kind, 'copied');
   assert.equal(
     server.asked[0]?.headers.authorization,
     `Basic ${Buffer.from('alice:s3cret').toString('base64')}`,
@@ -383,7 +383,7 @@ test('a Service is contacted by IP address, and its certificate must match its n
       file: 'a',
       ca: { configMap: { name: 'ca' } },
     };
-    const result = await aLooker(kube, locateWithLoopback)(aConfig({ http }));
+    const result = await aPoller(kube, locateWithLoopback)(aConfig({ http }));
     assert.equal(result.kind, nameMatches ? 'copied' : 'refused');
     assert.deepEqual(names, nameMatches ? [`config.shop.svc:${port}`, 'config.shop.svc'] : []);
   }

@@ -1,12 +1,12 @@
 /**
  * Tests copying from AWS AppConfig. The first poll only starts a session, so its result is `again`:
  * poll again at once. An empty response means that the config has not changed. `aShop` is a fake
- * namespace, `aSource` is a fake server, and `aLooker` returns a function that polls once.
+ * namespace, and `aSource` is a fake server.
  */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 test('each request in a session uses the token from the previous response', async (t) => {
   const shop = aShop();
@@ -23,7 +23,7 @@ test('each request in a session uses the token from the previous response', asyn
     return response.writeHead(200, headers).end(answers.shift());
   });
   const config = aProfile(shop, server.address);
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   const results = [await poll(config), await poll(config), await poll(config), await poll(config)];
   assert.deepEqual(
     results.map(({ kind }) => kind),
@@ -54,7 +54,7 @@ test('a token is good for 24 hours: after a day, a new session begins', async (t
       return response.writeHead(201).end('{"InitialConfigurationToken": "t0"}');
     return response.writeHead(200, { 'next-poll-configuration-token': 't1' }).end('limit: 5');
   });
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   const config = aProfile(shop, server.address);
   await poll(config);
   await poll(config);

@@ -1,13 +1,13 @@
 /**
  * With `model`, an object in Google Cloud Storage is not copied. The ConfigMap gets a small
  * model.json instead, which tells the sidecar where to download the object. `aShop` is a fake
- * namespace, `aSource` is a fake server, and `aLooker` returns a function that polls once.
+ * namespace, and `aSource` is a fake server.
  */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseModel } from '../../sidecar/handles/model/pointer.ts';
-import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 const SHA256 = '9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08';
 const HEADERS = {
@@ -48,7 +48,7 @@ for (const [title, digest] of [
     const config = aConfig({
       gcs: { ...object, file: 'model.json', credentials: { secret: { name: 'gcs' } } },
     });
-    const result = await aLooker(shop.kube)(config);
+    const result = await aPoller(shop.kube)(config);
     assert.equal(server.asked[0]?.method, 'HEAD');
     if (digest === undefined)
       return assert.ok(result.kind === 'refused' && /metadata sha256/.test(result.message));

@@ -1,11 +1,11 @@
 /**
- * Tests copying an S3 object into a ConfigMap. `aShop` is a fake namespace, `aSource` is a fake
- * server, and `aLooker` returns a function that polls once.
+ * Tests copying an S3 object into a ConfigMap. `aShop` is a fake namespace, and `aSource` is a fake
+ * server.
  */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 test('an object of a bucket becomes a file, and its version is that of the object', async (t) => {
   const shop = aShop();
@@ -29,7 +29,7 @@ test('an object of a bucket becomes a file, and its version is that of the objec
     key: 'shop/app (1).yaml',
     file: 'app.yaml',
   };
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   const config = aConfig({ s3: { ...object, credentials: { secret: { name: 'aws' } } } });
   await poll(config);
   await poll(config);
@@ -78,7 +78,7 @@ test('a corrected sha256 of a model is copied, although the ETag stays', async (
   const config = aConfig({
     s3: { ...object, file: 'model.json', credentials: { secret: { name: 'aws' } } },
   });
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   await poll(config);
   await poll(config);
   sha256 = 'b'.repeat(64);

@@ -1,11 +1,11 @@
 /**
- * Tests following an alias in MLflow's model registry. `aShop` is a fake namespace, `aSource` is a
- * fake server, and `aLooker` returns a function that polls once.
+ * Tests following an alias in MLflow's model registry. `aShop` is a fake namespace, and `aSource`
+ * is a fake server.
  */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 test('the alias of a model becomes the model.json that handle.model reads', async (t) => {
   const shop = aShop();
@@ -18,7 +18,7 @@ test('the alias of a model becomes the model.json that handle.model reads', asyn
     aliases: ['champion'],
   };
   server.answers((_, to) => to.end(JSON.stringify({ model_version: version })));
-  await aLooker(shop.kube)(
+  await aPoller(shop.kube)(
     aConfig({ mlflow: { address: server.address, model: 'fraud', alias: 'champion' } }),
   );
   assert.equal(

@@ -1,13 +1,12 @@
 /**
  * Tests copying from Spring Cloud Config, where an earlier property source overrides a later one.
- * `aShop` is a fake namespace, `aSource` is a fake server, and `aLooker` returns a function that
- * polls once.
+ * `aShop` is a fake namespace, and `aSource` is a fake server.
  */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SERVERS } from '../../crds/external/servers.ts';
-import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 import { springCloudConfig as preset } from './http.ts';
 
 test('the properties of an application become one file, and the version is the Git commit', async (t) => {
@@ -26,7 +25,7 @@ test('the properties of an application become one file, and the version is the G
     profile: 'eu',
     label: 'release/1',
   };
-  await aLooker(shop.kube)(aConfig({ springCloudConfig }));
+  await aPoller(shop.kube)(aConfig({ springCloudConfig }));
   // Spring writes a slash in a label as `(_)`.
   assert.equal(server.asked[0]?.url, '/config/shop/eu/release(_)1');
   assert.deepEqual(shop.read('configmaps', 'app')?.data, {
@@ -45,7 +44,7 @@ test('an application that is unknown to the server leaves the content unchanged'
   server.answers((_, to) =>
     to.end(JSON.stringify({ name: 'shop', version: null, propertySources: [] })),
   );
-  const result = await aLooker(shop.kube)(
+  const result = await aPoller(shop.kube)(
     aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }),
   );
   assert.equal(result.kind === 'refused' && result.reason, 'Empty');
@@ -60,7 +59,7 @@ test('the last content is kept if the server cannot decrypt a property', async (
   server.answers((_, to) =>
     to.end(JSON.stringify({ name: 'shop', propertySources: [{ name: 'shop.yml', source }] })),
   );
-  const result = await aLooker(shop.kube)(
+  const result = await aPoller(shop.kube)(
     aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }),
   );
   assert.equal(result.kind === 'refused' && result.reason, 'Unreadable');
@@ -114,7 +113,7 @@ for (const [title, sources, expected] of merges)
     server.answers((_, to) =>
       to.end(`{"propertySources":[${sources.map((source) => `{"source":${source}}`).join()}]}`),
     );
-    await aLooker(shop.kube)(
+    await aPoller(shop.kube)(
       aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }),
     );
     assert.equal(shop.read('configmaps', 'app')?.data?.['application.properties'], expected);

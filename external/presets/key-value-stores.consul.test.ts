@@ -1,11 +1,11 @@
 /**
- * Tests copying keys from Consul into a ConfigMap. `aShop` is a fake namespace, `aSource` is a fake
- * server, and `aLooker` returns a function that polls once.
+ * Tests copying keys from Consul into a ConfigMap. `aShop` is a fake namespace, and `aSource` is a
+ * fake server.
  */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 const pair = (Key: string, value: string | null) => ({
   Key,
@@ -27,7 +27,7 @@ test('keys below a prefix become keys, and the next request waits for a change',
         ]),
       ),
   );
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   const config = aConfig({ consul: { address: server.address, prefix: 'shop/' } });
   await poll(config);
   await poll(config);
@@ -61,10 +61,10 @@ test('an answer with half a million values is refused before it is parsed, and 5
   );
   const config = aConfig({ consul: { address: server.address, prefix: 'shop/' } });
   assert.match(
-    JSON.stringify(await aLooker(shop.kube)(config)),
+    JSON.stringify(await aPoller(shop.kube)(config)),
     /TooLarge.*answered JSON with too many values/,
   );
-  await aLooker(shop.kube)(config);
+  await aPoller(shop.kube)(config);
   assert.equal(Object.keys(shop.read('configmaps', 'app')?.data ?? {}).length, 5_000);
 });
 
@@ -81,7 +81,7 @@ test('a CA of more than 256 KiB is not read', async () => {
       ca: { configMap: { name: 'ca', key: 'ca.crt' } },
     },
   });
-  assert.match(JSON.stringify(await aLooker(shop.kube)(config)), /ca has more than 256 KiB/);
+  assert.match(JSON.stringify(await aPoller(shop.kube)(config)), /ca has more than 256 KiB/);
 });
 
 const invalidResponses: readonly [
@@ -135,7 +135,7 @@ for (const [title, index, body, message] of invalidResponses) {
     server.answers((_, response) =>
       response.writeHead(200, index === undefined ? {} : { 'x-consul-index': index }).end(body),
     );
-    const result = await aLooker(shop.kube)(
+    const result = await aPoller(shop.kube)(
       aConfig({ consul: { address: server.address, prefix: 'shop/' } }),
     );
     assert.equal(result.kind === 'refused' && result.message, message);
@@ -150,7 +150,7 @@ test("the last content is kept if Consul's ACLs filter out some keys", async (t)
   server.answers((_, response) =>
     response.writeHead(200, headers).end(JSON.stringify([pair('shop/app.yaml', 'a: 1')])),
   );
-  const result = await aLooker(shop.kube)(
+  const result = await aPoller(shop.kube)(
     aConfig({ consul: { address: server.address, prefix: 'shop/' } }),
   );
   assert.equal(result.kind === 'refused' && result.reason, 'LoginRefused');

@@ -1,6 +1,6 @@
 /**
  * Tests copying keys from etcd's JSON API, in which keys and values are base64. `aShop` is a fake
- * namespace, `aSource` is a fake server, and `aLooker` returns a function that polls once.
+ * namespace, and `aSource` is a fake server.
  */
 
 import assert from 'node:assert/strict';
@@ -10,7 +10,7 @@ import type { TLSSocket } from 'node:tls';
 import { test } from 'node:test';
 import { aServer } from '../../lib/gates/testing/a-bake.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
-import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 const base64 = (words: string) => Buffer.from(words).toString('base64');
 
@@ -33,7 +33,7 @@ test('after a watch reports a change, the next request reads the keys', async (t
         }),
       );
   });
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   const config = aConfig({ etcd: { address: server.address, prefix: 'shop/' } });
   await poll(config);
   value = 'limit: 6';
@@ -57,7 +57,7 @@ test('missing keys leave the content unchanged', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   server.answers((_, response) => response.end('{"header":{"revision":"9"}}'));
-  const result = await aLooker(shop.kube)(
+  const result = await aPoller(shop.kube)(
     aConfig({ etcd: { address: server.address, key: 'shop/app.yaml' } }),
   );
   assert.equal(result.kind === 'refused' && result.reason, 'Empty');
@@ -98,7 +98,7 @@ test('the client certificate from the Secret is presented to the server', async 
       ca: { configMap: { name: 'ca' } },
     },
   });
-  const result = await aLooker(shop.kube)(config);
+  const result = await aPoller(shop.kube)(config);
   assert.equal(result.kind === 'refused' ? result.message : result.kind, 'copied');
   assert.deepEqual(subjects, ['shop']);
 });
@@ -116,7 +116,7 @@ test("the keys are read again if etcd's revision goes back after a restore", asy
         }),
       );
   });
-  const poll = aLooker(aShop().kube);
+  const poll = aPoller(aShop().kube);
   const config = aConfig({ etcd: { address: server.address, key: 'a' } });
   await poll(config);
   assert.equal((await poll(config)).kind, 'again');
@@ -131,7 +131,7 @@ const RANGE = {
 test('a revision keeps all its digits', async (t) => {
   const server = await aSource(t);
   server.answers((_, response) => response.end(JSON.stringify(RANGE)));
-  const result = await aLooker(aShop().kube)(
+  const result = await aPoller(aShop().kube)(
     aConfig({ etcd: { address: server.address, key: 'a' } }),
   );
   assert.equal(result.kind === 'copied' && result.content?.version, '9007199254740993');
@@ -150,7 +150,7 @@ for (const [title, status, body, expected] of [
         ? response.writeHead(status).end(body)
         : response.end(JSON.stringify(RANGE)),
     );
-    const poll = aLooker(aShop().kube);
+    const poll = aPoller(aShop().kube);
     const config = aConfig({ etcd: { address: server.address, key: 'a' } });
     await poll(config);
     const result = await poll(config);

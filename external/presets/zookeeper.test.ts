@@ -1,7 +1,4 @@
-/**
- * Tests copying nodes from ZooKeeper into a ConfigMap. `aShop` is a fake namespace, and `aLooker`
- * returns a function that polls once.
- */
+/** Tests copying nodes from ZooKeeper into a ConfigMap. `aShop` is a fake namespace. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -9,7 +6,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { toDestination, createLocate } from '../client/locate.ts';
 import { readServer } from '../client/read-server.ts';
-import { aConfig, aLooker, aShop, noRoles } from '../testing/a-shop.ts';
+import { aConfig, aPoller, aShop, noRoles } from '../testing/a-shop.ts';
 import { openServer } from './table.ts';
 
 // Numbers of ZooKeeper's wire protocol.
@@ -114,7 +111,7 @@ test('all nodes below a prefix become keys, and a watch reports changes', async 
   };
   const server = await aZooKeeper(t, nodes);
   const config = aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } });
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   await poll(config);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, {
     'app.yaml': 'limit: 5',
@@ -161,7 +158,7 @@ test('credentials are sent, and a rejected login is reported', async (t) => {
       key: '/app.yaml',
       login: { secret: { name: 'zk' } },
     };
-    const result = await aLooker(shop.kube)(aConfig({ zookeeper }));
+    const result = await aPoller(shop.kube)(aConfig({ zookeeper }));
     assert.equal(result.kind === 'refused' ? result.reason : result.kind, expected);
   }
 });
@@ -179,14 +176,14 @@ for (const [title, answer, reason] of troubles)
     await once(server, 'listening');
     t.after(() => server.close());
     const address = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const result = await aLooker(aShop().kube)(aConfig({ zookeeper: { address, key: 'a' } }));
+    const result = await aPoller(aShop().kube)(aConfig({ zookeeper: { address, key: 'a' } }));
     assert.equal(result.kind === 'refused' && result.reason, reason);
   });
 
 test('a loopback address is not contacted', async (t) => {
   const server = await aZooKeeper(t, {});
   const shop = aShop();
-  const result = await aLooker(
+  const result = await aPoller(
     shop.kube,
     createLocate(shop.kube, []),
   )(aConfig({ zookeeper: { address: server.address, key: 'a' } }));
@@ -202,7 +199,7 @@ test('a node that changed while the others were read is not overlooked', async (
     '/shop/b': { data: 'new', mzxid: 10 },
   };
   const server = await aZooKeeper(t, nodes);
-  const poll = aLooker(shop.kube);
+  const poll = aPoller(shop.kube);
   const config = aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } });
   await poll(config);
   // The highest mzxid is still 10, so it does not reveal this change.
@@ -221,7 +218,7 @@ test('a server cannot fill the memory with paths: each child repeats the long na
       children: Array.from({ length: 100 }, (_, i) => String(i)),
     },
   });
-  const result = await aLooker(aShop().kube)(
+  const result = await aPoller(aShop().kube)(
     aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } }),
   );
   assert.equal(result.kind === 'refused' && result.reason, 'TooLarge');

@@ -93,7 +93,7 @@ export const noRoles: PollDependencies['assumeRole'] = () =>
  * Returns a function that polls an ExternalConfig once per call, continuing from the last poll that
  * was not refused. Loopback addresses are allowed.
  */
-export function aLooker(
+export function aPoller(
   kube: PollDependencies['kube'],
   locate = locateUnchecked,
   clock = machineClock,
