@@ -87,12 +87,10 @@ async function runRounds(
 
 async function measureHotReload(fleet: Fleet, version: string): Promise<Round | null> {
   await fleet.operator.settle();
-  // `whole` waits until every pod is Ready and connected to the leader. `told` returns how often
-  // each pod's app has reloaded.
-  await fleet.whole(PODS);
-  const reloadsBefore = fleet.told();
+  await fleet.waitForReadyPods(PODS);
+  const reloadsBefore = fleet.reloadCounts();
   const rollout = (fleet.status().rollout ?? 0) + 1;
-  const reloadCounts = () => Object.values(since(reloadsBefore, fleet.told()));
+  const reloadCounts = () => Object.values(since(reloadsBefore, fleet.reloadCounts()));
   const totalReloads = () => reloadCounts().reduce((all, count) => all + count, 0);
   await fleet.edit(appConfig(version));
   const times = await killWhen(fleet.operator, totalReloads);
@@ -107,7 +105,7 @@ async function measureRestart(
   version: string,
 ): Promise<Round | null> {
   await operator.settle();
-  await fleet.whole(PODS);
+  await fleet.waitForReadyPods(PODS);
   const { rollout = 0 } = fleet.status();
   const before = fleet.pods().map(({ metadata }) => metadata.uid);
   const podsSeenBefore = fleet.seen().size;
@@ -120,7 +118,7 @@ async function measureRestart(
     'the rollout has ended',
     (status) => status.rollout === rollout + 1 && status.outcome !== undefined,
   );
-  await fleet.whole(PODS);
+  await fleet.waitForReadyPods(PODS);
   // `seen` has every pod that has ever existed. The rollout should add exactly PODS new ones.
   const twice = fleet.seen().size - podsSeenBefore - PODS;
   return fleet.status().outcome === 'Succeeded' ? { ...times, twice } : null;

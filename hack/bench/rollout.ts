@@ -70,12 +70,11 @@ async function rollOut(fleet: StartingFleet, version: string): Promise<number> {
 }
 
 /** The baseline: `kubectl rollout restart`, with the same strategy. Returns seconds. */
-async function restartByHand({ namespace, whole }: StartingFleet): Promise<number> {
+async function restartByHand({ namespace, waitForReadyPods }: StartingFleet): Promise<number> {
   const start = performance.now();
   await kubectl(['rollout', 'restart', 'deployment/web', '-n', namespace]);
   await kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, '--timeout=5m']);
   const seconds = (performance.now() - start) / 1000;
-  // Before the next round, wait until there are exactly PODS pods, all of them Ready.
-  await whole(PODS);
+  await waitForReadyPods(PODS);
   return seconds;
 }

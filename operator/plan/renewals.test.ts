@@ -51,7 +51,7 @@ async function aRenewedFleet(
   fleet.secret = 'p1';
   await fleet.runs(15 + replicas);
   assert.equal(fleet.serving.length, replicas);
-  fleet.told.length = 0;
+  fleet.logEntries.length = 0;
   return fleet;
 }
 
@@ -86,7 +86,7 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     fleet.secret = 'p2';
     fleet.reconcile();
 
-    assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.told));
+    assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.logEntries));
     assert.deepEqual([...renewedPodCounts].slice(0, 2), [0, 1]);
     await fleet.runs(10);
     assert.deepEqual(
@@ -176,7 +176,10 @@ test('a rollout that waits for approval does not hold a renewal', async () => {
   await fleet.runs(60);
   assert.match(fleet.message, /is waiting for approval/);
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.told.slice(-9)));
+  assert.ok(
+    await fleet.runs(100, allPodsRenewed(fleet)),
+    JSON.stringify(fleet.logEntries.slice(-9)),
+  );
   await fleet.runs(40);
   assert.deepEqual([fleet.with('good 1'), fleet.with('good 2')], [3, 1]);
   assert.match(fleet.message, /is waiting for approval$/);
@@ -207,12 +210,12 @@ test('a new policy replaces no existing pod until the next renewal', async () =>
   fleet.progress = null;
   await fleet.runs(60);
   assert.deepEqual(
-    fleet.told.filter(({ what }) => what.startsWith('detach')),
+    fleet.logEntries.filter(({ what }) => what.startsWith('detach')),
     [],
   );
   assert.match(fleet.message, /no pod is known to run anything else$/);
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.told));
+  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.logEntries));
 });
 
 test('a renewal that is stuck on an unschedulable pod does not block an edit', async () => {
@@ -232,8 +235,8 @@ test('a pod of a Deployment that was unhealthy before a renewal is replaced firs
   fleet.app.stuck.add('web-3');
   await fleet.runs(90);
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.told));
-  const replaced = fleet.told
+  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.logEntries));
+  const replaced = fleet.logEntries
     .map(({ what }) => what)
     .filter((what) => /^(detach|delete)/.test(what));
   assert.equal(replaced[0], 'delete web-3');

@@ -64,7 +64,7 @@ spec:
     }),
     first: appConfig('v1'),
     container: 'app',
-    told: /^told /,
+    reloadLogPattern: /^told /,
     serves: versionAt,
   };
 }

@@ -45,9 +45,9 @@ export type Fleet = {
   readonly pods: () => readonly Pod[];
   readonly pod: (name: string) => Pod;
   /** The number of reloads in the log of each pod's app. */
-  readonly told: () => Told;
+  readonly reloadCounts: () => ReloadCounts;
   /** Asserts for one second that there are pods, and that no app has reloaded since `before`. */
-  readonly quiet: (before: Told) => Promise<void>;
+  readonly assertNoReloadsSince: (before: ReloadCounts) => Promise<void>;
   /** The version that each pod's app serves at this moment. */
   readonly serving: () => Promise<Serving>;
   /**
@@ -61,11 +61,11 @@ export type Fleet = {
   readonly patch: (spec: object) => Promise<void>;
   readonly scale: (replicas: number) => Promise<void>;
   /** Waits until every pod is Ready and its sidecar is connected to the current leader. */
-  readonly whole: (replicas: number) => Promise<void>;
+  readonly waitForReadyPods: (replicas: number) => Promise<void>;
 };
 
 /** How many times each app was told to reload, by pod name. */
-export type Told = Readonly<Record<string, number>>;
+export type ReloadCounts = Readonly<Record<string, number>>;
 /** The version that each app serves, by pod name. */
 export type Serving = Readonly<Record<string, string>>;
 export type Event = { readonly type: string; readonly reason: string; readonly message: string };
@@ -85,7 +85,7 @@ export type Kind = {
   /** The name of the app's container. */
   readonly container: string;
   /** Matches the line that the app logs for each reload. */
-  readonly told: RegExp;
+  readonly reloadLogPattern: RegExp;
   /** Asks the pod at this IP address for its version. */
   readonly serves: (ip: string) => Promise<string>;
 };
@@ -167,18 +167,18 @@ export async function createFleet(
       if (!pod) throw new Error(`there is no pod ${name}`);
       return pod;
     },
-    told: () =>
+    reloadCounts: () =>
       Object.fromEntries(
         pods().map((pod) => [
           pod.metadata.name,
-          linesOf(pod, kind.container).filter((line) => kind.told.test(line)).length,
+          linesOf(pod, kind.container).filter((line) => kind.reloadLogPattern.test(line)).length,
         ]),
       ),
-    quiet: (before) =>
+    assertNoReloadsSince: (before) =>
       stays(
         'nobody is told to reload',
         () => {
-          const reloads = counts(since(before, fleet.told()));
+          const reloads = counts(since(before, fleet.reloadCounts()));
           return reloads.length > 0 && reloads.every((count) => count === 0);
         },
         1000,
@@ -215,7 +215,7 @@ export async function createFleet(
       ])),
     scale: async (replicas) =>
       void (await kubectl(['scale', '-n', namespace, 'deployment/web', `--replicas=${replicas}`])),
-    whole: (replicas) =>
+    waitForReadyPods: (replicas) =>
       until(
         `${replicas} pods of ${namespace} are Ready and connected`,
         () => {
@@ -236,7 +236,7 @@ export async function createFleet(
     ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
   );
   await apply(kind.manifests.pods);
-  await fleet.whole(kind.replicas);
+  await fleet.waitForReadyPods(kind.replicas);
   if (kind.replicas === 0) await podsAreLetIn(namespace);
   return fleet;
 }
@@ -260,7 +260,7 @@ async function recreateNamespace(name: string, ownLabels: object): Promise<void>
   await kubectl(['apply', '-f', '-'], JSON.stringify(namespace));
 }
 
-/** Maps every pod name to the same value, as in `each(told, 1)`. */
+/** Maps every pod name to the same value, as in `each(reloads, 1)`. */
 export function each<T>(
   pods: Readonly<Record<string, unknown>>,
   value: T,
@@ -269,13 +269,13 @@ export function each<T>(
 }
 
 /** The increase of each count since `before`. A new pod starts at 0. */
-export function since(before: Told, now: Told): Told {
+export function since(before: ReloadCounts, now: ReloadCounts): ReloadCounts {
   return Object.fromEntries(
     Object.entries(now).map(([name, count]) => [name, count - (before[name] ?? 0)]),
   );
 }
 
 /** Counts without names, in order: `[0, 0, 1]`. */
-export function counts(told: Told): readonly number[] {
-  return Object.values(told).toSorted((a, b) => a - b);
+export function counts(reloads: ReloadCounts): readonly number[] {
+  return Object.values(reloads).toSorted((a, b) => a - b);
 }

@@ -21,11 +21,13 @@ export async function comesBack(
   fleet: Fleet,
   content: string,
 ): Promise<{ readonly message: string; readonly canary: string }> {
-  const before = fleet.told();
+  const before = fleet.reloadCounts();
   const reload = await fleet.rollOut(content);
   assert.equal(reload.status?.outcome, 'RolledBack');
-  const told = since(before, fleet.told());
-  assert.deepEqual(counts(told), [0, 2]);
-  const [canary = ''] = Object.entries(told).flatMap(([name, count]) => (count > 0 ? [name] : []));
+  const reloads = since(before, fleet.reloadCounts());
+  assert.deepEqual(counts(reloads), [0, 2]);
+  const [canary = ''] = Object.entries(reloads).flatMap(([name, count]) =>
+    count > 0 ? [name] : [],
+  );
   return { message: reload.status?.message ?? '', canary };
 }

@@ -34,7 +34,7 @@ export function nginxFleet({ replicas, ...spec }: { readonly replicas: number } 
     }),
     first: page('v1'),
     container: 'nginx',
-    told: /signal 1 \(SIGHUP\) received/,
+    reloadLogPattern: /signal 1 \(SIGHUP\) received/,
     serves: versionAt,
   };
 }

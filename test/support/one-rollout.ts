@@ -6,17 +6,17 @@
 import assert from 'node:assert/strict';
 import { appConfig } from './app-fleet.ts';
 import { pidOf, restartsOf } from './containers.ts';
-import { counts, each, type Fleet, since, type Told } from './fleet.ts';
+import { counts, each, type Fleet, since, type ReloadCounts } from './fleet.ts';
 import { until } from './until.ts';
 
 /** Each app's reload count before a rollout, and the rollout's number. */
-export type Start = { readonly old: Told; readonly rollout: number };
+export type Start = { readonly old: ReloadCounts; readonly rollout: number };
 
 /** Waits for two replicas of the operator, and until all pods are Ready and connected. */
 export async function atRest(fleet: Fleet): Promise<Start> {
   await fleet.operator.settle();
-  await fleet.whole(fleet.replicas);
-  return { old: fleet.told(), rollout: (fleet.status().rollout ?? 0) + 1 };
+  await fleet.waitForReadyPods(fleet.replicas);
+  return { old: fleet.reloadCounts(), rollout: (fleet.status().rollout ?? 0) + 1 };
 }
 
 /** The canary keeps baking until the test changes the waves, so the test cannot miss the bake. */
@@ -66,13 +66,13 @@ export async function canaryIsTold(
   more: object = {},
 ): Promise<string> {
   await fleet.edit(appConfig(version, more));
-  await until('the canary is told', () => counts(since(old, fleet.told())).at(-1) === 1);
+  await until('the canary is told', () => counts(since(old, fleet.reloadCounts())).at(-1) === 1);
   return canaryOf(fleet, old);
 }
 
-function canaryOf(fleet: Fleet, old: Told): string {
-  const [canary, ...more] = Object.entries(since(old, fleet.told())).flatMap(([name, count]) =>
-    count > 0 ? [name] : [],
+function canaryOf(fleet: Fleet, old: ReloadCounts): string {
+  const [canary, ...more] = Object.entries(since(old, fleet.reloadCounts())).flatMap(
+    ([name, count]) => (count > 0 ? [name] : []),
   );
   assert.ok(canary !== undefined && more.length === 0, 'there is one canary');
   return canary;
@@ -87,14 +87,14 @@ export async function succeeds(
   const reload = await fleet.ended(rollout);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.serves(version);
-  assert.deepEqual(since(old, fleet.told()), each(old, 1));
-  await fleet.quiet(fleet.told());
+  assert.deepEqual(since(old, fleet.reloadCounts()), each(old, 1));
+  await fleet.assertNoReloadsSince(fleet.reloadCounts());
   assert.equal(fleet.status().rollout, rollout);
 }
 
 /** The reload counts of all other pods since the start. */
-export function toldBeside(pod: string, fleet: Fleet, { old }: Start): readonly number[] {
-  return Object.entries(since(old, fleet.told())).flatMap(([name, count]) =>
+export function reloadCountsExcept(pod: string, fleet: Fleet, { old }: Start): readonly number[] {
+  return Object.entries(since(old, fleet.reloadCounts())).flatMap(([name, count]) =>
     name === pod ? [] : [count],
   );
 }
@@ -125,10 +125,10 @@ export async function goesBack(fleet: Fleet, start: Start, canary: string): Prom
   const reload = await fleet.ended(start.rollout);
   assert.equal(reload.status?.outcome, 'RolledBack', reload.status?.message);
   assert.match(reload.status?.message ?? '', REFUSED);
-  await fleet.whole(3);
+  await fleet.waitForReadyPods(3);
   await fleet.serves('v1');
-  assert.equal(since(start.old, fleet.told())[canary], 2);
-  assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
+  assert.equal(since(start.old, fleet.reloadCounts())[canary], 2);
+  assert.deepEqual(reloadCountsExcept(canary, fleet, start), [0, 0]);
 }
 
 export async function killSidecar(fleet: Fleet, name: string): Promise<void> {

@@ -24,7 +24,7 @@ export type ReleasedFleet = {
   readonly status: () => Status;
   readonly pods: () => readonly Pod[];
   /** The pods' responses, sorted. `v1 1` means app version v1 with config 1. */
-  readonly says: () => Promise<readonly string[]>;
+  readonly responses: () => Promise<readonly string[]>;
   /** Waits until the pods give exactly these responses. */
   readonly comesTo: (...responses: readonly string[]) => Promise<void>;
   /** `helm upgrade`, which keeps the values that are not given. `wait: false`: it does not wait for the pods. */
@@ -108,7 +108,7 @@ export async function createReleasedFleet(
   const waitFor = async (what: string, holds: () => boolean | Promise<boolean>) => {
     await until(what, holds, 180_000).catch(async (error: unknown) => {
       throw new Error(
-        `${String(error)}: ${JSON.stringify([await fleet.says(), status()], null, 1)}`,
+        `${String(error)}: ${JSON.stringify([await fleet.responses(), status()], null, 1)}`,
       );
     });
   };
@@ -116,7 +116,7 @@ export async function createReleasedFleet(
     namespace,
     status,
     pods,
-    says: async () =>
+    responses: async () =>
       (
         await Promise.all(
           pods().map((pod) =>
@@ -127,7 +127,7 @@ export async function createReleasedFleet(
     comesTo: (...responses) =>
       waitFor(
         `the pods say ${responses.join(', ')}`,
-        async () => (await fleet.says()).join() === responses.toSorted().join(),
+        async () => (await fleet.responses()).join() === responses.toSorted().join(),
       ),
     upgrade: async (given, { wait = true } = {}) =>
       void (await helm(
@@ -141,7 +141,7 @@ export async function createReleasedFleet(
     helm,
     kubectl: run,
     until: (what, holds) => waitFor(what, () => holds(status())),
-    count: async (response) => (await fleet.says()).filter((it) => it === response).length,
+    count: async (response) => (await fleet.responses()).filter((it) => it === response).length,
     started: () => uids.size,
     fewestReady: () => fewestReady,
     scale: (replicas) => run('scale', 'deployment/web', `--replicas=${replicas}`),

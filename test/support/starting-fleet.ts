@@ -22,9 +22,9 @@ export type StartingFleet = {
   readonly edit: (version: string) => Promise<string>;
   readonly until: (what: string, holds: (status: Status) => boolean) => Promise<void>;
   /** Waits until there are exactly this many pods, and all are Ready. */
-  readonly whole: (replicas: number) => Promise<void>;
+  readonly waitForReadyPods: (replicas: number) => Promise<void>;
   /** Each pod's HTTP response: see starting-app.ts. */
-  readonly says: () => Promise<readonly string[]>;
+  readonly responses: () => Promise<readonly string[]>;
   readonly close: () => Promise<void>;
 };
 
@@ -90,14 +90,14 @@ export async function createStartingFleet(
         throw new Error(`${String(error)}: ${JSON.stringify(status(), null, 1)}`);
       });
     },
-    whole: (replicas) =>
+    waitForReadyPods: (replicas) =>
       until(
         `${replicas} pods are Ready`,
         () =>
           pods().length === replicas && pods().every((pod) => isReady(pod) && hasController(pod)),
         120_000,
       ),
-    says: () => Promise.all(pods().map((pod) => ask(`http://${pod.status?.podIP}:8080/`))),
+    responses: () => Promise.all(pods().map((pod) => ask(`http://${pod.status?.podIP}:8080/`))),
     close: async () =>
       void (await kubectl([
         'delete',
@@ -118,7 +118,7 @@ export async function createStartingFleet(
   };
   if (!shape.adopted) await makePolicy();
   await apply(workloadOf(shape));
-  await fleet.whole(shape.replicas);
+  await fleet.waitForReadyPods(shape.replicas);
   if (shape.adopted) await makePolicy();
   return fleet;
 }

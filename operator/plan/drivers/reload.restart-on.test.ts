@@ -48,7 +48,7 @@ async function aFleet(): Promise<Fleet> {
   fleet.reconcile();
   assert.ok(await fleet.runs(20, () => fleet.serving.length === 4), fleet.message);
   await fleet.runs(5);
-  fleet.told.length = 0;
+  fleet.logEntries.length = 0;
   return fleet;
 }
 
@@ -57,12 +57,12 @@ const isDone = (fleet: Fleet) => () =>
   fleet.with(fleet.text) === 4 &&
   fleet.pods.length === 4;
 const podActions = (fleet: Fleet) =>
-  fleet.told.flatMap(({ what }) => /^(reload|detach|evict|delete) /.exec(what)?.[1] ?? []);
+  fleet.logEntries.flatMap(({ what }) => /^(reload|detach|evict|delete) /.exec(what)?.[1] ?? []);
 
 test('an edit of reloadable keys replaces no pod', async () => {
   const fleet = await aFleet();
   fleet.text = 'good 2, port 80';
-  assert.ok(await fleet.runs(60, isDone(fleet)), JSON.stringify(fleet.told));
+  assert.ok(await fleet.runs(60, isDone(fleet)), JSON.stringify(fleet.logEntries));
   assert.deepEqual(podActions(fleet), Array(4).fill('reload'));
 });
 
@@ -74,14 +74,14 @@ test('an edit of a startup key replaces one pod, then the rest, and reloads none
     assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
   };
   fleet.text = 'good 2, port 81';
-  assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.told));
+  assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.logEntries));
   assert.deepEqual(podActions(fleet), Array(4).fill('detach'));
   assert.ok(updatedPodCounts.has(1));
   assert.equal(fleet.progress?.rollout, 1, 'it is one rollout');
 
-  fleet.told.length = 0;
+  fleet.logEntries.length = 0;
   fleet.text = 'good 3, port 81';
-  assert.ok(await fleet.runs(60, isDone(fleet)), JSON.stringify(fleet.told));
+  assert.ok(await fleet.runs(60, isDone(fleet)), JSON.stringify(fleet.logEntries));
   assert.deepEqual(
     podActions(fleet),
     Array(4).fill('reload'),
@@ -97,7 +97,7 @@ test('an edit that prevents startup reaches one pod, which is replaced by a pod 
       200,
       () => fleet.progress?.outcome === 'RolledBack' && fleet.pods.length === 4,
     ),
-    JSON.stringify(fleet.told),
+    JSON.stringify(fleet.logEntries),
   );
   await fleet.runs(5);
   assert.equal(fleet.with('good 1, port 80'), 4);
@@ -109,7 +109,7 @@ test('a pod that started on a superseded edit is replaced, not reloaded', async 
   fleet.text = 'good 2, port 81';
   assert.ok(await fleet.runs(20, () => fleet.with(fleet.text) === 1));
   fleet.text = 'good 3, port 80';
-  assert.ok(await fleet.runs(300, isDone(fleet)), JSON.stringify(fleet.told));
+  assert.ok(await fleet.runs(300, isDone(fleet)), JSON.stringify(fleet.logEntries));
   for (const pod of fleet.pods) assert.match(fleet.startedOn.get(pod.uid) ?? '', /, port 80$/);
 });
 
@@ -117,7 +117,7 @@ test('a new leader does not replace pods just because their sidecars have not co
   const fleet = await aFleet();
   fleet.text = 'good 2, port 80';
   assert.ok(await fleet.runs(60, isDone(fleet)));
-  fleet.told.length = 0;
+  fleet.logEntries.length = 0;
   fleet.takeOver(true);
   await fleet.runs(60);
   assert.deepEqual(podActions(fleet), []);
@@ -125,6 +125,6 @@ test('a new leader does not replace pods just because their sidecars have not co
   fleet.text = 'good 2, port 81';
   assert.ok(await fleet.runs(20, () => fleet.with(fleet.text) === 1));
   fleet.takeOver(true);
-  assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.told));
+  assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.logEntries));
   assert.deepEqual(podActions(fleet), Array(4).fill('detach'));
 });

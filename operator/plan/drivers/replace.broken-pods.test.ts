@@ -34,11 +34,11 @@ test('an edit reaches the other pods of a Deployment', async () => {
   const fleet = await aFleetWithBrokenPod();
   assert.ok(
     await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
-    JSON.stringify(fleet.told),
+    JSON.stringify(fleet.logEntries),
   );
   assert.ok(
     await fleet.runs(100, () => fleet.with('good 2') === 4 && fleet.serving.length === 4),
-    JSON.stringify(fleet.told),
+    JSON.stringify(fleet.logEntries),
   );
 });
 
@@ -47,12 +47,12 @@ test('an unhealthy pod blocks neither the rollback nor the next edit', async () 
   fleet.text = 'good 1';
   assert.ok(
     await fleet.runs(100, () => fleet.progress?.outcome === 'RolledBack'),
-    JSON.stringify(fleet.told),
+    JSON.stringify(fleet.logEntries),
   );
   fleet.text = 'good 3';
   assert.ok(
     await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
-    JSON.stringify(fleet.told),
+    JSON.stringify(fleet.logEntries),
   );
 });
 
@@ -71,7 +71,7 @@ test('an unschedulable pod from a scale-up does not keep an edit from the other 
   fleet.freeze = null;
   assert.ok(
     await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'),
-    fleet.message + JSON.stringify(fleet.told),
+    fleet.message + JSON.stringify(fleet.logEntries),
   );
 });
 

@@ -34,7 +34,7 @@ test('a leaving policy replaces its pods in waves without losing capacity', asyn
   const began = fleet.now;
   assert.ok(
     await fleet.runs(100, () => fleet.message.startsWith('the policy has left')),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
   assert.deepEqual([fleet.with('live'), fleet.pods.length], [4, 4]);
   assert.ok(unpinnedPodCounts.has(1) && unpinnedPodCounts.has(2), [...unpinnedPodCounts].join());

@@ -15,8 +15,8 @@ const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },
   { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
 ] as const;
-const deleted = ({ told }: Awaited<ReturnType<typeof aRestartingFleet>>) =>
-  told.filter(({ what }) => what.startsWith('delete'));
+const deleted = ({ logEntries }: Awaited<ReturnType<typeof aRestartingFleet>>) =>
+  logEntries.filter(({ what }) => what.startsWith('delete'));
 
 test('during a rollback, a pod within minReadySeconds serves until its successor does', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', {
@@ -30,7 +30,7 @@ test('during a rollback, a pod within minReadySeconds serves until its successor
   fleet.text = 'good 1';
   assert.ok(
     await fleet.runs(10, () => fleet.with('good 2') === 4 && fleet.with('good 1') > 3),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
   assert.deepEqual(deleted(fleet), []);
   assert.ok(await fleet.runs(200, () => fleet.with('good 2') === 0));

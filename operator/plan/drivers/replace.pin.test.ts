@@ -39,7 +39,7 @@ test('pods that read the live objects are replaced in waves by pods on stable, a
   const began = fleet.now;
   assert.ok(
     await fleet.runs(100, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Healthy'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
   await fleet.runs(5);
   assert.deepEqual([fleet.with('live'), fleet.pods.length], [0, 4]);
@@ -51,7 +51,9 @@ test('if new pods get no pin, one pod at a time is retried with backoff until th
   const fleet = await anOldFleet();
   fleet.cluster.webhook = 'unreachable';
   await fleet.runs(2_000);
-  const tries = fleet.told.filter(({ what }) => what.startsWith('detach')).map(({ at }) => at);
+  const tries = fleet.logEntries
+    .filter(({ what }) => what.startsWith('detach'))
+    .map(({ at }) => at);
   const waits = tries.slice(1).map((at, i) => Math.round((at - (tries[i] ?? 0)) / 1000));
   assert.ok(waits.length >= 4 && waits.length <= 6, `waits of ${waits.join(', ')} s`);
   assert.deepEqual(
@@ -81,6 +83,6 @@ test('no pod is pinned during a freeze, and the rollout of a later edit pins the
   fleet.text = 'good 2';
   assert.ok(
     await fleet.runs(200, () => fleet.with('good 2') === 4 && fleet.progress?.phase === 'Healthy'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
 });

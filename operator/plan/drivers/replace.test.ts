@@ -4,8 +4,8 @@
  * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
  * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
  * simulates up to n seconds, and returns whether `isDone` became true. `fleet.with('live')` counts
- * the pods without a pin, and `fleet.told` logs what happened. The app crashes on `bad` config, and
- * never becomes Ready on `slow` config.
+ * the pods without a pin. The app crashes on `bad` config, and never becomes Ready on `slow`
+ * config.
  *
  * Pod uids count from web-1, so the StatefulSet pod named web-0 starts with the uid web-1.
  */
@@ -32,7 +32,7 @@ test('a good edit replaces one pod, and the rest after the bake', async () => {
   assert.deepEqual([fleet.with('good 2'), fleet.with('good 1')], [1, 3]);
   assert.ok(
     await fleet.runs(60, () => fleet.with('good 2') === 4 && fleet.pods.length === 4),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
   assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'));
 });
@@ -47,7 +47,7 @@ test('an edit that crashes the canary affects only that pod and is rolled back',
   fleet.text = 'bad 2';
   assert.ok(
     await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
   await fleet.runs(5);
   assert.equal(maxBadPods, 1);
@@ -88,9 +88,9 @@ test('StatefulSet pods are replaced one at a time, from the highest ordinal down
   fleet.text = 'good 2';
   assert.ok(
     await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
-  const evicted = fleet.told.flatMap(({ what }) => (what.startsWith('evict') ? [what] : []));
+  const evicted = fleet.logEntries.flatMap(({ what }) => (what.startsWith('evict') ? [what] : []));
   assert.deepEqual(evicted, ['evict web-3', 'evict web-2', 'evict web-1']);
   assert.ok(minServing >= 2, `${minServing} served`);
 });
@@ -106,7 +106,7 @@ test('a StatefulSet rollout pauses and names the budget that blocks its eviction
   fleet.cluster.minAvailable = 0;
   assert.ok(
     await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
 });
 
@@ -125,7 +125,7 @@ test('a StatefulSet rollout pauses if only the leader is Ready, and names the po
   fleet.app.stuck.clear();
   assert.ok(
     await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
 });
 
@@ -135,11 +135,14 @@ test('no pod is deleted if all pods are briefly not Ready when an edit arrives',
   fleet.app.dependency = false;
   fleet.text = 'good 2';
   await fleet.runs(20);
-  assert.ok(!fleet.told.some(({ what }) => what.startsWith('delete')), JSON.stringify(fleet.told));
+  assert.ok(
+    !fleet.logEntries.some(({ what }) => what.startsWith('delete')),
+    JSON.stringify(fleet.logEntries),
+  );
   fleet.app.dependency = true;
   assert.ok(
     await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
 });
 
@@ -169,7 +172,7 @@ for (const [what, fault, expected] of [
     Object.assign(fleet.cluster, { node: true, quota: false });
     assert.ok(
       await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
-      JSON.stringify(fleet.told.slice(-20)),
+      JSON.stringify(fleet.logEntries.slice(-20)),
     );
   });
 
@@ -187,7 +190,7 @@ test('an eviction denied by an admission webhook pauses the rollout, and the sta
   fleet.cluster.unreplaced.clear();
   assert.ok(
     await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
 });
 
@@ -205,7 +208,7 @@ test('a pod whose rollback an admission webhook blocks is reported until it has 
   fleet.cluster.unreplaced.clear();
   assert.ok(
     await fleet.runs(100, () => fleet.progress?.outcome === 'RolledBack'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
   assert.doesNotMatch(fleet.message, /cannot be replaced/);
 });
@@ -268,7 +271,7 @@ test('if the webhook is unreachable, the rollout stops after one pod and resumes
   fleet.cluster.webhook = 'answers';
   assert.ok(
     await fleet.runs(200, () => fleet.with('good 2') === 4),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
 });
 
@@ -281,12 +284,12 @@ test('pods that predate their policy are not replaced until there is an edit', a
   assert.equal(fleet.with('live'), 3);
   const progress = fleet.last?.progress;
   assert.deepEqual([progress?.phase, progress?.rollout, progress?.candidate], ['Healthy', 0, null]);
-  assert.ok(!fleet.told.some(({ what }) => /detach|evict|delete/.test(what)));
+  assert.ok(!fleet.logEntries.some(({ what }) => /detach|evict|delete/.test(what)));
   fleet.cluster.webhook = 'answers';
   fleet.text = 'good 2';
   assert.ok(
     await fleet.runs(200, () => fleet.with('good 2') === 3),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
 });
 
@@ -315,10 +318,10 @@ test('an edit does not replace pods that could not be pinned', async () => {
 
 test('a leader change replaces no pod', async () => {
   const fleet = await aRestartingFleet(3);
-  const before = fleet.told.length;
+  const before = fleet.logEntries.length;
   fleet.leaderSince = fleet.now;
   await fleet.runs(100);
-  assert.equal(fleet.told.length, before);
+  assert.equal(fleet.logEntries.length, before);
 });
 
 test('a new leader continues immediately if it has caught up, and otherwise after 10 s', async () => {
@@ -333,15 +336,15 @@ test('a new leader continues immediately if it has caught up, and otherwise afte
     fleet.text = 'good 2';
     assert.ok(await fleet.runs(30, () => fleet.with('good 2') >= 3));
     fleet.takeOver(isCaughtUp);
-    const [since, steps] = [fleet.now, fleet.told.length];
+    const [since, steps] = [fleet.now, fleet.logEntries.length];
     assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
-    const [next] = fleet.told.slice(steps).filter(({ what }) => what.startsWith('detach'));
+    const [next] = fleet.logEntries.slice(steps).filter(({ what }) => what.startsWith('detach'));
     assert.ok(
       next !== undefined && next.at >= since + before - 4_000 && next.at < since + before,
       JSON.stringify(next),
     );
     assert.equal(
-      fleet.told.filter(({ what }) => what.startsWith('detach')).length,
+      fleet.logEntries.filter(({ what }) => what.startsWith('detach')).length,
       8,
       'each pod is replaced once',
     );
@@ -353,7 +356,7 @@ test('a slot granted by the previous leader counts before its pod appears, so no
   fleet.cluster.lateMs = 5_000;
   fleet.text = 'good 2';
   assert.ok(
-    await fleet.runs(10, () => fleet.told.some(({ what }) => what.startsWith('detach'))),
+    await fleet.runs(10, () => fleet.logEntries.some(({ what }) => what.startsWith('detach'))),
     fleet.message,
   );
   assert.equal(fleet.with('good 2'), 0, 'the pod has not appeared yet');
@@ -368,12 +371,12 @@ test('an unready pod on refused content is deleted, bypassing the disruption bud
   fleet.text = 'bad 2';
   assert.ok(
     await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
   fleet.cluster.minAvailable = 1;
   await fleet.runs(5);
   assert.equal(fleet.with('good 1'), 1);
-  assert.ok(fleet.told.some(({ what }) => what === 'delete web-2'));
+  assert.ok(fleet.logEntries.some(({ what }) => what === 'delete web-2'));
 });
 
 test('recreating a policy changes no pod, and an edit made in between rolls out', async () => {
@@ -393,12 +396,12 @@ test('recreating a policy changes no pod, and an edit made in between rolls out'
   recreatePolicy('bad 2');
   assert.ok(
     await fleet.runs(90, () => fleet.progress?.outcome === 'RolledBack'),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
   recreatePolicy('good 3');
   assert.ok(
     await fleet.runs(90, () => fleet.with('good 3') === 3),
-    JSON.stringify(fleet.told.slice(-20)),
+    JSON.stringify(fleet.logEntries.slice(-20)),
   );
 });
 
@@ -437,7 +440,7 @@ test('pods that fail on the live objects are replaced by pods on stable once the
   fleet.cluster.webhook = 'unreachable';
   for (const { uid } of fleet.serving.slice(0, 2)) fleet.change(uid, { terminating: true });
   await fleet.runs(40);
-  assert.equal(fleet.with('live'), 2, JSON.stringify(fleet.told));
+  assert.equal(fleet.with('live'), 2, JSON.stringify(fleet.logEntries));
   fleet.cluster.webhook = 'answers';
   assert.ok(
     await fleet.runs(300, () => fleet.with('good 1') === 3 && fleet.serving.length === 3),

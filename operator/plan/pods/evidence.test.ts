@@ -21,9 +21,9 @@ const waves = [
 ] as const;
 
 const timeline = (fleet: Fleet) =>
-  `${fleet.told.map(({ at, what }) => `${at} ${what}`).join('\n')}\n${fleet.message}`;
+  `${fleet.logEntries.map(({ at, what }) => `${at} ${what}`).join('\n')}\n${fleet.message}`;
 const deletions = (fleet: Fleet) =>
-  fleet.told.filter(({ what }) => /^(delete|evict|detach|end) /.test(what)).length;
+  fleet.logEntries.filter(({ what }) => /^(delete|evict|detach|end) /.test(what)).length;
 
 /** Six pods, the edit on one of them, and its bake under way. */
 async function inTheFirstBake(text = 'good 2'): Promise<Fleet> {

@@ -62,8 +62,7 @@ export class Fleet {
   last: Plan | null = null;
   /** What the last plan was made from. Null: the next reconcile is due in any case. */
   reconciledInputs: readonly unknown[] | null = null;
-  /** A log of what happened, which `tell` appends to. */
-  readonly told: { readonly at: number; readonly what: string }[] = [];
+  readonly logEntries: { readonly at: number; readonly what: string }[] = [];
 
   leaderSince = 0;
   isCaughtUp = false;
@@ -169,7 +168,7 @@ export class Fleet {
     this.last = planned;
     this.reconciledInputs = null;
     this.progress = progress;
-    if (message !== this.message) this.tell(`${progress.phase}: ${this.message}`);
+    if (message !== this.message) this.log(`${progress.phase}: ${this.message}`);
     // A new rollout has a new Reload, without actions.
     if (progress.rollout !== before?.rollout) this.actions = null;
     if (!dies) this.requests = this.requests.filter(({ reload }) => reload !== answer?.reload);
@@ -360,7 +359,7 @@ export class Fleet {
     this.change(uid, { terminating: true });
   }
 
-  tell(what: string): void {
-    this.told.push({ at: this.now, what });
+  log(what: string): void {
+    this.logEntries.push({ at: this.now, what });
   }
 }

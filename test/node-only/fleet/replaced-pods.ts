@@ -220,14 +220,14 @@ function act(
   );
   for (const { uid, revision } of news) {
     const hasBegun = fleet.pods.some((pod) => pod.uid === uid && pod.begunAt !== undefined);
-    if (hasBegun) fleet.tell(`reload ${uid}`);
+    if (hasBegun) fleet.log(`reload ${uid}`);
     fleet.files.set(uid, { revision, at: fleet.now, proof: hasBegun ? 'Confirmed' : 'Booted' });
   }
   return news;
 }
 
 function reattach(fleet: Fleet, uid: string): void {
-  fleet.tell(`reattach ${uid}`);
+  fleet.log(`reattach ${uid}`);
   const attached = (pod: Pod): Pod => {
     const { isDetached: _, ...rest } = pod;
     return rest;
@@ -236,7 +236,7 @@ function reattach(fleet: Fleet, uid: string): void {
 }
 
 function removePod(fleet: Fleet, way: string, uid: string): void {
-  fleet.tell(`${way} ${uid}`);
+  fleet.log(`${way} ${uid}`);
   fleet.change(uid, way === 'detach' ? { isDetached: true } : { terminating: true });
 }
 

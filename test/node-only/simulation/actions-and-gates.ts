@@ -109,7 +109,7 @@ export function playActionsAndGates(
         { ...author, reload: `${kind} ${fleet.now}`, kind, revision, rollout: of, missing: null },
       ];
     };
-    fleet.tell(`alice: ${action}`);
+    fleet.log(`alice: ${action}`);
     switch (action) {
       case 'pause':
       case 'abort':

@@ -19,7 +19,7 @@ export function promisesOf(fleet: Fleet): AssertPromise {
     const { owner, wanted, surge, unavailable } = fleet.workload;
     throw new BrokenPromise(rule, [
       detail,
-      ...fleet.told.slice(-LAST_LINES).map(({ at, what }) => `${at} ${what}`),
+      ...fleet.logEntries.slice(-LAST_LINES).map(({ at, what }) => `${at} ${what}`),
       `${fleet.now} ${owner.key}: ${wanted} replicas, maxSurge ${surge}, maxUnavailable ${unavailable}`,
       `source: ${fleet.text}; Secret: ${fleet.secret}; template: ${fleet.templates.at(-1)?.name}`,
       ...fleet.pods.map((pod) => describePod(fleet, pod)),

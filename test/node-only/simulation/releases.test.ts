@@ -148,7 +148,7 @@ async function playStory(seed: number, reached: Reached | null): Promise<void> {
 
   await playRandomEvents(fleet, randomBelow);
 
-  fleet.tell('> rest');
+  fleet.log('> rest');
   fleet.freeze = null;
   fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted) };
   actions?.calmDown('pass');
@@ -173,7 +173,7 @@ async function playRandomEvents(
     const happening = HAPPENINGS[randomBelow(HAPPENINGS.length)] ?? 'wait';
     const text = `${happening.startsWith('bad') ? 'bad' : 'good'} ${step}`;
     const before = applied.at(-2);
-    fleet.tell(`> ${happening} ${step}`);
+    fleet.log(`> ${happening} ${step}`);
     if (happening.endsWith('release')) await apply(`v${step}`, text);
     else if (happening.endsWith('checksum'))
       await apply(`${fleet.templates.at(-1)?.spec}#${step}`, text);
@@ -236,7 +236,7 @@ async function checkRolloutEnds(fleet: Fleet, assertPromise: AssertPromise): Pro
 
 /** Whatever happened before, a good release must reach all pods. */
 async function checkGoodRelease(fleet: Fleet, assertPromise: AssertPromise): Promise<void> {
-  fleet.tell('> a good release');
+  fleet.log('> a good release');
   fleet.text = 'good at last';
   fleet.release('last');
   const hasReachedAll = () =>

@@ -157,7 +157,7 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
     const happening = isQuiet
       ? actionRandom.pick(['edit', 'wait', 'wait'] as const)
       : (HAPPENINGS[randomBelow(HAPPENINGS.length)] ?? 'wait');
-    fleet.tell(`> ${happening}`);
+    fleet.log(`> ${happening}`);
     switch (happening) {
       case 'edit':
         fleet.text = `good ${++edits}`;
@@ -399,7 +399,7 @@ async function checkRecovery(
   actionRandom: Random,
   assertPromise: AssertPromise,
 ): Promise<void> {
-  fleet.tell('> rest');
+  fleet.log('> rest');
   let gateResult = actions ? actionRandom.pick(['pass', 'fail', 'no answer'] as const) : 'pass';
   actions?.calmDown(gateResult);
   const isUndoOpen = fleet.requests.some(({ kind }) => kind === 'goTo');
@@ -468,10 +468,10 @@ async function checkRecovery(
     'all pods started with the latest renewal',
     refusals.join(),
   );
-  const logLength = fleet.told.length;
+  const logLength = fleet.logEntries.length;
   fleet.takeOver();
   await fleet.runs(60);
-  assertPromise(fleet.told.length === logLength, 'another leader replaces no pod (I7)');
+  assertPromise(fleet.logEntries.length === logLength, 'another leader replaces no pod (I7)');
   Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
   actions?.calmDown('pass');
   fleet.text = 'good at last';
@@ -523,7 +523,7 @@ function sizeFactor({ workload }: Fleet): number {
 async function settle(fleet: Fleet): Promise<void> {
   const startedAt = fleet.now;
   await fleet.runs(SETTLE_SECONDS * sizeFactor(fleet), () => {
-    const changedAt = Math.max(startedAt, fleet.told.at(-1)?.at ?? 0);
+    const changedAt = Math.max(startedAt, fleet.logEntries.at(-1)?.at ?? 0);
     return fleet.now > changedAt + QUIET_MS && fleet.last?.wakeAt === null;
   });
 }

@@ -1,10 +1,6 @@
 /**
  * Upgrades, rolls back, uninstalls, reinstalls and tests the chart on a real cluster. None of this
  * may reload an app.
- *
- * `fleet.told()` returns the number of reloads of each pod's app. `fleet.quiet(before)` asserts
- * that no app has reloaded since `before`. `fleet.whole(n)` waits for n Ready pods with connected
- * sidecars.
  */
 
 import assert from 'node:assert/strict';
@@ -27,15 +23,15 @@ withTwoPods(
   'a release is upgraded, rolled back, uninstalled and installed again over one fleet',
   async (fleet, t) => {
     await t.test('an upgrade with the same values reloads no app', async () => {
-      const reloadsBefore = fleet.told();
+      const reloadsBefore = fleet.reloadCounts();
       await applyOperator();
-      await fleet.quiet(reloadsBefore);
+      await fleet.assertNoReloadsSince(reloadsBefore);
     });
 
     await t.test(
       'an upgrade during a rollout replaces the replicas, and the rollout finishes with one reload per app',
       async () => {
-        const reloadsBefore = fleet.told();
+        const reloadsBefore = fleet.reloadCounts();
         const rollout = (fleet.status().rollout ?? 0) + 1;
         await fleet.patch({ waves: [WAVES[0], { ...WAVES[1], approval: 'Required' }] });
         await fleet.edit(page('v2'));
@@ -57,29 +53,29 @@ withTwoPods(
           ({ stableRevision }) => stableRevision === spec.revision,
         );
         await fleet.serves('v2');
-        assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
+        assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
       },
     );
 
     await t.test(
       'a rollback of the release reloads no app, and the next edit rolls out',
       async () => {
-        const reloadsBefore = fleet.told();
+        const reloadsBefore = fleet.reloadCounts();
         await replaceReplicas(fleet.operator, () => helm('rollback', '--wait', '--timeout=2m'));
-        await fleet.whole(2);
-        await fleet.quiet(reloadsBefore);
+        await fleet.waitForReadyPods(2);
+        await fleet.assertNoReloadsSince(reloadsBefore);
 
         await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
         assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
         await fleet.serves('v3');
-        assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
+        assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
       },
     );
 
     await t.test(
       'after an uninstall, apps keep running, a new pod starts on stable, and the policy remains',
       async () => {
-        const reloadsBefore = fleet.told();
+        const reloadsBefore = fleet.reloadCounts();
         await helm('uninstall', '--wait');
         await until('the operator is gone', () => fleet.operator.pods().length === 0, 60_000);
         await fleet.serves('v3');
@@ -93,7 +89,7 @@ withTwoPods(
           '--timeout=120s',
         ]);
         await fleet.serves('v3');
-        await fleet.quiet(reloadsBefore);
+        await fleet.assertNoReloadsSince(reloadsBefore);
         assert.equal(
           await kubectl(['get', 'reloadpolicies', '-n', fleet.namespace, '-o', 'name']),
           'reloadpolicy.fleetreload.dev/web\n',
@@ -108,12 +104,12 @@ withTwoPods(
     await t.test(
       'a reinstall adopts the pods without a reload, and the next edit rolls out',
       async () => {
-        const reloadsBefore = fleet.told();
+        const reloadsBefore = fleet.reloadCounts();
         await applyOperator();
-        await fleet.whole(3);
-        await fleet.quiet(reloadsBefore);
+        await fleet.waitForReadyPods(3);
+        await fleet.assertNoReloadsSince(reloadsBefore);
         assert.equal((await fleet.rollOut(page('v4'))).status?.outcome, 'Succeeded');
-        assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
+        assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
       },
     );
 

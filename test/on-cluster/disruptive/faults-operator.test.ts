@@ -3,8 +3,8 @@
  * counts its reloads.
  *
  * `atRest` waits until all pods are Ready and connected, and notes their reload counts. `succeeds`
- * asserts that the next rollout succeeds with one reload per app. `toldBeside(pod)` counts the new
- * reloads of the other pods, and `whileSilent` suspends sidecars.
+ * asserts that the next rollout succeeds with one reload per app. `reloadCountsExcept(pod)` counts
+ * the new reloads of the other pods, and `whileSilent` suspends sidecars.
  */
 
 import assert from 'node:assert/strict';
@@ -16,7 +16,7 @@ import {
   atRest,
   canaryBakes,
   succeeds,
-  toldBeside,
+  reloadCountsExcept,
   whileSilent,
 } from '../../support/one-rollout.ts';
 import { stays } from '../../support/stays.ts';
@@ -70,7 +70,7 @@ story(
       );
       fleet.operator.killLeader();
       await fleet.operator.otherLeads(before);
-      assert.deepEqual(counts(since(start.old, fleet.told())), [0, 0, 0]);
+      assert.deepEqual(counts(since(start.old, fleet.reloadCounts())), [0, 0, 0]);
     });
     await succeeds(fleet, start, 'v2');
   },
@@ -89,14 +89,14 @@ story(
       // Wait longer than the Lease, so that the leader has stepped down and closed its streams.
       await stays(
         'nobody is asked',
-        () => toldBeside(canary, fleet, start).every((count) => count === 0),
+        () => reloadCountsExcept(canary, fleet, start).every((count) => count === 0),
         6000,
       );
       process.kill(app, 'SIGKILL');
       await until('it does not serve', async () => (await fleet.serving())[other] !== lastGood);
       await until('it serves again', async () => (await fleet.serving())[other] === lastGood);
       assert.deepEqual(Object.values(await fleet.serving()).toSorted(), [lastGood, lastGood, 'v2']);
-      assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
+      assert.deepEqual(reloadCountsExcept(canary, fleet, start), [0, 0]);
     } finally {
       for (const part of ['etcd', 'apiserver']) await onCluster('start', part);
       await onCluster('wait');

@@ -1,9 +1,6 @@
 /**
  * An operator with nothing to do must reload no app and write nothing. The API server counts the
  * writes of the whole cluster, so no other story may run at the same time.
- *
- * `fleet.told()` returns the number of reloads of each pod's app. `fleet.quiet(before)` asserts
- * that no app has reloaded since `before`.
  */
 
 import assert from 'node:assert/strict';
@@ -25,7 +22,7 @@ story(
   'installing the operator and a policy adopts running pods without a reload',
   async (fleet) => {
     const { stableRevision } = fleet.status();
-    const reloadsBefore = fleet.told();
+    const reloadsBefore = fleet.reloadCounts();
     await kubectl(['delete', 'deployment', 'fleet-reload', '-n', SYSTEM]);
     await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
     await until('the operator is gone', () => fleet.operator.pods().length === 0);
@@ -34,13 +31,13 @@ story(
     await fleet.applyPolicy();
     await applyOperator();
     await fleet.operator.settle();
-    await fleet.whole(2);
+    await fleet.waitForReadyPods(2);
     const status = await fleet.until(
       'it is adopted',
       ({ phase, rollout }) => phase === 'Healthy' && rollout === 0,
     );
     assert.equal(status.stableRevision, stableRevision);
-    await fleet.quiet(reloadsBefore);
+    await fleet.assertNoReloadsSince(reloadsBefore);
   },
 );
 

@@ -1,6 +1,7 @@
 /**
- * Kills the canary's sidecar during a rollback. The app watches its files, and `fleet.told()`
- * counts the swaps that it sees: one to the refused edit, and a second one back to stable.
+ * Kills the canary's sidecar during a rollback. The app watches its files, and
+ * `fleet.reloadCounts()` counts the swaps that it sees: one to the refused edit, and a second one
+ * back to stable.
  *
  * This story runs alone: after the app's timeout, the kubelet has only 5 s to restart the sidecar
  * before the operator gives up on it.
@@ -29,7 +30,7 @@ story(
   async (fleet) => {
     const start = await atRest(fleet);
     const canary = await canaryIsTold(fleet, start, 'v5', { refuse: 'not this one' });
-    await until('it is swapped back', () => since(start.old, fleet.told())[canary] === 2);
+    await until('it is swapped back', () => since(start.old, fleet.reloadCounts())[canary] === 2);
     await killSidecar(fleet, canary);
     await goesBack(fleet, start, canary);
   },

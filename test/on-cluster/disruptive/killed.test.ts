@@ -2,15 +2,14 @@
  * Kills components in each phase of a rollout. The app takes a second to reload and counts its
  * reloads, so an extra one is detected.
  *
- * `fleet.told()` returns the number of reloads of each pod's app.
- * `counts(since(before, fleet.told()))` lists the new reloads in ascending order, so `[0, 2]` means
- * that one of two apps reloaded twice.
+ * `counts(since(before, fleet.reloadCounts()))` lists the new reloads in ascending order, so
+ * `[0, 2]` means that one of two apps reloaded twice.
  */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { linesOf, pidOf, type Pod } from '../../support/containers.ts';
-import { counts, each, type Fleet, since, type Told } from '../../support/fleet.ts';
+import { counts, each, type Fleet, since, type ReloadCounts } from '../../support/fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { SYSTEM } from '../../support/operator.ts';
 import { storiesOf } from '../../support/story.ts';
@@ -57,7 +56,7 @@ story(
     const reload = await fleet.ended(fleet.status().rollout ?? 0);
     assert.equal(reload.status?.outcome, 'RolledBack');
     await fleet.serves('v1');
-    assert.deepEqual(counts(since(reloadsBefore, fleet.told())), [0, 0, 2]);
+    assert.deepEqual(counts(since(reloadsBefore, fleet.reloadCounts())), [0, 0, 2]);
   },
 );
 
@@ -126,8 +125,8 @@ story(
 );
 
 /** Applies an edit and waits for its rollout to start. Returns the earlier reload counts. */
-async function startRollout(fleet: Fleet, content: string): Promise<Told> {
-  const reloadsBefore = fleet.told();
+async function startRollout(fleet: Fleet, content: string): Promise<ReloadCounts> {
+  const reloadsBefore = fleet.reloadCounts();
   const rollout = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(content);
   await fleet.until(`rollout ${rollout} begins`, (it) => it.rollout === rollout);
@@ -136,11 +135,14 @@ async function startRollout(fleet: Fleet, content: string): Promise<Told> {
 
 async function waitForTotalReloads(
   fleet: Fleet,
-  reloadsBefore: Told,
+  reloadsBefore: ReloadCounts,
   wanted: number,
 ): Promise<void> {
   const total = () =>
-    Object.values(since(reloadsBefore, fleet.told())).reduce((sum, count) => sum + count, 0);
+    Object.values(since(reloadsBefore, fleet.reloadCounts())).reduce(
+      (sum, count) => sum + count,
+      0,
+    );
   await until(`apps were told ${wanted} times in all`, () => total() >= wanted, 30_000);
   assert.equal(total(), wanted);
 }
@@ -161,10 +163,14 @@ async function killOperator({ operator }: Fleet): Promise<void> {
 }
 
 /** Asserts that the rollout succeeds and that every app reloads exactly once. */
-async function assertSucceeds(fleet: Fleet, reloadsBefore: Told, version: string): Promise<void> {
+async function assertSucceeds(
+  fleet: Fleet,
+  reloadsBefore: ReloadCounts,
+  version: string,
+): Promise<void> {
   const reload = await fleet.ended(fleet.status().rollout ?? 0);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.serves(version);
-  assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
-  await fleet.quiet(fleet.told());
+  assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
+  await fleet.assertNoReloadsSince(fleet.reloadCounts());
 }

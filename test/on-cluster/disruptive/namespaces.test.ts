@@ -44,10 +44,10 @@ story(
     await t.test(
       'a rollout in a listed namespace succeeds, and each app reloads once',
       async () => {
-        const reloadsBefore = fleet.told();
+        const reloadsBefore = fleet.reloadCounts();
         assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
         await fleet.serves('v2');
-        assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
+        assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
       },
     );
 
@@ -176,7 +176,7 @@ story(
           60_000,
         );
         await operator.settle();
-        await fleet.whole(2);
+        await fleet.waitForReadyPods(2);
         await apply(beside, policyOf('late', [{ configMap: { name: 'config' } }]), CONFIG);
         assert.equal((await fleet.rollOut(page('v5'))).status?.outcome, 'Succeeded');
         assert.equal((await policy(beside, 'late')).status?.phase, undefined);

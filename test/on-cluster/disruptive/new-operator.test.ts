@@ -26,8 +26,8 @@ story('replacing both replicas of the operator reloads no app', async (fleet) =>
     ...operator.pods().map(({ metadata }) => metadata.name),
   ]);
   await operator.otherLeads(leader);
-  await fleet.whole(2);
+  await fleet.waitForReadyPods(2);
   // Each app's reload count must stay at 1, from the rollout of v2.
-  await fleet.quiet(each(fleet.told(), 1));
+  await fleet.assertNoReloadsSince(each(fleet.reloadCounts(), 1));
   assert.equal(fleet.status().rollout, 1);
 });

@@ -1,8 +1,8 @@
 /**
  * Preflight checks that run the app itself, before any pod gets the edit.
  *
- * `fleet.says()` returns the config version that each pod read from a volume, a subPath mount and a
- * variable, such as `2 2 2`. The app exits on the version `bad`.
+ * `fleet.responses()` returns the config version that each pod read from a volume, a subPath mount
+ * and a variable, such as `2 2 2`. The app exits on the version `bad`.
  */
 
 import assert from 'node:assert/strict';
@@ -56,7 +56,7 @@ withFleet(
       await waitForHoldMessage(fleet),
       /^preflight blocked the edit: a trial start did not stay up for 10s: no such setting: bad bad bad$/,
     );
-    assert.deepEqual(await fleet.says(), Array(REPLICAS).fill('1 1 1'));
+    assert.deepEqual(await fleet.responses(), Array(REPLICAS).fill('1 1 1'));
     const made = [...fleet.seen().values()].filter(({ metadata }) => !before.has(metadata.uid));
     assert.deepEqual(
       made.filter(({ metadata }) => metadata.labels?.['app'] === 'web'),
@@ -129,6 +129,9 @@ async function assertRolledOut(fleet: StartingFleet, version: string): Promise<v
     'it is rolled out',
     ({ phase, outcome }) => phase === 'Healthy' && outcome === 'Succeeded',
   );
-  await fleet.whole(REPLICAS);
-  assert.deepEqual(await fleet.says(), Array(REPLICAS).fill(`${version} ${version} ${version}`));
+  await fleet.waitForReadyPods(REPLICAS);
+  assert.deepEqual(
+    await fleet.responses(),
+    Array(REPLICAS).fill(`${version} ${version} ${version}`),
+  );
 }

@@ -1,8 +1,8 @@
 /**
  * Apps that restart in waves, and a leader that is killed in the middle.
  *
- * `fleet.says()` returns the config version that each pod read from a volume, a subPath mount and a
- * variable, such as `2 2 2`.
+ * `fleet.responses()` returns the config version that each pod read from a volume, a subPath mount
+ * and a variable, such as `2 2 2`.
  */
 
 import assert from 'node:assert/strict';
@@ -31,8 +31,8 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
       operator.killLeader();
       await operator.otherLeads(leader);
       await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.whole(4);
-      assert.deepEqual(await fleet.says(), Array(4).fill('2 2 2'));
+      await fleet.waitForReadyPods(4);
+      assert.deepEqual(await fleet.responses(), Array(4).fill('2 2 2'));
       const { stableRevision } = fleet.status();
       const withEdit = [...fleet.seen().values()].filter(
         ({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] === stableRevision,

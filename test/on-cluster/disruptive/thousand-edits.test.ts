@@ -52,7 +52,7 @@ story(
     ).size;
     const residentMb = residentOf(pidOf(fleet.operator.leader(), 'operator'));
     console.log(
-      `${rollouts} rollouts for ${editsSeen} edits that a pass has met, no app told more than ${counts(since(old, fleet.told())).at(-1)} times, an operator of ${residentMb} MB`,
+      `${rollouts} rollouts for ${editsSeen} edits that a pass has met, no app told more than ${counts(since(old, fleet.reloadCounts())).at(-1)} times, an operator of ${residentMb} MB`,
     );
     assert.ok(
       rollouts < Math.min(200, editsSeen / 2),

@@ -95,9 +95,9 @@ story(
     await until('the operator is gone', () => operator.pods().length === 0, 60_000);
     await fleet.edit('bad');
     await kubectl(['scale', '-n', fleet.namespace, 'deployment/web', '--replicas=3']);
-    await fleet.whole(3);
+    await fleet.waitForReadyPods(3);
     // Each pod has read version 1 from its volume, its subPath mount and its variable.
-    assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
+    assert.deepEqual(await fleet.responses(), Array(3).fill('1 1 1'));
   },
 );
 
@@ -134,7 +134,7 @@ withOnePod(
       ['replace', '--force', '--grace-period=1', '-n', fleet.namespace, '-f', '-'],
       aPod('late'),
     );
-    await fleet.whole(2);
+    await fleet.waitForReadyPods(2);
     await fleet.until('nobody is left alone', ({ pods }) => pods?.managed === 2);
     assert.doesNotMatch(messageOf(fleet), /no part/);
   },

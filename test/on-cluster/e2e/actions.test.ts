@@ -1,9 +1,8 @@
 /**
  * User actions on a rollout. The tests count reloads in nginx's own log.
  *
- * `fleet.told()` returns the number of reloads of each pod's app.
- * `counts(since(before, fleet.told()))` lists the new reloads in ascending order, so `[0, 2]` means
- * that one of two apps reloaded twice.
+ * `counts(since(before, fleet.reloadCounts()))` lists the new reloads in ascending order, so
+ * `[0, 2]` means that one of two apps reloaded twice.
  */
 
 import assert from 'node:assert/strict';
@@ -43,7 +42,7 @@ withFourPods(
     await authorizeAlice(fleet);
     await fleet.patch({ waves: WITH_APPROVAL });
     const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
-    assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
+    assert.deepEqual(counts(fleet.reloadCounts()), [0, 0, 0, 1]);
     await assert.rejects(
       request(fleet, { action: 'Approve', rollout, wave: 2, by: 'bob' }, AS_ALICE),
       /spec\.by must be your own username \(alice\)/,
@@ -51,7 +50,7 @@ withFourPods(
     await request(fleet, { action: 'Approve', rollout, wave: 3, by: 'alice' }, AS_ALICE);
     const refused = await acknowledged(fleet, rollout, 'Approve', (it) => it.refused !== undefined);
     assert.equal(refused.refused, 'wave 2 comes before wave 3');
-    assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
+    assert.deepEqual(counts(fleet.reloadCounts()), [0, 0, 0, 1]);
 
     await request(
       fleet,
@@ -64,7 +63,7 @@ withFourPods(
       status?.waves?.map(({ approvedBy }) => approvedBy),
       [undefined, 'alice', undefined],
     );
-    assert.deepEqual(fleet.told(), each(fleet.told(), 1));
+    assert.deepEqual(fleet.reloadCounts(), each(fleet.reloadCounts(), 1));
     const events = (await fleet.events()).map(({ reason, message }) => `${reason} ${message}`);
     for (const expected of [
       /^ActionRefused .*wave 2 comes before wave 3/,
@@ -100,18 +99,18 @@ withTwoPods(
 
 withTwoPods('an approval without a name is attributed to its field manager', async (fleet) => {
   await fleet.patch({ waves: [QUICK[0], { ...QUICK[1], approval: 'Required' }] });
-  const before = fleet.told();
+  const before = fleet.reloadCounts();
   const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
   await request(fleet, { action: 'Approve', rollout, wave: 2 });
   const { status } = await fleet.ended(rollout);
   assert.equal(status?.waves?.[1]?.approvedBy, 'field manager kubectl-create');
-  assert.deepEqual(since(before, fleet.told()), each(before, 1));
+  assert.deepEqual(since(before, fleet.reloadCounts()), each(before, 1));
 });
 
 withTwoPods(
   'a pause survives the deletion of its request and its Reload, and lasts until a resume',
   async (fleet) => {
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     await fleet.patch({ waves: SLOW });
     const rollout = await startRollout(fleet, page('v2'), /is baking/);
     await request(fleet, { action: 'Pause', rollout, reason: 'lunch' });
@@ -129,20 +128,20 @@ withTwoPods(
     // Wait three times as long as the new bake.
     await stays(
       'only the canary was told',
-      () => counts(since(before, fleet.told())).join() === '0,1',
+      () => counts(since(before, fleet.reloadCounts())).join() === '0,1',
       3000,
     );
 
     await request(fleet, { action: 'Resume', rollout });
     assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
-    assert.deepEqual(since(before, fleet.told()), each(before, 1));
+    assert.deepEqual(since(before, fleet.reloadCounts()), each(before, 1));
   },
 );
 
 withFourPods(
   'promoting to wave 2 opens it at once, and a full promotion finishes the rollout',
   async (fleet) => {
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     await fleet.patch({ waves: SLOW });
     const rollout = await startRollout(fleet, page('v2'), /is baking/);
     await request(fleet, { action: 'Promote', rollout, wave: 2 });
@@ -150,7 +149,7 @@ withFourPods(
       'wave 2 bakes',
       ({ wave, bakeStartTime }) => wave === 2 && bakeStartTime !== undefined,
     );
-    assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 1, 1]);
+    assert.deepEqual(counts(since(before, fleet.reloadCounts())), [0, 0, 1, 1]);
     await request(fleet, { action: 'Promote', rollout, wave: 1 });
     assert.equal(
       (await acknowledged(fleet, rollout, 'Promote', ({ wave }) => wave === 1)).refused,
@@ -159,7 +158,7 @@ withFourPods(
 
     await request(fleet, { action: 'Promote', rollout, reason: 'now' });
     assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
-    assert.deepEqual(since(before, fleet.told()), each(before, 1));
+    assert.deepEqual(since(before, fleet.reloadCounts()), each(before, 1));
   },
 );
 
@@ -168,7 +167,7 @@ withTwoPods(
   async (fleet) => {
     await authorizeAlice(fleet);
     await fleet.patch({ waves: SLOW });
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const rollout = await startRollout(fleet, page('v2'), /is baking/);
     await request(fleet, { action: 'Abort', rollout, by: 'alice', reason: 'wrong day' }, AS_ALICE);
     const promoted = await request(fleet, { action: 'Promote', rollout }, AS_ALICE);
@@ -181,7 +180,7 @@ withTwoPods(
       promoted.refused ?? '',
       /its pods are on their way back to stable already|is not in progress/,
     );
-    assert.deepEqual(counts(since(before, fleet.told())), [0, 2]);
+    assert.deepEqual(counts(since(before, fleet.reloadCounts())), [0, 2]);
     await fleet.serves('v1');
     assert.deepEqual(await request(fleet, { action: 'Pause', rollout }), {
       refused: `rollout ${rollout} is not in progress`,
@@ -203,7 +202,7 @@ withTwoPods('an aborted revision can be retried with a reason', async (fleet) =>
   const rollout = await startRollout(fleet, page('v2'), /is baking/);
   await request(fleet, { action: 'Abort', rollout, reason: 'wrong day' });
   await fleet.ended(rollout);
-  const before = fleet.told();
+  const before = fleet.reloadCounts();
   await fleet.patch({ waves: QUICK });
   await assert.rejects(request(fleet, { action: 'Retry', rollout }), /reason/);
   const answer = await request(
@@ -216,19 +215,19 @@ withTwoPods('an aborted revision can be retried with a reason', async (fleet) =>
     [status?.outcome, spec.reason],
     ['Succeeded', 'retried by alice: it is the right day'],
   );
-  assert.deepEqual(since(before, fleet.told()), each(before, 1));
+  assert.deepEqual(since(before, fleet.reloadCounts()), each(before, 1));
   assert.deepEqual(answer, { refused: null, rollout: rollout + 1 });
 });
 
 withTwoPods(
   'a retried bad revision fails at the canary again, and the older rollout cannot be retried twice',
   async (fleet) => {
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const first = (await fleet.rollOut(badPage('v2'))).spec.rollout;
     await request(fleet, { action: 'Retry', rollout: first, reason: 'a hope' });
     assert.equal((await fleet.ended(first + 1)).status?.outcome, 'RolledBack');
     assert.deepEqual(
-      counts(since(before, fleet.told())).reduce((sum, count) => sum + count),
+      counts(since(before, fleet.reloadCounts())).reduce((sum, count) => sum + count),
       4,
     );
 
@@ -248,7 +247,7 @@ withTwoPods(
     await authorizeAlice(fleet);
     const older = fleet.status().stableRevision ?? '';
     await fleet.rollOut(page('v2'));
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const last = fleet.status().rollout ?? 0;
     const answer = await request(
       fleet,
@@ -261,7 +260,7 @@ withTwoPods(
       ['Succeeded', older, 'undone by alice: v2 is slow'],
     );
     await fleet.serves('v1');
-    assert.deepEqual(since(before, fleet.told()), each(before, 1));
+    assert.deepEqual(since(before, fleet.reloadCounts()), each(before, 1));
     assert.deepEqual(answer, { refused: null, rollout: last + 1 });
 
     const version = await fleet.edit(page('v2'), { 'example.com/commit': 'again' });
@@ -272,7 +271,7 @@ withTwoPods(
     assert.match(fleet.status().message ?? '', /undone by alice: v2 is slow/);
     await stays(
       'nobody is told',
-      () => counts(since(before, fleet.told())).every((count) => count === 1),
+      () => counts(since(before, fleet.reloadCounts())).every((count) => count === 1),
       1000,
     );
 
@@ -284,7 +283,7 @@ withTwoPods(
 withOnePod(
   'a request for an unknown or already stable revision is refused in its own status',
   async (fleet) => {
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const { rollout, stableRevision = '' } = fleet.status();
     for (const [revision, message] of [
       ['0123456789abcdef', /^revision 0123456789abcdef is not kept: the available revisions are /],
@@ -293,7 +292,7 @@ withOnePod(
       const { refused } = await request(fleet, { action: 'Undo', revision, reason: 'just so' });
       assert.match(refused ?? '', message);
     }
-    await fleet.quiet(before);
+    await fleet.assertNoReloadsSince(before);
     assert.equal(fleet.status().rollout, rollout);
   },
 );
@@ -304,14 +303,14 @@ withOnePod(
  */
 async function startRollout(fleet: Fleet, content: string, message: RegExp): Promise<number> {
   const next = (fleet.status().rollout ?? 0) + 1;
-  const before = fleet.told();
+  const before = fleet.reloadCounts();
   await fleet.edit(content);
   await fleet.until(
     `rollout ${next} says ${message}`,
     (status) =>
       status.rollout === next &&
       message.test(status.message ?? '') &&
-      counts(since(before, fleet.told())).includes(1),
+      counts(since(before, fleet.reloadCounts())).includes(1),
   );
   await until(`web-${next} is there`, async () => (await fleet.reload(next)) !== null);
   return next;

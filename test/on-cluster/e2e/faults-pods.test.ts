@@ -2,8 +2,7 @@
  * Pods that hang, crash or disappear during a rollout. They belong to a StatefulSet, so a
  * replacement has the same name.
  *
- * `fleet.told()` returns the number of reloads of each pod's app. `toldBeside(pod)` counts the
- * reloads of the other pods since the story began.
+ * `reloadCountsExcept(pod)` counts the reloads of the other pods since the story began.
  */
 
 import assert from 'node:assert/strict';
@@ -19,7 +18,7 @@ import {
   canaryIsTold,
   ENDLESS_BAKE,
   SHORT_BAKE,
-  toldBeside,
+  reloadCountsExcept,
   whileSilent,
 } from '../../support/one-rollout.ts';
 import { storiesOf } from '../../support/story.ts';
@@ -51,7 +50,7 @@ story(
       await fleet.edit(appConfig('v2'));
       const reload = await fleet.ended(rollout);
       assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
-      assert.deepEqual(since(old, fleet.told()), { ...each(old, 1), [silent]: 0 });
+      assert.deepEqual(since(old, fleet.reloadCounts()), { ...each(old, 1), [silent]: 0 });
       await fleet.until(
         'it is named',
         ({ message }) =>
@@ -59,7 +58,7 @@ story(
       );
     });
     await waitUntilAllServe(fleet, 'v2');
-    assert.deepEqual(since(old, fleet.told()), each(old, 1));
+    assert.deepEqual(since(old, fleet.reloadCounts()), each(old, 1));
   },
 );
 
@@ -74,11 +73,11 @@ story(
         (it) => it.quarantined?.at(-1)?.rollout === start.rollout,
       );
       assert.match(fleet.status().message ?? '', new RegExp(`^${canary} `));
-      assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
+      assert.deepEqual(reloadCountsExcept(canary, fleet, start), [0, 0]);
     });
     await waitUntilAllServe(fleet, 'v1');
     assert.equal((await fleet.ended(start.rollout)).status?.outcome, 'RolledBack');
-    assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
+    assert.deepEqual(reloadCountsExcept(canary, fleet, start), [0, 0]);
   },
 );
 
@@ -95,10 +94,10 @@ story(
     const reload = await fleet.ended(start.rollout);
     assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
     assert.equal(canaryBakeStarts(fleet).length, 2);
-    await fleet.whole(3);
+    await fleet.waitForReadyPods(3);
     assert.notEqual(fleet.pod(canary).metadata.uid, uid);
     await waitUntilAllServe(fleet, 'v2');
-    assert.deepEqual(toldBeside(canary, fleet, start), [1, 1]);
+    assert.deepEqual(reloadCountsExcept(canary, fleet, start), [1, 1]);
   },
 );
 
@@ -117,9 +116,9 @@ story('a rollout waits, and reports why, if the workload is scaled to zero', asy
   await scale(fleet, 3);
   const reload = await fleet.ended(start.rollout);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
-  await fleet.whole(3);
+  await fleet.waitForReadyPods(3);
   await waitUntilAllServe(fleet, 'v2');
-  assert.deepEqual(fleet.told(), each(fleet.told(), 1));
+  assert.deepEqual(fleet.reloadCounts(), each(fleet.reloadCounts(), 1));
 });
 
 story(
@@ -148,10 +147,10 @@ story(
     assert.deepEqual([isRunning(fleet, broken), readFileVersion(fleet, broken)], [false, lastGood]);
     const reload = await fleet.ended(start.rollout);
     assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
-    await fleet.whole(3);
+    await fleet.waitForReadyPods(3);
     await waitUntilAllServe(fleet, 'v2');
-    assert.ok((since(start.old, fleet.told())[broken] ?? 0) <= 1);
-    assert.deepEqual(toldBeside(broken, fleet, start), [1, 1]);
+    assert.ok((since(start.old, fleet.reloadCounts())[broken] ?? 0) <= 1);
+    assert.deepEqual(reloadCountsExcept(broken, fleet, start), [1, 1]);
   },
 );
 

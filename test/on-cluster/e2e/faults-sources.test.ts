@@ -99,7 +99,7 @@ withOnePod('sources of more than 4 MiB together are refused with their size', as
     fleet.status('big').message ?? '',
     /the sources have 5242880 bytes together, and a revision is at most 4194304/,
   );
-  await fleet.quiet(old);
+  await fleet.assertNoReloadsSince(old);
 });
 
 function version(name: string): { readonly 'app.json': string; readonly version: string } {

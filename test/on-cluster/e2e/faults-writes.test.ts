@@ -41,7 +41,7 @@ story(
       await fleet.edit(appConfig('v2'));
       const { message } = await fleet.until('it is Paused', ({ phase }) => phase === 'Paused');
       assert.match(message ?? '', /exceeded quota: tight/);
-      await fleet.quiet(start.old);
+      await fleet.assertNoReloadsSince(start.old);
       assert.equal(fleet.status().rollout, start.rollout - 1);
     } finally {
       await kubectl(['delete', 'resourcequota', 'tight', '-n', fleet.namespace]);

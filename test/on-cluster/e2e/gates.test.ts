@@ -84,15 +84,15 @@ story(
   async (fleet) => {
     await gated(fleet, { readiness: { restarts: 1 } });
     await fleet.patch(ENDLESS_BAKE);
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const rollout = (fleet.status().rollout ?? 0) + 1;
     await fleet.edit(appConfig('v2'));
     await fleet.until(
       'the canary bakes',
       (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartTime !== undefined,
     );
-    const [canary = ''] = Object.entries(since(before, fleet.told())).flatMap(([name, count]) =>
-      count > 0 ? [name] : [],
+    const [canary = ''] = Object.entries(since(before, fleet.reloadCounts())).flatMap(
+      ([name, count]) => (count > 0 ? [name] : []),
     );
     process.kill(pidOf(fleet.pod(canary), 'app'), 'SIGKILL');
     await fleet.until('the restart is seen', ({ message = '' }) =>

@@ -1,8 +1,4 @@
-/**
- * Sidecar injection into ordinary pods when they are created.
- *
- * `fleet.told()` returns the number of reloads of each pod's app.
- */
+/** Sidecar injection into ordinary pods when they are created. */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -32,18 +28,18 @@ withTwoPods(
   async (fleet) => {
     for (const pod of fleet.pods()) assert.ok(hasSidecar(pod), pod.metadata.name);
     await fleet.serves('v1');
-    const reloadsBefore = fleet.told();
+    const reloadsBefore = fleet.reloadCounts();
     const reload = await fleet.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
     await fleet.serves('v2');
-    assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
+    assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
   },
 );
 
 withOnePod(
   "a pod that cannot be injected runs unchanged, with a warning, one Event, and its name in the policy's status",
   async (fleet) => {
-    const reloadsBefore = fleet.told();
+    const reloadsBefore = fleet.reloadCounts();
     const warnings = await kubectlWarnings(
       ['apply', '-n', fleet.namespace, '-f', '-'],
       aPod('odd-0', BY_SUB_PATH),
@@ -74,7 +70,7 @@ withOnePod(
 
     const reload = await fleet.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
-    const reloads = since(reloadsBefore, fleet.told());
+    const reloads = since(reloadsBefore, fleet.reloadCounts());
     for (const name of Object.keys(reloadsBefore)) assert.equal(reloads[name], 1);
   },
 );

@@ -1,8 +1,6 @@
 /**
  * Creates and deletes policies over running pods. nginx must be signalled only when its files
  * change.
- *
- * `fleet.told()` returns the number of reloads of each pod's app.
  */
 
 import assert from 'node:assert/strict';
@@ -21,14 +19,14 @@ const story = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 
 
 story('a recreated policy adopts the pods, and records its next rollout', async (fleet) => {
   await fleet.rollOut(page('v2'));
-  const reloadsBefore = fleet.told();
+  const reloadsBefore = fleet.reloadCounts();
   await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
   await fleet.applyPolicy();
   await fleet.until(
     'it is adopted',
     ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
   );
-  await fleet.quiet(reloadsBefore);
+  await fleet.assertNoReloadsSince(reloadsBefore);
 
   const { stableRevision } = fleet.status();
   await fleet.edit(page('v3'));
@@ -41,24 +39,26 @@ story('a recreated policy adopts the pods, and records its next rollout', async 
     `Reload web-${rollout} records it`,
     async () => (await fleet.reload(rollout))?.spec.revision === v3,
   );
-  assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
+  assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
 });
 
 story(
   'a policy is deleted mid-rollout: kubectl returns at once, pods stay where they are, and a new one goes on',
   async (fleet) => {
-    const reloadsBefore = fleet.told();
+    const reloadsBefore = fleet.reloadCounts();
     await fleet.edit(page('v2'));
     await fleet.until('the canary bakes', ({ bakeStartTime }) => bakeStartTime !== undefined);
     const began = performance.now();
     await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace, '--timeout=5s']);
     console.log(`kubectl delete reloadpolicy took ${Math.round(performance.now() - began)} ms`);
-    const reloadsAtDeletion = fleet.told();
+    const reloadsAtDeletion = fleet.reloadCounts();
     // Longer than the bake that was under way.
     await stays(
       'nobody is told',
       () =>
-        Object.entries(fleet.told()).every(([name, count]) => count === reloadsAtDeletion[name]),
+        Object.entries(fleet.reloadCounts()).every(
+          ([name, count]) => count === reloadsAtDeletion[name],
+        ),
       4000,
     );
     assert.deepEqual(Object.values(await fleet.serving()).toSorted(), ['v1', 'v2']);
@@ -69,14 +69,14 @@ story(
       ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
     );
     await fleet.serves('v2');
-    assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
+    assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
   },
 );
 
 story(
   'if two policies select the same pods, the older one wins and the newer one reports a conflict',
   async (fleet) => {
-    const reloadsBefore = fleet.told();
+    const reloadsBefore = fleet.reloadCounts();
     const { rollout = 0 } = fleet.status();
     const web = JSON.parse(
       await kubectl(['get', 'reloadpolicy', 'web', '-n', fleet.namespace, '-o', 'json']),
@@ -96,7 +96,7 @@ story(
 
     await fleet.rollOut(page('v2'));
     await fleet.serves('v2');
-    assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
+    assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
     assert.equal(fleet.status().rollout, rollout + 1);
     assert.equal(fleet.status('web-too').phase, 'Paused');
     const reloads = await kubectl([

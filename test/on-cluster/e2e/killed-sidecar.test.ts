@@ -31,12 +31,12 @@ story(
 
 story('killing an idle sidecar does not reload the app', async (fleet) => {
   await fleet.rollOut(appConfig('v2'));
-  const reloadsBefore = fleet.told();
+  const reloadsBefore = fleet.reloadCounts();
   const [name = ''] = Object.keys(reloadsBefore);
   killSidecar(fleet, name);
   await until('it runs again', () => restartsOf(fleet.pod(name), 'fleet-reload') === 1);
-  await fleet.whole(2);
-  await fleet.quiet(reloadsBefore);
+  await fleet.waitForReadyPods(2);
+  await fleet.assertNoReloadsSince(reloadsBefore);
 });
 
 function killSidecar(fleet: Fleet, name: string): void {

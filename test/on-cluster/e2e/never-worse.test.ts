@@ -34,7 +34,7 @@ const copies = async (fleet: StartingFleet) =>
 const waitUntilAllServe = (fleet: StartingFleet, replicas: number, text: string) =>
   until(
     `all pods say ${text}`,
-    async () => (await fleet.says()).join() === Array(replicas).fill(text).join(),
+    async () => (await fleet.responses()).join() === Array(replicas).fill(text).join(),
     120_000,
   );
 
@@ -117,7 +117,7 @@ story(
       /web-config itself, and are not protected: .*quota/.test(message ?? ''),
     );
     await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=2');
-    await fleet.whole(2);
+    await fleet.waitForReadyPods(2);
   },
 );
 
@@ -127,7 +127,7 @@ story(
     const fleet = await createStartingFleet(namespace, { replicas: 2, smallest: true }, cluster);
     await fleet.edit('bad');
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
-    await fleet.whole(2);
+    await fleet.waitForReadyPods(2);
     const kinds = 'configmaps,pods,replicasets,deployments,reloadpolicies';
     const backup = await inNamespace(fleet, 'get', kinds, '-o', 'json');
     await inNamespace(
@@ -229,7 +229,7 @@ story(
     );
     await fleet.edit('2');
     await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
-    await fleet.whole(2);
+    await fleet.waitForReadyPods(2);
     for (const { status } of fleet.pods()) await ask(`http://${status?.podIP}:8080/peak`);
     const hasCrashedOften = () =>
       fleet.pods().some(({ status }) => (status?.containerStatuses?.[0]?.restartCount ?? 0) >= 3);
@@ -313,7 +313,7 @@ story(
       handle: { http: { port: 8080, path: '/reload' } },
     };
     await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=0');
-    await fleet.whole(0);
+    await fleet.waitForReadyPods(0);
     await fleet.apply({
       apiVersion: 'fleetreload.dev/v1alpha1',
       kind: 'ReloadPolicy',
@@ -324,7 +324,7 @@ story(
       /are not protected: .*fleetreload-ca.*quota/.test(message ?? ''),
     );
     await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=1');
-    await fleet.whole(1);
+    await fleet.waitForReadyPods(1);
   },
 );
 

@@ -1,14 +1,12 @@
 /**
  * Adds and deletes pods during a rollout. The app takes 700 ms to reload, so that a test can act in
  * the middle of a wave.
- *
- * `fleet.told()` returns the number of reloads of each pod's app.
  */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { pidOf, restartsOf } from '../../support/containers.ts';
-import { counts, each, type Fleet, since, type Told } from '../../support/fleet.ts';
+import { counts, each, type Fleet, since, type ReloadCounts } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { canaryBakeStarts, ENDLESS_BAKE, SHORT_BAKE } from '../../support/one-rollout.ts';
 import { storiesOf } from '../../support/story.ts';
@@ -30,19 +28,22 @@ withTwoPods(
   'a pod that joins mid-rollout boots on stable, and gets the candidate in the last wave',
   async (fleet) => {
     await fleet.patch(ENDLESS_BAKE);
-    const old = fleet.told();
+    const old = fleet.reloadCounts();
     await canaryBakes(fleet, 'v2');
     // No wave opens while a policy is paused.
     await fleet.patch({ paused: true, ...SHORT_BAKE });
     await fleet.scale(3);
-    await fleet.whole(3);
-    const [newcomer = ''] = Object.keys(fleet.told()).filter((name) => !(name in old));
-    assert.deepEqual([(await fleet.serving())[newcomer], fleet.told()[newcomer]], ['v1', 0]);
+    await fleet.waitForReadyPods(3);
+    const [newcomer = ''] = Object.keys(fleet.reloadCounts()).filter((name) => !(name in old));
+    assert.deepEqual(
+      [(await fleet.serving())[newcomer], fleet.reloadCounts()[newcomer]],
+      ['v1', 0],
+    );
 
     await fleet.patch({ paused: false });
     const reload = await fleet.ended(1);
     assert.equal(reload.status?.outcome, 'Succeeded');
-    assert.deepEqual(fleet.told(), each(fleet.told(), 1));
+    assert.deepEqual(fleet.reloadCounts(), each(fleet.reloadCounts(), 1));
     await fleet.serves('v2');
   },
 );
@@ -51,11 +52,11 @@ withOnePod(
   'a pod that joins after a rollout boots on the new stable without a reload',
   async (fleet) => {
     await fleet.rollOut(appConfig('v2'));
-    const old = fleet.told();
+    const old = fleet.reloadCounts();
     await fleet.scale(2);
-    await fleet.whole(2);
+    await fleet.waitForReadyPods(2);
     await fleet.serves('v2');
-    await fleet.quiet(old);
+    await fleet.assertNoReloadsSince(old);
     assert.equal(fleet.status().rollout, 1);
   },
 );
@@ -83,10 +84,10 @@ withThreePods(
     const { canary, old } = await canaryBakes(fleet, 'v2');
     await until(
       'the second one is told',
-      () => counts(since(old, fleet.told())).filter((count) => count === 1).length === 2,
+      () => counts(since(old, fleet.reloadCounts())).filter((count) => count === 1).length === 2,
       20_000,
     );
-    const reloads = since(old, fleet.told());
+    const reloads = since(old, fleet.reloadCounts());
     const [reloading = ''] = Object.keys(reloads).filter(
       (name) => name !== canary && reloads[name] === 1,
     );
@@ -120,10 +121,12 @@ withTwoPods(
       reload.status?.message ?? '',
       new RegExp(`^${canary} (restarted after it applied|applied \\S+, and is not Ready any more)`),
     );
-    await fleet.whole(2);
+    await fleet.waitForReadyPods(2);
     await fleet.serves('v1');
     assert.equal(restartsOf(fleet.pod(canary), 'app'), 1);
-    const others = Object.entries(since(old, fleet.told())).filter(([name]) => name !== canary);
+    const others = Object.entries(since(old, fleet.reloadCounts())).filter(
+      ([name]) => name !== canary,
+    );
     assert.deepEqual(
       others.map(([, count]) => count),
       [0],
@@ -134,16 +137,16 @@ withTwoPods(
 async function canaryBakes(
   fleet: Fleet,
   version: string,
-): Promise<{ readonly canary: string; readonly old: Told }> {
-  const old = fleet.told();
+): Promise<{ readonly canary: string; readonly old: ReloadCounts }> {
+  const old = fleet.reloadCounts();
   const rollout = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(appConfig(version));
   await fleet.until(
     'the canary bakes',
     (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartTime !== undefined,
   );
-  const [canary, ...more] = Object.entries(since(old, fleet.told())).flatMap(([name, count]) =>
-    count > 0 ? [name] : [],
+  const [canary, ...more] = Object.entries(since(old, fleet.reloadCounts())).flatMap(
+    ([name, count]) => (count > 0 ? [name] : []),
   );
   assert.ok(canary !== undefined && more.length === 0, 'there is one canary');
   return { canary, old };
@@ -152,11 +155,11 @@ async function canaryBakes(
 /** A pod that came meanwhile may have started on the new stable already. */
 async function assertOriginalPodsReloadedOnce(
   fleet: Fleet,
-  old: Told,
+  old: ReloadCounts,
   version: string,
 ): Promise<void> {
-  await fleet.whole(fleet.replicas);
+  await fleet.waitForReadyPods(fleet.replicas);
   await fleet.serves(version);
-  for (const [name, count] of Object.entries(since(old, fleet.told())))
+  for (const [name, count] of Object.entries(since(old, fleet.reloadCounts())))
     assert.ok(name in old ? count === 1 : count <= 1, `${name}: ${count}`);
 }

@@ -36,17 +36,17 @@ suite('restarts', { concurrency: 2 }, () => {
     'an edit reaches files, subPath mounts, and variables: one pod first, then all',
     { replicas: 4 },
     async (fleet) => {
-      assert.deepEqual(await fleet.says(), Array(4).fill('1 1 1'));
+      assert.deepEqual(await fleet.responses(), Array(4).fill('1 1 1'));
       const first = fleet.seen().size;
       await fleet.edit('2');
       await until(
         'one pod has the edit',
-        async () => (await fleet.says()).filter((it) => it === '2 2 2').length === 1,
+        async () => (await fleet.responses()).filter((it) => it === '2 2 2').length === 1,
         60_000,
       );
       await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.whole(4);
-      assert.deepEqual(await fleet.says(), Array(4).fill('2 2 2'));
+      await fleet.waitForReadyPods(4);
+      assert.deepEqual(await fleet.responses(), Array(4).fill('2 2 2'));
       assert.equal(fleet.seen().size, first + 4, 'each pod is replaced once');
     },
   );
@@ -62,8 +62,8 @@ suite('restarts', { concurrency: 2 }, () => {
         fleet.status().quarantined?.[0]?.message ?? '',
         /^web-\S+ failed on \w+: container app ended with exit code 3/,
       );
-      await fleet.whole(3);
-      assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
+      await fleet.waitForReadyPods(3);
+      assert.deepEqual(await fleet.responses(), Array(3).fill('1 1 1'));
       assert.equal(fleet.seen().size, first + 2, 'the canary, and the pod that comes after it');
     },
   );
@@ -97,7 +97,7 @@ suite('restarts', { concurrency: 2 }, () => {
       })();
       await fleet.edit('2');
       await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.whole(1);
+      await fleet.waitForReadyPods(1);
       await sleep(1_000);
       isOver = true;
       await requestLoop;
@@ -120,7 +120,7 @@ suite('restarts', { concurrency: 2 }, () => {
       const before = [...fleet.seen().keys()];
       await fleet.edit('2');
       await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.whole(3);
+      await fleet.waitForReadyPods(3);
       const newPods = [...fleet.seen().values()].filter(
         ({ metadata }) => !before.includes(metadata.uid),
       );
@@ -128,7 +128,7 @@ suite('restarts', { concurrency: 2 }, () => {
         newPods.map(({ metadata }) => metadata.name),
         ['web-2', 'web-1', 'web-0'],
       );
-      assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2'));
+      assert.deepEqual(await fleet.responses(), Array(3).fill('2 2 2'));
     },
   );
 
@@ -141,8 +141,8 @@ suite('restarts', { concurrency: 2 }, () => {
       assert.equal(fleet.seen().size, first);
       await fleet.edit('2');
       await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.whole(2);
-      assert.deepEqual(await fleet.says(), Array(2).fill('2 2 2'));
+      await fleet.waitForReadyPods(2);
+      assert.deepEqual(await fleet.responses(), Array(2).fill('2 2 2'));
     },
   );
 
@@ -173,24 +173,24 @@ suite('restarts', { concurrency: 2 }, () => {
       const first = [...fleet.seen().keys()];
       await edit('1', 'hello');
       await ended(1, 'Succeeded');
-      assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1 hello'));
+      assert.deepEqual(await fleet.responses(), Array(3).fill('1 1 1 hello'));
       assert.deepEqual([...fleet.seen().keys()], first, 'no pod was replaced');
 
       await edit('2', 'hi');
       await until(
         'one pod has the edit',
-        async () => (await fleet.says()).filter((it) => it === '2 2 2 hi').length === 1,
+        async () => (await fleet.responses()).filter((it) => it === '2 2 2 hi').length === 1,
         60_000,
       );
       await ended(2, 'Succeeded');
-      await fleet.whole(3);
-      assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2 hi'));
+      await fleet.waitForReadyPods(3);
+      assert.deepEqual(await fleet.responses(), Array(3).fill('2 2 2 hi'));
       assert.equal(fleet.seen().size, first.length + 3, 'each pod was replaced once');
 
       await edit('bad', 'hey');
       await ended(3, 'RolledBack');
-      await fleet.whole(3);
-      assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2 hi'));
+      await fleet.waitForReadyPods(3);
+      assert.deepEqual(await fleet.responses(), Array(3).fill('2 2 2 hi'));
       assert.equal(
         fleet.seen().size,
         first.length + 5,
@@ -208,14 +208,14 @@ suite('restarts', { concurrency: 2 }, () => {
         { maxMs: 200_000 },
       );
       assert.deepEqual([status, stdout], [0, 'all managed pods of web are pinned\n'], stderr);
-      await fleet.whole(2);
+      await fleet.waitForReadyPods(2);
       for (const pod of fleet.pods())
         assert.match(
           JSON.stringify(pod),
           /"name":"web-config-[0-9a-f]{16}"/,
           `${pod.metadata.name} is pinned`,
         );
-      assert.deepEqual(await fleet.says(), Array(2).fill('1 1 1'));
+      assert.deepEqual(await fleet.responses(), Array(2).fill('1 1 1'));
       assert.equal(
         await kubectl([
           'get',
@@ -258,7 +258,7 @@ suite('restarts', { concurrency: 2 }, () => {
         60_000,
       );
       await kubectl(['rollout', 'undo', 'statefulset/web', '-n', fleet.namespace]);
-      await fleet.whole(2);
+      await fleet.waitForReadyPods(2);
     },
   );
 
@@ -277,7 +277,7 @@ suite('restarts', { concurrency: 2 }, () => {
         60_000,
       );
       await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
-      await fleet.whole(2);
+      await fleet.waitForReadyPods(2);
       const owned = fleet
         .pods()
         .filter(({ metadata }) => metadata.ownerReferences?.[0]?.kind === 'ReplicaSet');

@@ -49,7 +49,7 @@ story(
     await fleet.edit('2');
     await until(
       'all pods have the edit',
-      async () => (await fleet.says()).join() === '2 2 2,2 2 2',
+      async () => (await fleet.responses()).join() === '2 2 2,2 2 2',
       90_000,
     );
     assert.equal(fleet.seen().size, 4, 'each pod was replaced once, for the edit');
@@ -96,7 +96,7 @@ story(
     await until('no pod has the old password', () => !pinnedSecrets().includes(before), 240_000);
     await until(
       'all serve with the good config',
-      async () => (await fleet.says()).join() === '1 1 1,1 1 1',
+      async () => (await fleet.responses()).join() === '1 1 1,1 1 1',
       120_000,
     );
   },

@@ -23,7 +23,7 @@ story(
     const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
     await fleet.edit('2');
     assert.equal((await runPlugin(namespace, 'wait web --timeout=110s')).status, 0);
-    await fleet.whole(2);
+    await fleet.waitForReadyPods(2);
     await fleet.until(
       'both pods are protected',
       (it) =>
@@ -126,6 +126,6 @@ story(
     assert.equal((await runPlugin(namespace, 'pin web --timeout=110s')).status, 0);
     assert.equal((await runPlugin(namespace, 'wait web --timeout=60s')).status, 0);
     // The pod has read version 2 from its volume, its subPath mount and its variable.
-    assert.deepEqual(await fleet.says(), ['2 2 2']);
+    assert.deepEqual(await fleet.responses(), ['2 2 2']);
   },
 );

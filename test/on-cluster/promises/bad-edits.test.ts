@@ -1,10 +1,8 @@
 /**
  * Bad edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log.
  *
- * `fleet.told()` returns the number of reloads of each pod's app.
- * `counts(since(before, fleet.told()))` lists the new reloads in ascending order, so `[0, 0, 0, 2]`
- * means that one of four apps reloaded twice. `fleet.quiet(before)` asserts that no app has
- * reloaded since `before`.
+ * `counts(since(before, fleet.reloadCounts()))` lists the new reloads in ascending order, so
+ * `[0, 0, 0, 2]` means that one of four apps reloaded twice.
  */
 
 import assert from 'node:assert/strict';
@@ -23,7 +21,7 @@ const story = storiesOf(nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: 
 story(
   'a bad edit reaches one pod, is refused with the observed nginx behavior, and is rolled back',
   async (fleet) => {
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const served = new Set<string>();
     const rollout = (fleet.status().rollout ?? 0) + 1;
     await fleet.edit(badPage('v3'));
@@ -33,7 +31,7 @@ story(
     });
     const reload = await fleet.ended(rollout);
     // The canary: once for the candidate, and once for the way back.
-    assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
+    assert.deepEqual(counts(since(before, fleet.reloadCounts())), [0, 0, 0, 2]);
     assert.deepEqual([...served], ['v1']);
     assert.equal(reload.status?.outcome, 'RolledBack');
     assert.match(
@@ -51,7 +49,7 @@ story(
   'quarantine refuses bad content that is applied again, with or without a good edit in between',
   async (fleet) => {
     assert.equal((await fleet.rollOut(badPage('v3'))).status?.outcome, 'RolledBack');
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const rollouts = fleet.status().rollout;
     for (const [content, phase] of [
       [badPage('v3'), 'Degraded'],
@@ -65,7 +63,7 @@ story(
           status.observedSources?.[0]?.resourceVersion === version && status.phase === phase,
       );
     }
-    await fleet.quiet(before);
+    await fleet.assertNoReloadsSince(before);
     assert.equal(fleet.status().rollout, rollouts);
   },
 );
@@ -73,7 +71,7 @@ story(
 story(
   'a config that nginx accepts but that fails during the bake reaches only the canary',
   async (fleet) => {
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const rollout = (fleet.status().rollout ?? 0) + 1;
     await fleet.patch({ waves: [{ upTo: 1, bake: '60s' }, { upTo: '100%' }] });
     await fleet.edit(slowPoison('v4'));
@@ -91,7 +89,7 @@ story(
     const reload = await fleet.ended(rollout);
     assert.equal(reload.status?.outcome, 'RolledBack');
     assert.match(reload.status?.message ?? '', /^web-\S+ applied \S+, and is not Ready any more$/);
-    assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
+    assert.deepEqual(counts(since(before, fleet.reloadCounts())), [0, 0, 0, 2]);
     await fleet.serves('v1');
   },
 );
@@ -106,7 +104,7 @@ story(
       fleet.namespace,
       'fleetreload.dev/freeze=we look into it',
     ]);
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const rollout = (fleet.status().rollout ?? 0) + 1;
     await fleet.edit(page('v5'));
     await fleet.until(
@@ -114,11 +112,11 @@ story(
       ({ phase, message }) =>
         phase === 'Paused' && /is frozen: we look into it/.test(message ?? ''),
     );
-    await fleet.quiet(before);
+    await fleet.assertNoReloadsSince(before);
     await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze-']);
     const reload = await fleet.ended(rollout);
     assert.equal(reload.status?.outcome, 'Succeeded');
-    assert.deepEqual(since(before, fleet.told()), each(before, 1));
+    assert.deepEqual(since(before, fleet.reloadCounts()), each(before, 1));
     await fleet.serves('v5');
   },
 );

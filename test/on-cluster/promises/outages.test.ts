@@ -27,7 +27,7 @@ story(
       const refusals = () =>
         linesOf(fleet.operator.leader(), 'operator').filter((line) => line.includes(REFUSAL));
       await until('the operator has tried twice to record the wave', () => refusals().length >= 2);
-      await fleet.quiet(start.old);
+      await fleet.assertNoReloadsSince(start.old);
     } finally {
       await kubectl(['delete', '-f', '-'], rules);
     }

@@ -23,8 +23,8 @@ story(
       kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, `--timeout=${timeout}`]);
     await release('bad');
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
-    await fleet.whole(2);
-    assert.deepEqual(await fleet.says(), ['1 1 1', '1 1 1']);
+    await fleet.waitForReadyPods(2);
+    assert.deepEqual(await fleet.responses(), ['1 1 1', '1 1 1']);
     const refused = fleet.status().quarantined?.[0]?.revision;
     const reached = [...fleet.seen().values()].filter(
       ({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] === refused,
@@ -56,6 +56,6 @@ story('a revert waits for no bake and no freeze', async ({ namespace, cluster })
     'the revert has passed',
     ({ rollout, outcome }) => rollout === 2 && outcome === 'Succeeded',
   );
-  await fleet.whole(2);
-  assert.deepEqual(await fleet.says(), ['1 1 1', '1 1 1']);
+  await fleet.waitForReadyPods(2);
+  assert.deepEqual(await fleet.responses(), ['1 1 1', '1 1 1']);
 });

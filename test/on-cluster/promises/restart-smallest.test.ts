@@ -22,12 +22,12 @@ story(
       );
     await fleet.edit('bad');
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
-    await fleet.whole(3);
-    assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
+    await fleet.waitForReadyPods(3);
+    assert.deepEqual(await fleet.responses(), Array(3).fill('1 1 1'));
     await fleet.edit('2');
     await until(
       'one pod has the edit',
-      async () => (await fleet.says()).toSorted().join() === '1 1 1,1 1 1,2 2 2',
+      async () => (await fleet.responses()).toSorted().join() === '1 1 1,1 1 1,2 2 2',
       60_000,
     );
   },

@@ -30,10 +30,10 @@ const story = storiesOf(
 );
 
 story('a good edit of a Secret is Confirmed by every app after one reload', async (fleet) => {
-  const reloadsBefore = fleet.told();
+  const reloadsBefore = fleet.reloadCounts();
   const reload = await fleet.rollOut(good('v2'));
   assert.equal(reload.status?.outcome, 'Succeeded');
-  assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
+  assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
   await fleet.serves('v2');
   await fleet.until('all three are confirmed', ({ pods }) => pods?.confirmed === 3);
 });
@@ -41,7 +41,7 @@ story('a good edit of a Secret is Confirmed by every app after one reload', asyn
 story(
   'a 500 response that contains a password is reported by its status code only, and the edit is rolled back',
   async (fleet) => {
-    const reloadsBefore = fleet.told();
+    const reloadsBefore = fleet.reloadCounts();
     const reload = await fleet.rollOut(BAD);
     assert.equal(reload.status?.outcome, 'RolledBack');
     assert.match(
@@ -49,7 +49,7 @@ story(
       /^web-\S+ refused \S+: POST 127\.0\.0\.1:8080\/-\/reload answered 500; back on \S+$/,
     );
     // Only the canary has reloaded: once for the edit, and once for the rollback.
-    assert.deepEqual(counts(since(reloadsBefore, fleet.told())), [0, 0, 2]);
+    assert.deepEqual(counts(since(reloadsBefore, fleet.reloadCounts())), [0, 0, 2]);
     await fleet.serves('v1');
   },
 );

@@ -1,9 +1,4 @@
-/**
- * Good edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log.
- *
- * `fleet.told()` returns the number of reloads of each pod's app. `fleet.quiet(before)` asserts
- * that no app has reloaded since `before`.
- */
+/** Good edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log. */
 
 import assert from 'node:assert/strict';
 import { each, type Fleet } from '../../support/fleet.ts';
@@ -23,7 +18,7 @@ const story = storiesOf(nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: 
 story(
   "new pods are adopted on the source's content without a signal, and the policy is Ready",
   async (fleet) => {
-    assert.deepEqual(fleet.told(), each(fleet.told(), 0));
+    assert.deepEqual(fleet.reloadCounts(), each(fleet.reloadCounts(), 0));
     await fleet.serves('v1');
     await kubectl([
       'wait',
@@ -45,7 +40,7 @@ story(
   'a good edit goes through the waves, and every pod is signalled exactly once',
   async (fleet) => {
     const reload = await fleet.rollOut(page('v2'));
-    assert.deepEqual(fleet.told(), each(fleet.told(), 1));
+    assert.deepEqual(fleet.reloadCounts(), each(fleet.reloadCounts(), 1));
     await fleet.serves('v2');
     assert.equal(reload.status?.outcome, 'Succeeded');
     assert.deepEqual(
@@ -72,21 +67,21 @@ story(
 );
 
 story('an edit of only the annotations is observed, and signals no pod', async (fleet) => {
-  const before = fleet.told();
+  const before = fleet.reloadCounts();
   const { rollout } = fleet.status();
   const version = await fleet.edit(page('v1'), { 'example.com/commit': 'another' });
   await fleet.until(
     'the edit is seen',
     (status) => status.observedSources?.[0]?.resourceVersion === version,
   );
-  await fleet.quiet(before);
+  await fleet.assertNoReloadsSince(before);
   assert.deepEqual([fleet.status().phase, fleet.status().rollout], ['Healthy', rollout]);
 });
 
 story(
   'a deleted source pauses the policy and leaves the pods alone, and restoring it signals no pod',
   async (fleet) => {
-    const before = fleet.told();
+    const before = fleet.reloadCounts();
     const { rollout } = fleet.status();
     await kubectl(['delete', 'configmap', 'web-config', '-n', fleet.namespace]);
     await fleet.until('the policy is Paused', ({ phase }) => phase === 'Paused');
@@ -95,7 +90,7 @@ story(
 
     await fleet.edit(page('v1'));
     await fleet.until('the policy is Healthy again', ({ phase }) => phase === 'Healthy');
-    await fleet.quiet(before);
+    await fleet.assertNoReloadsSince(before);
     assert.equal(fleet.status().rollout, rollout);
   },
 );
