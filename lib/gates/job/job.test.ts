@@ -392,7 +392,7 @@ function aKube() {
       if (kube.job)
         kube.job = {
           ...kube.job,
-          status: { conditions: [{ status: 'True', ...condition } as neverAborted] },
+          status: { conditions: [{ status: 'True', ...condition } as never] },
         };
     },
     get: async <T>(): Promise<T | null> => {
