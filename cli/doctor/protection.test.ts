@@ -83,13 +83,13 @@ const CASES: readonly (readonly [
   [
     { pods: [unpinned], namespaceLabels: {} },
     'label namespace shop fleetreload.dev/protect=manual --overwrite',
-    'a pin needs the webhook',
+    'the namespace has not opted in to the webhook',
   ],
   [{ pods: [unpinned] }, 'reload pin web -n shop', 'a pod is older than its policy'],
   [
     { pods: [{ ...unpinned, unpinnable: 'a key is missing' }] },
     'reload doctor web-1 -n shop',
-    'pin would not help',
+    'a pod cannot be pinned',
   ],
   [
     { pods: [unpinned], policies: [policyOf({ handle: { fileWatch: {} } })] },
@@ -110,7 +110,7 @@ const CASES: readonly (readonly [
   [
     { policies: [policyOf({}, 'False', 'Unseen')] },
     'reload get web -n shop',
-    'only the operator knows what it cannot see',
+    'only the policy status reports the gap',
   ],
 ];
 
