@@ -39,9 +39,10 @@ const MAX_SIGNATURE_AGE_MS = 5 * 60_000;
 
 /**
  * `POST /RECEIVER` forwards a message that the operator has signed to that receiver's broker. The
- * relay stores nothing, so the operator resends the message after any status but 202.
+ * relay stores nothing, so retries are left to the operator.
  * - 202: the broker has confirmed the message.
- * - 422: the broker has refused this one message. The operator goes on with later ones.
+ * - 422: the broker has refused this one message. The operator goes on with later ones, and drops
+ *   this one if a later message of its rollout is accepted.
  * - 502: the broker has not confirmed the message. The operator holds back later ones.
  */
 export function serveRelay({

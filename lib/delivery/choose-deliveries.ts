@@ -141,7 +141,7 @@ function isMountedCertificate(
   return expires && !isVariable && !hasSubPath;
 }
 
-/** Why replacing the workload's pods for an edit would do harm, or null if it is safe. */
+/** Why replacing the workload's pods for an edit would do harm, or null if none is known. */
 function harmOfReplacing(
   workload: DeliveryInput['workload'],
   programs: readonly KnownProgram[],

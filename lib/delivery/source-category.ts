@@ -10,7 +10,7 @@ import { isRenewed, type SourceData } from '../sources/source-kinds.ts';
  * - `config`: ordinary configuration.
  * - `certificate`: a TLS Secret that no controller is known to renew.
  * - `renewed`: a controller, such as cert-manager, rewrites the object.
- * - `ignored`: a credential, a trust bundle, a leader lock, or one of our copies.
+ * - `ignored`: one of CREDENTIAL_TYPES, a trust bundle, a leader lock, or one of our copies.
  *   operator/observe/discover.ts also ignores objects of the pods' own controller.
  */
 export type Category = 'config' | 'certificate' | 'renewed' | 'ignored';

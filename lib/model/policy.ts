@@ -66,7 +66,7 @@ export type Share = number | `${number}%`;
 /**
  * A check that lib/gates/ measures and the planner judges. `kind` says what is measured:
  * - `values`: the results of a metrics query.
- * - `answers`: the responses to HTTP requests to the pods.
+ * - `answers`: the pods' HTTP responses or, for the gate `refusal`, their logs.
  * - `errors`: the errors of the canaries, compared with those of the pods on stable.
  * - `job`: the result of a Job.
  *

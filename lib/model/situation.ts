@@ -65,7 +65,7 @@ export type Situation = {
   readonly measured: Measured | null;
   /**
    * For a policy that has no stable revision yet: the revision that was left in the
-   * `<source>-stable` objects, for example by an earlier policy. Otherwise null.
+   * `<source>-stable` objects or in the pods' pins, such as by an earlier policy. Otherwise null.
    */
   readonly bootable: Revision | null;
   /** Set while all workloads are new and no pod has config: digests of their pod specs, and of their predecessors'. */

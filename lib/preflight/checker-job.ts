@@ -192,7 +192,7 @@ export function createCheck(
       } catch (error) {
         if (!isKube(error, 'AlreadyExists')) throw error;
         // Either we or an earlier leader created the copy, or a user did, to make the check read
-        // other content. In that case, delete the Job: the next one uses new random names.
+        // other content. If a user did, delete the Job: the next one uses new random names.
         if (await hasOurLabels(source.kind, copyName(copySuffix, i))) continue;
         await kube.remove(path, {
           propagationPolicy: 'Background',

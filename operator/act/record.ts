@@ -282,8 +282,9 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
 
 /**
  * The sources that machines renew, such as certificates. While no leader answers, new pods read
- * them live, because our copies may expire. The list is empty if the live renewal has failed its
- * rollout. While the sources cannot be read, the previous list stays.
+ * them live (except with `handle.restartOn`), because our copies may expire.
+ * The list is empty if the live renewal has failed its rollout.
+ * While the sources cannot be read, the previous list stays.
  */
 function renewedSources(
   { reading, policy, situation: { source } }: Observed,

@@ -168,7 +168,8 @@ function onUnwritable(
  * Continues the try that was running when the sidecar stopped, without reloading the app twice.
  * The step `fire` is saved before the app is told to reload. So a try that stopped in `swap` can
  * safely go on to reload. A try that stopped in `fire` may or may not have reloaded the app, and is
- * only verified. If that fails, the refusal says that the outcome is unknown.
+ * only verified. If that fails, the refusal says that the outcome is unknown. Without
+ * `handle.verify` it always fails, unless the app watches its files.
  */
 export function resume(journal: Journal, now: number): Decision {
   const { try: currentTry, good: lastGood } = journal;
@@ -181,7 +182,7 @@ export function resume(journal: Journal, now: number): Decision {
   const idle: Decision = { state: { ...state, journal: { ...journal, try: null } }, effects: [] };
   if (currentTry === null) return idle;
   switch (currentTry.step) {
-    // These steps change nothing, and the operator sends the assignment again.
+    // These steps leave the app's files as they are, and the operator sends the assignment again.
     case 'stage':
     case 'receive':
     case 'precheck':

@@ -138,7 +138,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
           contextFor(work),
         );
       case 'swap': {
-        // Files that were just staged are already checked. Older ones may have been changed since.
+        // A try's own files were checked when they were staged. Older ones are checked again.
         const damage = work.checked ? null : findDamage(folders, work.to);
         if (damage !== null)
           return failed(summaryLine(`its files were changed on the disk: ${damage}`, 400));

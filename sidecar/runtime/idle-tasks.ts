@@ -38,7 +38,7 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
     const handleContext = {
       ...context,
       onDisk: lastGood,
-      // The app has run these files before, so optional checks are skipped, as in a rollback.
+      // The app has run these files before, so answers are not compared, as in a rollback.
       isRollback: true,
       quote,
       timeoutMs: KEEP_TIMEOUT_MS,

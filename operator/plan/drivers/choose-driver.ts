@@ -26,10 +26,10 @@ type RevisionsInUse = {
  * read only at startup. Otherwise they reload.
  */
 export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
-  // A replacement is under way, and only the replace driver can finish revision.
+  // A replacement is under way, and only the replace driver can finish it.
   if (hasDetached) return true;
   const inUse = [...new Set([progress?.stable, progress?.candidate, ...running])];
-  // An unknown revision has its own name as its value, so revision differs from all others.
+  // An unknown revision has its own name as its value, so it differs from all others.
   const startupValues = inUse
     .filter((revision) => revision != null)
     .map((revision) => startOf(revision) ?? revision);

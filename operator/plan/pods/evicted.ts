@@ -1,5 +1,5 @@
 /**
- * Counts a canary as failed if the kubelet evicted it for exceeding its own resource limits.
+ * Counts a canary as failed if the kubelet evicted it for exceeding its own storage limits.
  * steps/judge.ts needs this separate check because an evicted pod is no longer in the wave, and its
  * successor may look healthy. An eviction by a node drain does not count.
  */

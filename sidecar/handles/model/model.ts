@@ -135,7 +135,7 @@ function readModelHandle(fields: Fields) {
     tolerance: typeof fields['tolerance'] === 'number' ? fields['tolerance'] : null,
     /** How long old versions stay loaded after the swap. */
     drainMs: integer(fields['drainMs'], 'drainMs', 0, 86_400_000),
-    /** Unloads old versions before loading the new one, if both do not fit into memory. */
+    /** Unloads old versions before loading the new one. For servers without memory for both. */
     unloadFirst: boolean(fields['unloadFirst'], 'unloadFirst'),
   };
 }
