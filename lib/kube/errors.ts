@@ -15,6 +15,8 @@ export type ErrorReason =
   | 'Timeout'
   /** Our own: the answer is over `maxSize`. */
   | 'AnswerTooLarge'
+  /** Our own: a 404 for a kind or API version that the cluster does not serve. */
+  | 'UnknownKind'
   | (string & {});
 
 /** The API server's body of an error response, or of an ERROR line in a watch. */

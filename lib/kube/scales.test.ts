@@ -70,10 +70,14 @@ test('a controller without a scale subresource does not count as a workload', as
   assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, server), null);
 });
 
-test('a controller whose API version is no longer served does not count as a workload', async () => {
-  const { kube } = anApi();
+test('a controller whose API version is not served does not count as a workload, and is looked up again after 30 s', async () => {
+  const { asked, kube } = anApi();
+  let time = 0;
+  const scales = createScales(kube, () => time);
   const rollout = { apiVersion: 'argoproj.io/v0', kind: 'Rollout', name: 'web' };
-  assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, rollout), null);
+  for (time of [0, 29_000, 30_000])
+    assert.equal(await scales.workloadFor({ namespace: 'shop', labels }, rollout), null);
+  assert.equal(asked.length, 2);
 });
 
 test('a selector with a hundred thousand values matches no pod', async () => {

@@ -44,7 +44,9 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
       const { kind, name } = controller;
       if (!API_VERSION.test(controller.apiVersion)) return null;
       const key = `${namespace}/${controller.apiVersion}/${kind}/${name}`;
-      const scale = await scales(key, () => readScale(namespace, controller));
+      const scale = await scales(key, () =>
+        readScale(namespace, controller).catch(nullIfNotServed),
+      );
       if (scale === null || !selects(scale.status?.selector ?? '', labels)) return null;
       return {
         namespace,
@@ -86,11 +88,10 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
   }
 }
 
-/**
- * For `.catch`: null if the object or its API version does not exist, or if we may not read it.
- * Its pods are then left alone.
- */
-const nullIfRefused = nullIf('NotFound', 'UnknownKind', 'Forbidden');
+/** For `.catch`: null if the object does not exist, or we may not read it. Its pods are then left alone. */
+const nullIfRefused = nullIf('NotFound', 'Forbidden');
+/** An API version may be missing only while its CRD is reinstalled, so the long cache of plurals must not remember that. */
+const nullIfNotServed = nullIf('UnknownKind');
 
 /**
  * Whether the labels match a selector in the syntax of `kubectl get -l`. An empty selector matches
