@@ -15,11 +15,13 @@ const POLICY = ReloadPolicy.parse({
     targets: { selector: { matchLabels: { app: 'web' } } },
     preflight: { command: { command: ['nginx', '-t'] } },
   },
+  status: { memory: { names: { 'ConfigMap/web': ['ConfigMap/web-v2', 'ConfigMap/web'] } } },
 });
 
 for (const [configMap, naming] of [
   ['web', 'its plain name'],
   ['web-5d9c7b8f4k', "a name with kustomize's hash"],
+  ['web-v2', 'a new name that the policy has followed'],
 ] as const)
   test(`the checker reads the content to check if the template calls the source by ${naming}`, async () => {
     const { references, copy } = await startCheck(configMap);

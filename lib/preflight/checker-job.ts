@@ -25,6 +25,7 @@ import type { SourceKind, RevisionContent } from '../sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { selects } from '../kube/selector.ts';
+import { sourceFor } from '../sources/names.ts';
 import { COPY_LABEL } from '../sources/revisions.ts';
 import type { WorkloadId } from '../kube/workload-id.ts';
 import { Problem } from '../text/problem.ts';
@@ -225,9 +226,11 @@ export function createCheck(
       return new Problem(
         'preflight.command cannot run: the sidecar in the manifest does not list the volumes that it fills. Remove the sidecar from the manifest, and let the webhook add it',
       );
+    // The template may call the source `web` by another name: `web-5d9c7b8f4k` or `web-v2`.
     const appOnSources = withoutHashes(app, sources).pod;
-    const appOnCopies = withRenamedSources(appOnSources, (kind, source) => {
-      const i = sources.findIndex((it) => it.kind === kind && it.name === source);
+    const appOnCopies = withRenamedSources(appOnSources, (kind, object) => {
+      const source = sourceFor(policy.status?.memory?.names ?? {}, `${kind}/${object}`);
+      const i = sources.findIndex((it) => `${it.kind}/${it.name}` === source);
       return i < 0 ? null : copyName(copySuffix, i);
     });
     return checkerPod(appOnCopies ?? app, checker);
