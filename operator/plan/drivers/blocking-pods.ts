@@ -1,7 +1,7 @@
 /**
  * A StatefulSet works through its pods in order, and waits at the first one that is not Ready.
  * While web-1 crashes, it neither creates web-2 nor replaces web-1, even if a new template has the
- * fix. This file finds such a pod, so that release.ts can delete it.
+ * fix. This file finds such a pod, so that release.ts or replace.ts can delete it.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
@@ -15,6 +15,13 @@ export function isBlockedByOneOf(view: View, owner: Owner, pods: readonly Target
   const awaited = owner.kind === 'StatefulSet' ? findAwaitedPod(view, owner) : undefined;
   if (awaited === undefined) return false;
   return pods.some(({ uid }) => uid === awaited.uid) && isFailing(awaited, view);
+}
+
+/** Counts the missing pods that will not be created until one of `pods` is replaced. */
+export function countBlockedBy(view: View, pods: readonly TargetPod[]): number {
+  return view.owners
+    .filter((owner) => owner.missing > 0 && isBlockedByOneOf(view, owner, pods))
+    .reduce((sum, { missing }) => sum + missing, 0);
 }
 
 /**

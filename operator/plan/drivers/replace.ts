@@ -23,6 +23,7 @@ import { bootsFromSidecar, hasUnknownFiles, reportsDeadline } from '../pods/side
 import { MIN_POD_AGE_MS, wasJustCreatedInWave } from '../pods/waves.ts';
 import type { Driver, Snapshot, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
+import { countBlockedBy } from './blocking-pods.ts';
 import { findRollingUpdates, withoutBusyWorkloads } from './busy-workloads.ts';
 import { findShielded, judgeDeletions } from './judge-deletions.ts';
 import { doAllStartOnCandidate, slotsLeft } from './new-pods.ts';
@@ -91,7 +92,9 @@ function chooseReplacements(
   if (!view.driver.replacesPods) return [...lost, ...forReleases];
 
   // Pods that are coming anyway take slots, too. With 3 slots and 1 missing pod, 2 pods are due.
-  const coming = countMissing(view) + lost.length;
+  // But a StatefulSet that is waiting at a failing pod creates none, and that pod needs a slot.
+  const behind = view.reached.filter((pod) => !runsCandidate(pod, view));
+  const coming = Math.max(0, countMissing(view) - countBlockedBy(view, behind)) + lost.length;
   const due = podsToReplace(view, assignments, Math.max(0, slots - coming));
   const forContent = limitReplacements(view, withoutBusyWorkloads(view, due, forReleases));
   return [...lost, ...forReleases, ...forContent];

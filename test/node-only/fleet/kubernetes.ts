@@ -43,7 +43,10 @@ async function runStatefulSet(fleet: Fleet): Promise<void> {
   for (const pod of fleet.pods)
     if (ordinalOf(pod) >= workload.wanted) fleet.change(pod.uid, { terminating: true });
   const own = fleet.pods.filter((pod) => ordinalOf(pod) < workload.wanted);
-  for (let i = own.length + controller.coming.length; i < workload.wanted && hasRoom(fleet); i++)
+  const limit = fleet.cluster.isOrdered
+    ? Math.min(workload.wanted, fleet.serving.length + 1)
+    : workload.wanted;
+  for (let i = own.length + controller.coming.length; i < limit && hasRoom(fleet); i++)
     await makePod(fleet, newest);
   const [old] = own
     .filter((pod) => pod.templateHash !== newest)

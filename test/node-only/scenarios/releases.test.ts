@@ -57,6 +57,7 @@ async function createFleet(
   if (given.has('can-run-twice')) fleet.workload = { ...fleet.workload, canRunTwice: true };
   if (given.has('Flagger')) fleet.workload = { ...fleet.workload, ownPace: 'Driven' };
   fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
+  fleet.cluster.isOrdered = given.has('ordered');
   if (given.has('secret')) fleet.secret = 'first';
   fleet.isGenerated = given.has('label');
   if (given.has('fits'))

@@ -47,6 +47,10 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=4 strategy=surgeAll minReady=3 bad=crash bake=30 : scale=0 3 bad-edit 8 scale=4 3 edit',
   },
+  // A StatefulSet creates no more pods while web-0 crashes. They must not take the slot of the fix.
+  'fix-for-blocked-statefulset': {
+    story: 'kind=StatefulSet reads=env bad=crash : bad-edit 3 recreate rest bad-edit 3 revert',
+  },
   // A template that has never served is not started again for the waves of a revert.
   'revert-of-first-fix': {
     story:
