@@ -23,8 +23,13 @@ export type Facts = {
   readonly hadGap: boolean;
   /** `mustKeepItsPods` has been true throughout, so no bare edit was allowed to replace a pod. */
   readonly wasAlwaysKept: boolean;
-  /** A template came before the last edit had served on a pod, so the two may be one release. */
+  /**
+   * A template came just before the last edit, or before that edit had served on a pod. So the two
+   * may be one release.
+   */
   readonly isEditPaired: boolean;
+  /** When the last restart or new image came. */
+  readonly templateAt: number;
   /** Git has had a bad commit, which an undo may bring back. */
   readonly hadBadCommit: boolean;
   /** No `undo` or `pause` has made the cluster differ from Git. */
@@ -66,6 +71,8 @@ const DISTURBING: readonly ActionVerb[] = [
 ];
 /** The time until the controllers have acted on a step, and we have seen it. */
 const LAG_SECONDS = 3;
+/** The longest that a new template waits for an edit: see operator/plan/releases/pairing.ts. */
+const PAIR_SECONDS = 3;
 
 export function beginFacts(git: Commit): Facts {
   const hadGap = mustKeepItsPods(git) || git.reads === 'nothing';
@@ -74,6 +81,7 @@ export function beginFacts(git: Commit): Facts {
     hadGap,
     wasAlwaysKept: mustKeepItsPods(git),
     isEditPaired: false,
+    templateAt: -Infinity,
     hadBadCommit: !isGood(git),
     followsGit: true,
     isPaused: false,
@@ -109,6 +117,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     hadGap,
     wasAlwaysKept: facts.wasAlwaysKept && mustKeepItsPods(git),
     isEditPaired: isEditPaired(facts, action, moment),
+    templateAt: bringsTemplate(action) ? moment.at : facts.templateAt,
     hadBadCommit: facts.hadBadCommit || !isGood(git),
     followsGit: facts.followsGit && verb !== 'undo' && verb !== 'pause',
     isPaused: verb === 'pause' || (facts.isPaused && verb !== 'resume'),
@@ -150,12 +159,19 @@ export function noteMoment(facts: Facts, moment: Moment): Facts {
   };
 }
 
-function isEditPaired(facts: Facts, { verb, changes }: Action, { git, ours }: Moment): boolean {
-  const has = (...kinds: readonly string[]) => changes.some(({ kind }) => kinds.includes(kind));
-  if (has('edit', 'release', 'rename')) return false;
-  const bringsTemplate = verb === 'restart' || has('image', 'picky-image');
+function isEditPaired(facts: Facts, action: Action, { at, git, ours }: Moment): boolean {
+  if (hasChange(action, 'release', 'rename')) return false;
+  if (hasChange(action, 'edit')) return at < facts.templateAt + PAIR_SECONDS;
   const hasEditServed = readyPods(ours).some(({ value }) => value === git.value);
-  return facts.isEditPaired || (bringsTemplate && !hasEditServed);
+  return facts.isEditPaired || (bringsTemplate(action) && !hasEditServed);
+}
+
+function bringsTemplate(action: Action): boolean {
+  return action.verb === 'restart' || hasChange(action, 'image', 'picky-image');
+}
+
+function hasChange({ changes }: Action, ...kinds: readonly string[]): boolean {
+  return changes.some(({ kind }) => kinds.includes(kind));
 }
 
 function countUnevenRemovals(verb: ActionVerb, { ours, plain }: Twins): number {
