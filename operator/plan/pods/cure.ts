@@ -7,6 +7,7 @@ import type { GateVerdict, Millis, TargetPod } from '../../../lib/model/situatio
 import { causeOf } from '../causes.ts';
 import { bakingSince } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
+import { isLate } from './order.ts';
 import {
   hasLostReadiness,
   isCrashing,
@@ -46,7 +47,6 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
   );
   // The proof takes `CURE_MS`. That wait is skipped if every pod on stable is crashing and has
   // never served, because there is no working pod to protect.
-  const hasAlwaysCrashed = (pod: TargetPod) => isCrashing(pod) && isYetToServe(pod);
   const onStable = view.pods.filter((pod) => runsStable(pod, view));
   return onStable.every(hasAlwaysCrashed) ? allReadySince : allReadySince + CURE_MS;
 }
@@ -68,7 +68,22 @@ function areCanariesHealthy({ answers }: View, gates: readonly GateVerdict[]): b
 /** Stable fails a gate that the canary passes, or most of its pods are down. */
 function isStableFailing(view: View, gates: readonly GateVerdict[]): boolean {
   const failsAGate = gates.some((gate) => gate.failsOnlyOnStable);
-  return failsAGate || isStableDown(view) || isStableInCrashLoop(view);
+  return failsAGate || isStableDown(view) || isStableInCrashLoop(view) || cannotStableStart(view);
+}
+
+/**
+ * All pods on stable are older than the rollout, and have done nothing but crash. Waiting for a
+ * crash loop would only prolong the outage. One such pod is too little evidence.
+ */
+function cannotStableStart(view: View): boolean {
+  if (!view.pods.some(hasAlwaysCrashed)) return false;
+  const onStable = view.pods.filter((pod) => runsStable(pod, view));
+  const isOldAndCrashing = (pod: TargetPod) => hasAlwaysCrashed(pod) && !isLate(pod, view.rollout);
+  return onStable.length > 1 && onStable.every(isOldAndCrashing);
+}
+
+function hasAlwaysCrashed(pod: TargetPod): boolean {
+  return isCrashing(pod) && isYetToServe(pod);
 }
 
 /** More than half of the pods on stable keep failing. Only pods that are replaced can count. */
