@@ -55,7 +55,7 @@ export type Situation = {
   readonly broughtBack?: string | undefined;
   /** The revisions whose content is still available. */
   readonly kept: readonly Revision[];
-  /** When the first certificate of a revision expires. Certificates that are still live do not count. */
+  /** When the first certificate of a revision expires. Certificates that the live sources still contain do not count. */
   readonly expiries?: ReadonlyMap<Revision, Millis>;
   /** A workload has a change that its controller has not observed yet, so another template may follow. */
   readonly isChanging?: boolean;
@@ -207,9 +207,10 @@ export type RevisionRequest = {
   readonly missing: string | null;
 };
 
-/** The planner's output. The reconcile records `progress` first, and then publishes `assignments`. */
+/** The planner's output. The reconcile records `progress` first, and then acts on the rest. */
 export type Plan = {
   readonly progress: Progress;
+  /** The revision that each pod should run. `forSidecars` and `restarts` say how it gets there. */
   readonly assignments: readonly Assignment[];
   /** When to reconcile again if no event comes first. */
   readonly wakeAt: Millis | null;

@@ -127,7 +127,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     const { owner } = pod;
     const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
     if (!isReady || owner === null || !ownsPodsDirectly(owner)) return null;
-    const policy = boundingPolicy(pod, policies(namespace), true);
+    const policy = boundingPolicy(pod, policies(namespace), /* isLabelled */ true);
     if (policy === null) return null;
     const refusedGeneration = metadata.annotations?.[REFUSED_ANNOTATION];
     return {
@@ -140,6 +140,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     };
   }
 
+  /** `isHurried`: the leader must answer at once, and not wait for a reconcile. See serve.ts. */
   async function answer(body: string, isHurried = false): Promise<ReviewReply> {
     const request = Review.safeParse(parseJson(body)).data?.request;
     if (request === undefined)
@@ -174,7 +175,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
       };
     };
     if (set.owner?.kind !== 'Deployment') return raw;
-    const policy = boundingPolicy(set, policies(namespace), true);
+    const policy = boundingPolicy(set, policies(namespace), /* isLabelled */ true);
     if (policy === null) return withBound(null);
     // `number` is the Deployment's revision of this set. It rises when the Deployment gets a new
     // template, or goes back to an old one. Revision 1 is not held: it replaces no earlier
@@ -196,6 +197,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     isDryRun: boolean,
   ): Promise<Bound | null> {
     if (await isManagedByLeader(policy)) {
+      // An undo makes the stable set the newest again. It keeps its floor, and must be able to grow.
       if (set.bound && isFloor(set.bound)) return set.bound;
       return { role: 'candidate', pods: before?.size ?? 0 };
     }
@@ -259,10 +261,13 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     const isPresumedHeld = heldGenerations.get(key) === undefined && isStoppedInRollout(policy);
     if (generation !== undefined && (isHeld === true || isPresumedHeld))
       heldGenerations.set(key, generation, now() + GENERATION_CACHE.ttlMs);
+    // Without the leader's answer, the pod is held only if its workload is unchanged since the last
+    // refusal, which includes the one presumed above.
     if (isHeld !== true && !wasHeldAt(key, generation)) return null;
     return `this pod waits for its wave: see ${formatGetCommand(policy)}`;
   }
 
+  /** Whether the leader holds the pod. `away`: no leader answers, or it cannot read its state. */
   async function askAboutPod(policy: ReloadPolicy, pod: string, isHurried: boolean) {
     if (hasReason(policy, 'StateUnreadable')) return 'away';
     return await askHold({ policy: policy.metadata.uid, pod, ...(isHurried && { isHurried }) });

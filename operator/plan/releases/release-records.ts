@@ -77,6 +77,7 @@ export function recordOpened(
 /**
  * A template may come while its edit is already rolling out alone. The edit has then `Served` if it
  * has reached a bake, and has only `Begun` otherwise. Undefined if the two belong together.
+ * steps/rollout-undo.ts uses this to decide whether undoing the template also undoes the edit.
  */
 function findEarlierEdit(
   state: State,

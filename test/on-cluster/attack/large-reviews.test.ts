@@ -50,6 +50,8 @@ attack(
       }
     };
     await Promise.all(Array.from({ length: 4 }, ask));
+    // This shows that the reviews reached the code for slots. Retaining them would have exhausted
+    // the webhook's memory, and `attack` fails if a webhook has restarted.
     assert.ok(pinned > REVIEWS / 2, `${pinned} were answered with a slot`);
   },
 );

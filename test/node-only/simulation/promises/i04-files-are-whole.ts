@@ -17,6 +17,8 @@ export function filesAreWhole({ check, textOf }: Judge): Partial<Hooks> {
       ),
     // The app is told to reload. `inPlace` is the digest of the files that it sees.
     onAppReload: (pod, { content }, inPlace) => {
+      // After a failed reload, the sidecar restores the previous files and reloads again. That
+      // reload is exempt, because the assigned files are rightly gone.
       const isForward = isReloadingForward(pod);
       check(
         'the assigned files are in place when the app reloads (I4)',
