@@ -1,6 +1,7 @@
 /**
  * Recognizes a candidate that ends an outage: most pods on stable fail, and the canary does not.
- * Such a "cure" skips its bakes, because each one would prolong the outage.
+ * Such a "cure" skips its bakes, because each one would prolong the outage. The bakes apply again
+ * if stable recovers by itself.
  */
 
 import type { GateVerdict, Millis, TargetPod } from '../../../lib/model/situation.ts';
@@ -32,6 +33,23 @@ export function isCure(view: View, gates: readonly GateVerdict[]): boolean {
   return provedAt !== null && view.now >= provedAt;
 }
 
+/**
+ * The outage has ended without the candidate: all pods on stable serve, and an old one has become
+ * Ready during the rollout. Pods that stayed Ready prove nothing, as they may be failing a gate.
+ */
+export function hasStableRecovered(view: View): boolean {
+  const { pods, rollout, now } = view;
+  const onStable = pods.filter((pod) => runsStable(pod, view));
+  const hasRecovered = (pod: TargetPod) =>
+    !isLate(pod, rollout) && readyAt(pod) > (rollout.startedAt ?? now);
+  return onStable.every(isServing) && onStable.some(hasRecovered);
+}
+
+/** When the pod last became Ready, or 0 if it is not Ready. */
+function readyAt({ pin, readySince }: TargetPod): Millis {
+  return pin?.readyAt ?? readySince ?? 0;
+}
+
 /** When the candidate counts as the cure if nothing changes. Null if nothing suggests that. */
 export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis | null {
   const { answers, rollout } = view;
@@ -42,7 +60,7 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
 
   // The proof begins with the bake, or later when the last canary is Ready.
   const allReadySince = answers.reduce(
-    (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? pod.readySince ?? 0),
+    (last, { pod }) => Math.max(last, readyAt(pod)),
     bakeStartedAt,
   );
   // The proof takes `CURE_MS`. That wait is skipped if every pod on stable is crashing and has

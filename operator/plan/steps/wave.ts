@@ -12,7 +12,7 @@
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { WaveRecord } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { isCure } from '../pods/cure.ts';
+import { hasStableRecovered, isCure } from '../pods/cure.ts';
 import { recordNoRoom } from '../pods/no-room.ts';
 import { passesAtZero } from '../pods/nothing-to-protect.ts';
 import { type ActiveRollout, enter, isActive, withoutBake } from '../rollout.ts';
@@ -47,6 +47,7 @@ export function rollForward(view: ActiveView): StepResult {
 function recordPods(view: ActiveView): ActiveView {
   const { rollout, pods, reached } = view;
   const uncured = pods.filter(({ isUncured }) => isUncured).map(({ name }) => name);
+  const isStillCure = rollout.isCure && !hasStableRecovered(view);
   return withRollout(view, {
     ...updateOpenWave(rollout, { pods: reached.length }),
     canaries: recordCanaries(view),
@@ -54,7 +55,7 @@ function recordPods(view: ActiveView): ActiveView {
     isAtZero: passesAtZero(view),
     noRoom: recordNoRoom(view),
     // A "cure": pods on stable fail, and the canary does not. The remaining bakes are skipped.
-    isCure: rollout.isCure || (rollout.kind === 'Baking' && isCure(view, judgeGates(view))),
+    isCure: isStillCure || (rollout.kind === 'Baking' && isCure(view, judgeGates(view))),
   });
 }
 
