@@ -120,8 +120,8 @@ function findUndocumentedWrites(all: readonly Managed[]): readonly string[] {
 }
 
 /**
- * The documented writes: the status of a policy or a request, detaching a pod, bounding a
- * ReplicaSet, and a freeze through the plugin.
+ * The documented writes: the status of a policy or a request, detaching or marking a pod,
+ * bounding a ReplicaSet, and a freeze through the plugin.
  */
 function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Manager): boolean {
   if (kind === 'ReloadPolicy') return subresource === 'status';
@@ -130,7 +130,7 @@ function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Man
   if (kind === 'Pod')
     return (
       manager === 'fleet-reload' &&
-      leavesOf(fieldsV1).every((leaf) => DETACH_FIELDS.some((field) => field.test(leaf)))
+      leavesOf(fieldsV1).every((leaf) => POD_FIELDS.some((field) => field.test(leaf)))
     );
   if (kind === 'ReplicaSet') return leavesOf(fieldsV1).every((leaf) => BOUND_FIELDS.test(leaf));
   return (
@@ -146,10 +146,11 @@ const FREEZE_FIELDS = [
   'f:metadata f:annotations .',
 ];
 
-/** What docs/operations/security.md lets the operator change in a pod that it replaces. */
-const DETACH_FIELDS = [
+/** What docs/operations/security.md lets the operator change in a pod. */
+const POD_FIELDS = [
   /^f:metadata f:labels f:pod-template-hash$/,
   /^f:metadata f:annotations (\.|f:cluster-autoscaler\.kubernetes\.io\/safe-to-evict)$/,
+  /^f:metadata f:annotations f:fleetreload\.dev\/refused-generation$/,
   /^f:metadata f:ownerReferences /,
 ];
 
