@@ -34,6 +34,12 @@ export const TWIN: readonly KnownFailure[] = [
       'While we hold a new template, an older ReplicaSet takes the only pod that a quota allows.',
     isRace: true,
   },
+  {
+    name: 'bad-edit-after-template',
+    breaks: ['wedge'],
+    fault: 'A new template waits for an edit, so its only pod reads one that the twin just misses.',
+    isRace: true,
+  },
 ];
 
 /** Seeds and stories of `test/node-only/simulation`. */

@@ -190,6 +190,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=DaemonSet replicas=4 : bad-release+image rest operator=0 3 scale=1 30 operator=2 revert',
   },
+  // An only pod that reads its ConfigMap directly starts seconds after its twin. From seed 110364.
+  'bad-edit-after-template': {
+    story:
+      'replicas=4 strategy=surge0 history=0 pdb=min1 : scale=1 8 pause 3 revert image 8 resume 3 bad-edit 12 edit',
+  },
   // An uninstall leaves no hold and no detached pod.
   'uninstall-in-release': { story: 'bake=30 : release+image 6 uninstall' },
   'uninstall-in-edit': { story: 'replicas=2 minReady=15 : edit 5 uninstall 3 image' },
