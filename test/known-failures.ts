@@ -37,7 +37,7 @@ export const TWIN: readonly KnownFailure[] = [
   {
     name: 'bad-edit-after-template',
     breaks: ['wedge'],
-    fault: 'A new template waits for an edit, so its only pod reads one that the twin just misses.',
+    fault: 'An only pod starts seconds after its twin, and reads a bad edit that came in between.',
     isRace: true,
   },
 ];

@@ -45,7 +45,7 @@ export function hasStableRecovered(view: View): boolean {
   return onStable.every(isServing) && onStable.some(hasRecovered);
 }
 
-/** When the pod last became Ready, or 0 if it is not Ready. */
+/** When the pod last became Ready, plus `minReadySeconds` if it has a pin. 0 if it is not Ready. */
 function readyAt({ pin, readySince }: TargetPod): Millis {
   return pin?.readyAt ?? readySince ?? 0;
 }
