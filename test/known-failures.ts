@@ -40,6 +40,12 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'An only pod starts seconds after its twin, and reads a bad edit that came in between.',
     isRace: true,
   },
+  {
+    name: 'releases-while-starting',
+    breaks: ['capacity'],
+    fault: 'Each new template makes us discard pods that are still starting, though few are Ready.',
+    isRace: true,
+  },
 ];
 
 /** Seeds and stories of `test/node-only/simulation`. */

@@ -195,6 +195,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=4 strategy=surge0 history=0 pdb=min1 : scale=1 8 pause 3 revert image 8 resume 3 bad-edit 12 edit',
   },
+  // Templates arrive faster than pods with a sidecar start. From seed 597059.
+  'releases-while-starting': {
+    story:
+      'replicas=4 strategy=both1 policy=sidecar : recreate restart rest release 8 image 1 delete=oldest',
+  },
   // An uninstall leaves no hold and no detached pod.
   'uninstall-in-release': { story: 'bake=30 : release+image 6 uninstall' },
   'uninstall-in-edit': { story: 'replicas=2 minReady=15 : edit 5 uninstall 3 image' },
