@@ -200,6 +200,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=4 strategy=both1 policy=sidecar : recreate restart rest release 8 image 1 delete=oldest',
   },
+  // The first pod of a replaced StatefulSet can wait seconds for its policy. From seed 597058.
+  'release-after-replace': {
+    story:
+      'kind=StatefulSet replicas=1 strategy=OnDelete reads=env : release+image rest undo 2 replace bad-release scale=4 8 bad-release+image 8 revert',
+  },
   // An uninstall leaves no hold and no detached pod.
   'uninstall-in-release': { story: 'bake=30 : release+image 6 uninstall' },
   'uninstall-in-edit': { story: 'replicas=2 minReady=15 : edit 5 uninstall 3 image' },
