@@ -79,7 +79,10 @@ function checkGoodChange(before: Seen): Check {
     const started = uids.size - before.pods.length;
     assert.ok(started <= now.replicas, `${started} pods were started for ${now.replicas}`);
     const serving = now.pods.filter(({ serves }) => serves);
-    assert.ok(serving.length >= Math.max(1, now.replicas - 1), 'more than one pod is unavailable');
+    assert.ok(
+      serving.length >= Math.max(1, now.replicas - 1),
+      `more than one pod is unavailable: ${JSON.stringify(now.pods)}`,
+    );
     return now.isReady && allServe(now, 'good');
   };
 }
