@@ -46,12 +46,6 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'Each new template makes us discard pods that are still starting, though few are Ready.',
     isRace: true,
   },
-  {
-    name: 'release-after-replace',
-    breaks: ['wedge'],
-    fault: 'The first pod is deferred, so later pods start on a release that their twins miss.',
-    isRace: true,
-  },
 ];
 
 /** Seeds and stories of `test/node-only/simulation`. */
