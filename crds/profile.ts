@@ -83,6 +83,12 @@ export const Profile = z.object({
   refusals: texts(8)
     .optional()
     .describe('Phrases that the program logs when it refuses new config.'),
+  scansDirectories: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether the program loads every file that it finds in a config directory. An error about a missing file is then not a refusal, because an update can remove a file during the scan.',
+    ),
   check: texts(16)
     .optional()
     .describe(

@@ -12,6 +12,11 @@ const RefusalGate = z.object({
     .describe(
       'The gate fails if a log line contains one of these, such as Error reloading config.',
     ),
+  ignore: z
+    .array(z.string().min(1).max(256))
+    .max(8)
+    .optional()
+    .describe('A log line does not count if it also contains one of these.'),
 });
 
 export const refusal = oneOf(RefusalGate, {

@@ -187,6 +187,14 @@ test('one policy has the watched file and the password, and reads the log for a 
   });
 });
 
+test('a missing file is a refusal, unless the program scans the whole directory', () => {
+  const ignoredBy = (app: typeof TRAEFIK) => choose({ app }).fields.gates?.refusal.ignore;
+  const withOneFile = { ...TRAEFIK, args: ['--providers.file.filename=/etc/app/routes.yml'] };
+  assert.deepEqual(ignoredBy(TRAEFIK), ['no such file or directory']);
+  assert.equal(ignoredBy(withOneFile), undefined);
+  assert.equal(ignoredBy(prometheus('--web.enable-lifecycle')), undefined);
+});
+
 test('the check command gets the file that the container names', () => {
   assert.deepEqual(findCheckCommand(choose({ app: NGINX }))?.command, [
     'nginx',

@@ -9,7 +9,7 @@ import { toSourceSpec, withoutHash } from '../../crds/source.ts';
 import type { Delivery } from '../model/delivery.ts';
 import type { Deliveries } from './choose-deliveries.ts';
 import type { ConfigShape, SourceUse } from './config-shape.ts';
-import type { KnownProgram } from './recognize-programs.ts';
+import { type KnownProgram, needsPathIn } from './recognize-programs.ts';
 
 /** As in a manifest, without defaults. All are absent if no source needs the sidecar. */
 export type DeliveryFields = {
@@ -69,11 +69,21 @@ function findRefusalGate(
   programs: readonly KnownProgram[],
   uses: readonly SourceUse[],
 ): RefusalSpec | undefined {
-  const gates = programs.flatMap(({ container, profile: { refusals = [] } }) =>
-    refusals.length === 0 ? [] : { container, phrases: refusals },
-  );
+  const gates = programs.flatMap((program) => toRefusalGate(program, uses) ?? []);
   const mounting = uses.flatMap(({ directories }) => directories.map(({ container }) => container));
   return gates.find(({ container }) => mounting.includes(container)) ?? gates[0];
+}
+
+function toRefusalGate(program: KnownProgram, uses: readonly SourceUse[]): RefusalSpec | undefined {
+  const { refusals = [], scansDirectories } = program.profile;
+  if (refusals.length === 0) return undefined;
+  // An update removes files that a scan has just listed. The program logs that, and scans again.
+  const toleratesMissingFiles = scansDirectories && !uses.some((use) => needsPathIn(program, use));
+  return {
+    container: program.container,
+    phrases: refusals,
+    ...(toleratesMissingFiles && { ignore: ['no such file or directory'] }),
+  };
 }
 
 /** The check command of the first program that has one. */

@@ -94,6 +94,14 @@ export function readsAsConfig(program: KnownProgram, { directories }: SourceUse)
   );
 }
 
+/** Whether the program is given a path inside the source, such as one of its files. */
+export function needsPathIn(program: KnownProgram, { directories }: SourceUse): boolean {
+  const own = directories.filter(({ container }) => container === program.container);
+  return own.some(({ path }) =>
+    program.paths.some((it) => isWithin(it, path) && !isWithin(path, it)),
+  );
+}
+
 function isWithin(path: string, directory: string): boolean {
   return posix.join(path, '/').startsWith(posix.join(directory, '/'));
 }

@@ -915,6 +915,15 @@ spec:
                             minLength: 1
                             maxLength: 256
                           x-kubernetes-list-type: atomic
+                        ignore:
+                          description: A log line does not count if it also contains one of these.
+                          type: array
+                          maxItems: 8
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: gate names must be unique across http and metrics
@@ -1154,6 +1163,9 @@ spec:
                           minLength: 1
                           maxLength: 256
                         x-kubernetes-list-type: atomic
+                      scansDirectories:
+                        description: Whether the program loads every file that it finds in a config directory. An error about a missing file is then not a refusal, because an update can remove a file during the scan.
+                        type: boolean
                       check:
                         description: A command that checks the config. {config} is replaced with the path of the main file.
                         type: array

@@ -1970,6 +1970,15 @@ spec:
                             minLength: 1
                             maxLength: 256
                           x-kubernetes-list-type: atomic
+                        ignore:
+                          description: A log line does not count if it also contains one of these.
+                          type: array
+                          maxItems: 8
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                          x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: gate names must be unique across http and metrics

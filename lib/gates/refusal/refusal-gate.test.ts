@@ -14,9 +14,29 @@ test('a phrase counts in a log line from the app, but not in a logged request', 
     '10.0.0.1 "GET / HTTP/1.1" 200 "bad config"\n',
   ];
   assert.deepEqual(
-    logs.map((log) => findPhrase(log, ['bad config'])),
+    logs.map((log) => findPhrase(log, { phrases: ['bad config'] }, 0)),
     ['bad config', undefined],
   );
+});
+
+test('an ignored line does not count, and does not hide a refusal in another line', () => {
+  const spec = { phrases: ['bad config'], ignore: ['no such file'] };
+  const vanished = 'ERR bad config: open a.yml: no such file\n';
+  assert.equal(findPhrase(vanished, spec, 0), undefined);
+  assert.equal(findPhrase(`${vanished}ERR bad config: line 3\n`, spec, 0), 'bad config');
+});
+
+test('an error in the files from before the rollout is not a refusal of the edit', () => {
+  const oldFile = '/etc/app/..2026_11_24_22_47_00.a1B2c3/a.yml';
+  const newFile = '/etc/app/..2026_11_24_22_48_30.x7Kq2a/a.yml';
+  const isRefusal = (files: string) => {
+    const line = `2026-11-24T23:48:35.900000000+01:00 ERR bad config: ${files}`;
+    return findPhrase(line, { phrases: ['bad config'] }, 5_000) !== undefined;
+  };
+  assert.equal(isRefusal(oldFile), false);
+  assert.equal(isRefusal(newFile), true);
+  assert.equal(isRefusal(`${newFile} conflicts with ${oldFile}`), true);
+  assert.equal(isRefusal('/etc/app/a.yml'), true);
 });
 
 test('a wave with a truncated log is not judged, but a later refusal still counts', async () => {

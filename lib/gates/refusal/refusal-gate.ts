@@ -50,6 +50,7 @@ export function refusalGate(
       const { namespace } = policy.metadata;
       const waveOpenedAt =
         Date.parse(policy.status?.waves?.at(-1)?.openTime ?? '') || measure.since;
+      const rolloutBeganAt = Date.parse(policy.status?.startTime ?? '') || 0;
 
       for (const { uid, name } of reachable(measure, podOf).slice(0, MAX_PODS)) {
         const startedAt = now();
@@ -60,7 +61,7 @@ export function refusalGate(
         );
         if (log instanceof Problem) return notJudged(log.message);
 
-        const phrase = findPhrase(log, spec.phrases);
+        const phrase = findPhrase(log, spec, now() - rolloutBeganAt);
         if (phrase !== undefined) {
           // The line itself is not quoted, because it may contain a Secret.
           const message = `${name} refused the config: its log says "${phrase}". See kubectl logs -n ${namespace} ${name} -c ${spec.container}`;
@@ -87,6 +88,7 @@ export function refusalGate(
       watch: undefined,
       container: spec.container,
       sinceSeconds,
+      timestamps: true,
       limitBytes: MAX_LOG_BYTES,
     };
     try {
@@ -101,8 +103,34 @@ export function refusalGate(
   }
 }
 
-/** Lines of an access log do not count, because any client can write a phrase into them. */
-export function findPhrase(log: string, phrases: readonly string[]): string | undefined {
-  const ownLines = log.split('\n').filter((line) => !line.includes('HTTP/'));
-  return phrases.find((phrase) => ownLines.some((line) => line.includes(phrase)));
+/** The first phrase with which the app refused the new files. Each line of `log` starts with the node's time. */
+export function findPhrase(
+  log: string,
+  { phrases, ignore = [] }: Omit<RefusalSpec, 'container'>,
+  rolloutAgeMs: number,
+): string | undefined {
+  // Lines of an access log do not count, because any client can write a phrase into them.
+  const ignored = ['HTTP/', ...ignore];
+  const counts = (line: string) =>
+    !ignored.some((it) => line.includes(it)) && !isAboutOldFiles(line, rolloutAgeMs);
+  const lines = log.split('\n');
+  return phrases.find((phrase) => lines.some((line) => line.includes(phrase) && counts(line)));
+}
+
+/** The kubelet and the sidecar name a copy of the files after its time in UTC: `..2026_11_24_22_48_33.x7Kq2a`. */
+const COPY_FOLDER = /\.\.(\d{4})_(\d\d)_(\d\d)_(\d\d)_(\d\d)_(\d\d)\./g;
+/** The name is rounded down to a second, and a previous leader's clock may have timed the rollout's start. */
+const AGE_MARGIN_MS = 2_000;
+
+/**
+ * Whether the line only names copies from before the rollout. A watcher can read the old copy once
+ * more during an update. If that copy has a typo, the error must not roll back the edit that fixes it.
+ * Only durations are compared, so the node's clock may differ from ours.
+ */
+function isAboutOldFiles(line: string, rolloutAgeMs: number): boolean {
+  const loggedAt = Date.parse(line.slice(0, line.indexOf(' ')));
+  const ages = [...line.matchAll(COPY_FOLDER)].map(
+    ([name]) => loggedAt - Date.parse(name.replace(COPY_FOLDER, '$1-$2-$3T$4:$5:$6Z')),
+  );
+  return ages.length > 0 && ages.every((age) => age > rolloutAgeMs + AGE_MARGIN_MS);
 }
