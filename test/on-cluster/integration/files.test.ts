@@ -190,8 +190,11 @@ async function assertVolumesMatch(pod: string, fsGroup: number | null): Promise<
     listings = JSON.parse(printed);
     return listings.ours === listings.kubelets;
   };
-  await until('the kubelet shows the same', syncAndCompare, 30_000).catch(() => undefined);
-  assert.deepEqual(listings.ours.split('\n'), listings.kubelets.split('\n'));
+  await until('the kubelet shows the same', syncAndCompare, 30_000).catch((error: unknown) => {
+    // A diff explains more than a timeout does.
+    assert.deepEqual(listings.ours.split('\n'), listings.kubelets.split('\n'));
+    throw error;
+  });
   for (const shape of Object.keys(SHAPES))
     assert.match(listings.ours, new RegExp(`^${shape}/..data -> `, 'm'));
 }
@@ -214,7 +217,14 @@ const lines = (root, at) => fs.readdirSync(root + at).filter((name) => name !== 
   const shown = line + ' ' + (at === '' ? stat.mode & ~0o1222 : stat.mode).toString(8) + (grouped ? ' group ' + stat.gid : '');
   return stat.isDirectory() ? [shown, ...lines(root, to)] : [shown + ' ' + bytes(root + to, stat.mode)];
 });
-console.log(JSON.stringify({ ours: lines('/ours', '').join('\\n'), kubelets: lines('/kubelets', '').join('\\n') }));
+// The kubelet may be replacing its files right now. The listings then differ, and the test asks again.
+let kubelets;
+try {
+  kubelets = lines('/kubelets', '').join('\\n');
+} catch (error) {
+  kubelets = error.message;
+}
+console.log(JSON.stringify({ ours: lines('/ours', '').join('\\n'), kubelets }));
 `;
 
 /** Starts a pod whose app mounts each volume under /ours and under /kubelets. */
