@@ -1,12 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
+/** The deadline of a wait. It only turns a hang into a failure, so no slow machine may reach it. */
+export const HANG_MS = 300_000;
+
 const PAUSE_MS = { min: 10, max: 250 };
 
 /** Polls until `condition` is true. After `ms`, throws an error that includes `what`. */
 export async function until(
   what: string,
   condition: () => boolean | Promise<boolean>,
-  ms = 20_000,
+  ms = HANG_MS,
 ): Promise<void> {
   const end = performance.now() + ms;
   for (let checkedAt = performance.now(); !(await condition()); checkedAt = performance.now()) {
