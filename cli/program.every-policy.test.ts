@@ -145,8 +145,8 @@ const CASES: readonly (readonly [
   [
     'pin web --timeout 0s',
     atRest,
-    /^all managed pods of web are pinned|^web reloads pods while they run/,
-    /^web has pods without a pin after 0s: the operator has not seen|^web reloads pods while they run/,
+    /^all pods of web are protected/,
+    /^web has unprotected pods after 0s: the operator has not seen/,
   ],
   ['leave web --timeout 0s', atRest, /^web has left/, /^web has left/],
   ['uninstall', atRest, /Nothing was changed/, /Nothing was changed/],

@@ -109,7 +109,7 @@ const SpecFields = z.object({
     .enum(['Enforce', 'Observe', 'Pin', 'Leave'])
     .optional()
     .describe(
-      `${CLASS_MODES} Pin works like Enforce, and also replaces unpinned pods in waves if the handle is restart. Leave stops managing the pods: once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies.`,
+      `${CLASS_MODES} Pin works like Enforce, and also replaces, in waves, the pods that have neither a pin nor the sidecar. Leave stops managing the pods: once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies.`,
     ),
   releases: z
     .enum(['WithConfig', 'All', 'None'])

@@ -6,7 +6,11 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { hasLeft, isGenerated, alwaysReplacesPods, readsLive } from '../../lib/inject/claim.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { escaped } from '../../lib/text/one-line.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { readProtection } from '../doctor/protection.ts';
+import { hasLeft, isGenerated, readsLive } from '../../lib/inject/claim.ts';
 import { sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { judgeProgress, readSourceVersions } from '../cluster/progress.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
@@ -24,105 +28,160 @@ type Options = { readonly all?: boolean; readonly timeout: string };
 
 const TIMEOUT_ADVICE = 'The operator is still working. Run the command again to keep waiting';
 
+/** How long `pin --all` waits for the policies of a namespace that has just been labelled. */
+const GENERATION_MS = 60_000;
+
 export const pin = clusterCommand<Options>(
   {
     usage: 'pin [name]',
     summary: 'Replace pods that are not protected yet',
     description:
-      'replace pods that have no pin, in waves. Such pods read your sources directly, so a bad edit can reach all of them at once. A pod has no pin if it is older than its policy, or was created while our admission webhook was down',
+      'replace, in waves, the pods that have neither a pin nor the sidecar. Such pods read your sources directly, so a bad edit can reach all of them at once. They are older than their policy, or were created while our admission webhook was down. If a restart could do harm, as to a single database pod, the command replaces nothing, and says which pods to delete when that is safe',
     example: 'kubectl reload pin --all -n shop',
     options: [
-      new Option('--all', 'every policy of the namespace that replaces pods, one after the other'),
+      new Option('--all', 'every policy of the namespace, one after the other'),
       timeoutOption('how long to wait for each policy; a timeout does not stop the operator', '1h'),
     ],
     exitCodes:
-      '0 every pod has a pin; 1 --timeout has passed (run the command again), or the policy reloads its pods and needs no pins; 2 the command line is wrong.',
+      '0 all pods are protected, except those that --all has named as unsafe to restart; 1 --timeout has passed (run the command again), or a policy cannot protect its pods; 2 the command line is wrong.',
   },
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
     // Exactly one of the name and --all is needed.
     if (all === (name !== undefined))
       throw new Misuse('specify a policy to pin, or --all for every policy in the namespace');
     const policies =
-      name === undefined
-        ? (await listPolicies(cluster)).filter((it) => alwaysReplacesPods(it) && isEnforcing(it))
-        : [await getPolicy(cluster, name)];
+      name === undefined ? await listEnforcing(cluster, timeout) : [await getPolicy(cluster, name)];
     if (policies.length === 0)
       return refused(
-        `no policy in the namespace ${cluster.namespace} pins pods: see kubectl reload status`,
-      );
-    if (!policies.every(alwaysReplacesPods))
-      return refused(
-        `${name} reloads pods while they run, and does not pin them: kubectl rollout restart gives them their sidecar`,
+        `no policy in the namespace ${cluster.namespace} protects pods: see kubectl reload status`,
       );
     const inactive = policies.find((it) => !isEnforcing(it));
     if (inactive !== undefined)
       return refused(`${name} does not pin pods, because its mode is ${inactive.spec.mode}`);
+
     let stdout = '';
-    for (const policy of policies) {
-      const { metadata } = policy;
-      const message = explainNoPins(policy);
-      if (message !== null) {
-        if (!all) return refused(message);
-        stdout += `${message}\n`;
-        continue;
-      }
-      if (all) console.error(`pinning the pods of ${metadata.name}`);
-      const problem = await pinPods(cluster, metadata.name, timeout);
-      if (problem !== null) return { exitCode: 1, stdout, stderr: [problem, TIMEOUT_ADVICE] };
-      stdout += `all managed pods of ${metadata.name} are pinned\n`;
+    const problems: string[] = [];
+    for (const { metadata } of policies) {
+      const { kind, message } = await protectPods(cluster, metadata.name, timeout);
+      if (kind === 'unfinished')
+        return { exitCode: 1, stdout, stderr: [...problems, message, TIMEOUT_ADVICE] };
+      if (kind === 'protected' || (kind === 'skipped' && all)) stdout += `${message}\n`;
+      else problems.push(message);
     }
-    return done(stdout);
+    return { exitCode: problems.length > 0 ? 1 : 0, stdout, stderr: problems };
   },
 );
+
+/** People run `pin --all` right after they label a namespace, so this waits for its policies. */
+async function listEnforcing(cluster: Cluster, timeout: string): Promise<readonly ReloadPolicy[]> {
+  await poll(
+    async () =>
+      (await readProtection(cluster)).some(({ gap }) => gap?.awaitsPolicy) ? null : true,
+    Math.min(GENERATION_MS, millis(timeout)),
+  );
+  return (await listPolicies(cluster)).filter(isEnforcing);
+}
 
 function isEnforcing({ spec: { mode } }: ReloadPolicy): boolean {
   return mode !== 'Observe' && mode !== 'Leave';
 }
 
-/** Says why the policy will pin no pod. Returns null if nothing prevents the pins. */
-function explainNoPins(policy: ReloadPolicy): string | null {
-  const harm = policy.status?.memory?.harm;
-  if (!readsLive(policy) && harm === undefined) return null;
-  const why =
-    harm === undefined
-      ? whyUnprotected(policy)
-      : `a restart could do harm, because ${sayDeliveryReason(harm)}`;
-  return `${policy.metadata.name} pins no pod: ${why}`;
+/** `skipped`: a restart would do harm, or would change nothing. `leftOut`: some pods cannot be protected. */
+type PinResult = {
+  readonly kind: 'protected' | 'skipped' | 'leftOut' | 'unfinished';
+  readonly message: string;
+};
+
+async function protectPods(cluster: Cluster, name: string, timeout: string): Promise<PinResult> {
+  // Only a policy that has read its sources knows whether a restart is safe.
+  const before = await waitForPolicy(
+    cluster,
+    name,
+    timeout,
+    (it) => it.stableRevision !== undefined || it.phase !== 'Progressing',
+  );
+  if (before instanceof Problem) return { kind: 'unfinished', message: before.message };
+  if (before.status?.stableRevision === undefined)
+    return { kind: 'leftOut', message: `${name} pins no pod: ${before.status?.message}` };
+  if (readsLive(before))
+    return { kind: 'skipped', message: `${name} pins no pod: ${whyUnprotected(before)}` };
+  const harm = before.status?.memory?.harm;
+  if (harm !== undefined) return await leaveToPerson(cluster, before, harm);
+
+  const earlierMode = before.spec.mode;
+  await cluster.kube.patch(policiesAt(cluster.namespace, name), { spec: { mode: 'Pin' } }, 'merge');
+  const after = await waitForPolicy(cluster, name, timeout, hasFinishedPinning);
+  if (after instanceof Problem) return { kind: 'unfinished', message: after.message };
+  if (after.spec.mode !== 'Pin')
+    return {
+      kind: 'leftOut',
+      message: `the mode of ${name} was changed while its pods were being pinned`,
+    };
+  await resetMode(cluster, after, earlierMode);
+
+  const { managed = 0, total = 0 } = after.status?.pods ?? {};
+  return managed < total
+    ? { kind: 'leftOut', message: `${name}: ${whyUnprotected(after)}` }
+    : { kind: 'protected', message: `all pods of ${name} are protected` };
 }
 
-/**
- * Sets `mode: Pin`, waits until all pods have a pin, and resets the mode. Returns null on success,
- * or else an error message.
- */
-async function pinPods(cluster: Cluster, name: string, timeout: string): Promise<string | null> {
-  const path = policiesAt(cluster.namespace, name);
-  const earlierMode = (await cluster.kube.get<ReloadPolicy>(path))?.spec.mode;
-  await cluster.kube.patch(path, { spec: { mode: 'Pin' } }, 'merge');
+/** A restart could do harm, so a person chooses its time. */
+async function leaveToPerson(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  harm: string,
+): Promise<PinResult> {
+  const { name } = policy.metadata;
+  const row = (await readProtection(cluster)).find(({ policies }) => policies.includes(name));
+  if (row?.gap === null) return { kind: 'protected', message: `all pods of ${name} are protected` };
+  const advice = row ? `; ${row.gap.message}: ${row.gap.command}` : '';
+  const why = `a restart could do harm, because ${sayDeliveryReason(harm)}`;
+  return { kind: 'skipped', message: `${name} pins no pod: ${why}${advice}` };
+}
+
+function hasFinishedPinning(status: ReloadPolicyStatus): boolean {
+  // Use the planner's own phase. `status.phase` also reflects unmanaged and failing pods, so it
+  // may not become Healthy even though the pinning is complete.
+  if (progressOf(status)?.phase === 'Healthy') return true;
+  // While the sources contain a failed edit, the policy never becomes Healthy. So also count the
+  // protected pods.
+  const { pods, candidateRevision } = status;
+  return pods !== undefined && pods.protected === pods.managed && candidateRevision === undefined;
+}
+
+/** Waits until the status describes the present spec, and `holds`. Prints what it is waiting for. */
+async function waitForPolicy(
+  cluster: Cluster,
+  name: string,
+  timeout: string,
+  holds: (status: ReloadPolicyStatus) => boolean,
+): Promise<ReloadPolicy | Problem> {
   let message = '';
-  const isPinned = await poll(async () => {
-    const { metadata, status } = await getPolicy(cluster, name);
-    const currentStatus = status?.observedGeneration === metadata.generation ? status : undefined;
-    message = currentStatus?.message ?? 'the operator has not seen the policy yet';
-    // Use the planner's own phase. `status.phase` also reflects unmanaged and failing pods, so it
-    // may not become Healthy even though the pinning is complete.
-    if (progressOf(currentStatus)?.phase === 'Healthy') return true;
-    // While the sources contain a failed edit, the policy never becomes Healthy. So also count the
-    // protected pods.
-    const { pods, candidateRevision } = currentStatus ?? {};
-    const areAllProtected = pods !== undefined && pods.protected === pods.managed;
-    return areAllProtected && candidateRevision === undefined ? true : null;
+  const found = await poll(async () => {
+    const policy = await getPolicy(cluster, name);
+    const { metadata, status } = policy;
+    const current = status?.observedGeneration === metadata.generation ? status : undefined;
+    if (current !== undefined && holds(current)) return policy;
+    if (current?.message !== undefined && current.message !== message)
+      console.error(`${name}: ${escaped(current.message)}`);
+    message = current?.message ?? 'the operator has not seen the policy yet';
+    return null;
   }, millis(timeout));
-  if (!isPinned) return `${name} has pods without a pin after ${timeout}: ${message}`;
-  const policy = await getPolicy(cluster, name);
-  if (policy.spec.mode !== 'Pin')
-    return `the mode of ${name} was changed while its pods were being pinned`;
+  return found ?? new Problem(`${name} has unprotected pods after ${timeout}: ${message}`);
+}
+
+async function resetMode(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  earlierMode: ReloadPolicy['spec']['mode'],
+): Promise<void> {
   // A null mode removes the field, so the policy inherits the mode of its class. It must not
   // inherit Observe: pinned pods would get no edits. `earlierMode` is not enough to decide, because
   // it is Pin if an earlier run timed out.
   const classMode = classModeOf(policy.spec, await readClasses(cluster.kube, [policy]));
   const mode = earlierMode === 'Enforce' || classMode === 'Observe' ? 'Enforce' : null;
+  const path = policiesAt(cluster.namespace, policy.metadata.name);
   await cluster.kube.patch(path, { spec: { mode } }, 'merge');
-  return null;
 }
 
 export const leave = clusterCommand<Options>(

@@ -134,7 +134,7 @@ for (const [overrides, expected, why] of [
   [pods(0, 0), 'No pod is selected now.', 'no pod is selected'],
   [
     pods(5, 3),
-    '2 of 5 pods take no part: edits reach them without waves.',
+    '2 of 5 pods are not protected: edits reach them without waves.',
     'some pods are not managed',
   ],
   [

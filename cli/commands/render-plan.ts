@@ -93,7 +93,7 @@ function describeUnmanaged({ total, managed }: PlanFacts['pods']): readonly stri
   return unmanaged === 0
     ? []
     : [
-        `${unmanaged} of ${total} pods ${unmanaged === 1 ? 'takes' : 'take'} no part: edits reach them without waves.`,
+        `${unmanaged} of ${total} pods ${unmanaged === 1 ? 'is' : 'are'} not protected: edits reach them without waves.`,
       ];
 }
 

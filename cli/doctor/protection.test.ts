@@ -93,7 +93,7 @@ const CASES: readonly (readonly [
   ],
   [
     { pods: [unpinned], policies: [policyOf({ handle: { fileWatch: {} } })] },
-    'rollout restart deployment/web -n shop',
+    'reload pin web -n shop',
     'a pod has no sidecar',
   ],
   [

@@ -54,7 +54,7 @@ import { type Finding, runCheck } from './checks.ts';
 
 /**
  * `gap` says what is missing, and has the command that fixes it. `isChosen` marks a deliberate gap,
- * such as an opt-out.
+ * such as an opt-out. `awaitsPolicy` marks one that the operator should close by itself.
  */
 export type ProtectionRow = {
   readonly namespace: string;
@@ -81,6 +81,7 @@ export type ProtectionRow = {
     readonly message: string;
     readonly command: string;
     readonly isChosen?: true;
+    readonly awaitsPolicy?: true;
   } | null;
 };
 
@@ -390,7 +391,7 @@ function findGap(
       isChosen: true,
     };
   }
-  return findGapInPods(state, restart, enforcing);
+  return findGapInPods(state, enforcing);
 }
 
 /** Returns a function that builds a gap from its message and the arguments for kubectl. */
@@ -412,14 +413,13 @@ function explainMissingPolicy(
   if (namespaceLabels?.[PROTECT_LABEL] === 'false')
     return { ...gap('its namespace opts out', protect), isChosen: true };
   return namespaceLabels?.[PROTECT_LABEL] === 'true'
-    ? gap('the operator has not generated a policy', 'reload doctor')
+    ? { ...gap('the operator has not generated a policy', 'reload doctor'), awaitsPolicy: true }
     : gap('no policy', protect);
 }
 
-/** Why an enforcing policy does not protect all pods. `restart`: kubectl's arguments to restart them. */
+/** Why an enforcing policy does not protect all pods. */
 function findGapInPods(
   { namespace, namespaceLabels, pods }: WorkloadState,
-  restart: string,
   enforcing: readonly ReloadPolicy[],
 ): ProtectionRow['gap'] {
   const gap = gapIn(namespace);
@@ -439,9 +439,10 @@ function findGapInPods(
         `delete pod ${unprotected[0].name}`,
       );
     if (unprotected.length > 0)
-      return alwaysReplacesPods(policy)
-        ? gap('pods without a pin', `reload pin ${policyName}`)
-        : gap('pods without the sidecar', restart);
+      return gap(
+        `pods without ${alwaysReplacesPods(policy) ? 'a pin' : 'the sidecar'}`,
+        `reload pin ${policyName}`,
+      );
     const message = whyUnprotected(policy);
     if (message !== null) return gap(message, `reload get ${policyName}`);
   }

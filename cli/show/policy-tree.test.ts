@@ -85,7 +85,7 @@ web  Progressing
       ├─ ! web-d    3f2a9c01d2e4b6a8  in trouble, not Ready
       │     not connected to the operator: ECONNREFUSED
       ├─ ✓ web-c    3f2a9c01d2e4b6a8  Confirmed
-      └─ ! web-old  takes no part
+      └─ ! web-old  not protected
 `.slice(1),
   );
   assert.ok(shown.split('\n').every(({ length }) => length <= 60));

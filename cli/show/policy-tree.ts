@@ -229,7 +229,7 @@ export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodSt
 
 function describeWithoutReadiness(pod: ObservedPod, status: ReloadPolicyStatus): PodState {
   const { name, managed, ready, failure, report } = pod;
-  if (!managed) return { mark: ['yellow', '!'], state: 'takes no part' };
+  if (!managed) return { mark: ['yellow', '!'], state: 'not protected' };
   // `status.failedPods` lists the pods that refused or failed. It is the only source if the pod's log was not read.
   const failedPod = status.failedPods?.find((it) => it.name === name);
   // A crash shows in the pod before the operator has judged it.

@@ -138,7 +138,7 @@ const PROGRESSING = {
   RenewalComesAfter: reason([], () => 'a renewal is waiting for an edit that is rolling out'),
   Pinning: reason(
     [],
-    () => 'pods that read the live objects are being replaced in waves by pinned pods',
+    () => 'pods that read the live objects are being replaced in waves by protected pods',
   ),
   Leaving: reason(
     [],
@@ -178,7 +178,8 @@ const PROGRESSING = {
 const PAUSED = {
   Unmanaged: reason(
     [],
-    () => 'no pods are managed: to find out why, run kubectl reload doctor with the name of a pod',
+    () =>
+      'no pods are managed: kubectl reload pin protects pods that are older than the policy, and kubectl reload doctor POD explains any other',
   ),
   BudgetExhausted: reason(
     ['names'],

@@ -90,7 +90,7 @@ export type Situation = {
   readonly isObserving?: boolean;
   /** `mode: Leave`: pods are replaced by pods that read the live objects. */
   readonly isLeaving?: boolean;
-  /** `mode: Pin`: pods that read the live objects are replaced, though there is no other revision. */
+  /** `mode: Pin`: pods without a pin or a sidecar are replaced, though there is no other revision. */
   readonly isPinning?: boolean;
   /** The input of operator/plan/repin.ts. Absent unless `spec.repin` applies. */
   readonly repin?: Repin | undefined;

@@ -8,6 +8,7 @@ import { pathOf, PODS, findByName, pathIn } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { ActContext } from './act-context.ts';
 import { DETACHED_PREFIX, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
@@ -108,7 +109,8 @@ function isActiveDetached(pod: Pod): boolean {
 /** Whether a policy's reconcile will delete or reattach this detached pod. */
 function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
   const all = policiesIn(policies.list(pod.namespace));
-  if (all.some((policy) => isLeaving(policy) && selects(policy.spec.targets, pod))) return true;
+  const isRestarting = (policy: ReloadPolicy) => isLeaving(policy) || hasReason(policy, 'Pinning');
+  if (all.some((policy) => isRestarting(policy) && selects(policy.spec.targets, pod))) return true;
   const policy = replacingPolicy(pod, all);
   return policy !== null && !hasReason(policy, 'PolicyConflict');
 }

@@ -228,6 +228,8 @@ function collectStatusInput(observed: Observed, { sees, policies }: ActContext):
   return {
     serving,
     guarded: new Set(serving.filter(isGuarded).map(({ uid }) => uid)),
+    awaitingSidecar: observed.awaitingSidecar,
+    pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,
     whyLeftOut: (pod) => whyLeftOut(pod, observed),
     jobs: countJobPods(selected),
     otherVerdict: sayDifferentVerdicts(policy, { policies }),

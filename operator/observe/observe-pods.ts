@@ -7,6 +7,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { findSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { withMissingKeys } from './missing-keys.ts';
+import { findAwaitingSidecar } from './missing-sidecars.ts';
 import { isOnlyPinned } from './observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from './observe-workloads.ts';
 import {
@@ -35,6 +36,7 @@ import type {
   TargetPod,
 } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
+import { addsSidecarsNow } from '../plan/drivers/choose-driver.ts';
 import { mayLeaveNow } from '../plan/leaving.ts';
 import { isReleased } from '../plan/releases/release-records.ts';
 import { isReplacedNow } from './startup-keys.ts';
@@ -71,12 +73,21 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const running = pods.flatMap((pod) => runningOf(pod) ?? []);
   const { isReplacing, isReplacingNext } = judgeRestartOn(reconcileInput, pods, running);
   const isObserving = policy.spec.mode === 'Observe';
-  const usesReplacement = isObserving || isLeaving || restart !== undefined || isReplacing;
 
   const input = buildPodInput(reconcileInput, context);
   const signalledContainer = signalTarget(policy.spec.handle)?.container;
   const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
-  /** The first case that fits decides: observed, in a system namespace, leaving, replaced, part of a release, or else reloaded. */
+  const awaitingSidecar = findAwaitingSidecar(policy, isSystemNamespace ? [] : pods, input);
+  const isAddingSidecars =
+    restart === undefined &&
+    addsSidecarsNow({
+      progress,
+      isWanted: policy.spec.mode === 'Pin' && awaitingSidecar.size > 0 && !isReplacing,
+      hasAnySidecar: addresses.size > 0,
+    });
+  const replacesForContent = restart !== undefined || isReplacing;
+  const usesReplacement = isObserving || isLeaving || replacesForContent || isAddingSidecars;
+  /** The first case that fits decides: observed, in a system namespace, leaving, getting its sidecar, replaced, part of a release, or else reloaded. */
   const convertPod = (pod: Pod): TargetPod => {
     // Pods need no label to be observed.
     if (isObserving) return { ...restartingPod(pod, input), managed: true };
@@ -89,6 +100,11 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       running: runningOf(pod),
       startedAt: progress?.startedAt ?? null,
     });
+    if (isAddingSidecars)
+      return {
+        ...podOfRelease(pod, reloaded(), input),
+        managed: hasSidecar || awaitingSidecar.has(pod.uid),
+      };
     if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);
     if (isReleased(progress, templateOfPod(pod))) return podOfRelease(pod, reloaded(), input);
@@ -106,10 +122,14 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     addresses,
     /** The policy has `restartOn`, and this rollout replaces its pods. */
     isReplacing,
+    awaitingSidecar,
+    isAddingSidecars,
     situation: {
       pods: pods.map((pod) => {
         const converted = withOwner(convertPod(pod), pod);
-        return readsLive(policy, pod) ? { ...converted, readsLive: true } : converted;
+        // A pod that is about to be replaced is judged like a pod without a pin.
+        const followsKubelet = readsLive(policy, pod) && !(isAddingSidecars && converted.managed);
+        return followsKubelet ? { ...converted, readsLive: true } : converted;
       }),
       departed: hasConflict ? [] : departedPods(selected, runningOf, input),
       budgets: usesReplacement ? budgetsOver(pods, context.budgets.list(namespace)) : [],

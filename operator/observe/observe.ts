@@ -61,6 +61,10 @@ export type Observed = Pick<
   readonly pods: ReadonlyMap<string, Pod>;
   /** The link address of the policy's sidecar, by pod uid. */
   readonly addresses: ReadonlyMap<string, string>;
+  /** The pods without the sidecar that `mode: Pin` replaces. */
+  readonly awaitingSidecar: ReadonlySet<string>;
+  /** Pods are being replaced, so that their successors get the sidecar. */
+  readonly isAddingSidecars: boolean;
   /** For a policy that names no sources: all objects that its pods refer to, such as `ConfigMap/web`. Otherwise null. */
   readonly references: ReadonlySet<string> | null;
   readonly names: Names;
@@ -107,7 +111,7 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
     isHeldByPreflight,
     now,
   };
-  const { addresses, isReplacing, situation: ofPods } = observePods(podInput, context);
+  const { isReplacing, situation: ofPods, ...sidecars } = observePods(podInput, context);
   const situation: Situation = {
     ...ofPods,
     ...describePolicy(policy, contents, isReplacing),
@@ -132,7 +136,7 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
     observedSources: reading.kind === 'unknown' ? live.lastObserved : reading.observed,
     restless,
     pods: new Map(pods.map((pod) => [pod.uid, pod])),
-    addresses,
+    ...sidecars,
     requests: stored.openRequests,
     situation: {
       ...situation,
@@ -179,13 +183,13 @@ function describePolicy(
   isReplacing: boolean,
 ): Pick<Situation, 'policy' | 'isPinning'> {
   const plannerPolicy = toPlannerPolicy(policy.spec, maxFilesIn(contents));
-  const { restart, restartOn } = policy.spec.handle;
+  const { restartOn } = policy.spec.handle;
   return {
     policy:
       isReplacing && restartOn
         ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) }
         : plannerPolicy,
-    ...(policy.spec.mode === 'Pin' && restart !== undefined && { isPinning: true }),
+    ...(policy.spec.mode === 'Pin' && { isPinning: true }),
   };
 }
 

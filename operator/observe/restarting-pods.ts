@@ -150,7 +150,8 @@ const RELEASE_STARTUP_MS: Millis = 300_000;
 
 /**
  * Converts a pod of a release (a new pod template) under a policy that reloads. The pod starts with
- * the candidate instead of reloading it, and counts as pinned if it has the sidecar.
+ * the candidate instead of reloading it, and counts as pinned if it has the sidecar. The same holds
+ * while `mode: Pin` adds the sidecars.
  */
 export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): TargetPod {
   const { pin, ...converted } = reloadedPod(pod, reloaded, input);

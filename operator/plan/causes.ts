@@ -125,7 +125,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       reason: { reason: 'Leaving' },
     },
   },
-  /** `mode: Pin`: pods that read the live objects are replaced by pinned pods. */
+  /** `mode: Pin`: pods that read the live objects are replaced by pods with a pin or a sidecar. */
   Pin: {
     ...USUAL,
     takesTemplates: false,

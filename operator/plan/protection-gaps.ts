@@ -42,6 +42,10 @@ export type StatusInput = {
   readonly serving: readonly PodVitals[];
   /** The `serving` pods that are pinned, or have the policy's sidecar. */
   readonly guarded: ReadonlySet<Uid>;
+  /** The pods without the sidecar that `pinCommand` replaces. */
+  readonly awaitingSidecar?: ReadonlySet<Uid>;
+  /** The command that protects this policy's existing pods. */
+  readonly pinCommand: string;
   /** Why the webhook left a pod out, if it said so. */
   readonly whyLeftOut: (pod: TargetPod) => string | null;
   /** How many pods of Jobs the policy selects. They are left out on purpose. */
@@ -111,7 +115,7 @@ function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): reado
   return [{ reason: 'PinLeftOver', text }, readsLive];
 }
 
-function findMissingSidecars(situation: Situation, { whyLeftOut }: StatusInput): readonly Gap[] {
+function findMissingSidecars(situation: Situation, input: StatusInput): readonly Gap[] {
   const { pods } = situation;
   const affected = pods.filter((pod) => followsLiveSources(situation, pod));
   const [first] = affected;
@@ -119,9 +123,13 @@ function findMissingSidecars(situation: Situation, { whyLeftOut }: StatusInput):
   // A managed pod has the sidecar, but that sidecar is cut off. Any other pod has no sidecar.
   const why = first.managed
     ? 'it does not reach the operator, so check the NetworkPolicies with kubectl reload doctor'
-    : (whyLeftOut(first) ?? 'their successors will get it');
+    : (input.whyLeftOut(first) ?? sayHowToAddSidecar(first, input));
   const problem = 'have no working sidecar, and get edits as without Fleet Reload';
   return [{ reason: 'SidecarMissing', text: sayPods(affected, pods, problem, why) }];
+}
+
+function sayHowToAddSidecar({ uid }: TargetPod, input: StatusInput): string {
+  return input.awaitingSidecar?.has(uid) ? sayHowToPin(input) : 'their successors will get it';
 }
 
 function findEmptySelector(pods: readonly TargetPod[], { jobs }: StatusInput): readonly Gap[] {
@@ -133,9 +141,14 @@ function findEmptySelector(pods: readonly TargetPod[], { jobs }: StatusInput): r
 function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
   // The gap `SidecarMissing` reports the pods with `readsLive`.
   const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
-  if (leftOut.length === 0) return [];
-  const text = sayPods(leftOut, pods, 'take no part', explainLeftOut(leftOut, input));
-  return [{ reason: 'Unmanaged', text }];
+  const awaiting = leftOut.filter(({ uid }) => input.awaitingSidecar?.has(uid));
+  const others = leftOut.filter(({ uid }) => !input.awaitingSidecar?.has(uid));
+  const texts: string[] = [];
+  if (awaiting.length > 0)
+    texts.push(sayPods(awaiting, pods, 'have no sidecar yet', sayHowToPin(input)));
+  if (others.length > 0)
+    texts.push(sayPods(others, pods, 'are not protected', explainLeftOut(others, input)));
+  return texts.map((text) => ({ reason: 'Unmanaged', text }));
 }
 
 /** The webhook's reason, if it gave the same one for all these pods. */
@@ -191,7 +204,7 @@ function usesNextStart({ deliveries = [] }: StatusInput): boolean {
 function sayHowToPin(input: StatusInput): string {
   return usesNextStart(input)
     ? 'their successors will be pinned'
-    : 'kubectl reload pin restarts them in waves';
+    : `${input.pinCommand} restarts them in waves`;
 }
 
 function sayPods(

@@ -73,6 +73,7 @@ function judge(kinds: readonly PodKind[], { progress, input, situation }: Given 
       guarded: new Set(
         all.filter(({ kind }) => kind === 'pinned' || kind === 'crashing').map(({ uid }) => uid),
       ),
+      pinCommand: 'kubectl reload pin web -n shop',
       whyLeftOut: () => null,
       jobs: 0,
       unseen: [],
@@ -312,7 +313,7 @@ test('the Protected condition lists every gap with its remedy', () => {
     input: { unseen: ['db'], restless: ['ConfigMap leader'] },
   });
   for (const part of [
-    '1 of 4 pods take no part (web-1): kubectl reload doctor web-1 says why',
+    '1 of 4 pods are not protected (web-1): kubectl reload doctor web-1 says why',
     "these Secrets: db. Switch the chart's value secrets.enabled on",
     'before the last edit (web-2): kubectl reload pin',
     'read the live objects (web-3): kubectl reload pin',
@@ -322,6 +323,14 @@ test('the Protected condition lists every gap with its remedy', () => {
   assert.match(
     judge(['plain', 'plain'], { input: { whyLeftOut: () => 'it has hostPID' } }).message,
     /\(web-1, web-2\): it has hostPID$/,
+  );
+});
+
+test('pods that are older than a policy with a sidecar get the command that protects them', () => {
+  const { message } = judge(['plain', 'plain'], { input: { awaitingSidecar: new Set(['web-1']) } });
+  assert.equal(
+    message,
+    '1 of 2 pods have no sidecar yet (web-1): kubectl reload pin web -n shop restarts them in waves; 1 of 2 pods are not protected (web-2): kubectl reload doctor web-2 says why',
   );
 });
 

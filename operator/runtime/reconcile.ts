@@ -135,11 +135,11 @@ async function act(observed: Observed, planned: Plan, context: Context): Promise
   const { progress, restarts, forSidecars } = planned;
   const { restart: replacesAlways, restartOn } = policy.spec.handle;
   // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile has observed. A new revision waits for the
-  // next reconcile, which comes at once.
+  // next reconcile, which comes at once. So does an edit that interrupts the adding of sidecars.
   const { stable = null, candidate = null } = situation.progress ?? {};
-  const hasNewRevision =
-    restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
-  if (hasNewRevision) return null;
+  const mayChangeDriver = restartOn !== undefined || observed.isAddingSidecars;
+  const hasNewRevision = progress.stable !== stable || progress.candidate !== candidate;
+  if (mayChangeDriver && hasNewRevision) return null;
   context.slots.hold(policy.metadata.uid, planned.deletions);
   // `restarts` is null only for a policy that observes. A policy with sidecars has it too.
   if (restarts === null) return null;

@@ -51,11 +51,11 @@ const ROLES = {
   stable: 'on stable',
   other: 'on another revision',
   unknown: 'not known',
-  apart: 'take no part',
+  apart: 'not protected',
 };
 
 function roleOf({ revision, state }, { candidate, failed, stable }) {
-  if (state.startsWith('takes no part')) return 'apart';
+  if (state.startsWith('not protected')) return 'apart';
   if (revision === '') return 'unknown';
   if (revision === candidate) return 'candidate';
   if (revision === stable) return 'stable';

@@ -1,12 +1,13 @@
 /**
- * Chooses between reloading and replacing, for an app that can reload only some of its keys.
- *
- * For example, `handle.restartOn` lists a key with the app's port. An edit of that "startup key"
- * replaces the pods, and an edit of any other key reloads them. operator/observe/startup-keys.ts
- * calls this before the plan is made.
+ * Chooses between reloading and replacing, for an app that can reload. operator/observe/ calls this
+ * before the plan is made. Such an app's pods are replaced in two cases:
+ * - `handle.restartOn` lists a "startup key", such as the app's port, and that key is edited.
+ * - `mode: Pin` asks to give the sidecar to pods that are older than the policy.
  */
 
 import type { Progress, Revision } from '../../../lib/model/situation.ts';
+import { isActive } from '../rollout.ts';
+import { loadState } from '../stored-state.ts';
 
 type RevisionsInUse = {
   /**
@@ -34,4 +35,23 @@ export function replacesNow({ startOf, progress, running, hasDetached }: Revisio
     .filter((revision) => revision != null)
     .map((revision) => startOf(revision) ?? revision);
   return new Set(startupValues).size > 1;
+}
+
+type SidecarNeed = {
+  readonly progress: Progress | null;
+  /** `mode: Pin` is set, and a pod's successor would get the sidecar that the pod lacks. */
+  readonly isWanted: boolean;
+  readonly hasAnySidecar: boolean;
+};
+
+/** Whether pods are replaced now, so that their successors get the sidecar. */
+export function addsSidecarsNow({ progress, isWanted, hasAnySidecar }: SidecarNeed): boolean {
+  // A new sidecar starts on stable.
+  if (progress?.stable == null) return false;
+  const { rollout } = loadState(progress);
+  if (!isActive(rollout)) return isWanted && rollout.kind === 'Idle';
+  // Only the replace driver can finish this restart, or abort it.
+  if (rollout.startedBy?.kind === 'Pin') return true;
+  // An edit goes first, as a reload. It needs one sidecar for its canary, or it would wait for ever.
+  return isWanted && !hasAnySidecar;
 }

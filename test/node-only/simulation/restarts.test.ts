@@ -540,7 +540,15 @@ function findFalseStatus(
 ): string | null {
   const serving = pods.filter((pod) => pod.readySince !== undefined || isTargetPod(pod));
   const guarded = new Set(serving.flatMap(({ uid, slot }) => (slot === undefined ? [] : uid)));
-  const podView = { serving, guarded, whyLeftOut: () => null, jobs: 0, unseen: [], restless: [] };
+  const podView = {
+    serving,
+    guarded,
+    pinCommand: '',
+    whyLeftOut: () => null,
+    jobs: 0,
+    unseen: [],
+    restless: [],
+  };
   const { phase, conditions } = judgeStatus(situation, progress, podView);
   const isProtected = conditions.some(
     ({ type, status }) => type === 'Protected' && status === 'True',

@@ -126,7 +126,7 @@ withOnePod(
       'it is counted',
       ({ pods }) => pods?.total === 2 && pods.managed === 1 && pods.connected === 1,
     );
-    assert.match(messageOf(fleet), /1 of 2 pods take no part \(late\)/);
+    assert.match(messageOf(fleet), /1 of 2 pods are not protected \(late\)/);
     const reload = await fleet.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
     // The pod gets the sidecar when it is recreated.

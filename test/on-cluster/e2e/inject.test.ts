@@ -54,7 +54,7 @@ withOnePod(
     assert.equal(pods?.connected, 1);
     assert.match(
       messageOf(fleet),
-      /2 of 3 pods take no part \(odd-0, odd-1\): container nginx mounts volume web-config with subPath /,
+      /2 of 3 pods are not protected \(odd-0, odd-1\): container nginx mounts volume web-config with subPath /,
     );
     for (const name of ['odd-0', 'odd-1']) assert.equal(hasSidecar(fleet.pod(name)), false);
     await until('they run', () =>

@@ -207,7 +207,7 @@ suite('restarts', { concurrency: 2 }, () => {
         ['pin', 'web', '-n', fleet.namespace, '--timeout=3m'],
         { maxMs: 200_000 },
       );
-      assert.deepEqual([status, stdout], [0, 'all managed pods of web are pinned\n'], stderr);
+      assert.deepEqual([status, stdout], [0, 'all pods of web are protected\n'], stderr);
       await fleet.waitForReadyPods(2);
       for (const pod of fleet.pods())
         assert.match(
