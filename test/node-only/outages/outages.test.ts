@@ -28,8 +28,11 @@ test('docs/concepts/outages.md shows the settings that were played, and each of 
   }
 });
 
-test('README.md and docs/concepts/outages.md count them: four stop by default, and three with the settings of the page', () => {
-  assert.match(readFileSync('README.md', 'utf8'), /our defaults stop four, and three need a gate/);
+test('comparison.md and outages.md count them: four stop by default, and three with the settings of the page', () => {
+  assert.match(
+    readFileSync('docs/concepts/comparison.md', 'utf8'),
+    /our defaults stop four, and three need a gate/,
+  );
   assert.match(page, /^The default settings stop four of these eight outages\. Three need a gate/m);
   assert.equal(results.filter(({ byDefault }) => byDefault.isStopped).length, 4);
   assert.equal(results.filter(({ remedied }) => remedied?.isStopped).length, 3);

@@ -109,7 +109,7 @@ function isPinnedToOld(pod: PodView, sample: Sample): boolean {
   return pod.isManaged && pod.value !== sample.git.value && !wasPinnedEarly(pod, sample);
 }
 
-/** A limit in the README: a pod that must not be replaced keeps the config of its creation. */
+/** A limit in docs/concepts/known-limits.md: a pod that must not be replaced keeps the config of its creation. */
 function wasPinnedEarly({ uid }: PodView, { git, podsPinnedEarly }: Sample): boolean {
   return mustKeepItsPods(git) && podsPinnedEarly.includes(uid);
 }
