@@ -16,10 +16,10 @@ export type KnownFailure = {
   readonly isRace?: true;
 };
 
-/** Cells of `make apps`. */
+/** Cells of `make suite NAME=apps`. */
 export const APPS: readonly KnownFailure[] = [];
 
-/** Stories of `make twin`. */
+/** Stories of `make suite NAME=twin`. */
 export const TWIN: readonly KnownFailure[] = [
   {
     name: 'restart-while-leaving',
@@ -51,5 +51,5 @@ export const TWIN: readonly KnownFailure[] = [
 /** Seeds and stories of `test/node-only/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [];
 
-/** Files of `make attack`, such as `windows`. They can break `delay` and `stall`. */
+/** Files of `make suite NAME=attack`, such as `windows`. They can break `delay` and `stall`. */
 export const ATTACKS: readonly KnownFailure[] = [];

@@ -10,10 +10,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-all, attack, partners, neighbours, apps, matrix, twin, conformance, nodes, gitops]
+        suite: [extended, attack, partners, neighbours, apps, matrix, twin, conformance, nodes, gitops]
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: { persist-credentials: false }
-      - run: .github/make ${{ matrix.target }}
+      - run: .github/make suite NAME=${{ matrix.suite }}

@@ -1,4 +1,4 @@
-# What the API server notes down for `make bench`: every request of the operator but its watches, without the objects. Nothing of anybody else.
+# What the API server notes down for `make suite NAME=bench`: every request of the operator but its watches, without the objects. Nothing of anybody else.
 apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]

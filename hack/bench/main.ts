@@ -6,7 +6,7 @@
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' (`scale`), LINK_SIZES='1000 10000' (`link`), SHARED_SIZES='1 100' (`shared`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
  * `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane. `rollout`, `releases`, `failover`, `webhook`, `external` and `shared` need a whole cluster.
- * hack/make/bench.sh starts both. The exit code is 1 if a count exceeds its promised limit. Times never change the exit code.
+ * hack/suites/bench.sh starts both. The exit code is 1 if a count exceeds its promised limit. Times never change the exit code.
  */
 
 import { cpus, release, totalmem } from 'node:os';

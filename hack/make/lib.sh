@@ -25,7 +25,7 @@ alone() {
   mkdir -p "$CACHE"
   exec 8>>"$CACHE/$1.lock" # append: the holder's pid stays readable
   if ! flock -n 8; then
-    echo "Another \`make $1\` runs on this machine (pid $(cat "$CACHE/$1.lock")): waiting for it to end."
+    echo "Another run of \`$1\` is under way on this machine (pid $(cat "$CACHE/$1.lock")): waiting for it to end."
     flock 8
   fi
   echo $$ >"$CACHE/$1.lock"

@@ -2,7 +2,7 @@
 # needs.sh packages|cluster|go: what this machine lacks and what to do about it, within 2 s and before anything is downloaded.
 #   packages  what npm needs: install, generate, fmt, unit, simulate
 #   cluster   that, Debian, root, and a way to get Kubernetes: demo, test, check, cluster
-#   go        all that, and Go: test-all, compat
+#   go        all that, and Go: the suites that build other programs
 set -uo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 lacks=()

@@ -1,10 +1,10 @@
 #!/bin/bash
 # test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. It ends after the first tier that fails.
 # Where that cluster cannot run, it runs the other tests, and says what it left out. NO_SKIPS=1 makes that a failure.
-# test.sh --all: then also the other tests that CONTRIBUTING.md lists, whichever of them fail. KEEP=1 keeps the clusters, which are named test and readme.
+# test.sh --extended: then also the other tests that CONTRIBUTING.md lists, whichever of them fail. KEEP=1 keeps the clusters, which are named test and readme.
 . "$(dirname "$0")/lib.sh"
 all=''
-[ "${1:-}" != --all ] || all=1
+[ "${1:-}" != --extended ] || all=1
 if [ -n "$all" ]; then
   needs go
   export HYGIENE=1

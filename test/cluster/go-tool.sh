@@ -27,7 +27,7 @@ if [ ! -x "$P" ]; then
   # These tests have 1,800 packages, and mostly wait. Without optimisation they build sooner.
   [ "$name" != conformance ] || flags+=(-gcflags 'all=-N -l -dwarf=false')
   (cd "$SOURCE" && CGO_ENABLED=0 GOWORK=off GOFLAGS='-mod=readonly -trimpath -buildvcs=false' go build "${flags[@]}" -o "$new" . 7>&-)
-  # Only older builds, whose names end in a checksum: `make gitops` keeps its folder gitops-tools here, too.
+  # Only older builds, whose names end in a checksum: `make suite NAME=gitops` keeps its folder gitops-tools here, too.
   rm -f "$CACHE/$name"-[0-9]*
   mv "$new" "$P"
 fi

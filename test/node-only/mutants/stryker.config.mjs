@@ -1,4 +1,4 @@
-/** `make mutants`: Stryker changes the planner in one small way at a time, and checks that a test fails. ONLY has words, of which a file's path must contain one. */
+/** `make suite NAME=mutants`: Stryker changes the planner in one small way at a time, and checks that a test fails. ONLY has words, of which a file's path must contain one. */
 
 import { globSync } from 'node:fs';
 

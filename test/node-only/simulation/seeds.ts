@@ -1,7 +1,7 @@
 /**
  * Which seeds a simulation plays, and how their results are judged.
  *
- * `make unit` plays fixed seeds, so that only a change of the code can fail it. `make simulate`
+ * `make unit` plays fixed seeds, so that only a change of the code can fail it. `make suite NAME=simulate`
  * sets FROM to a new number each time. SEED replays one seed.
  */
 
@@ -68,8 +68,8 @@ export async function playSeeds(
       if (SEED !== undefined) console.log(broken?.message);
     }
     if (verdict.kind === 'failed') {
-      const replay = `Replay: ONLY=${simulation} SEED=${seed} make simulate`;
-      // `make simulate` prints this file last.
+      const replay = `Replay: ONLY=${simulation} SEED=${seed} make suite NAME=simulate`;
+      // `make suite NAME=simulate` prints this file last.
       if (FAILED_SEEDS) appendFileSync(FAILED_SEEDS, `${verdict.message}. ${replay}\n`);
       await t.test(name, () => assert.fail([verdict.message, broken?.message, replay].join('\n')));
     }

@@ -33,7 +33,7 @@ const FLEET = appFleet({
 /** The neighbour in the cluster whose kubeconfig is named by that variable. */
 export async function findNeighbour(variable: string): Promise<Neighbour> {
   const kubeconfig = process.env[variable];
-  assert.ok(kubeconfig, `${variable} is not set: run attacks by make attack`);
+  assert.ok(kubeconfig, `${variable} is not set: run attacks by make suite NAME=attack`);
   const kube = await connect({ version: 'e2e', kubeconfig });
   const at = `/api/v1/namespaces/${NAMESPACE}`;
   const [pod] = (await kube.list<Pod>(`${at}/pods`)).items;

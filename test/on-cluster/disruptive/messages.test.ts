@@ -27,7 +27,7 @@ const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 1s, approval: Require
 story('two rollouts are announced, traced and audited', async (stage) => {
   const { namespace, cluster, operator, t } = stage;
   const listener = await createListener();
-  // A fake SQS. `make partners` tests the real brokers.
+  // A fake SQS. `make suite NAME=partners` tests the real brokers.
   const queue = await createListener('{"MessageId": "1"}');
   t.after(() => [listener, queue].forEach((it) => it.close()));
   await installWithReceivers(stage, listener, queue);

@@ -11,7 +11,7 @@ import { importImage } from '../../support/kubectl.ts';
 import { story } from '../../support/story.ts';
 
 const PAGES = globSync('examples/*/README.md').toSorted();
-/** `make programs` runs these pages. */
+/** `make suite NAME=programs` runs these pages. */
 const PROGRAMS = globSync('examples/*/*/README.md');
 
 test('examples/README.md lists every example', () => {
@@ -25,6 +25,6 @@ before(async () => {
   for (const image of ['haproxy', 'prometheus']) await importImage(image);
 });
 
-// `make gitops` plays examples/many-clusters.
+// `make suite NAME=gitops` plays examples/many-clusters.
 for (const page of PAGES.filter((it) => !it.includes('many-clusters')))
   story(`${page} does as it says`, () => typePage(page));

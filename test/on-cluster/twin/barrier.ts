@@ -1,5 +1,5 @@
 /**
- * Synchronizes the stories (test cases) of `make twin` that play at the same time. An outage, such
+ * Synchronizes the stories (test cases) of `make suite NAME=twin` that play at the same time. An outage, such
  * as stopping the operator, affects the whole cluster. So the stories wait for each other, and the
  * outage happens once for all of them.
  */

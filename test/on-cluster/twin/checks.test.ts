@@ -1,5 +1,5 @@
 /**
- * `make twin` plays a story (a test case) on a protected workload and on an unprotected twin. These
+ * `make suite NAME=twin` plays a story (a test case) on a protected workload and on an unprotected twin. These
  * tests cover how stories are selected, and how their results are compared with the known failures.
  *
  * A story is written as `shape : steps`, so `:` is the empty story: see README.md. `copies` is how
@@ -26,7 +26,7 @@ test('each regression ends on good objects', () => {
   for (const { name, story } of pickChecks('regressions')) assert.ok(endsWell(story), name);
 });
 
-test('each known failure of make twin is a regression, so that each run plays it', () => {
+test('each known failure of make suite NAME=twin is a regression, so that each run plays it', () => {
   for (const { name } of TWIN) assert.ok(name in REGRESSIONS, name);
 });
 

@@ -1,5 +1,5 @@
 /**
- * Selects what `make twin` plays. A check is one story (test case), and one row in the results. It
+ * Selects what `make suite NAME=twin` plays. A check is one story (test case), and one row in the results. It
  * comes from regressions.ts, from a random seed, or from the command line.
  */
 

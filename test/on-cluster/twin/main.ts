@@ -1,4 +1,4 @@
-/** `make twin`: is a protected workload ever worse off than its plain twin? See README.md. */
+/** `make suite NAME=twin`: is a protected workload ever worse off than its plain twin? See README.md. */
 
 import { randomInt } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
@@ -32,7 +32,7 @@ function chooseChecks({ only, seedCount }: Options): readonly Check[] {
   if (seedCount === 0) return pickChecks('regressions');
   const first = randomInt(1_000_000);
   const seeds = `${first}-${first + seedCount - 1}`;
-  console.log(`The regressions, and then new seeds. To repeat these: make twin ONLY=${seeds}`);
+  console.log(`The regressions, and then new seeds. To repeat these: make suite NAME=twin ONLY=${seeds}`);
   return pickChecks(`regressions ${seeds}`);
 }
 

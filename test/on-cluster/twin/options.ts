@@ -1,4 +1,4 @@
-/** The variables of `make twin`. README.md explains them. */
+/** The variables of `make suite NAME=twin`. README.md explains them. */
 
 import { z } from 'zod';
 import { listHeads } from './story/commits.ts';

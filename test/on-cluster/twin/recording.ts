@@ -1,5 +1,5 @@
 /**
- * Samples the protected workload and its unprotected twin while a `make twin` story plays. The
+ * Samples the protected workload and its unprotected twin while a `make suite NAME=twin` story plays. The
  * samples are judged afterwards, and each change is also written to the story's trace file.
  */
 

@@ -1,4 +1,4 @@
-/** Compares the outcomes of `make twin` with the known failures, and formats the report. */
+/** Compares the outcomes of `make suite NAME=twin` with the known failures, and formats the report. */
 
 import type { KnownFailure } from '../../known-failures.ts';
 import { compareWithKnown, type Verdict } from '../../support/expected-failures.ts';
@@ -52,5 +52,5 @@ export function formatTable(results: readonly Result[], skipped: number): string
 }
 
 export function formatReplay(story: Story, { pods }: Options): string {
-  return `make twin SHRINK=0 ${pods === 'real' ? 'PODS=real ' : ''}ONLY='${formatStory(story)}'`;
+  return `make suite NAME=twin SHRINK=0 ${pods === 'real' ? 'PODS=real ' : ''}ONLY='${formatStory(story)}'`;
 }

@@ -1,5 +1,5 @@
 /**
- * Decides which stories (test cases) of `make twin` play at the same time. They share one cluster,
+ * Decides which stories (test cases) of `make suite NAME=twin` play at the same time. They share one cluster,
  * so a story that stops the operator or the webhook can run only beside stories that do the same.
  */
 

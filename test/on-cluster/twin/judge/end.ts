@@ -1,5 +1,5 @@
 /**
- * Judges the final state of a `make twin` story, when the user's last commit (`git`) is good. The
+ * Judges the final state of a `make suite NAME=twin` story, when the user's last commit (`git`) is good. The
  * protected workload (`ours`) must run that commit, unless one of the exceptions below applies.
  * `plain` is its twin: the same workload in an unprotected namespace.
  *

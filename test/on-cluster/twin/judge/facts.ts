@@ -1,5 +1,5 @@
 /**
- * Tracks what has happened so far in a `make twin` story, which applies the same steps to a
+ * Tracks what has happened so far in a `make suite NAME=twin` story, which applies the same steps to a
  * protected workload (`ours`) and to an unprotected twin (`plain`). rules.ts and end.ts use these
  * facts to decide which guarantees apply. For example, after a webhook outage we no longer promise
  * that bad config reaches only one pod.

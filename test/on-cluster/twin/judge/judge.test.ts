@@ -1,5 +1,5 @@
 /**
- * `make twin` plays a story (a test case) on a protected workload and on an unprotected twin. These
+ * `make suite NAME=twin` plays a story (a test case) on a protected workload and on an unprotected twin. These
  * tests give its rules handwritten samples. rules.ts has the rules that must always hold, each with
  * a tolerance in seconds, and end.ts has those for the final state.
  *

@@ -1,5 +1,5 @@
 /**
- * The rules that must hold throughout a `make twin` story. Each sample has the protected workload
+ * The rules that must hold throughout a `make suite NAME=twin` story. Each sample has the protected workload
  * (`ours`), its unprotected twin (`plain`), the user's latest commit (`git`), and the history from
  * facts.ts. A rule fails if it is broken continuously for longer than its tolerance.
  */

@@ -1,5 +1,5 @@
 /**
- * A snapshot of one workload in `make twin`, as rules.ts and end.ts see it. The twins are the same
+ * A snapshot of one workload in `make suite NAME=twin`, as rules.ts and end.ts see it. The twins are the same
  * workload in a protected namespace (`ours`) and in an unprotected one (`plain`).
  */
 

@@ -1,5 +1,5 @@
 /**
- * Watches the pods of a `make twin` run, and finds out which config each one is running. A real pod
+ * Watches the pods of a `make suite NAME=twin` run, and finds out which config each one is running. A real pod
  * is asked over HTTP. A "sham" pod has no container, so sham-kubelet.ts simulates its start.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Builds the Kubernetes objects that `make twin` deploys for one simulated Git commit. ../README.md
+ * Builds the Kubernetes objects that `make suite NAME=twin` deploys for one simulated Git commit. ../README.md
  * explains the settings, and the "sham" pods that run without a kubelet.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The steps of `make twin` that affect the whole cluster: scaling the operator or the webhook, and
+ * The steps of `make suite NAME=twin` that affect the whole cluster: scaling the operator or the webhook, and
  * upgrading or uninstalling the chart.
  */
 

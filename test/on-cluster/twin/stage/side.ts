@@ -1,5 +1,5 @@
 /**
- * Sets up one side of a `make twin` story, and performs the user's actions there. A side is either
+ * Sets up one side of a `make suite NAME=twin` story, and performs the user's actions there. A side is either
  * the protected namespace or its unprotected twin. `git` is the simulated commit to deploy.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The "stage" is what all stories (test cases) of a `make twin` run share: one client, one watch
+ * The "stage" is what all stories (test cases) of a `make suite NAME=twin` run share: one client, one watch
  * for each kind, the clock, the images and the fake nodes.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Models the user's Git history in a `make twin` story. There is no real repository: a commit is
+ * Models the user's Git history in a `make suite NAME=twin` story. There is no real repository: a commit is
  * the desired config, image and workload settings, from which both namespaces are deployed.
  */
 

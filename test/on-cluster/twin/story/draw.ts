@@ -1,5 +1,5 @@
 /**
- * Generates a random story for `make twin` from a seed: a workload, four to eight user actions, and
+ * Generates a random story for `make suite NAME=twin` from a seed: a workload, four to eight user actions, and
  * final steps that leave the workload on a good commit. ../README.md explains the words. A list
  * repeats an entry to make it more likely.
  */

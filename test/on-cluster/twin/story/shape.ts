@@ -1,5 +1,5 @@
 /**
- * The "shape" of a `make twin` story is its initial setup: the workload, its policy, and objects
+ * The "shape" of a `make suite NAME=twin` story is its initial setup: the workload, its policy, and objects
  * such as a quota. In `replicas=2 pdb=min1 : edit 5 revert`, it is the part before the colon.
  */
 

@@ -1,5 +1,5 @@
 /**
- * When a story of `make twin` fails, shrinking searches for a shorter one that still fails. Each
+ * When a story of `make suite NAME=twin` fails, shrinking searches for a shorter one that still fails. Each
  * round tries several shorter stories. A story is written as `settings : steps`, and a step that is
  * a number waits that many seconds: see ../README.md.
  */

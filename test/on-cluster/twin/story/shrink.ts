@@ -1,5 +1,5 @@
 /**
- * Shortens a failing story of `make twin`. A "cut" is one simplification, such as dropping a step
+ * Shortens a failing story of `make suite NAME=twin`. A "cut" is one simplification, such as dropping a step
  * or resetting a setting. A story takes minutes, but many can run at once. So one round tries each
  * cut by itself, and the next round combines the cuts that kept the failure.
  */

@@ -1,5 +1,5 @@
 /**
- * Parses and formats the test cases of `make twin`, which are called stories. An example is
+ * Parses and formats the test cases of `make suite NAME=twin`, which are called stories. An example is
  * `replicas=2 pdb=min1 : bad-edit 5 scale=0 rest revert`. The setup comes before the colon, and the
  * steps after it. ../README.md explains each word.
  */

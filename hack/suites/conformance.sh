@@ -1,6 +1,7 @@
 #!/bin/bash
+## Run Kubernetes' own tests of workloads (ONLY=deployment, needs Go)
 # conformance.sh: Kubernetes' own tests without us and with us, on a cluster of its own (KEEP=1 keeps it). test/third-party/conformance/README.md has the variables.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs go
 alone conformance
 packages

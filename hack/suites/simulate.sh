@@ -1,11 +1,12 @@
 #!/bin/bash
+## Simulate rollouts with new seeds (ONLY=restarts, SEED=…)
 # simulate.sh: the simulations of test/node-only/simulation, with new seeds each time.
 #   ONLY=reloads, restarts or releases   picks one simulation
 #   STORIES=200                          how many seeds each simulation plays
 #   FROM=…                               the first seed, to repeat a run
 #   SEED=…                               replays one seed
 #   SHRINK=1                             the minutes for shrinking each failure of reloads; 0 skips it
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs packages
 packages
 cd "$ROOT"
@@ -25,7 +26,7 @@ if ! [[ $FROM =~ ^[0-9]+$ && $STORIES =~ ^[1-9][0-9]*$ ]]; then
   exit 2
 fi
 echo "Each simulation plays the seeds $FROM to $((FROM + STORIES - 1))."
-echo "To repeat this run: ${ONLY:+ONLY=$ONLY }FROM=$FROM STORIES=$STORIES make simulate"
+echo "To repeat this run: ${ONLY:+ONLY=$ONLY }FROM=$FROM STORIES=$STORIES make suite NAME=simulate"
 FAILED_SEEDS=$(mktemp)
 export FAILED_SEEDS
 # shellcheck disable=SC2016 # expanded when the script ends

@@ -1,8 +1,9 @@
 #!/bin/bash
+## Run the API tests and the demo on another Kubernetes (VERSION=1.33.4, needs Go)
 # compat.sh: the tests of the API and the demo on a cluster of Kubernetes $VERSION, which is built once (KEEP=1 keeps the last cluster).
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 usage() {
-  echo "$1  Do: make compat VERSION=1.33.4" >&2
+  echo "$1  Do: make suite NAME=compat VERSION=1.33.4" >&2
   exit 2
 }
 [ -n "${VERSION:-}" ] || usage 'VERSION says which Kubernetes to try.'

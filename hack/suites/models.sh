@@ -1,6 +1,7 @@
 #!/bin/bash
+## Swap models on Triton and MLServer under load
 # models.sh: the steps of handle.model on a real Triton and a real MLServer, which are installed once. Needs python3 and 1 GB of disk.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs packages
 packages
 cd "$ROOT"

@@ -1,6 +1,7 @@
 #!/bin/bash
+## Attack the operator as a tenant, an app and a stranger (ONLY=windows)
 # attack.sh: tries every attack of test/on-cluster/attack against the operator, on a cluster of its own (KEEP=1 keeps it). ONLY="windows" picks by the file's name.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs cluster
 alone attack
 packages

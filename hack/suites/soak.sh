@@ -1,6 +1,7 @@
 #!/bin/bash
+## Run many apps and many edits (ONLY=ten-minutes, SEED=…)
 # soak.sh: what takes too long for CI, on a cluster of its own (KEEP=1 keeps it). ONLY="fifty-apps" picks by the file's name. MINUTES=… and SEED=… are for ten-minutes.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs cluster
 alone soak
 packages

@@ -1,7 +1,8 @@
 #!/bin/bash
+## Deliver good and bad changes in every way (ONLY="kustomize crashes")
 # matrix.sh: test/on-cluster/matrix on a cluster of its own (KEEP=1 keeps it).
 # ONLY="kustomize crashes" picks cells by their words. AT_ONCE=4 runs fewer cells side by side.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs cluster
 alone matrix
 packages

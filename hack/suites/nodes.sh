@@ -1,6 +1,7 @@
 #!/bin/bash
+## Fill, kill, reboot and drain nodes (ONLY=drained)
 # nodes.sh: test/on-cluster/nodes on a cluster of its own, with three nodes that can fail (KEEP=1 keeps it). ONLY=drained picks stories by their titles.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs cluster
 alone nodes
 packages

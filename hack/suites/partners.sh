@@ -1,6 +1,7 @@
 #!/bin/bash
+## Read ExternalConfigs from Consul, ZooKeeper and others (needs Go and Java)
 # partners.sh: ExternalConfigs with the real servers that they copy from, which are built once. Needs Debian, Go, python3, Java, Maven and 2 GB of disk.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs packages
 packages
 cd "$ROOT"

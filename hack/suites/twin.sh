@@ -1,6 +1,7 @@
 #!/bin/bash
+## Compare random days of a workload with an unprotected twin (ONLY=seed)
 # twin.sh: test/on-cluster/twin on a cluster of its own (KEEP=1 keeps it). test/on-cluster/twin/README.md has the variables.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs packages
 packages
 cd "$ROOT"

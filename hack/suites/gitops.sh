@@ -1,6 +1,7 @@
 #!/bin/bash
+## Deliver commits through Argo CD and Flux (ONLY=commits, needs Go)
 # gitops.sh: the stories with a real Argo CD and a real Flux, on one cluster and then on three. ONLY=commits picks by the file's name.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs go
 alone gitops
 packages

@@ -1,6 +1,7 @@
 #!/bin/bash
+## Compare real programs with and without the label (ONLY=vault, needs Go)
 # apps.sh: real programs with and without the label, on a cluster of its own (KEEP=1 keeps it). ONLY="vault nginx-3" picks rows. PROFILES=none leaves each program to its shape.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs go
 alone apps
 packages

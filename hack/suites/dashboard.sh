@@ -1,6 +1,7 @@
 #!/bin/bash
+## Test the dashboard in Chromium
 # dashboard.sh: the page of `kubectl reload dashboard` in Chromium: on made-up fleets, then on a cluster of its own (KEEP=1 keeps it).
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 needs cluster
 alone dashboard
 packages

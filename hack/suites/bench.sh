@@ -1,6 +1,7 @@
 #!/bin/bash
+## Measure the figures of docs/operations/limits.md (ONLY=plan)
 # bench.sh: measures the figures of docs/operations/limits.md. ONLY="plan link" picks benchmarks. KEEP=1 keeps the last cluster.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../make/lib.sh"
 
 # picked NAME...: prints the names that ONLY has, or all of them.
 picked() {

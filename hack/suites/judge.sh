@@ -1,0 +1,5 @@
+#!/bin/bash
+## Score the gate `errors` on recordings of real programs (RECORDS=name)
+cd "$(dirname "$0")/../.." || exit
+# shellcheck disable=SC2086 # a list of names
+exec hack/make/npm.sh node test/third-party/judge/main.ts ${RECORDS:-}
