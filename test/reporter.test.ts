@@ -6,9 +6,9 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { type TestContext, test } from 'node:test';
 
 /** Runs each text as a test file in a `node --test` of its own. Returns the closing lines, and their exit code. */
@@ -57,6 +57,28 @@ test('the closing lines name a skipped test, and with NO_SKIPS it fails the run'
   assert.equal(status, 0);
   assert.match(stdout, /^\nLeft out \(needs root\):\n  mounts\nℹ tests 2/);
   assert.equal(runAndSummarize(t, texts, { NO_SKIPS: '1' }).status, 1);
+});
+
+test('each tier prints one line, later tiers run after a failure, and the log has every test', (t) => {
+  const folder = createFolder(t);
+  symlinkSync(resolve('test'), join(folder, 'test'));
+  for (const [name, text] of Object.entries({
+    red: `test('is green', () => {}); test('is red', () => { throw new Error('the cause'); });`,
+    green: `test('is quiet', () => console.log('chatter'));`,
+  }))
+    writeFileSync(join(folder, `${name}.mjs`), `import { test } from 'node:test';\n${text}`);
+  const script = `. hack/make/lib.sh; cd "$1"; . "$ROOT/hack/make/tiers.sh"; begin_tests sample
+    red() { node_test red.mjs; }; green() { node_test green.mjs; }
+    tier red || tier green`;
+  const { status, stdout } = spawnSync('bash', ['-c', script, 'bash', folder], {
+    env: { PATH: `${dirname(process.execPath)}:${process.env['PATH']}`, HOME: folder },
+    encoding: 'utf8',
+  });
+  assert.equal(status, 1);
+  assert.match(stdout, /^✖ red: 1 passed, 1 failed \(.*\)\n[^]*^✔ green: 1 passed \(/m);
+  assert.match(stdout, /^Failures: 1\n[^]*the cause[^]*in dist\/sample\.log\.\nℹ tests 3\n/m);
+  assert.doesNotMatch(stdout, /is green|is quiet|chatter/);
+  assert.match(readFileSync(join(folder, 'dist/sample.log'), 'utf8'), /is green[^]*chatter/);
 });
 
 for (const isolation of ['none', 'process'])

@@ -2,6 +2,7 @@
  * The reporter of `node --test` in hack/make/tiers.sh. `make test` runs `node --test` several
  * times, so each run appends its failures and its counts to the file that TEST_RESULTS names.
  * `node test/reporter.ts` prints them after the last run: a CI often shows only the last 100 lines.
+ * `node test/reporter.ts TIER` prints the counts of the runs that had this TEST_TIER.
  */
 
 import { appendFileSync, readFileSync } from 'node:fs';
@@ -13,7 +14,7 @@ import { inspect } from 'node:util';
 type Failure = { readonly kind: 'failure'; readonly title: string; readonly details: string };
 type Counts = { readonly kind: 'counts'; readonly counts: Readonly<Record<string, number>> };
 type Skip = { readonly kind: 'skip'; readonly title: string; readonly reason: string };
-type Result = Failure | Counts | Skip;
+type Result = (Failure | Counts | Skip) & { readonly tier?: string };
 
 /** The name of each count in Node's own summary, and in its event. */
 const COUNTS = {
@@ -94,16 +95,14 @@ function describeCause({ cause, message }: Error): string {
 }
 
 export function record(result: Result): void {
-  appendFileSync(process.env['TEST_RESULTS'] ?? '/dev/null', `${JSON.stringify(result)}\n`);
+  const line = JSON.stringify({ ...result, tier: process.env['TEST_TIER'] ?? '' });
+  appendFileSync(process.env['TEST_RESULTS'] ?? '/dev/null', `${line}\n`);
 }
 
 /** At most 95 lines: the failed tests, the details of the first one, and the counts of all runs. */
 function summarize(results: readonly Result[]): readonly string[] {
   const failures = results.filter((result) => result.kind === 'failure');
-  const counts = results.flatMap((result) => (result.kind === 'counts' ? [result.counts] : []));
-  const sums = Object.entries(COUNTS).map(
-    ([name, field]) => `ℹ ${name} ${counts.reduce((sum, run) => sum + (run[field] ?? 0), 0)}`,
-  );
+  const sums = Object.entries(COUNTS).map(([name, field]) => `ℹ ${name} ${sum(results, field)}`);
   const [first] = failures;
   if (first === undefined) return sums;
   const titles = failures.slice(0, MAX_TITLES).map(({ title }) => `✖ ${title}`);
@@ -112,8 +111,20 @@ function summarize(results: readonly Result[]): readonly string[] {
     ...titles,
     `The first one: ${first.title}`,
     ...shorten(first.details),
+    ...(process.env['TEST_LOG'] ? [`The whole output is in ${process.env['TEST_LOG']}.`] : []),
     ...sums,
   ];
+}
+
+/** Such as `120 passed, 1 failed`. */
+function summarizeTier(results: readonly Result[]): string {
+  const others = ['failed', 'cancelled', 'skipped'].filter((field) => sum(results, field) > 0);
+  return ['passed', ...others].map((field) => `${sum(results, field)} ${field}`).join(', ');
+}
+
+function sum(results: readonly Result[], field: string): number {
+  const counts = results.filter((result) => result.kind === 'counts');
+  return counts.reduce((total, run) => total + (run.counts[field] ?? 0), 0);
 }
 
 /** Lists what did not run, grouped by the reason. */
@@ -135,13 +146,20 @@ function shorten(details: string): readonly string[] {
     : [...lines.slice(0, HEAD_LINES), '  …', ...lines.slice(-TAIL_LINES)];
 }
 
-if (import.meta.main) {
-  const lines = readFileSync(process.env['TEST_RESULTS'] ?? '/dev/null', 'utf8').split('\n');
-  const results = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Result);
+function printClosingLines(recorded: readonly Result[]): void {
+  const results = [...recorded];
   const skips = results.filter((result) => result.kind === 'skip');
   if (process.env['NO_SKIPS'])
     for (const { title, reason } of skips)
       results.push({ kind: 'failure', title: `no test may be skipped: ${title}`, details: reason });
   console.log(`\n${[...describeSkips(skips), ...summarize(results)].join('\n')}`);
   if (results.some(({ kind }) => kind === 'failure')) process.exitCode = 1;
+}
+
+if (import.meta.main) {
+  const lines = readFileSync(process.env['TEST_RESULTS'] ?? '/dev/null', 'utf8').split('\n');
+  const results = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Result);
+  const tier = process.argv[2];
+  if (tier === undefined) printClosingLines(results);
+  else console.log(summarizeTier(results.filter((result) => result.tier === tier)));
 }

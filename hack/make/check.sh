@@ -4,13 +4,11 @@
 needs cluster
 cd "$ROOT"
 . hack/make/tiers.sh
-shell_scripts() { hack/make/shell.sh; }
-audit() { node hack/release/audit.ts; }
 
 # Installing packages and the audit wait for the network, so other checks run meanwhile.
-start_tier shell_scripts
+start_job shell hack/make/shell.sh
 packages
-start_tier audit
+start_job audit node hack/release/audit.ts
 step() {
   echo "── $*"
   "$@"
@@ -29,7 +27,8 @@ diff <(echo "$before") <(generated) || {
 step tsc --noEmit
 step oxlint --type-aware
 step biome format
-finish_tier shell_scripts
-finish_tier audit
+echo "── shellcheck, shfmt and the audit"
+finish_job shell
+finish_job audit
 echo "── static: $(passed $SECONDS)"
 NO_SKIPS=1 exec hack/make/test.sh

@@ -7,12 +7,9 @@ progress() {
   shift
   log=$(mktemp "${TMPDIR:-/tmp}/fleet-reload.XXXXXX")
   # The clock runs in the background and CMD in front: so Ctrl-C reaches CMD.
-  clock "$what" "$log" $$ &
-  local clock=$!
+  start_clock "$what" tail -n 1 "$log"
   "$@" >"$log" 2>&1 </dev/null 8>&- || rc=$?
-  kill $clock 2>/dev/null || true
-  wait $clock 2>/dev/null || true
-  [ ! -t 1 ] || printf '\r\033[K'
+  stop_clock
   if [ $rc != 0 ]; then
     echo "failed after $((SECONDS - began)) s: $what. The end of what it said:" >&2
     tail -n 15 "$log" | sed 's/^/    /' >&2
@@ -23,18 +20,30 @@ progress() {
   return $rc
 }
 
+# start_clock WHAT CMD...: until stop_clock, shows the time that passes and the line that CMD prints.
+start_clock() {
+  clock $$ "$@" 8>&- &
+  CLOCK=$!
+}
+stop_clock() {
+  kill "$CLOCK" 2>/dev/null || true
+  wait "$CLOCK" 2>/dev/null || true
+  [ ! -t 1 ] || printf '\r\033[K'
+}
+
 clock() {
-  local what=$1 log=$2 parent=$3 i=0 marks='\|/-'
+  local parent=$1 what=$2 i=0 marks='\|/-' began=$SECONDS
+  shift 2
   while kill -0 "$parent" 2>/dev/null; do # ends also where the parent was killed
     if [ -t 1 ]; then
       if [ $i -ge 5 ]; then
         local line
-        line="${marks:i%4:1} $what $(passed $((i / 5)))  $(tail -n 1 "$log" 2>/dev/null | tr -d '\r\033')"
+        line="${marks:i%4:1} $what $(passed $((SECONDS - began)))  $("$@" 2>/dev/null | tr -d '\r\033')"
         printf '\r\033[K%s' "${line:0:79}"
       fi
       sleep 0.2
     else
-      if [ $i = 5 ] || { [ $i -gt 0 ] && [ $((i % 60)) = 0 ]; }; then echo "  $what … $(passed $i) $(tail -n 1 "$log" 2>/dev/null | cut -c1-100)"; fi
+      if [ $i = 5 ] || { [ $i -gt 0 ] && [ $((i % 60)) = 0 ]; }; then echo "  $what … $(passed $((SECONDS - began))) $("$@" 2>/dev/null | cut -c1-100)"; fi
       sleep 1
     fi
     i=$((i + 1))

@@ -1,11 +1,11 @@
 #!/bin/bash
-# test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. It ends after the first tier that fails.
+# test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. All tiers run, whichever of them fail.
 # Where that cluster cannot run, it runs the other tests, and says what it left out. NO_SKIPS=1 makes that a failure.
-# test.sh --extended: then also the other tests that CONTRIBUTING.md lists, whichever of them fail. KEEP=1 keeps the clusters, which are named test and readme.
+# test.sh --extended: then also the other tests that CONTRIBUTING.md lists. KEEP=1 keeps the clusters, which are named test and readme.
 . "$(dirname "$0")/lib.sh"
-all=''
-[ "${1:-}" != --extended ] || all=1
-if [ -n "$all" ]; then
+extended=''
+[ "${1:-}" != --extended ] || extended=1
+if [ -n "$extended" ]; then
   needs go
   export HYGIENE=1
 elif [ -n "${NO_SKIPS:-}" ]; then
@@ -17,30 +17,31 @@ alone test
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
-begin_tests
+begin_tests test
 
-# The simulations have a clock of their own, so they can live on the CPU time that other tiers leave.
-start_tier simulations 19
-tier units
-# The README's story waits for two real bakes. It starts after the unit tests, some of which measure time.
+failed=0
+tiers() {
+  local name
+  for name; do tier "$name" || failed=1; done
+}
+
+tiers units simulations
 trade_memory_for_cpu
 cluster_fresh readme test
+# The README's story mostly waits for two real bakes.
 start_tier readme
-tier fuzz
+tiers fuzz
 cluster_env test
-tier api
+tiers api
 progress 'installing the operator' node test/support/install-shared.ts
-# Niceness does not protect a cluster's daemons, and stories with pods have deadlines.
-finish_tier simulations
-tier promises
-[ -n "$all" ] || tier new_operator
-finish_tier readme
-[ -n "$all" ] || exit 0
+tiers promises
+[ -n "$extended" ] || tiers new_operator
+finish_tier readme || failed=1
+[ -n "$extended" ] || exit $failed
 
 for tool in gitops oldest; do progress "building test/cluster/go/$tool" test/cluster/go-tool.sh --build $tool; done
-failed=0
-for name in e2e matrix hygiene slow; do tier $name || failed=1; done
+tiers e2e matrix hygiene slow
 # Tests that change or kill the operator or the API server get a cluster of their own.
 cluster_fresh test
-for name in integration disruptive hygiene; do tier $name || failed=1; done
+tiers integration disruptive hygiene
 exit $failed

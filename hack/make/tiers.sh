@@ -1,65 +1,95 @@
 # tiers.sh: the tiers of tests, each as a call of `node --test`. Sourced, in the project's root. CONTRIBUTING.md says what belongs into which tier.
 
-# begin_tests: from now on the script ends with the failures and the counts of all tiers.
+# begin_tests [NAME]: from now on the script ends with the failures and the counts of all tiers. Their whole output goes to dist/NAME.log.
 begin_tests() {
   TEST_RESULTS=$(mktemp)
   export TEST_RESULTS
   on_exit 'node test/reporter.ts || failed_tests=1; rm -f "$TEST_RESULTS"; [ -z "${failed_tests:-}" ] || exit 1'
+  [ $# -gt 0 ] || return 0
+  export TEST_LOG=dist/$1.log
+  mkdir -p dist
+  : >"$TEST_LOG"
+  echo "The whole output goes to $TEST_LOG."
 }
 
 # JOBS: the cores that the tests use. More than four do not help: all stories share one kubelet and one operator.
 JOBS=${JOBS:-$(node -p 'Math.min(4, os.availableParallelism())')}
 
-# tier NAME: runs the function NAME, and says how long it took.
+# tier NAME: runs the function NAME. It shows the progress, and then one line with the result.
 tier() {
-  local began=$SECONDS failed=0
-  echo
-  echo "── $1"
-  "$1" || failed=1
-  echo "── $1: $(passed $((SECONDS - began)))"
+  local failed=0
+  start_clock "$1" count_tests "$TEST_LOG" "$(wc -l <"$TEST_LOG")"
+  run_tier "$1" >>"$TEST_LOG" 2>&1 </dev/null || failed=1
+  stop_clock
+  tail -n 1 "$TEST_LOG"
   return $failed
 }
+run_tier() {
+  local began=$SECONDS failed=0 mark=✔
+  # A tier can run twice, and each run has its own counts.
+  local -x TEST_TIER="$1 $began"
+  printf '\n── %s\n' "$1"
+  "$1" || failed=1 mark=✖
+  printf '\n%s %s: %s (%s)\n' $mark "$1" "$(node test/reporter.ts "$TEST_TIER")" "$(passed $((SECONDS - began)))"
+  return $failed
+}
+# count_tests LOG LINES: the tests that have passed, after the first LINES of the log.
+count_tests() { awk -v from="$2" 'NR > from && $1 == "✔" { n++ } END { print "(" n + 0 " passed so far)" }' "$1"; }
 
 # skip_tier NAME REASON: lists a tier as left out in the closing lines.
 skip_tier() { printf '{"kind":"skip","title":"%s","reason":"%s"}\n' "$1" "$2" >>"$TEST_RESULTS"; }
 
-# start_tier NAME [NICENESS]: runs a tier in the background. `finish_tier NAME` waits for it, and prints its output.
-start_tier() {
-  declare -gA TIER_LOGS TIER_PIDS
-  TIER_LOGS[$1]=$(mktemp)
-  set -m # gives the tier its own process group, so that all of it can be ended
-  NICENESS=${2:-0} tier "$1" >"${TIER_LOGS[$1]}" 2>&1 </dev/null 8>&- &
-  TIER_PIDS[$1]=$!
-  set +m
-  on_exit "abort_tier $1"
-}
+# start_tier NAME: runs a tier in the background, with a log of its own. `finish_tier NAME` waits for it.
+start_tier() { start_job "$1" run_tier "$1"; }
 finish_tier() {
-  local failed=0 pid=${TIER_PIDS[$1]} log=${TIER_LOGS[$1]}
-  progress "waiting for the tier $1" tail -f --pid="$pid" "$log"
-  wait "$pid" || failed=1
-  TIER_PIDS[$1]=''
-  cat "$log"
+  local failed=0
+  start_clock "$1" count_tests "${JOB_LOGS[$1]}" 0
+  finish_job "$1" >>"$TEST_LOG" || failed=1
+  stop_clock
+  tail -n 1 "$TEST_LOG"
   return $failed
 }
-abort_tier() {
-  local pid=${TIER_PIDS[$1]}
-  rm -f "${TIER_LOGS[$1]}"
-  [ -n "$pid" ] || return 0
-  kill -KILL -- "-$pid" 2>/dev/null || true
-  wait "$pid" 2>/dev/null || true
+
+# start_job NAME CMD...: runs CMD in the background. `finish_job NAME` waits for it, and prints its output.
+start_job() {
+  declare -gA JOB_LOGS JOB_PIDS
+  JOB_LOGS[$1]=$(mktemp)
+  set -m # gives the job its own process group, so that all of it can be ended
+  "${@:2}" >"${JOB_LOGS[$1]}" 2>&1 </dev/null 8>&- &
+  JOB_PIDS[$1]=$!
+  set +m
+  on_exit "abort_job $1"
+}
+finish_job() {
+  local failed=0
+  wait "${JOB_PIDS[$1]}" || failed=1
+  JOB_PIDS[$1]=''
+  cat "${JOB_LOGS[$1]}"
+  return $failed
+}
+abort_job() {
+  local pid=${JOB_PIDS[$1]}
+  if [ -n "$pid" ]; then
+    kill -KILL -- "-$pid" 2>/dev/null || true
+    wait "$pid" 2>/dev/null || true
+    cat "${JOB_LOGS[$1]}" >>"${TEST_LOG:-/dev/null}"
+  fi
+  rm -f "${JOB_LOGS[$1]}"
 }
 
-# node_test MINUTES ARG...: one run of `node --test`. A run that hangs is ended after MINUTES, and Node then names the tests that still ran.
+# A run that hangs is ended after this time, and Node then names the tests that still ran. No slow machine may reach it.
+HANG_MINUTES=60
+
+# node_test ARG...: one run of `node --test`.
 node_test() {
-  local minutes=$1 status=0 run=(nice -n "${NICENESS:-0}")
-  shift
+  local status=0 run=(node)
   # macOS has no `timeout`.
-  if command -v timeout >/dev/null; then run=(timeout --foreground --kill-after=10 "${minutes}m" "${run[@]}"); fi
-  "${run[@]}" node --test --import=./test/setup.ts --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
+  if command -v timeout >/dev/null; then run=(timeout --foreground --kill-after=10 "${HANG_MINUTES}m" node); fi
+  "${run[@]}" --test --import=./test/setup.ts --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
   # A run can fail although no test did, for example by an error after its last test.
-  if [ $status -gt 1 ] || { [ $status = 1 ] && ! grep -q '^{"kind":"failure"' "$TEST_RESULTS"; }; then
+  if [ $status -gt 1 ] || { [ $status = 1 ] && ! grep -q "^{\"kind\":\"failure\".*\"tier\":\"${TEST_TIER:-}\"" "$TEST_RESULTS"; }; then
     printf '{"kind":"failure","title":"node --test ended with code %s","details":"%s"}\n' $status \
-      "The files: ${*: -1}\\nThe codes 124 and 137 mean that the run was ended after $minutes minutes. Its own output is above." >>"$TEST_RESULTS"
+      "The files: ${*: -1}\\nThe codes 124 and 137 mean that the run was ended after $HANG_MINUTES minutes. The whole output says more." >>"$TEST_RESULTS"
   fi
   return $status
 }
@@ -81,7 +111,7 @@ units() {
   select_files "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" \
     "test/node-only/{fleet,old-sidecars,outages,scenarios}/**/$name" "test/{support,on-cluster/twin,third-party/apps}/**/$name"
   for shard in $(seq $shards); do
-    node_test 10 --test-isolation=none --test-shard="$shard/$shards" "${FILES[@]}" 8>&- &
+    node_test --test-isolation=none --test-shard="$shard/$shards" "${FILES[@]}" 8>&- &
     pids+=($!)
   done
   for shard in "${pids[@]}"; do wait "$shard" || failed=1; done
@@ -90,32 +120,32 @@ units() {
 # The simulations create short-lived objects all the time, which a large young heap makes cheap.
 SIMULATION_HEAP=(--min-semi-space-size=64 --max-semi-space-size=64)
 # All files start at once, so that no long one is left alone at the end.
-simulations() { node_test 15 "${SIMULATION_HEAP[@]}" --test-concurrency=8 'test/node-only/simulation/*.test.ts'; }
+simulations() { node_test "${SIMULATION_HEAP[@]}" --test-concurrency=8 'test/node-only/simulation/*.test.ts'; }
 # These keep a core busy, measure memory or take 10 s and more: each file has a process of its own.
 fuzz() {
   select_files 'test/node-only/fuzz/*.test.ts'
-  node_test 10 --test-concurrency="$JOBS" "${FILES[@]}"
+  node_test --test-concurrency="$JOBS" "${FILES[@]}"
 }
-slow() { node_test 15 --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.{slow,memory}.test.ts"; }
+slow() { node_test --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.{slow,memory}.test.ts"; }
 
 # The tiers below need a cluster. `api` needs one without our chart.
 SIDE_BY_SIDE=--test-concurrency=$((JOBS + 1))
-api() { node_test 10 $SIDE_BY_SIDE 'test/on-cluster/api/**/*.test.ts'; }
+api() { node_test $SIDE_BY_SIDE 'test/on-cluster/api/**/*.test.ts'; }
 # These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
-promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/on-cluster/promises/**/*.test.ts'; }
-e2e() { OPERATOR=shared node_test 40 --test-concurrency=$((2 * JOBS)) 'test/on-cluster/e2e/**/*.test.ts'; }
-matrix() { OPERATOR=shared node_test 45 test/on-cluster/matrix/matrix.test.ts; }
+promises() { OPERATOR=shared node_test $SIDE_BY_SIDE 'test/on-cluster/promises/**/*.test.ts'; }
+e2e() { OPERATOR=shared node_test --test-concurrency=$((2 * JOBS)) 'test/on-cluster/e2e/**/*.test.ts'; }
+matrix() { OPERATOR=shared node_test test/on-cluster/matrix/matrix.test.ts; }
 # `account` installs the chart's admission policies for all namespaces, so it runs alone.
 integration() {
   local failed=0
-  node_test 15 $SIDE_BY_SIDE 'test/on-cluster/integration/!(account).test.ts' || failed=1
-  node_test 5 test/on-cluster/integration/account.test.ts && return $failed
+  node_test $SIDE_BY_SIDE 'test/on-cluster/integration/!(account).test.ts' || failed=1
+  node_test test/on-cluster/integration/account.test.ts && return $failed
 }
-disruptive() { node_test 60 --test-concurrency=1 'test/on-cluster/disruptive/**/*.test.ts'; }
+disruptive() { node_test --test-concurrency=1 'test/on-cluster/disruptive/**/*.test.ts'; }
 # Promise I7 is about a new operator, so its one story cannot run beside others.
-new_operator() { OPERATOR=shared node_test 5 test/on-cluster/disruptive/new-operator.test.ts; }
+new_operator() { OPERATOR=shared node_test test/on-cluster/disruptive/new-operator.test.ts; }
 # This story installs the operator and stops it, so it needs a cluster of its own.
 # That cluster ends with the story, because even an idle one takes CPU time from the other tiers.
-readme() { node_test 12 test/on-cluster/readme/readme.test.ts && cluster_end readme; }
+readme() { node_test test/on-cluster/readme/readme.test.ts && cluster_end readme; }
 # These look through all that the stories before them have left on the cluster.
-hygiene() { node_test 10 --test-concurrency=1 'test/on-cluster/hygiene/**/*.test.ts'; }
+hygiene() { node_test --test-concurrency=1 'test/on-cluster/hygiene/**/*.test.ts'; }

@@ -6,12 +6,12 @@ needs packages
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
-begin_tests
+begin_tests unit
 if [ "${1:-}" = --instead-of-all ]; then
   for name in api promises new_operator readme; do
     skip_tier $name 'these tiers need the embedded cluster, and `make cluster` says why it cannot run here'
   done
 fi
-tier units
-tier fuzz
-tier simulations
+failed=0
+for name in units fuzz simulations; do tier $name || failed=1; done
+exit $failed

@@ -13,10 +13,10 @@ begin_tests
 failed=0
 if [ "${ONLY:-}" != many-clusters ]; then
   cluster_fresh gitops
-  node_test 45 --test-concurrency=1 "test/third-party/gitops/${ONLY:-!(many-clusters)}.test.ts" || failed=1
+  node_test --test-concurrency=1 "test/third-party/gitops/${ONLY:-!(many-clusters)}.test.ts" || failed=1
   [ -z "${ONLY:-}" ] || exit $failed
   cluster_down gitops
 fi
 three_clusters
-node_test 60 test/third-party/gitops/many-clusters.test.ts
+node_test test/third-party/gitops/many-clusters.test.ts
 exit $failed

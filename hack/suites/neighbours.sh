@@ -14,4 +14,4 @@ trade_memory_for_cpu
 cluster_fresh neighbours
 progress 'starting the neighbours' test/third-party/neighbours/start.sh "$tools"
 progress 'installing the operator' node test/support/install-shared.ts
-OPERATOR=shared node_test 15 --test-concurrency=3 --test-name-pattern="${ONLY:-.}" 'test/third-party/neighbours/*.test.ts'
+OPERATOR=shared node_test --test-concurrency=3 --test-name-pattern="${ONLY:-.}" 'test/third-party/neighbours/*.test.ts'

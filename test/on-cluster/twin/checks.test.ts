@@ -26,7 +26,7 @@ test('each regression ends on good objects', () => {
   for (const { name, story } of pickChecks('regressions')) assert.ok(endsWell(story), name);
 });
 
-test('each known failure of make suite NAME=twin is a regression, so that each run plays it', () => {
+test('each known failure of the twin is a regression, so that each run plays it', () => {
   for (const { name } of TWIN) assert.ok(name in REGRESSIONS, name);
 });
 
