@@ -1,6 +1,7 @@
 /**
  * Runs the sidecar as a real process, with a fake operator and app. `app.told()` lists each config
  * that the app has read. The app refuses the config `bad`, and exits on `die`.
+ * Time stands still in the sidecar until `turnClock` advances it.
  */
 
 import assert from 'node:assert/strict';
@@ -15,10 +16,15 @@ import { test, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import { until } from '../test/support/until.ts';
 import type { Ack, Assign } from '../lib/protocol/protocol.ts';
+import { TIMEOUT_MS as BOOT_TIMEOUT_MS } from './runtime/boot.ts';
 import type { App } from './testing/app.ts';
 import { anAssignment, type Bytes, HUP } from './testing/operator-double.ts';
 import { aPod, type Pod, type Sidecar } from './testing/pod.ts';
 import { IN_MEMORY } from './testing/volume.ts';
+
+const MAIN = path.resolve(import.meta.dirname, 'main.ts');
+const HOLD_TIME = path.resolve(import.meta.dirname, 'testing/hold-time.ts');
+const COMMAND = ['--import', HOLD_TIME, MAIN];
 
 const config = (text: string): Bytes => ({ 'configmaps/web': { 'app.conf': `${text}\n` } });
 
@@ -30,11 +36,14 @@ test('a pod boots on the assignment, reloads a good one, and goes back from a ba
   assert.ok(good.firedAt !== null && good.tookMs !== null);
   assert.deepEqual(app.told(), ['one', 'two']);
 
-  const bad = await assign(pod, config('bad'), { epoch: [1, 3], attempt: '3.1', timeoutMs: 300 });
+  const refusal = assign(pod, config('bad'), { epoch: [1, 3], attempt: '3.1', timeoutMs: 300 });
+  await until('the app has read it', () => app.told().includes('bad'));
+  sidecar.turnClock(300);
+  const bad = await refusal;
   assert.equal(bad.outcome.kind, 'refused');
   assert.match(
     message(bad),
-    /^app\w+ master \d+ kept its workers \d+ for 0\.[23]s after SIGHUP; back on [0-9a-f]{16}$/,
+    /^app\w+ master \d+ kept its workers \d+ for 0\.3s after SIGHUP; back on [0-9a-f]{16}$/,
   );
   assert.equal(bad.running, good.content);
   assert.deepEqual(app.told(), ['one', 'two', 'bad', 'two']);
@@ -50,7 +59,7 @@ test('a pod boots on the assignment, reloads a good one, and goes back from a ba
 });
 
 test('5,000 files of 1 MiB in total are announced in a list, and an edit transfers only the changed file', async (t) => {
-  const pod = await aPod(undefined, undefined, IN_MEMORY);
+  const pod = await aPod(undefined, COMMAND, IN_MEMORY);
   t.after(() => pod.close());
   await pod.start();
   await pod.operator.next('hello');
@@ -100,13 +109,14 @@ test('an app that crashes on a config restarts on the last good one', async (t) 
 });
 
 test('without an operator a pod boots on its last good at once, and on the bootstrap volume after 3 s', async (t) => {
-  const pod = await aPod();
+  const pod = await aPod(undefined, COMMAND);
   t.after(() => pod.close());
   await pod.operator.close();
   fs.mkdirSync(`${pod.root}/bootstrap/configmaps/web`, { recursive: true });
   fs.writeFileSync(`${pod.root}/bootstrap/configmaps/web/app.conf`, 'stable\n');
   const first = await pod.start();
   assert.equal((await first.startup()).status, 503);
+  first.turnClock(3000);
   await until('the startup probe passes', async () => (await first.startup()).status === 200);
   assert.equal(read(pod), 'stable\n');
   await first.kill('SIGKILL');
@@ -117,11 +127,12 @@ test('without an operator a pod boots on its last good at once, and on the boots
 });
 
 test("a pod without any files waits for an assignment, with a message like the kubelet's", async (t) => {
-  const pod = await aPod();
+  const pod = await aPod(undefined, COMMAND);
   t.after(() => pod.close());
   const sidecar = await pod.start();
   const { running } = await pod.operator.next('hello');
   assert.equal(running, null);
+  sidecar.turnClock(BOOT_TIMEOUT_MS);
   await until('it says so', () =>
     sidecar.log().some(({ msg }) => msg.startsWith('the pod is held: configmap "web" not found: ')),
   );
@@ -137,7 +148,7 @@ test("a pod without any files waits for an assignment, with a message like the k
 });
 
 test('an injected pod shows what its volumes name, from the bootstrap volume and from assignments', async (t) => {
-  const pod = await aPod(['conf', 'all']);
+  const pod = await aPod(['conf', 'all'], COMMAND);
   t.after(() => pod.close());
   const volumes = [
     {
@@ -157,6 +168,8 @@ test('an injected pod shows what its volumes name, from the bootstrap volume and
   fs.mkdirSync(`${pod.root}/bootstrap/configmaps/web`, { recursive: true });
   fs.writeFileSync(`${pod.root}/bootstrap/configmaps/web/app.conf`, 'one\n');
   const sidecar = await pod.start({ FLEETRELOAD_VOLUMES: JSON.stringify(volumes) });
+  await pod.operator.next('hello');
+  sidecar.turnClock(BOOT_TIMEOUT_MS);
   await until('the startup probe passes', async () => (await sidecar.startup()).status === 200);
   await until('it said so', async () => (await pod.operator.next('hello')).running !== null);
   const shown = () =>
@@ -179,12 +192,13 @@ test('an injected pod shows what its volumes name, from the bootstrap volume and
 });
 
 test('a pod that booted on the bootstrap volume says so, and adopts the same files without a signal', async (t) => {
-  const pod = await aPod();
+  const pod = await aPod(undefined, COMMAND);
   t.after(() => pod.close());
   fs.mkdirSync(`${pod.root}/bootstrap/configmaps/web`, { recursive: true });
   fs.writeFileSync(`${pod.root}/bootstrap/configmaps/web/app.conf`, 'one\n');
   const sidecar = await pod.start();
   assert.equal((await pod.operator.next('hello')).running, null);
+  sidecar.turnClock(BOOT_TIMEOUT_MS);
   const again = await pod.operator.next('hello');
   assert.deepEqual(again.running && [again.running.revision, again.running.proof], [
     null,
@@ -201,7 +215,7 @@ test('a pod that booted on the bootstrap volume says so, and adopts the same fil
 });
 
 test('secret bytes and their digests are in no log line', async (t) => {
-  const pod = await aPod(['configmaps/web', 'secrets/tls']);
+  const pod = await aPod(['configmaps/web', 'secrets/tls'], COMMAND);
   t.after(() => pod.close());
   const sidecar = await pod.start();
   await pod.operator.next('hello');
@@ -219,7 +233,7 @@ test('secret bytes and their digests are in no log line', async (t) => {
 });
 
 test('files enclosed in an assignment are not requested, and their bytes stay out of the journal', async (t) => {
-  const pod = await aPod(['configmaps/web', 'secrets/tls']);
+  const pod = await aPod(['configmaps/web', 'secrets/tls'], COMMAND);
   t.after(() => pod.close());
   const sidecar = await pod.start();
   await pod.operator.next('hello');
@@ -289,7 +303,7 @@ test('enclosed bytes that do not match the assignment are refused', async (t) =>
 });
 
 test('an error response that repeats part of a Secret appears in neither the ack nor the log', async (t) => {
-  const pod = await aPod(['secrets/db']);
+  const pod = await aPod(['secrets/db'], COMMAND);
   t.after(() => pod.close());
   const password = () =>
     (JSON.parse(fs.readFileSync(pod.file('secrets/db', 'db.json'), 'utf8')) as { password: string })
@@ -330,17 +344,26 @@ test('an error response that repeats part of a Secret appears in neither the ack
 });
 
 test('the sidecar also works as in its image: bundled, and without a JIT', async (t) => {
-  const file = path.join(fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-bundle-')), 'sidecar.cjs');
-  t.after(() => fs.rmSync(path.dirname(file), { recursive: true }));
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-bundle-'));
+  t.after(() => fs.rmSync(folder, { recursive: true }));
   await build({
-    entryPoints: [path.resolve(import.meta.dirname, 'main.ts')],
-    outfile: file,
+    entryPoints: { sidecar: MAIN, 'hold-time': HOLD_TIME },
+    outdir: folder,
+    outExtension: { '.js': '.cjs' },
     bundle: true,
     platform: 'node',
     format: 'cjs',
     logLevel: 'silent',
   });
-  const pod = await aPod(['configmaps/web'], ['--jitless', '--max-old-space-size=32', file]);
+  const pod = await aPod(
+    ['configmaps/web'],
+    [
+      '--jitless',
+      '--max-old-space-size=32',
+      `--require=${folder}/hold-time.cjs`,
+      `${folder}/sidecar.cjs`,
+    ],
+  );
   t.after(() => pod.close());
   const sidecar = await pod.start();
   await pod.operator.next('hello');
@@ -393,7 +416,7 @@ async function runGateChecks(t: TestContext, pod: Pod): Promise<readonly (string
 
 /** Booted on `one`, with the startup probe passed and the app running. */
 async function aRunningPod(t: TestContext): Promise<{ pod: Pod; app: App; sidecar: Sidecar }> {
-  const pod = await aPod();
+  const pod = await aPod(undefined, COMMAND);
   t.after(() => pod.close());
   const sidecar = await pod.start();
   await pod.operator.next('hello');

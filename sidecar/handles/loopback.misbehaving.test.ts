@@ -6,6 +6,7 @@ import net, { type AddressInfo, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
+import { holdClock } from '../../test/support/held-clock.ts';
 import { testCa } from '../testing/certificate.ts';
 import { askApp } from './loopback.ts';
 import { checkOverHttp } from './verify.ts';
@@ -163,11 +164,15 @@ const REFUSED: readonly (readonly [
 
 for (const [title, behaviour, message] of REFUSED) {
   test(`a server that ${title} refuses the reload`, async (t) => {
-    const { port, sent } = await listen(t, behaviour);
+    const clock = holdClock(t);
     const hangs = message === 'did not answer within 0.3s';
+    const { port, sent } = await listen(t, (socket) => {
+      behaviour(socket);
+      if (hangs) void clock.turnBetweenReads(300);
+    });
     const answer = await askApp(post(port), {
       ...CONTEXT,
-      timeoutMs: hangs ? 300 : 30_000,
+      timeoutMs: 300,
       signal: new AbortController().signal,
     });
     assert.ok(answer.kind === 'failed' && answer.appReached, JSON.stringify(answer));
@@ -325,10 +330,11 @@ function repeat(socket: Socket, text: string): void {
   more();
 }
 
-function drip(socket: Socket, text: string): void {
-  let at = 0;
-  const timer = setInterval(() => socket.write(text[at++ % text.length] ?? ''), 20);
-  socket.on('close', () => clearInterval(timer));
+/** Writes one character in each turn of the event loop. */
+function drip(socket: Socket, text: string, at = 0): void {
+  if (!socket.writable) return;
+  socket.setNoDelay().write(text[at % text.length] ?? '');
+  setImmediate(drip, socket, text, at + 1);
 }
 
 function chunk(bytes: number): string {

@@ -11,6 +11,7 @@ import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import type { Verify } from '../../lib/protocol/protocol.ts';
+import { holdClock } from '../../test/support/held-clock.ts';
 import { askApp, type AppRequest } from './loopback.ts';
 import { checkOverHttp } from './verify.ts';
 
@@ -46,12 +47,15 @@ for (const [title, answer, message] of [
   ['breaks off half way', (_, response) => breakOff(response), 'broke off: aborted'],
 ] as const satisfies readonly (readonly [string, Answer, string])[]) {
   test(`a reload endpoint that ${title} fails the reload, and the app counts as reached`, async (t) => {
-    const port = await serve(t, answer);
+    const clock = holdClock(t);
     const late = message.endsWith('within 0.2s');
-    // Use a long timeout if a response is expected, because the machine may be busy.
+    const port = await serve(t, (request, response) => {
+      answer(request, response);
+      if (late) void clock.turnBetweenReads(200);
+    });
     const result = await askApp(post(port), {
       ...CONTEXT,
-      timeoutMs: late ? 200 : 30_000,
+      timeoutMs: 200,
       signal: new AbortController().signal,
     });
     assert.deepEqual(result, {
@@ -63,7 +67,8 @@ for (const [title, answer, message] of [
   });
 }
 
-test('a closed port means that the app is absent and was not reached', async () => {
+test('a closed port means that the app is absent and was not reached', async (t) => {
+  holdClock(t);
   const server = net.createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -83,6 +88,7 @@ test('a closed port means that the app is absent and was not reached', async () 
 });
 
 test('2xx is an answer; method, path, headers arrive as given', async (t) => {
+  holdClock(t);
   let got: unknown;
   const port = await serve(t, (request, response) => {
     got = [request.method, request.url, request.headers['x-token'], request.headers.host];
@@ -156,6 +162,7 @@ for (const [title, body, more, expected, message] of [
   ],
 ] as const) {
   test(`verify over http: ${title}`, async (t) => {
+    holdClock(t);
     const port = await serve(t, (_, response) => response.end(body));
     const check = await checkOverHttp(verify(port, more), expected, 100, {
       ...CONTEXT,
@@ -187,6 +194,7 @@ for (const [title, jsonPath, body, message] of [
   ],
 ] as const) {
   test(`verify over http: ${title} is not quoted where the app has a Secret`, async (t) => {
+    holdClock(t);
     const port = await serve(t, (_, response) => response.end(body));
     const check = await checkOverHttp(verify(port, { jsonPath }), 'r2', 100, {
       ...CONTEXT,
@@ -215,9 +223,11 @@ async function serve(t: TestContext, answer: Answer): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
+/** Writes one byte in each turn of the event loop. */
 function drip(response: http.ServerResponse): void {
-  const timer = setInterval(() => response.write('x'), 20);
-  response.on('close', () => clearInterval(timer));
+  if (response.destroyed) return;
+  response.write('x');
+  setImmediate(drip, response);
 }
 
 function flood(response: http.ServerResponse): void {

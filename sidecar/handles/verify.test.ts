@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
+import { holdClock } from '../../test/support/held-clock.ts';
 import { verify } from './verify.ts';
 
 /**
@@ -29,10 +30,14 @@ for (const [title, first, second, message] of [
   ],
 ] as const)
   test(`an app ${title}`, async (t) => {
+    const clock = holdClock(t);
     let asked = 0;
     const { port } = await listen(
       t,
-      http.createServer((_, response) => void (asked++ === 0 && response.end('r1'))),
+      http.createServer((_, response) => {
+        if (asked++ === 0) response.end('r1');
+        else clock.turn(5000);
+      }),
     );
     const result = await verifyAt(port, [first, second]);
     assert.deepEqual(result, {
@@ -43,7 +48,8 @@ for (const [title, first, second, message] of [
   });
 
 test('an app that starts listening and then hangs is not reported as absent', async (t) => {
-  const app = http.createServer(() => {});
+  const clock = holdClock(t);
+  const app = http.createServer(() => clock.turn(5000));
   const { port } = await listen(t, app);
   await new Promise((closed) => app.close(closed));
   const result = await verifyAt(port, [4500, 4900], () => void app.listen(port, '127.0.0.1'));

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import https from 'node:https';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
+import { holdClock } from '../../test/support/held-clock.ts';
 import { until } from '../../test/support/until.ts';
 import { buildHello } from './operator-frames.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
@@ -161,15 +162,14 @@ test('connecting to an unresponsive address, such as a deleted pod, times out qu
 });
 
 test('pings from the operator keep the stream open', async (t) => {
+  const clock = holdClock(t);
   const silenceMs = 1_000;
   const { operator, warnings } = await anOperator(t, { silenceMs });
   await operator.next('hello');
   const [stream] = operator.streams();
   assert.ok(stream);
-  for (
-    const end = performance.now() + 1.5 * silenceMs;
-    performance.now() < end && stream.readyState === stream.OPEN;
-  ) {
+  while (clock.now() < 3 * silenceMs && stream.readyState === stream.OPEN) {
+    clock.turn(silenceMs - 1);
     stream.ping();
     await Promise.race([once(stream, 'pong'), once(stream, 'close')]);
   }
@@ -209,6 +209,8 @@ function aSession(
     onLost: () => undefined,
     log: (level, msg) => void (level !== 'info' && warnings.push(msg)),
     random: () => 0.01,
+    // Only the test of this timeout may reach it.
+    connectMs: 3_600_000,
     ...more,
   });
   t.after(() => link.close());

@@ -7,6 +7,8 @@ import { until } from '../../test/support/until.ts';
 import { serveHealth } from './boot.ts';
 
 const ready = () => ({ ready: true, message: '' });
+/** For tests in which no connection is meant to time out. */
+const NO_TIMEOUTS = { headersTimeout: 0, requestTimeout: 0 };
 
 test('a health port that is in use is reported, and bound once it is free', async (t) => {
   const other = net.createServer().listen(0);
@@ -15,6 +17,7 @@ test('a health port that is in use is reported, and bound once it is free', asyn
   const { promise: listening, resolve } = Promise.withResolvers<number>();
   const message = await new Promise<string>((failed) => {
     const server = serveHealth(port, ready, resolve, (error) => failed(error.message));
+    Object.assign(server, NO_TIMEOUTS);
     t.after(() => server.close());
   });
   assert.match(message, /EADDRINUSE/);
@@ -31,7 +34,7 @@ test('a client that never finishes its request is disconnected', async (t) => {
 });
 
 test('beyond 32 connections the oldest is closed, so the kubelet always gets an answer', async (t) => {
-  const port = await listen(t);
+  const port = await listen(t, NO_TIMEOUTS);
   const sockets = Array.from({ length: 40 }, () =>
     net.connect(port, '127.0.0.1').on('error', () => undefined),
   );
@@ -42,9 +45,10 @@ test('beyond 32 connections the oldest is closed, so the kubelet always gets an 
   await until('nine are hung up on', () => sockets.filter(({ closed }) => closed).length >= 9);
 });
 
-function listen(t: TestContext): Promise<number> {
+function listen(t: TestContext, timeouts = {}): Promise<number> {
   return new Promise((resolve, reject) => {
     const server: http.Server = serveHealth(0, ready, resolve, reject);
+    Object.assign(server, timeouts);
     t.after(() => {
       server.closeAllConnections();
       server.close();

@@ -35,6 +35,7 @@ test('the probe waits, and passes as soon as the app may start', async (t) => {
     socket,
     () => ({ ready: ++asked > 3, message: 'waiting for an assignment' }),
     () => {},
+    Infinity,
   );
   t.after(() => server.close());
   assert.deepEqual(await probe(), { code: 0, text: 'ready' });
@@ -68,7 +69,10 @@ test('the probe fails on a missing or stale socket, and passes once a new sideca
 
 test('a probe that starts before the sidecar waits for it', async (t) => {
   const { socket } = aSidecar(t);
+  // Only 1 s passes between the probe's start and its first failure, on any machine.
+  const now = t.mock.method(performance, 'now', () => 0);
   const exitCode = new Promise((resolve) => askStartup(socket, () => {}, resolve));
+  now.mock.mockImplementation(() => 1000);
   const server = answerStartup(
     socket,
     () => ({ ready: true, message: '' }),

@@ -11,6 +11,7 @@ export const SAMPLE = '{"inputs":[{"name":"x","shape":[1],"datatype":"FP32","dat
 type ContextOptions = {
   readonly isRollback?: boolean;
   readonly timeoutMs?: number;
+  readonly now?: () => number;
   /** Further fields of model.json, besides the name and the version. */
   readonly pointer?: object;
   /** `/proc` of the pod. */
@@ -30,7 +31,8 @@ export function appAt(
   handleFields: object = {},
   {
     isRollback = false,
-    timeoutMs = 5000,
+    timeoutMs = 600_000,
+    now = () => performance.now(),
     pointer = {},
     proc = '/nowhere',
     models = '/nowhere',
@@ -63,7 +65,7 @@ export function appAt(
       known: () => appliedRevisions,
       read: ({ revision }: DiskRevision) =>
         text ?? JSON.stringify({ name: 'fraud', version: revision, ...pointer }),
-      now: () => performance.now(),
+      now,
       wallClock: () => 7,
       quote: (appText: string) => appText,
       logins,

@@ -23,6 +23,7 @@ export async function modelServer(
 ) {
   const models = new Map<string, { readonly answers: number } | { readonly config: Alias }>();
   const requests: string[] = [];
+  let unanswered = 0;
   const load = (name: string, config?: string): object | null => {
     const answers = versions[name];
     if (config !== undefined) models.set(name, { config: JSON.parse(config) });
@@ -76,7 +77,10 @@ export async function modelServer(
   };
   const server = http.createServer((request, response) => {
     const { method = '', url = '' } = request;
-    if (url.split('/').some((name) => versions[name] === 'silent')) return;
+    if (url.split('/').some((name) => versions[name] === 'silent')) {
+      unanswered++;
+      return;
+    }
     const read = method === 'POST' ? (json(request) as Promise<Body>) : Promise.resolve({});
     void read.then((body) => {
       const reply = handleRequest(method, url, body);
@@ -93,6 +97,8 @@ export async function modelServer(
     port: (server.address() as AddressInfo).port,
     /** The load, unload and infer requests since the last call, such as `load fraud-2`. */
     asked: () => requests.splice(0),
+    /** The number of requests for `silent` versions so far. */
+    unanswered: () => unanswered,
     answerOf,
     /** Unloads everything, as a restart of the server would. */
     forget: () => models.clear(),

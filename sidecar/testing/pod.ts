@@ -33,6 +33,8 @@ export type Sidecar = {
   readonly text: () => string;
   /** Calls the HTTP startup probe. */
   startup(): Promise<{ readonly status: number; readonly text: string }>;
+  /** Lets time pass in a sidecar that has loaded hold-time.ts. */
+  turnClock(ms: number): void;
   /** Resolves when the process has exited. */
   ended(): Promise<void>;
   kill(signal: NodeJS.Signals): Promise<void>;
@@ -64,7 +66,7 @@ export async function aPod(
     file,
     async start(env = {}) {
       const child = spawn(process.execPath, [...command], {
-        stdio: ['ignore', 'pipe', 'pipe'],
+        stdio: ['pipe', 'pipe', 'pipe'],
         env: {
           PATH: process.env['PATH'],
           FLEETRELOAD_ROOT: root,
@@ -103,9 +105,12 @@ export async function aPod(
         text: () => text,
         async startup() {
           const port = log().find(({ msg }) => msg === 'started')?.healthPort;
-          const response = await fetch(`http://127.0.0.1:${port}/startup`);
+          // A connection that is kept alive could time out just when the next probe uses it.
+          const headers = { connection: 'close' };
+          const response = await fetch(`http://127.0.0.1:${port}/startup`, { headers });
           return { status: response.status, text: await response.text() };
         },
+        turnClock: (ms) => void child.stdin.write(`${ms}\n`),
         ended,
         async kill(signal) {
           child.kill(signal);

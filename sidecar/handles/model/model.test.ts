@@ -9,6 +9,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { holdClock } from '../../../test/support/held-clock.ts';
+import { until } from '../../../test/support/until.ts';
 import { appAt } from '../../testing/model-app.ts';
 import { modelServer } from '../../testing/model-server.ts';
 
@@ -53,16 +55,22 @@ test('a version that fails to load is refused, and the old one keeps serving', a
 test("a load that hangs is refused within the operator's extra two seconds after the timeout", async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 'silent' }, ['fraud-1']);
   await appAt(server.port).fire('1');
-  const app = appAt(server.port, {}, { timeoutMs: 1_000 });
-  const began = performance.now();
-  assert.match(JSON.stringify(await app.precheck('2')), /fraud-1 is still serving: load fraud-2: /);
-  const tookMs = performance.now() - began;
-  assert.ok(tookMs < 3_000, `after ${tookMs} ms`);
+  const clock = holdClock(t);
+  const app = appAt(server.port, {}, { timeoutMs: 1_000, now: clock.now });
+  let refusal = '';
+  void Promise.resolve(app.precheck('2')).then((result) => (refusal = JSON.stringify(result)));
+  await until('the load hangs', () => server.unanswered() === 1);
+  clock.turn(1_000);
+  await until('the unload hangs', () => server.unanswered() === 2);
+  clock.turn(1_999);
+  await until('the version is refused', () => refusal !== '');
+  assert.match(refusal, /fraud-1 is still serving: load fraud-2: /);
 });
 
 test('a version whose answers differ from the serving version is refused, naming the difference', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5, 'fraud-3': 1.05 }, ['fraud-1']);
-  const app = appAt(server.port, { tolerance: '0.1' });
+  // The unload after a refusal has a short timeout of its own.
+  const app = appAt(server.port, { tolerance: '0.1' }, { now: holdClock(t).now });
   await app.fire('1');
   const message =
     'fraud-1 is still serving: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';

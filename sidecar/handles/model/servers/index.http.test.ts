@@ -7,6 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { holdClock } from '../../../../test/support/held-clock.ts';
 import { listening } from '../../../testing/listening.ts';
 import { appAt } from '../../../testing/model-app.ts';
 import { fillPlaceholders } from './index.ts';
@@ -52,10 +53,12 @@ function aServer() {
 test('each step sends the request that the policy defines', async (t) => {
   const server = aServer();
   const port = await listening(t, server.answer);
+  // The unload after a refusal has a short timeout of its own.
+  const { now } = holdClock(t);
   const app = appAt(
     port,
     { server: 'HTTP', steps: STEPS, tolerance: '0' },
-    { pointer: { uri: 'https://models/"fraud"' } },
+    { now, pointer: { uri: 'https://models/"fraud"' } },
   );
   assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });
   assert.deepEqual(server.asked(), ['POST /load', 'POST /fraud/1/predict']);

@@ -12,6 +12,7 @@ import http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import { holdClock } from '../../../../test/support/held-clock.ts';
 import { listening } from '../../../testing/listening.ts';
 import { appAt } from '../../../testing/model-app.ts';
 import { reloadRequest } from './tensorflow.ts';
@@ -105,10 +106,12 @@ async function aServer(t: TestContext) {
 
 test('a version is loaded beside the old one, and gets the label when it is available', async (t) => {
   const { port, grpcPort, configs } = await aServer(t);
+  // The unload after a refusal has a short timeout of its own.
+  const { now } = holdClock(t);
   const app = appAt(
     port,
     { server: 'TensorFlow', grpcPort, tolerance: '0' },
-    { pointer: { uri: '/models/fraud' } },
+    { now, pointer: { uri: '/models/fraud' } },
   );
   for (const version of ['1', '2']) {
     assert.deepEqual(await app.precheck(version), { kind: 'seen', before: null });
