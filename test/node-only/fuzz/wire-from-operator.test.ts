@@ -19,6 +19,7 @@ import { EMPTY_JOURNAL } from '../../../sidecar/state/journal.ts';
 import { MAX_TEXT_BYTES, SUBPROTOCOL } from '../../../lib/protocol/protocol.ts';
 import { createStream } from '../../../sidecar/link/operator-stream.ts';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
+import { holdClock } from '../../support/held-clock.ts';
 import { until } from '../../support/until.ts';
 import { fuzzConversations, FRAMES } from './rounds.ts';
 import { aConversation, bytesOf, type Message } from './wire.ts';
@@ -43,6 +44,8 @@ test(`the sidecar survives ${FRAME_COUNT} raw WebSocket frames without leaking m
   await once(server, 'listening');
   const received: string[] = [];
   const warnings: string[] = [];
+  // No timeout can end a stream, so the sidecar has to end it because of the frame.
+  const clock = holdClock(t);
   let lost: () => unknown = () => {};
   const sidecar = createStream({
     operator: `127.0.0.1:${(server.address() as AddressInfo).port}`,
@@ -68,6 +71,7 @@ test(`the sidecar survives ${FRAME_COUNT} raw WebSocket frames without leaking m
       for (const list of [received, warnings]) list.length = 0;
       let isOver = false;
       lost = () => (isOver = true);
+      clock.turn(0); // The sidecar reconnects after 0 ms.
       const stream = await nextConnection();
       for (const piece of bytesOf('server', conversation, message)) stream.write(piece);
       const { before, ending, after, spoil } = conversation;
@@ -75,7 +79,7 @@ test(`the sidecar survives ${FRAME_COUNT} raw WebSocket frames without leaking m
       // more bytes.
       if (ending.how !== 'fault' || spoil !== null) stream.end();
       try {
-        await until('the sidecar has ended the stream', () => isOver, 2_000);
+        await until('the sidecar has ended the stream', () => isOver);
       } finally {
         stream.destroy();
         await until('it is over', () => isOver);
