@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { until } from '../../test/support/until.ts';
-import { aProgram } from '../testing/a-program.ts';
+import { aProgramWithoutTimeouts } from '../testing/a-program.ts';
 import { aConfig, aSource } from '../testing/a-shop.ts';
 
 test('editing the spec cancels the long poll and sends the new request at once', async (t) => {
@@ -18,11 +18,12 @@ test('editing the spec cancels the long poll and sends the new request at once',
         .writeHead(200, { 'x-consul-index': '7' })
         .end('[{"Key":"a/x","Value":"MQ==","ModifyIndex":7}]');
   });
-  const { apply } = aProgram(t);
+  const { apply } = aProgramWithoutTimeouts(t);
   const config = aConfig({ consul: { address: server.address, prefix: 'a/' } });
   apply(config);
-  await server.next();
-  const waiting = await server.next();
+  await until('the long poll has arrived', () => server.asked.length >= 2);
+  const [, waiting] = server.asked;
+  assert.ok(waiting);
   assert.match(waiting.url ?? '', /^\/v1\/kv\/a\/\?recurse=true&index=7/);
   const ended = once(waiting.socket, 'close');
   apply({
@@ -31,28 +32,28 @@ test('editing the spec cancels the long poll and sends the new request at once',
     spec: aConfig({ consul: { address: server.address, key: 'b' } }).spec,
   });
   await ended;
-  assert.equal((await server.next()).url, '/v1/kv/b');
+  await until('the new request has arrived', () => server.asked.length >= 3);
+  assert.equal(server.asked[2]?.url, '/v1/kv/b');
 });
 
 test('a failing server is polled at most once a second, and the status gives the reason', async (t) => {
   const server = await aSource(t);
   server.answers((_, response) => response.writeHead(500).end());
-  const { apply, statuses } = aProgram(t);
+  const { apply, statuses } = aProgramWithoutTimeouts(t);
+  // The second counts from the start of a poll. The first request may arrive much later.
+  const firstPollAt = performance.now();
   apply(aConfig({ http: { address: server.address, file: 'a' } }));
-  const times: number[] = [];
-  for (let asked = 0; asked < 2; asked++) {
-    await server.next();
-    times.push(performance.now());
-  }
-  const [first = 0, second = 0] = times;
-  assert.ok(second - first >= 990, times.join(' '));
+  await server.next();
+  await server.next();
+  const elapsedMs = performance.now() - firstPollAt;
+  assert.ok(elapsedMs >= 990, `after ${elapsedMs} ms`);
   const [condition] = statuses[0]?.conditions ?? [];
   assert.equal(condition?.status, 'False');
   assert.equal(condition?.reason, 'Unreachable');
 });
 
 test('the status reports an invalid address, such as a port out of range', async (t) => {
-  const { apply, statuses } = aProgram(t);
+  const { apply, statuses } = aProgramWithoutTimeouts(t);
   apply(aConfig({ http: { address: 'http://config.example.com:99999/a', file: 'a' } }));
   await until('the status is written', () => statuses.length > 0);
   assert.equal(statuses[0]?.conditions?.[0]?.reason, 'AddressRefused');
@@ -60,21 +61,25 @@ test('the status reports an invalid address, such as a port out of range', async
 
 test('Retry-After is honored even if a change notification arrives', async (t) => {
   const server = await aSource(t);
-  server.answers((_, response) => response.writeHead(429, { 'retry-after': '4' }).end());
-  const { apply, pollNow } = aProgram(t);
+  const answeredAt: number[] = [];
+  server.answers((_, response) => {
+    answeredAt.push(performance.now());
+    response.writeHead(429, { 'retry-after': '4' }).end();
+  });
+  const { apply, pollNow } = aProgramWithoutTimeouts(t);
   apply(aConfig({ http: { address: server.address, file: 'a' } }));
   await server.next();
-  const first = performance.now();
   const hinting = setInterval(() => pollNow('shop/app'), 100);
   t.after(() => clearInterval(hinting));
   await server.next();
-  assert.ok(performance.now() - first >= 3_900);
+  const [first = 0, second = 0] = answeredAt;
+  assert.ok(second - first >= 3_900);
 });
 
 test('an ExternalConfig that is being deleted does not create its ConfigMap', async (t) => {
   const server = await aSource(t);
   server.answers((_, response) => response.end('limit: 5'));
-  const { apply, shop } = aProgram(t);
+  const { apply, shop } = aProgramWithoutTimeouts(t);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
   apply({ ...config, metadata: { ...config.metadata, deletionTimestamp: '2026-12-22T12:00:00Z' } });
   apply({
@@ -94,7 +99,7 @@ test('long polls leave workers free: the 101st ExternalConfig is copied and reac
     if (!request.url?.includes('index'))
       response.writeHead(200, { 'x-consul-index': '7' }).end(`[{"Key":"a","Value":"${value}"}]`);
   });
-  const { apply, shop, pollNow } = aProgram(t);
+  const { apply, shop, pollNow } = aProgramWithoutTimeouts(t);
   const applyNamed = (name: string) => {
     const config = aConfig(
       { consul: { address: server.address, key: name } },

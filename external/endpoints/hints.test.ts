@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
-import { machineClock } from '../../lib/process/process.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import { inBatches, serveHints } from './hints.ts';
 import { aConfig, aShop } from '../testing/a-shop.ts';
 
@@ -146,7 +146,7 @@ async function aHintServer(
     kube: { get: (path) => ((reads += 1), shop.kube.get(path)) },
     configs: (key) => (key === 'shop/app' ? config : undefined),
     onHint: (key) => hints.push(key),
-    clock: machineClock,
+    clock: turnedClock(),
   });
   t.after(server.close);
   return { port: server.port, hints, reads: () => reads };

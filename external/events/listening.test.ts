@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { until } from '../../test/support/until.ts';
 import { createMessageFilter } from './listening.ts';
-import { aProgram } from '../testing/a-program.ts';
+import { aProgramWithoutTimeouts } from '../testing/a-program.ts';
 import { aConfig, aSource } from '../testing/a-shop.ts';
 
 /** An S3 upload notification, as SNS delivers it to the queue. */
@@ -41,7 +41,7 @@ test('a matching message triggers a poll at once, and every message is deleted',
       response.end(JSON.stringify({ Messages: [{ Body, ReceiptHandle: 'r' }] }));
     });
   });
-  const { apply, shop } = aProgram(t);
+  const { apply, shop } = aProgramWithoutTimeouts(t);
   const data = {
     accessKeyId: Buffer.from('AKID').toString('base64'),
     secretAccessKey: Buffer.from('s3cret').toString('base64'),
@@ -70,7 +70,7 @@ test('a matching message triggers a poll at once, and every message is deleted',
 test('an unreachable broker is logged once, and polling continues', async (t) => {
   const source = await aSource(t);
   source.answers((_, response) => response.end('limit: 5'));
-  const { apply, warnings, statuses } = aProgram(t);
+  const { apply, warnings, statuses } = aProgramWithoutTimeouts(t);
   const refreshOn = [
     { kafka: { address: 'tcp://127.0.0.1:1', topic: 'config' } },
     { rabbitmq: { address: 'tcp://127.0.0.1:1', exchange: 'config' } },
@@ -87,7 +87,7 @@ test('an unreachable broker is logged once, and polling continues', async (t) =>
 });
 
 test('an invalid queue address is logged, and the program keeps running', async (t) => {
-  const { apply, warnings } = aProgram(t);
+  const { apply, warnings } = aProgramWithoutTimeouts(t);
   const sqs = {
     queue: 'https://sqs.example.com:99999/1/shop',
     region: 'eu-central-1',

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { holdClock } from '../../test/support/held-clock.ts';
 import { toDestination, createLocate } from '../client/locate.ts';
 import { readServer } from '../client/read-server.ts';
 import { aConfig, aPoller, aShop, noRoles } from '../testing/a-shop.ts';
@@ -39,6 +40,8 @@ const stat = (mzxid: number, children: number) =>
 
 /** A fake ZooKeeper with these nodes, by path. `test/third-party/partners` uses a real server. */
 async function aZooKeeper(t: TestContext, nodes: Readonly<Record<string, ZNode>>) {
+  // No read or watch is meant to time out.
+  holdClock(t);
   const sockets: Socket[] = [];
   const readPaths: string[] = [];
   const answer = (socket: Socket, message: Buffer) => {

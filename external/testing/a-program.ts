@@ -5,14 +5,14 @@ import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
 import { MAX_CONCURRENT_POLLS, createPoller } from '../copy/copying.ts';
 import { createBrokerListeners } from '../events/listening.ts';
-import { aShop, noRoles } from './a-shop.ts';
+import { aShop, CLOCK_WITHOUT_TIMEOUTS, noRoles } from './a-shop.ts';
 
 /**
  * Runs the poller and the broker listeners against an in-memory API server, with loopback addresses
  * allowed. `apply` creates or updates an ExternalConfig. `statuses` and `warnings` record each
  * status write and each logged warning.
  */
-export function aProgram(t: TestContext, assumeRole = noRoles) {
+export function aProgram(t: TestContext, assumeRole = noRoles, clock = machineClock) {
   const applied = new Map<string, ExternalConfig>();
   const statuses: NonNullable<ExternalConfig['status']>[] = [];
   const patch = async (_path: string, body: object) => {
@@ -24,7 +24,7 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
   const shop = aShop();
   const dependencies = {
     kube: { ...shop.kube, patch },
-    ask: createAsk(machineClock, () => true, MAX_CONCURRENT_POLLS),
+    ask: createAsk(clock, () => true, MAX_CONCURRENT_POLLS),
     locate: async (url: URL) => ({
       origin: originOf(url),
       headers: { host: url.host },
@@ -63,4 +63,9 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
     pollNow: poller.pollNow,
     configs: (key: string) => applied.get(key),
   };
+}
+
+/** `aProgram` for tests with fake servers, in which no request is meant to time out. */
+export function aProgramWithoutTimeouts(t: TestContext) {
+  return aProgram(t, noRoles, CLOCK_WITHOUT_TIMEOUTS);
 }

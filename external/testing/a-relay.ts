@@ -1,7 +1,7 @@
 import type { TestContext } from 'node:test';
 import { signWebhook } from '../../lib/http/auth-headers.ts';
-import { machineClock } from '../../lib/process/process.ts';
 import { parseBrokers, serveRelay } from '../endpoints/relay.ts';
+import { CLOCK_WITHOUT_TIMEOUTS } from './a-shop.ts';
 
 const KEY = 'a key of this test';
 
@@ -19,12 +19,11 @@ export async function aRelay(
   const values: typeof secret = { key: KEY, ...secret };
   const readKeys = async (_receiver: string, keys: readonly string[]) =>
     keys.map((key) => values[key] ?? '');
-  // No timer fires: on a busy machine, loading a broker's library can take longer than the relay waits.
-  const clock = { ...machineClock, after: () => () => {} };
   const { port, close } = await serveRelay({
     port: 0,
     brokers,
-    clock,
+    // On a busy machine, loading a broker's library can take longer than the relay waits.
+    clock: CLOCK_WITHOUT_TIMEOUTS,
     readKeys,
     mayAsk: () => true,
   });

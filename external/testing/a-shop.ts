@@ -6,7 +6,7 @@ import { ExternalConfig } from '../../crds/external-config.ts';
 import { createAsk } from '../../lib/http/ask.ts';
 import { aServer } from '../../lib/gates/testing/a-bake.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { machineClock } from '../../lib/process/process.ts';
+import { type Clock, machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
 import { type PollDependencies, poll, type LastPoll } from '../copy/poll.ts';
 
@@ -86,6 +86,9 @@ const locateUnchecked: PollDependencies['locate'] = async (url) => ({
   mayAsk: () => true,
 });
 
+/** No timer of this clock fires, so no request times out on a busy machine. */
+export const CLOCK_WITHOUT_TIMEOUTS: Clock = { ...machineClock, after: () => () => {} };
+
 export const noRoles: PollDependencies['assumeRole'] = () =>
   Promise.reject(new Error('not asked for'));
 
@@ -96,7 +99,7 @@ export const noRoles: PollDependencies['assumeRole'] = () =>
 export function aPoller(
   kube: PollDependencies['kube'],
   locate = locateUnchecked,
-  clock = machineClock,
+  clock = CLOCK_WITHOUT_TIMEOUTS,
   assumeRole = noRoles,
 ) {
   const ask = createAsk(clock, () => true);
