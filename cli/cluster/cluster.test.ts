@@ -98,7 +98,10 @@ test('a lasting outage is reported at the timeout', async () => {
   await assert.rejects(poll(aReader(outage), 200, 1), outage);
 });
 
-test('polling returns null if the condition is still false at the timeout, even after an outage', async () => {
+test('polling returns null if the condition is still false at the timeout, even after an outage', async (t) => {
+  // Each reading of the clock takes 50 ms, so the timeout comes at the fourth attempt.
+  let now = 0;
+  t.mock.method(performance, 'now', () => (now += 50));
   assert.equal(await poll(aReader(outage, null), 200, 1), null);
 });
 

@@ -2,11 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
 import { test, type TestContext } from 'node:test';
+import timers from 'node:timers/promises';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { until } from '../../test/support/until.ts';
 import { aPolicy, aReload, CANDIDATE, rolling, STABLE, pausedByUser } from '../testing/objects.ts';
 import type { Outcome } from '../terminal/outcome.ts';
+import { POLL_INTERVAL_MS } from './live.ts';
 import type { OfferedAction } from './offered-actions.ts';
 import { type PageUpdate, createDashboard } from './dashboard.ts';
 import { aLog, aPod, type Api, apiWith } from './testing/api.ts';
@@ -91,16 +94,45 @@ test('the page receives the revision of each pod', async (t) => {
   assert.fail('the stream has ended');
 });
 
-test('the page receives 3,000 pods without a pause between log reads', {
-  timeout: 30_000,
-}, async (t) => {
-  for await (const { policies } of streamUpdates(await startDashboard(t, aBakingShop(3000)))) {
+test('the page receives 3,000 pods without a pause between log reads', async (t) => {
+  const api = aBakingShop(3000);
+  const logsRead = new Set<string>();
+  const { watch } = api.kube;
+  t.mock.method(api.kube, 'watch', (...call: Parameters<typeof watch>) => {
+    if (call[0].endsWith('/log')) logsRead.add(call[0]);
+    return watch(...call);
+  });
+  const logsReadAtPauses: number[] = [];
+  onPause(t, () => logsReadAtPauses.push(logsRead.size));
+  for await (const { policies } of streamUpdates(await startDashboard(t, api))) {
     const pods = policies.find(({ name }) => name === 'web')?.pods ?? '';
-    if (typeof pods !== 'string' && pods.filter(({ revision }) => revision !== '').length === 3000)
-      return;
+    if (
+      typeof pods !== 'string' &&
+      pods.filter(({ revision }) => revision !== '').length === 3000
+    ) {
+      await until('the dashboard pauses at the end', () => logsReadAtPauses.includes(3000));
+      return assert.deepEqual(
+        logsReadAtPauses.filter((count) => count > 0 && count < 3000),
+        [],
+      );
+    }
   }
   assert.fail('the stream has ended');
 });
+
+/** Calls `listener` whenever the dashboard begins its pause between two reads of logs. */
+function onPause(t: TestContext, listener: () => void): void {
+  const sleep = timers.setTimeout;
+  const spy = t.mock.method(timers, 'setTimeout', (...call: Parameters<typeof sleep>) => {
+    if (call[0] === POLL_INTERVAL_MS) listener();
+    return sleep(...call);
+  });
+  syncBuiltinESMExports();
+  t.after(() => {
+    spy.mock.restore();
+    syncBuiltinESMExports();
+  });
+}
 
 test('a change in the cluster is pushed to the page', async (t) => {
   const api = shop();

@@ -46,7 +46,7 @@ export type Live = {
 };
 
 /** The interval between reads of logs while a page is open. */
-const POLL_INTERVAL_MS = 1000;
+export const POLL_INTERVAL_MS = 1000;
 
 /** The page shows failures from `health()`, so nothing is logged to the terminal. */
 const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };

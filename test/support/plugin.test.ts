@@ -19,15 +19,16 @@ contexts: [{ name: nobody, context: { cluster: nobody, user: nobody } }]
 current-context: nobody
 `,
 );
-const WAIT_TEN_SECONDS = ['wait', 'web', '--timeout=10s', `--kubeconfig=${kubeconfig}`];
+/** Ends by itself only if the kill is missing, and then before the default `maxMs` would hide that. */
+const WAIT = ['wait', 'web', '--timeout=60s', `--kubeconfig=${kubeconfig}`];
 
 test('an aborted command is killed', async () => {
   const controller = new AbortController();
-  const ended = plugin(WAIT_TEN_SECONDS, { givenUp: controller.signal });
+  const ended = plugin(WAIT, { givenUp: controller.signal });
   controller.abort();
   assert.equal((await ended).status, null);
 });
 
 test('a command that does not end in time is killed', async () => {
-  assert.equal((await plugin(WAIT_TEN_SECONDS, { maxMs: 1_000 })).status, null);
+  assert.equal((await plugin(WAIT, { maxMs: 1_000 })).status, null);
 });
