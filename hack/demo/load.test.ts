@@ -1,6 +1,6 @@
 /**
  * Tests the demo's load generator, at 100 requests a second. The app responds with its version and
- * the name of its pod. `until` waits up to 20 s for a result other than null.
+ * the name of its pod.
  */
 
 import assert from 'node:assert/strict';
@@ -8,8 +8,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { until } from '../../test/support/until.ts';
 import { startLoad } from './load.ts';
-import { until } from './kubectl.ts';
+
+const NO_TIMEOUT = 0;
 
 test('every request has a connection of its own, and what is not answered 200 is a failed one', async () => {
   let connections = 0;
@@ -26,10 +28,11 @@ test('every request has a connection of its own, and what is not answered 200 is
     `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
     100,
     end.signal,
+    NO_TIMEOUT,
   );
-  assert.ok(await until(() => load.failed() >= 3 || null, 20));
+  await until('three requests have failed', () => load.failed() >= 3);
   end.abort();
-  assert.ok(await until(() => answered === load.requests() || null, 20));
+  await until('all requests are answered', () => answered === load.requests());
   server.close();
   assert.equal(connections, answered);
   assert.ok(load.requests() >= 6);

@@ -11,7 +11,12 @@ const TIMEOUT_MS = 2000;
 const MAX_DURATION_MS = 15 * 60_000;
 
 /** Sends requests until the signal aborts. Each response has the version and the pod's name, such as `v2 web-abc`. */
-export function startLoad(url: string, perSecond: number, signal: AbortSignal) {
+export function startLoad(
+  url: string,
+  perSecond: number,
+  signal: AbortSignal,
+  timeoutMs = TIMEOUT_MS,
+) {
   const podsByVersion = new Map<string, Set<string>>();
   const failures: string[] = [];
   let requests = 0;
@@ -24,7 +29,9 @@ export function startLoad(url: string, perSecond: number, signal: AbortSignal) {
     AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]),
     () => {
       requests += 1;
-      fetchOnce(url).then(recordResponse, (error: Error) => failures.push(error.message));
+      fetchOnce(url, timeoutMs).then(recordResponse, (error: Error) =>
+        failures.push(error.message),
+      );
     },
   );
   return {
@@ -38,8 +45,8 @@ export function startLoad(url: string, perSecond: number, signal: AbortSignal) {
 }
 
 /** Sends a GET on a new connection, and returns the body. Rejects unless the status is 200. */
-export async function fetchOnce(url: string): Promise<string> {
-  const { status, body } = await sendOnce(url, TIMEOUT_MS);
+export async function fetchOnce(url: string, timeoutMs = TIMEOUT_MS): Promise<string> {
+  const { status, body } = await sendOnce(url, timeoutMs);
   if (status !== 200) throw new Error(`status ${status}`);
   return body;
 }
