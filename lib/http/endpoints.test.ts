@@ -13,6 +13,7 @@ import {
 } from './endpoints.ts';
 import { type Clock, machineClock } from '../process/process.ts';
 import type { Limits } from './listener.ts';
+import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 
 /** More than the socket buffers hold. */
@@ -34,7 +35,7 @@ for (const [what, path, endpoints, limits] of [
     const { getStatus, openConnections } = await startServer(
       t,
       endpoints,
-      { ...limits, timeoutMs: 3_600_000 },
+      { ...limits, timeoutMs: NO_TIMEOUT_MS },
       machineClock,
     );
     for (let i = 10; i < 20; i++) await openConnections(`127.0.0.${i}`, 40);

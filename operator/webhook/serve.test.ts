@@ -15,15 +15,18 @@ import { testCa } from '../../sidecar/testing/certificate.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { type Clock, machineClock } from '../../lib/process/process.ts';
 import { until } from '../link/testing/a-link.ts';
+import { NO_TIMEOUT_MS } from '../../lib/process/testing/no-timeout.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 import { createBodyReader, type Body, serveWebhook } from './serve.ts';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
 
+/** Not `localhost`: it may have two addresses, and Node changes to the second if a connection takes 250 ms. */
+const HOST = '127.0.0.1';
 const authority = await makeAuthority(Date.now());
 const [firstCertificate, secondCertificate] = [
-  await issue(authority, ['localhost'], Date.now()),
-  await issue(authority, ['localhost'], Date.now()),
+  await issue(authority, [HOST], Date.now()),
+  await issue(authority, [HOST], Date.now()),
 ];
 
 test('reviews are answered over one persistent TLS connection', async () => {
@@ -158,7 +161,7 @@ test('hundreds of idle or stalled connections do not block reviews', async () =>
       'POST /inject HTTP/1.1\r\nhost: a\r\ncontent-length: 4000000\r\n\r\n{',
     ])
       for (let i = 0; i < 100; i++) {
-        const to = { port, host: '127.0.0.1', localAddress };
+        const to = { port, host: HOST, localAddress };
         const socket = payload.startsWith('POST')
           ? connect({ ...to, rejectUnauthorized: false })
           : connectTcp(to);
@@ -177,7 +180,7 @@ test('one address keeps up to 100 connections alive, and further ones are closed
   after(() => agent.destroy());
   const answers = await Promise.all(
     Array.from({ length: 110 }, async () => {
-      const outgoing = request({ host: 'localhost', port, path: '/inject', method: 'POST', agent });
+      const outgoing = request({ host: HOST, port, path: '/inject', method: 'POST', agent });
       outgoing.end(aReview());
       const [response] = await once(outgoing, 'response');
       response.resume();
@@ -193,7 +196,7 @@ test('with a client CA, a valid client certificate is required, also after the s
   const { port, webhook } = await aWebhook(turnedClock(), clients.ca);
   const ask = async (tlsOptions: object) => {
     const outgoing = request({
-      host: 'localhost',
+      host: HOST,
       port,
       path: '/inject',
       method: 'POST',
@@ -210,7 +213,7 @@ test('with a client CA, a valid client certificate is required, also after the s
     assert.equal(await ask(await clients.issue(['apiserver'])), 200);
     await assert.rejects(ask({}), /alert|reset|hang up/i);
     await assert.rejects(ask(await strangers.issue(['apiserver'])), /alert|reset|hang up/i);
-    const stranger = connect({ host: 'localhost', port, ca: authority.cert });
+    const stranger = connect({ host: HOST, port, ca: authority.cert });
     const [session] = await once(stranger, 'session');
     stranger.destroy();
     await assert.rejects(ask({ session }), /alert|reset|hang up/i);
@@ -254,6 +257,7 @@ async function aWebhook(
         : { status: 200, body: `${body.length} characters` },
     unready: () => state.unready,
     clock,
+    timeoutMs: NO_TIMEOUT_MS,
   });
   const { port } = webhook;
   const turn = (ms: number) => clock.turn?.(ms);
@@ -267,7 +271,7 @@ async function aWebhook(
   });
   const ask = async (body: string, { path = '/inject', method = 'POST' } = {}) => {
     const outgoing = request({
-      host: 'localhost',
+      host: HOST,
       port,
       path,
       method,
@@ -287,7 +291,7 @@ async function aWebhook(
     };
   };
   const dial = async () => {
-    const socket = connect({ host: 'localhost', port, ca: authority.cert });
+    const socket = connect({ host: HOST, port, ca: authority.cert });
     socket.on('error', () => {});
     await once(socket, 'secureConnect');
     return socket;

@@ -26,6 +26,8 @@ export type ServeOptions = {
   /** The reason why reviews cannot be answered yet, or null if they can. */
   readonly unready: () => string | null;
   readonly clock: Clock;
+  /** The time for a handshake, and for receiving a request. Node measures it without `clock`. */
+  readonly timeoutMs?: number;
 };
 
 export type WebhookServer = Awaited<ReturnType<typeof serveWebhook>>;
@@ -54,12 +56,9 @@ const WEBHOOK_LIMITS: Limits = {
 const MAX_KEPT_ALIVE = { total: 300, perAddress: 100 };
 /** The API server keeps an unused connection for 90 s. If we closed it sooner, a review could be lost. */
 const TIMEOUTS = {
-  headersTimeout: 5_000,
-  requestTimeout: 5_000,
   connectionsCheckingInterval: 1_000,
   keepAliveTimeout: 120_000,
 };
-const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: 5_000 } as const;
 /** This long after a pod begins to terminate, no node routes connections to it any more. */
 const LINGER_MS = 3_000;
 
@@ -74,14 +73,17 @@ export async function serveWebhook({
   answer,
   unready,
   clock,
+  timeoutMs = WEBHOOK_LIMITS.timeoutMs,
 }: ServeOptions) {
   const withBody = createBodyReader();
   let isShuttingDown = false;
   const tls = {
-    ...TLS,
+    minVersion: 'TLSv1.2' as const,
+    handshakeTimeout: timeoutMs,
     ...(clientCa !== null && { ca: clientCa, requestCert: true, rejectUnauthorized: false }),
   };
-  const server = createServer({ ...TIMEOUTS, ...tls, ...serving }, (request, response) => {
+  const timeouts = { ...TIMEOUTS, headersTimeout: timeoutMs, requestTimeout: timeoutMs };
+  const server = createServer({ ...timeouts, ...tls, ...serving }, (request, response) => {
     if (clientCa !== null && !(request.socket as TLSSocket).authorized)
       return void request.socket.destroy();
     respond(request).then(
@@ -96,7 +98,7 @@ export async function serveWebhook({
   const mayKeepAlive = createKeepAlive();
   const listener = await createListener({
     port,
-    limits: WEBHOOK_LIMITS,
+    limits: { ...WEBHOOK_LIMITS, timeoutMs },
     clock,
     enter: (socket) => server.emit('connection', socket),
   });

@@ -11,6 +11,7 @@ import { after, test } from 'node:test';
 import { until } from '../../../test/support/until.ts';
 import { createLeaderClient, type SlotQuestion } from './ask-slot.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
+import { NO_TIMEOUT_MS } from '../../../lib/process/testing/no-timeout.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { type Clock, machineClock } from '../../../lib/process/process.ts';
 import { createSlots, type Slots } from './slots.ts';
@@ -51,6 +52,7 @@ async function aReplica(revision: string | null, clock: Clock = machineClock) {
     namespaceOf: (uid) => uid,
     deferMs: () => 0,
     clock,
+    timeoutMs: NO_TIMEOUT_MS,
   });
   after(() => served.close());
   return { port: served.port, state };
@@ -61,10 +63,10 @@ function aClient(
   access: { ca: string; token: string } | null = { ca: authority.cert, token: 'ours' },
 ) {
   const { askSlot: ask } = createLeaderClient({
-    origin: `https://localhost:${port}`,
+    origin: `https://127.0.0.1:${port}`,
     servername: NAME,
     access: () => access,
-    timeoutMs: 5_000,
+    timeoutMs: NO_TIMEOUT_MS,
   });
   return async (question = QUESTION, isForRollout = false) => {
     const answer = await ask(question, isForRollout);
@@ -95,21 +97,19 @@ test('the webhook is told whether a controller must keep a pod', async () => {
     ]),
   );
   const access = () => ({ ca: authority.cert, token: 'ours' });
-  const { askHold } = createLeaderClient({
-    origin: `https://localhost:${port}`,
-    servername: NAME,
-    access,
-    timeoutMs: 300,
-  });
-  const mustKeep = (pod: string | null) =>
-    askHold({ policy: QUESTION.policy, pod, isHurried: true });
+  const mustKeep = (pod: string | null, timeoutMs = NO_TIMEOUT_MS) => {
+    const origin = `https://127.0.0.1:${port}`;
+    const { askHold } = createLeaderClient({ origin, servername: NAME, access, timeoutMs });
+    return askHold({ policy: QUESTION.policy, pod, isHurried: true });
+  };
   assert.deepEqual(
     [await mustKeep('web-a'), await mustKeep('web-b'), await mustKeep(null)],
     [false, true, false],
   );
-  assert.equal(await mustKeep('x'.repeat(254)), 'away');
+  // A hold question that gets no answer is repeated until its timeout.
+  assert.equal(await mustKeep('x'.repeat(254), 300), 'away');
   state.slots = null;
-  assert.equal(await mustKeep('web-b'), 'away');
+  assert.equal(await mustKeep('web-b', 300), 'away');
 });
 
 test('a request with a name longer than Kubernetes allows is rejected', async () => {
@@ -125,10 +125,10 @@ test('after a leader change, requests reach the new leader despite open connecti
   let leader = old;
   // Like a Service, this proxy keeps each connection on its original pod.
   const service = createServer((socket) => {
-    const pod = connect(leader.port, 'localhost');
+    const pod = connect(leader.port, '127.0.0.1');
     socket.pipe(pod).pipe(socket);
     for (const each of [socket, pod]) each.on('error', () => {});
-  }).listen(0, 'localhost');
+  }).listen(0, '127.0.0.1');
   after(() => service.close());
   await once(service, 'listening');
   const ask = aClient((service.address() as AddressInfo).port);

@@ -44,6 +44,8 @@ type SlotPortOptions = {
   /** How much longer the pods of a workload may wait for its policy. */
   readonly deferMs: (namespace: string, workload: string) => number;
   readonly clock: Clock;
+  /** The time for a handshake, and for receiving a request. Node measures it without `clock`. */
+  readonly timeoutMs?: number;
 };
 
 /** These limits apply to a connection until its first answer. The webhook's replicas then keep their connections open. */
@@ -66,8 +68,6 @@ const NAMESPACE_CACHE = { max: 10_000, ttlMs: 60_000 };
 /** The largest valid question has 18 KB. */
 const MAX_BYTES = 32 * 1024;
 const TIMEOUTS = {
-  headersTimeout: 2_000,
-  requestTimeout: 2_000,
   connectionsCheckingInterval: 1_000,
   keepAliveTimeout: 60_000,
 };
@@ -83,12 +83,14 @@ export async function serveSlots({
   namespaceOf,
   deferMs,
   clock,
+  timeoutMs = LIMITS.timeoutMs,
 }: SlotPortOptions) {
   const mayAsk = createBuckets(QUESTION_RATE, clock);
   const waiting = createLimiter(MAX_WAITING);
   const namespaceByPolicy = createExpiring<string>(NAMESPACE_CACHE.max, clock.now);
-  const tls = { minVersion: 'TLSv1.2', handshakeTimeout: 2_000 } as const;
-  const server = createServer(TIMEOUTS, (request, response) => {
+  const tls = { minVersion: 'TLSv1.2', handshakeTimeout: timeoutMs } as const;
+  const timeouts = { ...TIMEOUTS, headersTimeout: timeoutMs, requestTimeout: timeoutMs };
+  const server = createServer(timeouts, (request, response) => {
     answer(request).then(
       (reply) => respond(request, response, reply),
       // The client closed the connection in the middle of the body.
@@ -112,7 +114,7 @@ export async function serveSlots({
   server.emit('listening');
   const listener = await createListener({
     port,
-    limits: LIMITS,
+    limits: { ...LIMITS, timeoutMs },
     clock,
     enter: (socket) => tlsServer.emit('connection', socket),
   });
