@@ -4,6 +4,7 @@ import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
+import { NO_TIMEOUT_MS } from '../../../lib/process/testing/no-timeout.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { VERSION } from '../../../lib/process/process.ts';
 import { idsOf, type Span } from './spans.ts';
@@ -125,9 +126,10 @@ async function start(t: TestContext, env: NodeJS.ProcessEnv = {}) {
   const server = createServer((request, response) => {
     void text(request).then((body) => {
       requests.push({ headers: request.headers, body });
-      // With this Retry-After, the library gives up at once.
+      // This Retry-After is longer than the timeout, so the library gives up at once.
+      const retryAfter = String((2 * NO_TIMEOUT_MS) / 1_000);
       response
-        .writeHead(statuses.shift() ?? 200, { 'retry-after': '60', connection: 'close' })
+        .writeHead(statuses.shift() ?? 200, { 'retry-after': retryAfter, connection: 'close' })
         .end('{}');
       server.emit('answered');
     });
@@ -150,6 +152,7 @@ async function start(t: TestContext, env: NodeJS.ProcessEnv = {}) {
     new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/traces`),
     clock,
     log,
+    { timeoutMs: NO_TIMEOUT_MS, lastTimeoutMs: NO_TIMEOUT_MS },
   );
   return { traces, clock, requests, server, statuses, warnings };
 }

@@ -42,9 +42,14 @@ const BATCH_SIZE = 512;
  * Sends spans in batches, in the background. While the collector is away, the newest MAX_BUFFERED_SPANS spans are kept.
  * OpenTelemetry's BatchSpanProcessor is not used, because it drops every batch that fails.
  */
-export async function createTraces(url: URL, clock: Clock, log: Log): Promise<Traces> {
+export async function createTraces(
+  url: URL,
+  clock: Clock,
+  log: Log,
+  { timeoutMs = TIMEOUT_MS, lastTimeoutMs = LAST_TIMEOUT_MS } = {},
+): Promise<Traces> {
   const { createSend } = await import('./otlp.ts');
-  const [send, sendLast] = [createSend(url, TIMEOUT_MS), createSend(url, LAST_TIMEOUT_MS)];
+  const [send, sendLast] = [createSend(url, timeoutMs), createSend(url, lastTimeoutMs)];
   let buffered: readonly Span[] = [];
   let sending: Promise<void> | null = null;
   let lastLoggedError: string | undefined;
