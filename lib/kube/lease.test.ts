@@ -4,9 +4,9 @@
  */
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { type TestContext, test } from 'node:test';
+import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
 import type { CallOptions, Kube } from './client.ts';
 import {
   elect,
@@ -23,12 +23,19 @@ import {
 /** Enough turns of the event loop for the candidate to finish its calls to the fake server. */
 const TURNS_TO_SETTLE = 20;
 
-test('a leader whose renewal hangs steps down at its deadline, without waiting for the call', {
-  timeout: 10_000,
-}, async (t) => {
-  const { leading, election } = startCandidate(t, { hang: true, renewDeadlineMs: 50 });
+async function settle(): Promise<void> {
+  for (let i = 0; i < TURNS_TO_SETTLE; i++) await setImmediate();
+}
+
+test('a leader whose renewal hangs steps down at its deadline, without waiting for the call', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  t.mock.method(performance, 'now', () => Date.now());
+  const { leading, election, writes } = startCandidate(t, { hang: true, renewDeadlineMs: 50 });
   const signal = await leading;
-  if (!signal.aborted) await once(signal, 'abort');
+  t.mock.timers.tick(49);
+  await settle();
+  assert.deepEqual([writes.length, signal.aborted], [1, false]);
+  t.mock.timers.tick(1);
   assert.match(String(signal.reason), /could not be renewed for 50 ms/);
   assert.equal(election.isLeading(), false);
 });
@@ -36,7 +43,7 @@ test('a leader whose renewal hangs steps down at its deadline, without waiting f
 test('a process that was suspended past its deadline stops leading before any timer fires', () => {
   const heldFor = (ms: number) =>
     createLeadership({ metadata: { name: 'l' } }, performance.now() + ms);
-  assert.deepEqual([isHeld(heldFor(10_000)), isHeld(heldFor(-1))], [true, false]);
+  assert.deepEqual([isHeld(heldFor(NO_TIMEOUT_MS)), isHeld(heldFor(-1))], [true, false]);
 });
 
 test('the Lease is released when the work has ended, not before', async (t) => {
@@ -45,7 +52,7 @@ test('the Lease is released when the work has ended, not before', async (t) => {
   const signal = await leading;
   stop();
   assert.equal(signal.aborted, true);
-  for (let i = 0; i < TURNS_TO_SETTLE; i++) await setImmediate();
+  await settle();
   assert.deepEqual(
     writes.map(({ spec }) => spec?.holderIdentity),
     [],
@@ -58,17 +65,15 @@ test('the Lease is released when the work has ended, not before', async (t) => {
   );
 });
 
-test('a held Lease is taken immediately only if its holder is known to have ended', {
-  timeout: 10_000,
-}, async (t) => {
+test('a held Lease is taken immediately only if its holder is known to have ended', async (t) => {
   const ended = new Set<string>();
-  const { leading, election, writes } = startCandidate(t, {
+  const { election, writes } = startCandidate(t, {
     heldBy: 'other',
     hasEnded: (identity) => ended.has(identity),
   });
   const pollOnce = async () => {
     election.poll();
-    for (let i = 0; i < TURNS_TO_SETTLE; i++) await setImmediate();
+    await settle();
   };
   await pollOnce();
   ended.add('another');
@@ -76,7 +81,7 @@ test('a held Lease is taken immediately only if its holder is known to have ende
   assert.deepEqual([election.holder(), writes], ['other', []]);
   ended.add('other');
   await pollOnce();
-  await leading;
+  assert.equal(election.isLeading(), true);
   assert.deepEqual(
     [writes[0]?.spec?.holderIdentity, writes[0]?.spec?.leaseTransitions],
     [election.identity, 8],
@@ -91,7 +96,7 @@ function startCandidate(
   t: TestContext,
   {
     hang = false,
-    renewDeadlineMs = 60_000,
+    renewDeadlineMs = NO_TIMEOUT_MS,
     work = Promise.resolve() as Promise<void>,
     ...given
   }: CandidateOptions,
@@ -122,7 +127,7 @@ function startCandidate(
     namespace: 'n',
     name: 'l',
     identity: 'me',
-    durations: { leaseMs: 120_000, renewDeadlineMs, retryMs: hang ? 1 : 60_000 },
+    durations: { leaseMs: 2 * NO_TIMEOUT_MS, renewDeadlineMs, retryMs: hang ? 1 : NO_TIMEOUT_MS },
     onLead: (_: number, signal: AbortSignal) => leading.resolve(signal),
     onLost: () => work,
     signal: controller.signal,

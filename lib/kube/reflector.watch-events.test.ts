@@ -84,10 +84,13 @@ test('lines are reassembled from any chunk boundaries, even inside a character',
 
 test('reading a long buffered list yields to the event loop', async () => {
   let turns = 0;
-  const count = setInterval(() => (turns += 1), 0);
+  let nextTurn = setImmediate(function count() {
+    turns += 1;
+    nextTurn = setImmediate(count);
+  });
   const chunk = Buffer.from(`${'x'.repeat(1_000)}\n`.repeat(100));
   await readLines(Array.from({ length: 200 }, () => chunk));
-  clearInterval(count);
+  clearImmediate(nextTurn);
   assert.ok(turns > 5, `${turns} turns`);
 });
 

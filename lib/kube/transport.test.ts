@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
 import { type Credential, createTransport } from './transport.ts';
 
 test('a rejected token is reread, and the new token reuses the connections', async (t) => {
@@ -15,8 +16,9 @@ test('a rejected token is reread, and the new token reuses the connections', asy
   assert.ok(seen().connections <= connections + 1, `${seen().connections} connections`);
 });
 
+// undici closes an idle connection after ten minutes anyway, so the test must give up earlier.
 test('changed certificates open new connections and close the old ones', {
-  timeout: 10_000,
+  timeout: 300_000,
 }, async (t) => {
   const { ask, seen } = await start(t, [token('old'), { ...token('new'), tls: { ca: 'another' } }]);
   assert.equal(await ask(), 401);
@@ -63,7 +65,7 @@ async function start(t: TestContext, credentials: (Credential | Error)[]) {
     response.writeHead(headers.authorization === 'new' ? 200 : 401).end('{}');
   });
   // So that only the client closes.
-  server.keepAliveTimeout = 60_000;
+  server.keepAliveTimeout = NO_TIMEOUT_MS;
   server.on('connection', () => (connections += 1));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const read = async () => {
