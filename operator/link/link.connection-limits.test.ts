@@ -21,6 +21,9 @@ const HIGH_LIMITS = {
   timeoutMs: 5_000,
 };
 
+/** At one connection a second, this time admits two queued connections and not three. */
+const TWO_TURNS_MS = 2_500;
+
 test('pending handshakes are limited in number and duration, and their queue is bounded', async () => {
   const { link, clock, counted, join } = await leading({
     limits: { ...HIGH_LIMITS, maxHandshakes: 1, maxWaiting: 1 },
@@ -61,7 +64,10 @@ test('addresses take turns, and each address has a bounded queue', async () => {
   await until(() => counted.length === 2);
   assert.deepEqual(counted, ['refused busy', 'refused busy']);
   const joined = join('1');
-  await advanceUntil(clock, () => link.report('1') !== undefined);
+  // Connections are accepted in order. When a later one is rejected, the sidecar's is in the queue.
+  await connectIdle(link.port, '127.0.0.2').then(cut);
+  clock.turn(TWO_TURNS_MS);
+  await until(() => link.report('1') !== undefined);
   await joined;
   assert.equal(greedy.filter(({ closed }) => !closed).length, 6);
   for (const socket of greedy) socket.destroy();
@@ -120,29 +126,24 @@ test('a client that disconnects while queued does not block others', async () =>
   await join('1');
   const gone = await connectIdle(link.port, '127.0.0.2');
   const joined = join('2');
+  // A third connection is rejected, so both are in the queue.
+  await connectIdle(link.port).then(cut);
   gone.destroy();
   await once(gone, 'close');
-  await advanceUntil(clock, () => link.report('2') !== undefined);
+  clock.turn(TWO_TURNS_MS);
+  await until(() => link.report('2') !== undefined);
   await joined;
   await link.close();
 });
 
+// The link's clock stands still. Node ends a TLS handshake after 120 s, so the test must give up earlier.
 test('an abandoned connection is closed without waiting for the handshake timeout', {
-  timeout: 10_000,
+  timeout: 110_000,
 }, async (t) => {
   const { link, url } = await leading();
   t.after(link.close);
   await cut(connect(Number(new URL(url).port), '127.0.0.1').end());
 });
-
-/** Moves the clock in small steps, so that the rate limit admits queued connections. */
-function advanceUntil(clock: { readonly turn: (ms: number) => void }, isDone: () => boolean) {
-  return until(() => {
-    if (isDone()) return true;
-    clock.turn(100);
-    return false;
-  });
-}
 
 /** Opens a connection that sends nothing. */
 async function connectIdle(port: number, localAddress?: string): Promise<Socket> {

@@ -26,6 +26,7 @@ import { type LinkOptions, createLink } from '../link.ts';
 import type { Assignment } from '../roster.ts';
 import { GOODBYE_MS } from '../pod-stream.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
+import { until as pollUntil } from '../../../test/support/until.ts';
 
 /**
  * Starts a link that knows the pods with the uids `1` and `2`, and accepts `tokenOf(uid)` from
@@ -213,12 +214,9 @@ function fileOf(key: string, bytes: Buffer): FileEntry {
   return { source: 'configmaps/web', key, sha256, bytes: bytes.length, mode: 0o644 };
 }
 
-/** Polls until the condition holds. Throws after 10 s. */
-export async function until(condition: () => boolean): Promise<void> {
-  for (const end = Date.now() + 10_000; !condition(); ) {
-    if (Date.now() > end) throw new Error(`never became so: ${condition.toString()}`);
-    await new Promise((resolve) => setTimeout(resolve, 1));
-  }
+/** Polls until the condition holds. If it never does, the error quotes the condition's code. */
+export function until(condition: () => boolean): Promise<void> {
+  return pollUntil(condition.toString(), condition);
 }
 
 /** A link whose operator is the leader, in epoch 3. */
