@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
 import { faultsBySchema, validateInChildProcess, buildSchemaInput } from './schema-faults.ts';
 
 const schema = {
@@ -120,8 +121,8 @@ const judge = (text: string, schema: Readonly<Record<string, unknown>>, maxMs?: 
   );
 
 test('validation in a child process returns the verdict of the schema', async () => {
-  assert.deepEqual(await judge('1', { type: 'number' }, 60_000), { kind: 'good' });
-  assert.deepEqual(await judge('"one"', { type: 'number' }, 60_000), {
+  assert.deepEqual(await judge('1', { type: 'number' }, NO_TIMEOUT_MS), { kind: 'good' });
+  assert.deepEqual(await judge('"one"', { type: 'number' }, NO_TIMEOUT_MS), {
     kind: 'bad',
     message: 'ConfigMap web, key a.json: /: Instance type "string" is invalid. Expected "number"',
   });
@@ -150,8 +151,14 @@ for (const [what, text, schema] of [
     );
   });
 
-test('the child process is killed if it uses too much memory outside its heap', async () => {
-  // This pattern is valid, but takes about 500 MB to compile.
-  const judged = await judge(JSON.stringify('\\p{L}'.repeat(40_000)), { format: 'regex' }, 300_000);
+// The test gives up before the child's timeout, so only the memory limit can make it pass.
+test('the child process is killed if it uses too much memory outside its heap', {
+  timeout: 240_000,
+}, async () => {
+  // This pattern takes about 500 MB to parse. It is invalid at its end, so V8 does not cache it.
+  const text = JSON.stringify(`${'\\p{L}'.repeat(40_000)}(`);
+  // The child parses it again and again, so it cannot finish between two checks of its memory.
+  const allOf = Array.from({ length: 10_000 }, () => ({ format: 'regex' }));
+  const judged = await judge(text, { allOf }, 300_000);
   assert.equal(judged.kind, 'too slow');
 });
