@@ -80,13 +80,17 @@ async function measure(rounds: number, given: Given) {
   });
   const bake = aBake({ gates: { errors }, measure: { canary, control, ...given.secondTry } });
   const spec = { ...(bake.policy.spec.gates.errors ?? assert.fail()), name: 'errors' };
-  const baselines = createBaselines(spec, {
-    kube,
-    podOf,
-    ask: createAsk(turnedClock(), () => true),
-    inTurn: (work) => work(),
-    countersOf: () => given.profile,
-  });
+  const baselines = createBaselines(
+    spec,
+    {
+      kube,
+      podOf,
+      ask: createAsk(turnedClock(), () => true),
+      inTurn: (work) => work(),
+      countersOf: () => given.profile,
+    },
+    turnedClock().now,
+  );
   const { signal } = new AbortController();
   await baselines.take(bake.policy, given.before ?? [], signal);
   const run = async (measure: typeof bake.measure) => {

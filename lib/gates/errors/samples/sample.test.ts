@@ -236,8 +236,9 @@ test("the app's own counter is the sum of the series that have its labels", () =
   );
 });
 
-test('adversarial logs and metrics are counted quickly', () => {
-  const before = process.cpuUsage();
+test('adversarial logs and metrics are counted about as quickly as short plain lines', () => {
+  const plainLine = 'plain text '.repeat(12).slice(0, 128);
+  let [plainMicros, adversarialMicros] = [0, 0];
   for (const piece of [
     'a',
     '"',
@@ -253,11 +254,29 @@ test('adversarial logs and metrics are counted quickly', () => {
     '} ',
   ]) {
     const line = piece.repeat(4096 / piece.length);
-    sampleLog([...Array.from({ length: 64 }, () => line), line.repeat(256)], 10);
-    samplePage(`http_requests_total{${line}\n`.repeat(512));
+    adversarialMicros += measureCpuMicros(() => {
+      sampleLog([...Array.from({ length: 64 }, () => line), line.repeat(256)], 10);
+      samplePage(`http_requests_total{${line}\n`.repeat(512));
+    });
+    // The same number of characters is counted here, in lines that are 32 times shorter.
+    plainMicros += measureCpuMicros(() => {
+      sampleLog(Array<string>(32 * 64).fill(plainLine), 10);
+      samplePage(`http_requests_total{${plainLine}\n`.repeat(32 * 512));
+    });
   }
-  assert.ok(process.cpuUsage(before).user < 2e6, `${process.cpuUsage(before).user} µs`);
+  assert.ok(
+    adversarialMicros < 5 * plainMicros,
+    `${adversarialMicros} µs against ${plainMicros} µs`,
+  );
 });
+
+/** The CPU time of this thread. It does not grow while the process waits for a core. */
+function measureCpuMicros(work: () => void): number {
+  const before = process.threadCpuUsage();
+  work();
+  const { user, system } = process.threadCpuUsage(before);
+  return user + system;
+}
 
 for (const [format, line] of Object.entries({
   HAProxy:
