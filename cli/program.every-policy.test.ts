@@ -52,7 +52,7 @@ const ready = {
 const atRest: ReloadPolicyStatus = {
   ...healthy,
   ...commonStatus,
-  conditions: [ready],
+  conditions: [ready, { ...ready, type: 'Protected', reason: 'Protected' }],
   pods: { ...counts, confirmed: 0 },
   quarantined: [
     {

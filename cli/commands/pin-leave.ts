@@ -108,8 +108,10 @@ async function protectPods(cluster: Cluster, name: string, timeout: string): Pro
   const harm = before.status?.memory?.harm;
   if (harm !== undefined) return await leaveToPerson(cluster, before, harm);
 
-  const earlierMode = before.spec.mode;
-  await cluster.kube.patch(policiesAt(cluster.namespace, name), { spec: { mode: 'Pin' } }, 'merge');
+  // `before` has the mode that the policy inherits, and not its own.
+  const path = policiesAt(cluster.namespace, name);
+  const earlierMode = (await cluster.kube.get<ReloadPolicy>(path))?.spec.mode;
+  await cluster.kube.patch(path, { spec: { mode: 'Pin' } }, 'merge');
   const after = await waitForPolicy(cluster, name, timeout, hasFinishedPinning);
   if (after instanceof Problem) return { kind: 'unfinished', message: after.message };
   if (after.spec.mode !== 'Pin')
@@ -119,10 +121,10 @@ async function protectPods(cluster: Cluster, name: string, timeout: string): Pro
     };
   await resetMode(cluster, after, earlierMode);
 
-  const { managed = 0, total = 0 } = after.status?.pods ?? {};
-  return managed < total
-    ? { kind: 'leftOut', message: `${name}: ${whyUnprotected(after)}` }
-    : { kind: 'protected', message: `all pods of ${name} are protected` };
+  const gap = whyUnprotected(after);
+  return gap === null
+    ? { kind: 'protected', message: `all pods of ${name} are protected` }
+    : { kind: 'leftOut', message: `${name} is not fully protected: ${gap}` };
 }
 
 /** A restart could do harm, so a person chooses its time. */
@@ -140,6 +142,7 @@ async function leaveToPerson(
 }
 
 function hasFinishedPinning(status: ReloadPolicyStatus): boolean {
+  if (status.reasons?.some(({ reason }) => reason === 'Pinning')) return false;
   // Use the planner's own phase. `status.phase` also reflects unmanaged and failing pods, so it
   // may not become Healthy even though the pinning is complete.
   if (progressOf(status)?.phase === 'Healthy') return true;

@@ -78,13 +78,16 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const signalledContainer = signalTarget(policy.spec.handle)?.container;
   const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
   const awaitingSidecar = findAwaitingSidecar(policy, isSystemNamespace ? [] : pods, input);
+  const isPinMode = policy.spec.mode === 'Pin';
+  const wantsSidecars = isPinMode && awaitingSidecar.size > 0;
   const isAddingSidecars =
     restart === undefined &&
     addsSidecarsNow({
       progress,
-      isWanted: policy.spec.mode === 'Pin' && awaitingSidecar.size > 0 && !isReplacing,
+      isWanted: wantsSidecars && !isReplacing,
       hasAnySidecar: addresses.size > 0,
     });
+  const isPinning = wantsSidecars || (isPinMode && (restart !== undefined || isAddingSidecars));
   const replacesForContent = restart !== undefined || isReplacing;
   const usesReplacement = isObserving || isLeaving || replacesForContent || isAddingSidecars;
   /** The first case that fits decides: observed, in a system namespace, leaving, getting its sidecar, replaced, part of a release, or else reloaded. */
@@ -137,6 +140,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       workloads: hasConflict ? [] : workloads.owners,
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
+      ...(isPinning && { isPinning }),
       ...describeGeneratedPolicy(input),
       ...(isObserving && { isObserving }),
     } satisfies Partial<Situation>,

@@ -181,7 +181,7 @@ function describePolicy(
   policy: ReloadPolicy,
   contents: readonly RevisionContent[],
   isReplacing: boolean,
-): Pick<Situation, 'policy' | 'isPinning'> {
+): Pick<Situation, 'policy'> {
   const plannerPolicy = toPlannerPolicy(policy.spec, maxFilesIn(contents));
   const { restartOn } = policy.spec.handle;
   return {
@@ -189,7 +189,6 @@ function describePolicy(
       isReplacing && restartOn
         ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) }
         : plannerPolicy,
-    ...(policy.spec.mode === 'Pin' && { isPinning: true }),
   };
 }
 

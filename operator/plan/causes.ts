@@ -7,6 +7,7 @@ import type { Reason, StartCause, TargetPod } from '../../lib/model/situation.ts
 import { isActive, type Rollout } from './rollout.ts';
 import type { Snapshot } from './snapshot.ts';
 import { wantsRepin } from './repin.ts';
+import { areAllUnmanaged } from './pods/state.ts';
 import { missedItsPin } from './pods/unpinned.ts';
 
 export type Cause = {
@@ -130,7 +131,8 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     ...USUAL,
     takesTemplates: false,
     restart: {
-      isWanted: ({ isPinning = false }) => isPinning,
+      // If the webhook leaves all pods out, a wave would wait for ever.
+      isWanted: ({ isPinning = false, pods }) => isPinning && !areAllUnmanaged(pods),
       concerns: ({ managed }) => managed,
       // `mayBeOlder`: the pod reads a live object, and started before its last edit.
       isBehind: ({ managed, pin }) =>

@@ -39,10 +39,16 @@ export function deriveReasons(view: View): readonly Reason[] {
     // edit that is waiting, and of old pods that still serve.
     hasJustSucceeded(view) || hasJustAdopted(view) ? reportIdle(view).state.reasons : [],
     restart === null ? [] : [restart.reason],
+    isAboutToAddSidecars(view) ? [{ reason: 'Pinning' }] : [],
     sayNoWaves(view),
     sayRefusedTemplates(view),
     sayLiveRefusal(view),
   );
+}
+
+/** The next reconcile begins that restart, because only it has the driver that replaces pods. */
+function isAboutToAddSidecars({ isPinning = false, driver, rollout }: View): boolean {
+  return isPinning && !driver.replacesPods && rollout.kind === 'Idle';
 }
 
 /** `situation.progress` is the status before this plan, and `rollout` is the state after it. */
