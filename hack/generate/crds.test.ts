@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { generated, KINDS } from './crds.ts';
-import { type Structural, structural } from '../../crds/structural.ts';
+import { definition, type Structural, structural } from '../../crds/structural.ts';
 
 const fields = KINDS.flatMap(({ kind, spec, status }) => [
   ...listFields(structural(spec), `${kind}.spec`),
@@ -42,6 +42,17 @@ test('the files in the tree are those that the types make: else run `make genera
 });
 
 test('generating twice gives the same bytes', () => assert.deepEqual(generated(), generated()));
+
+test('each CRD fits into the annotation that `kubectl apply` writes', () => {
+  // The API server allows 256 KiB for all annotations together. 1 KiB is left for the others.
+  const maxBytes = 255 * 1024;
+  for (const kind of KINDS) {
+    // kubectl writes <, > and & as escapes of six bytes.
+    const json = JSON.stringify(definition(kind)).replaceAll(/[<>&]/g, String.raw`\u0000`);
+    const bytes = Buffer.byteLength(json);
+    assert.ok(bytes <= maxBytes, `${kind.kind} has ${bytes} bytes, and the limit is ${maxBytes}`);
+  }
+});
 
 function isBounded(schema: Structural): boolean {
   if (schema.type === 'string')

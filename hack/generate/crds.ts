@@ -31,6 +31,8 @@ function filesOf(kind: Kind): readonly Generated[] {
   const name = `${GROUP}_${kind.plural}.yaml`;
   const text = `${MADE_BY}${stringify(definition(kind), { lineWidth: 0 })}`;
   return [
+    { path: fromRoot(`crds/${name}`), text },
+    // A chart can read only the files in its own folder.
     { path: fromRoot(`charts/fleet-reload/definitions/${name}`), text },
     // A class has no fields of its own, so the page of the policy describes it.
     ...(kind.status

@@ -1,17 +1,7 @@
 import { parseAllDocuments } from 'yaml';
 import { kubectl, onCluster } from './kubectl.ts';
 
-const FILES = [
-  'reloadpolicies',
-  'reloadclasses',
-  'reloads',
-  'reloadrequests',
-  'logkeys',
-  'externalconfigs',
-].flatMap((plural) => [
-  '-f',
-  `${import.meta.dirname}/../../charts/fleet-reload/definitions/fleetreload.dev_${plural}.yaml`,
-]);
+const FILES = ['-f', `${import.meta.dirname}/../../crds/`];
 
 /** Installs the CRDs, for tests that run without the chart. */
 export async function applyDefinitions(): Promise<void> {
