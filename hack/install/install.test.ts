@@ -41,6 +41,20 @@ test('the chart gets the images that were built for the nodes and pushed to REGI
   );
 });
 
+test('the release adopts our CRDs if kubectl created them, and no other objects', async (t) => {
+  const unmanaged = 'crd/others.example.com\ncrd/reloads.fleetreload.dev';
+  const { machine, commands } = aMachine(t, {
+    outputs: { 'get crds --selector=!app.kubernetes.io/managed-by': unmanaged },
+  });
+  await install(machine);
+  assert.deepEqual(commands.slice(-3, -1), [
+    'kubectl annotate crd/reloads.fleetreload.dev meta.helm.sh/release-name=fleet-reload meta.helm.sh/release-namespace=fleet-reload-system',
+    'kubectl label crd/reloads.fleetreload.dev app.kubernetes.io/managed-by=Helm',
+  ]);
+  assert.match(commands.at(-1) ?? '', /^helm upgrade .*--force-conflicts/);
+  assert.doesNotMatch(commands.at(-1) ?? '', /--take-ownership/);
+});
+
 test('the install stays on the context that the user agreed to', async (t) => {
   const { machine } = aMachine(t, { env: { KUBECONFIG: 'mine', HELM_KUBECONTEXT: 'production' } });
   await install(machine);

@@ -1,11 +1,13 @@
 /** `make install`: builds the images, and installs or upgrades the chart in the cluster of the current context. */
 
 import { existsSync } from 'node:fs';
+import { GROUP } from '../../crds/kind.ts';
 import { deliverImage, imageValues } from './images.ts';
 import { confirm, type Machine, runOnThisMachine, runOrAdvise, SetupError } from './machine.ts';
 import { describeTarget, selectTarget } from './target.ts';
 import { requireTools } from './tools.ts';
 
+const MANAGED_BY = 'app.kubernetes.io/managed-by';
 const HELM_ADVICE = `To see whether another install is running, or pods cannot start:
     helm status fleet-reload -n fleet-reload-system
     kubectl describe pods -n fleet-reload-system`;
@@ -21,6 +23,7 @@ export async function install(machine: Machine): Promise<void> {
   );
   const operator = deliverImage(machine, engine, 'operator', target);
   const sidecar = deliverImage(machine, engine, 'sidecar', target);
+  adoptCrds(machine);
   machine.say('Installing the chart. To watch: kubectl get pods -n fleet-reload-system');
   runOrAdvise(
     machine,
@@ -33,10 +36,31 @@ export async function install(machine: Machine): Promise<void> {
     '--namespace=fleet-reload-system',
     '--create-namespace',
     '--reset-then-reuse-values',
+    // kubectl shares the ownership of the fields that it applied, so Helm could not change the CRDs.
+    '--force-conflicts',
     '--wait',
     ...(values ? [`--values=${values}`] : []),
     ...imageValues(operator, sidecar),
   );
+}
+
+/**
+ * Lets the release own the CRDs that `kubectl apply -f crds/` created. Helm's --take-ownership
+ * would do that too, but it would also take the roles and the webhook of another installation.
+ */
+function adoptCrds(machine: Machine): void {
+  const crds = machine
+    .read('kubectl', 'get', 'crds', `--selector=!${MANAGED_BY}`, '--output=name')
+    .split('\n')
+    .filter((name) => name.endsWith(`.${GROUP}`));
+  if (crds.length === 0) return;
+  const release = [
+    'meta.helm.sh/release-name=fleet-reload',
+    'meta.helm.sh/release-namespace=fleet-reload-system',
+  ];
+  // The label is last, so that the next run repeats an adoption that stopped half way.
+  machine.run('kubectl', 'annotate', ...crds, ...release);
+  machine.run('kubectl', 'label', ...crds, `${MANAGED_BY}=Helm`);
 }
 
 if (import.meta.main) await runOnThisMachine(install);
