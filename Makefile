@@ -39,6 +39,7 @@ generate: ## Update the CRDs, the reference pages and the other generated files
 	@hack/make/npm.sh node hack/generate/crds.ts
 	@hack/make/npm.sh node hack/generate/profiles.ts
 	@hack/make/npm.sh node hack/generate/charts.ts
+	@hack/make/npm.sh node hack/generate/deploy.ts
 	@hack/make/npm.sh node hack/generate/dockerfile.ts
 	@hack/make/npm.sh node hack/generate/reference-pages.ts
 	@hack/make/npm.sh node hack/demo/picture.ts

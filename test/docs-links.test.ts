@@ -43,7 +43,7 @@ test('no page names a folder of the machine that it was written on', () => {
 
 test('every file and folder that a page for developers names exists', () => {
   const paths = globSync(
-    '{charts,cli,crds,docs,examples,external,hack,lib,operator,profiles,sidecar,test}/**',
+    '{charts,cli,crds,deploy,docs,examples,external,hack,lib,operator,profiles,sidecar,test}/**',
   ).map((path) => `/${path}`);
   // A page may leave out the first folders of a path.
   const exists = (name: string) =>
