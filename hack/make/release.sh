@@ -19,10 +19,6 @@ for arch in aarch64 x86-64; do # each strips the other's Node
     exit 2
   }
 done
-command -v "${HELM:-helm}" >/dev/null || {
-  binaries
-  export HELM=$BIN/helm
-}
 cd "$ROOT"
 progress 'the release' node hack/release/main.ts
 # shellcheck disable=SC2012 # the names are our own

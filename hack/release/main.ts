@@ -1,5 +1,5 @@
 /**
- * Writes a release into dist/release: images, chart and plugin, each with its SBOM and provenance, and install.yaml. `make release` runs it.
+ * Writes a release into dist/release: images, chart and plugin, each with its SBOM and provenance, and the plain manifests. `make release` runs it.
  * Nothing is pushed or signed. docs/operations/publishing.md says how to do that.
  */
 
@@ -9,7 +9,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { COMPLETE, krewManifest, bundlePlugin, packagedChart } from './packages.ts';
+import { COMPLETE, krewManifest, bundlePlugin, packagedChart, plainManifests } from './packages.ts';
 import { archiveOfAll, type Base, digestOf, tar } from '../images/archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from '../images/programs.ts';
 import { type Component, fetchedComponent, notesOf, provenance, sbom } from './sbom.ts';
@@ -45,12 +45,8 @@ try {
     [],
     [],
   );
-  runStep(
-    'install.yaml',
-    'hack/release/manifests.sh',
-    join(OUT, `fleet-reload-${version}.tgz`),
-    OUT,
-  );
+  for (const [name, text] of Object.entries(plainManifests(digests, process.env['REGISTRY'])))
+    writeFileSync(join(OUT, name), text);
   await writePlugins();
   writeFileSync(join(OUT, 'NOTES.md'), notes);
   const sums = readdirSync(OUT)

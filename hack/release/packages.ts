@@ -1,6 +1,6 @@
 /**
- * Packages the kubectl plugin, its manifest for krew, and the Helm chart for a release. When run as
- * a program, it writes the plugin and its completion script into dist/.
+ * Packages the kubectl plugin, its manifest for krew, the Helm chart and the plain manifests for a
+ * release. When run as a program, it writes the plugin and its completion script into dist/.
  */
 
 import { mkdirSync, writeFileSync, globSync, readFileSync } from 'node:fs';
@@ -88,6 +88,26 @@ function withImages(values: string, digests: Digests, registry?: string): string
     document.setIn([...path, 'digest'], digests[name]);
   }
   return document.toString({ lineWidth: 0 });
+}
+
+/** The files of deploy/ with the released images, and the CRDs as one file. The keys are the file names. */
+export function plainManifests(
+  digests: Digests,
+  registry?: string,
+): Readonly<Record<string, string>> {
+  const root = join(import.meta.dirname, '../..');
+  const read = (path: string) => readFileSync(join(root, path), 'utf8');
+  const readWithImages = (path: string) =>
+    read(path).replaceAll(
+      /localhost\/fleet-reload-(operator|sidecar):dev/g,
+      (_, name: keyof Digests) =>
+        `${registry || 'localhost'}/fleet-reload-${name}@${digests[name]}`,
+    );
+  return {
+    'crds.yaml': globSync('crds/*.yaml', { cwd: root }).toSorted().map(read).join('---\n'),
+    'install.yaml': readWithImages('deploy/install.yaml'),
+    'kustomization.yaml': readWithImages('deploy/kustomization.yaml'),
+  };
 }
 
 if (import.meta.main) {
