@@ -2052,7 +2052,7 @@ spec:
                     - Supersede
                     - Finish
                 mode:
-                  description: "Enforce (the default) rolls out edits. Observe does not pin, replace or reload any pods; it only records how each edit affected the pods that started with it, and which wave would have stopped it. Pin works like Enforce, and also replaces unpinned pods in waves if the handle is restart. Leave stops managing the pods: once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies."
+                  description: "Enforce (the default) rolls out edits. Observe does not pin, replace or reload any pods; it only records how each edit affected the pods that started with it, and which wave would have stopped it. Pin works like Enforce, and also replaces, in waves, the pods that have neither a pin nor the sidecar. Leave stops managing the pods: once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies."
                   type: string
                   enum:
                     - Enforce
