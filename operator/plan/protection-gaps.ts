@@ -151,11 +151,13 @@ function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): read
   return texts.map((text) => ({ reason: 'Unmanaged', text }));
 }
 
-/** The webhook's reason, if it gave the same one for all these pods. */
+/** The webhook's reason. It names a pod unless all these pods have the same one. */
 function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput): string {
-  const reasons = [...new Set(pods.map(whyLeftOut))];
-  const shared = reasons.length === 1 ? reasons[0] : null;
-  return shared ?? `kubectl reload doctor ${sortedNames(pods)[0]} says why`;
+  const explained = pods.filter((pod) => whyLeftOut(pod) !== null);
+  const [first] = explained.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  if (first === undefined) return `kubectl reload doctor ${sortedNames(pods)[0]} says why`;
+  const reason = whyLeftOut(first) ?? '';
+  return pods.every((pod) => whyLeftOut(pod) === reason) ? reason : `in ${first.name}, ${reason}`;
 }
 
 function findUnseenSecrets({ unseen }: StatusInput): readonly Gap[] {

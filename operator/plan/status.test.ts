@@ -324,6 +324,11 @@ test('the Protected condition lists every gap with its remedy', () => {
     judge(['plain', 'plain'], { input: { whyLeftOut: () => 'it has hostPID' } }).message,
     /\(web-1, web-2\): it has hostPID$/,
   );
+  const whyLeftOut = ({ name }: { name: string }) => (name === 'web-2' ? 'it has hostPID' : null);
+  assert.match(
+    judge(['plain', 'plain'], { input: { whyLeftOut } }).message,
+    /\(web-1, web-2\): in web-2, it has hostPID$/,
+  );
 });
 
 test('pods that are older than a policy with a sidecar get the command that protects them', () => {
