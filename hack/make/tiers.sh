@@ -19,7 +19,8 @@ JOBS=${JOBS:-$(node -p 'Math.min(4, os.availableParallelism())')}
 tier() {
   local failed=0
   start_clock "$1" count_tests "$TEST_LOG" "$(wc -l <"$TEST_LOG")"
-  run_tier "$1" >>"$TEST_LOG" 2>&1 </dev/null || failed=1
+  # Without the subshell, Ctrl-C would print the closing lines into the log.
+  (run_tier "$1") >>"$TEST_LOG" 2>&1 </dev/null || failed=1
   stop_clock
   tail -n 1 "$TEST_LOG"
   return $failed
