@@ -43,7 +43,7 @@ export const pin = clusterCommand<Options>(
       timeoutOption('how long to wait for each policy; a timeout does not stop the operator', '1h'),
     ],
     exitCodes:
-      '0 all pods are protected, except those that --all has named as unsafe to restart; 1 --timeout has passed (run the command again), or a policy cannot protect its pods; 2 the command line is wrong.',
+      '0 all pods are protected, except those of generated policies that --all has skipped and named; 1 --timeout has passed (run the command again), or other pods stay unprotected; 2 the command line is wrong.',
   },
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
     // Exactly one of the name and --all is needed.
@@ -64,7 +64,15 @@ export const pin = clusterCommand<Options>(
     for (const { metadata } of policies) {
       const { kind, message } = await protectPods(cluster, metadata.name, timeout);
       if (kind === 'unfinished')
-        return { exitCode: 1, stdout, stderr: [...problems, message, TIMEOUT_ADVICE] };
+        return {
+          exitCode: 1,
+          stdout,
+          stderr: [
+            ...problems,
+            message,
+            `${TIMEOUT_ADVICE}, or remove the policy's spec.mode to stop it`,
+          ],
+        };
       if (kind === 'protected' || (kind === 'skipped' && all)) stdout += `${message}\n`;
       else problems.push(message);
     }
@@ -124,7 +132,10 @@ async function protectPods(cluster: Cluster, name: string, timeout: string): Pro
   const gap = whyUnprotected(after);
   return gap === null
     ? { kind: 'protected', message: `all pods of ${name} are protected` }
-    : { kind: 'leftOut', message: `${name} is not fully protected: ${gap}` };
+    : {
+        kind: 'leftOut',
+        message: `${name} is not fully protected: ${gap}. If you fix what left a pod out, delete that pod, and run the command again`,
+      };
 }
 
 /** A restart could do harm, so a person chooses its time. */

@@ -298,6 +298,6 @@ test('a pod of a labelled namespace that is older than its policy only needs a r
   const findings = checkPod(pod, [POLICY], () => new Problem('no container fleet-reload'), true);
   assert.deepEqual(
     findings.flatMap(({ problem }) => problem ?? []),
-    ['nothing prevents it now: kubectl reload pin web replaces the pod'],
+    ['nothing prevents it now: kubectl reload pin web replaces the pod if that is safe'],
   );
 });

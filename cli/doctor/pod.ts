@@ -95,7 +95,7 @@ function explainMissingSidecar(
     return { title: HAS_SIDECAR_TITLE, problem: injection.message };
   const problem =
     isNamespaceLabelled === true
-      ? `nothing prevents it now: kubectl reload pin ${policy.metadata.name} replaces the pod`
+      ? `nothing prevents it now: kubectl reload pin ${policy.metadata.name} replaces the pod if that is safe`
       : `nothing prevents it: label the namespace with ${PROTECT_LABEL}=manual, unless it has this label, and recreate the pod`;
   return { title: HAS_SIDECAR_TITLE, problem };
 }

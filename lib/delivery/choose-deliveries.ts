@@ -142,9 +142,9 @@ function isMountedCertificate(
 }
 
 /** Why replacing the workload's pods for an edit would do harm, or null if none is known. */
-function harmOfReplacing(
+export function harmOfReplacing(
   workload: DeliveryInput['workload'],
-  programs: readonly KnownProgram[],
+  programs: readonly KnownProgram[] = [],
 ): Harm | null {
   if (workload.isOnDelete) return 'OnDelete';
   if (workload.wanted !== 1) return null;

@@ -229,6 +229,7 @@ function collectStatusInput(observed: Observed, { sees, policies }: ActContext):
     serving,
     guarded: new Set(serving.filter(isGuarded).map(({ uid }) => uid)),
     awaitingSidecar: observed.awaitingSidecar,
+    unsafeToRestart: observed.unsafeToRestart,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,
     whyLeftOut: (pod) => whyLeftOut(pod, observed),
     jobs: countJobPods(selected),

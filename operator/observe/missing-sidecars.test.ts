@@ -7,7 +7,7 @@ import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
-import { findAwaitingSidecar } from './missing-sidecars.ts';
+import { findMissingSidecars } from './missing-sidecars.ts';
 
 const policy = {
   metadata: { name: 'web' },
@@ -15,12 +15,15 @@ const policy = {
 } as unknown as ReloadPolicy;
 const old = { uid: 'old', owner: workloadId('Deployment', 'web'), templateHash: 'a', labels: {} };
 const leftOut = { uid: 'new', leftOut: 'web: it has hostPID' };
+const having = (workload: Partial<Workload>) => ({ workloadOf: () => workload as Workload });
 
 // Each pod lists how it differs from `old`.
 for (const [pods, input, expected, why] of [
   [[{}], {}, ['old'], 'replaces a pod that is older than the policy'],
   [[{ managed: true }], {}, [], 'keeps a pod that has the sidecar'],
   [[{}], { harm: 'OnlyPodHoldsState' }, [], 'keeps a pod whose restart would do harm'],
+  [[{}], having({ isOnDelete: true }), [], 'keeps the pods of a written policy with OnDelete'],
+  [[{}], having({ wanted: 1, surge: 0 }), [], 'keeps an only pod that would stop first'],
   [[{ owner: null }], {}, [], 'keeps a pod that would get no successor'],
   [[{}], { isLabelled: false }, [], 'keeps the pods of a namespace without the label'],
   [[{ labels: { [INJECT_LABEL]: 'false' } }], {}, [], 'keeps a pod that opts out'],
@@ -29,10 +32,10 @@ for (const [pods, input, expected, why] of [
   [[{}, { ...leftOut, templateHash: 'b' }], {}, ['old'], 'goes on with other templates'],
 ] as const)
   test(`mode: Pin ${why}`, () => {
-    const found = findAwaitingSidecar(
+    const found = findMissingSidecars(
       policy,
       pods.map((pod) => ({ ...old, ...pod }) as Pod),
-      { isLabelled: true, workloadOf: () => ({}) as Workload, ...input },
+      { isLabelled: true, ...having({}), ...input },
     );
-    assert.deepEqual([...found], expected);
+    assert.deepEqual([...found.awaitingSidecar], expected);
   });

@@ -7,7 +7,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { findSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { withMissingKeys } from './missing-keys.ts';
-import { findAwaitingSidecar } from './missing-sidecars.ts';
+import { findMissingSidecars } from './missing-sidecars.ts';
 import { isOnlyPinned } from './observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from './observe-workloads.ts';
 import {
@@ -77,14 +77,16 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const input = buildPodInput(reconcileInput, context);
   const signalledContainer = signalTarget(policy.spec.handle)?.container;
   const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
-  const awaitingSidecar = findAwaitingSidecar(policy, isSystemNamespace ? [] : pods, input);
+  const missing = findMissingSidecars(policy, isSystemNamespace ? [] : pods, input);
+  const { awaitingSidecar } = missing;
   const isPinMode = policy.spec.mode === 'Pin';
   const wantsSidecars = isPinMode && awaitingSidecar.size > 0;
   const isAddingSidecars =
     restart === undefined &&
     addsSidecarsNow({
       progress,
-      isWanted: wantsSidecars && !isReplacing,
+      isWanted: wantsSidecars,
+      isReplacing,
       hasAnySidecar: addresses.size > 0,
     });
   const isPinning = wantsSidecars || (isPinMode && (restart !== undefined || isAddingSidecars));
@@ -125,7 +127,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     addresses,
     /** The policy has `restartOn`, and this rollout replaces its pods. */
     isReplacing,
-    awaitingSidecar,
+    ...missing,
     isAddingSidecars,
     situation: {
       pods: pods.map((pod) => {

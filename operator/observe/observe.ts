@@ -28,6 +28,7 @@ import {
   judgedSpec,
 } from './edits.ts';
 import { editedSince, restlessSources } from './edit-times.ts';
+import type { MissingSidecars } from './missing-sidecars.ts';
 import { observePods } from './observe-pods.ts';
 import type { Workloads } from './observe-workloads.ts';
 import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-policy.ts';
@@ -46,33 +47,32 @@ import { findHold, type Readings } from './find-hold.ts';
 export type Observed = Pick<
   Workloads,
   'selected' | 'otherWorkloads' | 'templates' | 'workloadOf' | 'deliveries' | 'succession'
-> & {
-  readonly policy: ReloadPolicy;
-  /** The status as it was read, even if `policy` has a reset status. */
-  readonly statusRead: ReloadPolicy['status'];
-  /** The spec that the status will describe. */
-  readonly judged: Judged;
-  readonly situation: Situation;
-  /** The revision that would roll out next, or why there is none. */
-  readonly reading: Reading;
-  readonly observedSources: readonly ObservedSource[];
-  /** Sources that change too often to be config. */
-  readonly restless: readonly string[];
-  readonly pods: ReadonlyMap<string, Pod>;
-  /** The link address of the policy's sidecar, by pod uid. */
-  readonly addresses: ReadonlyMap<string, string>;
-  /** The pods without the sidecar that `mode: Pin` replaces. */
-  readonly awaitingSidecar: ReadonlySet<string>;
-  /** Pods are being replaced, so that their successors get the sidecar. */
-  readonly isAddingSidecars: boolean;
-  /** For a policy that names no sources: all objects that its pods refer to, such as `ConfigMap/web`. Otherwise null. */
-  readonly references: ReadonlySet<string> | null;
-  readonly names: Names;
-  /** The open ReloadRequests that this reconcile handles. */
-  readonly requests: readonly ReloadRequest[];
-  /** The content of stable, the candidate, the sources' revision, the bootable revision, and requested revisions. */
-  readonly contents: readonly RevisionContent[];
-};
+> &
+  MissingSidecars & {
+    readonly policy: ReloadPolicy;
+    /** The status as it was read, even if `policy` has a reset status. */
+    readonly statusRead: ReloadPolicy['status'];
+    /** The spec that the status will describe. */
+    readonly judged: Judged;
+    readonly situation: Situation;
+    /** The revision that would roll out next, or why there is none. */
+    readonly reading: Reading;
+    readonly observedSources: readonly ObservedSource[];
+    /** Sources that change too often to be config. */
+    readonly restless: readonly string[];
+    readonly pods: ReadonlyMap<string, Pod>;
+    /** The link address of the policy's sidecar, by pod uid. */
+    readonly addresses: ReadonlyMap<string, string>;
+    /** Pods are being replaced, so that their successors get the sidecar. */
+    readonly isAddingSidecars: boolean;
+    /** For a policy that names no sources: all objects that its pods refer to, such as `ConfigMap/web`. Otherwise null. */
+    readonly references: ReadonlySet<string> | null;
+    readonly names: Names;
+    /** The open ReloadRequests that this reconcile handles. */
+    readonly requests: readonly ReloadRequest[];
+    /** The content of stable, the candidate, the sources' revision, the bootable revision, and requested revisions. */
+    readonly contents: readonly RevisionContent[];
+  };
 
 /** `key` is `namespace/name`. Null if the policy does not exist or is being deleted. Its pods then keep their revisions. */
 export async function observe(key: string, context: ObserveContext): Promise<Observed | null> {

@@ -10,6 +10,7 @@ import type { NoWaves, Progress, Reason } from '../../lib/model/situation.ts';
 import { firstNames } from '../../lib/model/words.ts';
 import { currentRestart } from './causes.ts';
 import { blockingReleases, isUnbounded, waitingReleases } from './releases/find-releases.ts';
+import { isActive } from './rollout.ts';
 import { hasCandidate, liveRevision, type Release, type View } from './snapshot.ts';
 import { hasOtherTemplate } from './steps/another-try.ts';
 import { reportIdle } from './steps/between-rollouts.ts';
@@ -46,9 +47,9 @@ export function deriveReasons(view: View): readonly Reason[] {
   );
 }
 
-/** The next reconcile begins that restart, because only it has the driver that replaces pods. */
+/** A later reconcile begins that restart, because only it has the driver that replaces pods. */
 function isAboutToAddSidecars({ isPinning = false, driver, rollout }: View): boolean {
-  return isPinning && !driver.replacesPods && rollout.kind === 'Idle';
+  return isPinning && !driver.replacesPods && !isActive(rollout);
 }
 
 /** `situation.progress` is the status before this plan, and `rollout` is the state after it. */

@@ -127,6 +127,11 @@ test('during a rollout, a failed start is blamed on the revision, not on the sid
   assert.deepEqual(decide({ pods: [aPod()], progress: { candidate: 'r2' } }), [null, []]);
 });
 
+test('while mode: Pin adds the sidecar, a failed start is blamed on the sidecar', () => {
+  const progress = { stable: 'r1', candidate: 'r1', startedBy: { kind: 'Pin' } } as const;
+  assert.deepEqual(decide({ pods: [aPod()], progress }), ['Trying', []]);
+});
+
 for (const [given, expected, why] of [
   [{ pods: [aPod()], now: AT + 1_000 }, ['Trying', []], 'the webhook may not know yet'],
   [

@@ -22,6 +22,7 @@ import {
   planWith,
   WEBHOOK_LAG_MS,
 } from './judge-exemption.ts';
+import { currentRestart } from './causes.ts';
 import { loadState } from './stored-state.ts';
 
 /** A registry may be down for a moment. */
@@ -130,7 +131,9 @@ function findCrashingPod({ pods }: StartingWorkload, input: ExemptionInput): Sym
   const managed = pods.filter(({ isManaged }) => isManaged);
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // During a rollout or a rollback, a bad revision may be the reason why a pod does not start.
-  if (loadState(progress).rollout.kind !== 'Idle') return null;
+  // A restart, as for `mode: Pin`, brings no other revision.
+  const { rollout } = loadState(progress);
+  if (rollout.kind !== 'Idle' && currentRestart(rollout) === null) return null;
   // If the sources still have a failed edit, the pod may be in its back-off from that edit. A pod
   // without the sidecar would read the edit, too.
   if (isFailedEditLive(input)) return null;

@@ -7,6 +7,8 @@
 import {
   DELIVERY_REASONS,
   type DeliveryReason,
+  type Harm,
+  HARMS,
   type SourceDelivery,
 } from '../../lib/model/delivery.ts';
 import type { Situation, TargetPod, Uid } from '../../lib/model/situation.ts';
@@ -44,6 +46,8 @@ export type StatusInput = {
   readonly guarded: ReadonlySet<Uid>;
   /** The pods without the sidecar that `pinCommand` replaces. */
   readonly awaitingSidecar?: ReadonlySet<Uid>;
+  /** The pods without the sidecar that only a person may replace. */
+  readonly unsafeToRestart?: ReadonlyMap<Uid, Harm>;
   /** The command that protects this policy's existing pods. */
   readonly pinCommand: string;
   /** Why the webhook left a pod out, if it said so. */
@@ -129,6 +133,9 @@ function findMissingSidecars(situation: Situation, input: StatusInput): readonly
 }
 
 function sayHowToAddSidecar({ uid }: TargetPod, input: StatusInput): string {
+  const harm = input.unsafeToRestart?.get(uid);
+  if (harm !== undefined)
+    return `a restart could harm the workload, because ${HARMS[harm]}. Delete each pod when that is safe`;
   return input.awaitingSidecar?.has(uid) ? sayHowToPin(input) : 'their successors will get it';
 }
 
@@ -141,11 +148,15 @@ function findEmptySelector(pods: readonly TargetPod[], { jobs }: StatusInput): r
 function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
   // The gap `SidecarMissing` reports the pods with `readsLive`.
   const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
-  const awaiting = leftOut.filter(({ uid }) => input.awaitingSidecar?.has(uid));
-  const others = leftOut.filter(({ uid }) => !input.awaitingSidecar?.has(uid));
-  const texts: string[] = [];
-  if (awaiting.length > 0)
-    texts.push(sayPods(awaiting, pods, 'have no sidecar yet', sayHowToPin(input)));
+  const isOlderThanPolicy = ({ uid }: TargetPod) =>
+    input.awaitingSidecar?.has(uid) || input.unsafeToRestart?.has(uid);
+  const byRemedy = Map.groupBy(leftOut.filter(isOlderThanPolicy), (pod) =>
+    sayHowToAddSidecar(pod, input),
+  );
+  const texts = [...byRemedy].map(([remedy, older]) =>
+    sayPods(older, pods, 'have no sidecar yet', remedy),
+  );
+  const others = leftOut.filter((pod) => !isOlderThanPolicy(pod));
   if (others.length > 0)
     texts.push(sayPods(others, pods, 'are not protected', explainLeftOut(others, input)));
   return texts.map((text) => ({ reason: 'Unmanaged', text }));

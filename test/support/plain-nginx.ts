@@ -1,4 +1,4 @@
-/** An nginx Deployment that knows nothing of Fleet Reload, for stories in which the pods come first. */
+/** An nginx workload that knows nothing of Fleet Reload, for stories in which the pods come first. */
 
 import assert from 'node:assert/strict';
 import { isReady, type Pod, SOME_CPU } from './containers.ts';
@@ -21,11 +21,18 @@ function nginxConfig(version: string, { healthz = 200, orders = 200 } = {}) {
   return { ...configOf('web-config', version), data: { 'default.conf': server } };
 }
 
-function nginxDeployment(annotations: object, env: readonly object[]) {
+/** `container` has more fields for nginx, and `more` for the workload's spec. */
+export type Shape = {
+  readonly kind?: string;
+  readonly annotations?: object;
+  readonly container?: object;
+  readonly more?: object;
+};
+
+function nginxWorkload({ kind = 'Deployment', annotations = {}, container, more }: Shape) {
   const nginx = {
     name: 'nginx',
     image: 'localhost/nginx:1',
-    env,
     resources: SOME_CPU,
     readinessProbe: {
       httpGet: { path: '/healthz', port: 8080 },
@@ -41,24 +48,21 @@ function nginxDeployment(annotations: object, env: readonly object[]) {
   const spec = {
     terminationGracePeriodSeconds: 1,
     securityContext: { ...POD_SECURITY, runAsUser: 101 },
-    containers: [nginx],
+    containers: [{ ...nginx, ...container }],
     volumes: [
       { name: 'config', configMap: { name: 'web-config' } },
       { name: 'tmp', emptyDir: {} },
     ],
   };
   const template = { metadata: { labels: { app: 'shop' } }, spec };
-  return workloadOf('web', { replicas: REPLICAS, annotations, more: { template } });
+  return workloadOf('web', { kind, replicas: REPLICAS, annotations, more: { template, ...more } });
 }
 
 /** Resolves when all pods serve `v1`, in a namespace without our label. */
-export async function createPlainNginx(
-  stage: Stage,
-  { annotations = {}, env = [] as object[] } = {},
-) {
+export async function createPlainNginx(stage: Stage, shape: Shape = {}) {
   const { namespace, cluster } = stage;
   const shop = await createShop(stage);
-  await shop.apply(nginxConfig('v1'), nginxDeployment(annotations, env));
+  await shop.apply(nginxConfig('v1'), nginxWorkload(shape));
   await shop.isWhole(REPLICAS);
   const versionOf = ({ status }: Pod) => ask(`http://${status?.podIP}:8080/orders`);
   return {
@@ -69,8 +73,8 @@ export async function createPlainNginx(
         const versions = await Promise.all(shop.pods().map(versionOf));
         return versions.length === REPLICAS && versions.every((it) => it === version);
       }),
-    /** Runs a `kubectl reload …` command, and asserts that no Ready pod is missing meanwhile. */
-    withoutOutage: async (command: string) => {
+    /** Runs a `kubectl reload …` command, and asserts how few pods were Ready meanwhile. */
+    runCommand: async (command: string, fewestReady = REPLICAS) => {
       const ready = new Map(shop.pods().map((pod) => [pod.metadata.uid, isReady(pod)]));
       let fewest = REPLICAS;
       let isRunning = true;
@@ -80,7 +84,7 @@ export async function createPlainNginx(
       });
       const ended = await plugin(command.split(' ').slice(2), { maxMs: HANG_MS });
       isRunning = false;
-      assert.equal(fewest, REPLICAS, 'each old pod serves until its successor is Ready');
+      assert.equal(fewest, fewestReady, 'the fewest Ready pods');
       return ended;
     },
   };

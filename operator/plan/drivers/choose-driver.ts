@@ -41,17 +41,24 @@ type SidecarNeed = {
   readonly progress: Progress | null;
   /** `mode: Pin` is set, and a pod's successor would get the sidecar that the pod lacks. */
   readonly isWanted: boolean;
+  /** Pods are being replaced for a startup key. */
+  readonly isReplacing: boolean;
   readonly hasAnySidecar: boolean;
 };
 
 /** Whether pods are replaced now, so that their successors get the sidecar. */
-export function addsSidecarsNow({ progress, isWanted, hasAnySidecar }: SidecarNeed): boolean {
+export function addsSidecarsNow({
+  progress,
+  isWanted,
+  isReplacing,
+  hasAnySidecar,
+}: SidecarNeed): boolean {
   // A new sidecar starts on stable.
   if (progress?.stable == null) return false;
   const { rollout } = loadState(progress);
-  if (!isActive(rollout)) return isWanted && rollout.kind === 'Idle';
+  if (!isActive(rollout)) return isWanted && !isReplacing && rollout.kind === 'Idle';
   // Only the replace driver can finish this restart, or abort it.
   if (rollout.startedBy?.kind === 'Pin') return true;
-  // An edit goes first, as a reload. It needs one sidecar for its canary, or it would wait for ever.
+  // An edit goes first. It needs one sidecar for its canary, or it would wait for ever.
   return isWanted && !hasAnySidecar;
 }

@@ -32,7 +32,9 @@ function chooseChecks({ only, seedCount }: Options): readonly Check[] {
   if (seedCount === 0) return pickChecks('regressions');
   const first = randomInt(1_000_000);
   const seeds = `${first}-${first + seedCount - 1}`;
-  console.log(`The regressions, and then new seeds. To repeat these: make suite NAME=twin ONLY=${seeds}`);
+  console.log(
+    `The regressions, and then new seeds. To repeat these: make suite NAME=twin ONLY=${seeds}`,
+  );
   return pickChecks(`regressions ${seeds}`);
 }
 
