@@ -64,7 +64,7 @@ write_config() {
 create_network() {
   setsid unshare -n -m --propagation private ./holder </dev/null >"$D/log/holder-$n.log" 2>&1 8>&- &
   disown
-  await 20 "holder-$n" test -s holder.pid
+  await "holder-$n" test -s holder.pid
   ip -n "$NAME" link add "$node" type veth peer name eth0 netns "$(<holder.pid)"
   printf '%s\n' "addr add $gateway/30 dev $node" "link set $node up" "route add $pods via $address" | ip -n "$NAME" -batch -
   printf '%s\n' 'link set lo up' "addr add $address/30 dev eth0" 'link set eth0 up' "route add default via $gateway" | ./in ip -batch -
@@ -99,13 +99,13 @@ boot() {
   create_network
   export CONTAINERD_ADDRESS=$N/run/containerd.sock
   start_daemon containerd containerd -c "$N/containerd.toml"
-  await 60 "containerd-$n" ctr version
+  await "containerd-$n" ctr version
   import_images
   start_daemon kubelet "$B/kubelet" --config kubelet.yaml --kubeconfig pki/node.kubeconfig --hostname-override "$node" --node-ip "$address" \
     --root-dir "$N/kubelet" --cert-dir "$N/pki" --node-labels "topology.kubernetes.io/zone=zone-$n" --v 1
   start_daemon proxy "$B/kube-proxy" --config proxy.yaml
-  await 90 "kubelet-$n" is_ready
-  await 60 "proxy-$n" curl -sf --max-time 2 "http://$address:10256/healthz"
+  await "kubelet-$n" is_ready
+  await "proxy-$n" curl -sf --max-time 2 "http://$address:10256/healthz"
   say "$node is up"
 }
 
