@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { applyDefinitions } from './definitions.ts';
+import { HANG_MS } from './until.ts';
 
 export type Ran = { readonly stdout: string; readonly stderr: string; readonly code: number };
 
@@ -95,11 +96,11 @@ function withoutDetails(refusal: string): string {
 }
 
 /**
- * Retries for up to 30 s, because the API server takes a moment to apply changes to its own
+ * Retries until `attempt` succeeds, because the API server takes a moment to apply changes to its own
  * configuration.
  */
 export async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
-  const until = Date.now() + 30_000;
+  const until = Date.now() + HANG_MS;
   for (;;) {
     try {
       return await attempt();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { connect, type Kube, type KubeObject } from '../../lib/kube/client.ts';
 import type { CallOptions, Query } from '../../lib/kube/transport.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
+import { HANG_MS } from './until.ts';
 
 /** A connection to the cluster in KUBECONFIG, which has our images and CRDs. Closing it stops its watches. */
 export type Cluster = {
@@ -19,7 +20,9 @@ export type Cluster = {
 export async function createCluster(kubeconfig = process.env.KUBECONFIG): Promise<Cluster> {
   // Without a kubeconfig, the client would use the developer's own cluster.
   assert.ok(kubeconfig, 'set KUBECONFIG, KUBECTL and CLUSTER: see test/cluster/up.sh');
-  const kube = withTestFieldManager(await connect({ version: 'e2e', kubeconfig }));
+  const kube = withTestFieldManager(
+    await connect({ version: 'e2e', kubeconfig, timeoutMs: HANG_MS }),
+  );
   const end = new AbortController();
   return {
     kube,

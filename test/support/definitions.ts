@@ -1,12 +1,33 @@
 import { parseAllDocuments } from 'yaml';
 import { kubectl, onCluster } from './kubectl.ts';
+import { until } from './until.ts';
 
-const FILES = ['-f', `${import.meta.dirname}/../../crds/`];
+const PLURALS = [
+  'reloadpolicies',
+  'reloadclasses',
+  'reloads',
+  'reloadrequests',
+  'logkeys',
+  'externalconfigs',
+];
+const FILES = PLURALS.flatMap((plural) => [
+  '-f',
+  `${import.meta.dirname}/../../charts/fleet-reload/definitions/fleetreload.dev_${plural}.yaml`,
+]);
 
 /** Installs the CRDs, for tests that run without the chart. */
 export async function applyDefinitions(): Promise<void> {
   await kubectl(['apply', '--server-side', '--force-conflicts', ...FILES]);
-  await kubectl(['wait', '--for=condition=Established', '--timeout=30s', ...FILES]);
+  // kubectl finds a kind by discovery, which lists a CRD some time after it is Established.
+  await until('discovery lists our kinds', async () => {
+    const served = await kubectl([
+      'api-resources',
+      '--api-group=fleetreload.dev',
+      '-o',
+      'name',
+    ]).catch(() => '');
+    return PLURALS.every((plural) => served.includes(`${plural}.fleetreload.dev`));
+  });
 }
 
 /** The admission policies of a release that manages one namespace, as YAML. The release and its own namespace have the same name. */

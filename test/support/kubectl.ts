@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { HANG_MS } from './until.ts';
+
+/** `HANG_MS` as a duration for kubectl, Helm and manifests. Use it for a timeout that must not expire. */
+export const HANG_TIMEOUT = `${HANG_MS / 1000}s`;
 
 /** True if other stories use the same operator and cluster at this moment. */
 export function isShared(): boolean {

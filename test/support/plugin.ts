@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { bundle } from '../../hack/images/programs.ts';
+import { HANG_MS } from './until.ts';
 
 export type Ended = {
   readonly status: number | null;
@@ -40,7 +41,7 @@ export function program(): Promise<string> {
 /** Runs `kubectl reload ARGS`. A command that is aborted or times out is killed, and its status is null. */
 export async function plugin(
   args: readonly string[],
-  { until, givenUp, maxMs = 120_000, input = '', kubeconfig }: Options = {},
+  { until, givenUp, maxMs = HANG_MS, input = '', kubeconfig }: Options = {},
 ): Promise<Ended> {
   const env = { ...process.env, ...(kubeconfig !== undefined && { KUBECONFIG: kubeconfig }) };
   const file = await program();

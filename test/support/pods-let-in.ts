@@ -8,5 +8,5 @@ export async function podsAreLetIn(namespace: string): Promise<void> {
       () => true,
       () => false,
     );
-  await until(`${namespace} has its ServiceAccount`, isThere, 60_000);
+  await until(`${namespace} has its ServiceAccount`, isThere);
 }

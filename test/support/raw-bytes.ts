@@ -1,6 +1,7 @@
 /** Creates objects that contain invalid UTF-8. Only a protobuf client can send them. */
 
 import { findCredentials, createTransport } from '../../lib/kube/transport.ts';
+import { HANG_MS } from './until.ts';
 
 /**
  * Creates a pod that never runs. One key in its volume has the byte 0xff. The API server cleans the key in `spec`, and repeats the raw byte in `managedFields`.
@@ -50,7 +51,7 @@ export async function createPodWithRawByte(
       },
       body,
       over: 'call',
-      signal: AbortSignal.timeout(30_000),
+      signal: AbortSignal.timeout(HANG_MS),
     });
     const bytes = Buffer.from(await answer.body.arrayBuffer());
     if (answer.statusCode !== 201) throw new Error(`the pod was not created: ${bytes.toString()}`);

@@ -9,7 +9,9 @@ export async function stays(
   condition: () => boolean | Promise<boolean>,
   ms: number,
 ): Promise<void> {
-  for (const end = performance.now() + ms; performance.now() < end; await sleep(20)) {
+  const end = performance.now() + ms;
+  do {
     if (!(await condition())) throw new Error(`it was not so any more that ${what}`);
-  }
+    await sleep(20);
+  } while (performance.now() < end);
 }
