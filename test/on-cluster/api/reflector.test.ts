@@ -6,10 +6,10 @@ import { after, before, type TestContext, test } from 'node:test';
 import type { Change } from '../../../lib/kube/cache.ts';
 import { connect, type Kube, pathOf } from '../../../lib/kube/client.ts';
 import { isKube } from '../../../lib/kube/errors.ts';
-import { reflect, type Tuning } from '../../../lib/kube/reflector.ts';
+import { reflect, type Store, type Tuning } from '../../../lib/kube/reflector.ts';
 import { type FaultProxy, createFaultProxy } from '../../support/fault-proxy.ts';
 import { createPodWithRawByte } from '../../support/raw-bytes.ts';
-import { until } from '../../support/until.ts';
+import { HANG_MS, until } from '../../support/until.ts';
 
 const NAMESPACE = `reflector-${process.pid}`;
 const at = (name?: string) =>
@@ -26,10 +26,14 @@ let kube: Kube;
 let proxiedKube: Kube;
 let proxy: FaultProxy;
 before(async () => {
-  kube = await connect({ version: 'test' });
+  kube = await connect({ version: 'test', timeoutMs: HANG_MS });
   const { hostname, port } = new URL(kube.server);
   proxy = await createFaultProxy({ host: hostname, port: Number(port) });
-  proxiedKube = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
+  proxiedKube = await connect({
+    version: 'test',
+    server: `https://127.0.0.1:${proxy.port}`,
+    timeoutMs: HANG_MS,
+  });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
 });
 after(async () => {
@@ -105,36 +109,70 @@ test('a pod with invalid UTF-8 stops neither the first list nor the watch', asyn
 });
 
 test('a quiet watch neither stalls nor falls behind: the server ends it after a bookmark', async (t) => {
-  // Watches of 6 s: the API server of 1.30 sends no bookmark in one of 3 s.
-  const { store } = follow(t, 'quiet', { stallMs: 8_000 });
+  const askedSeconds: number[] = [];
+  // The server sends the bookmark only in the last 2 s of a watch, and a busy server can miss them.
+  // So the watches are short, and the test waits for one with a bookmark. 1.30 sends none in 3 s.
+  const { store } = follow(t, 'quiet', {}, false, {
+    list: proxiedKube.list,
+    watch: (path, options) => {
+      askedSeconds.push(Number(options.query?.['timeoutSeconds']));
+      return proxiedKube.watch(path, {
+        ...options,
+        query: { ...options.query, timeoutSeconds: 6 },
+      });
+    },
+  });
   await store.synced;
   const first = Number(store.resourceVersion());
   await write('another', 'busy', 1);
   await until('it is further on', () => Number(store.resourceVersion()) > first);
   assert.deepEqual([store.health().stalls, store.health().relists], [0, 0]);
+  assert.ok(
+    askedSeconds.every((seconds) => seconds * 1000 < HANG_MS),
+    `each watch must end before it counts as stalled: ${askedSeconds.join()}`,
+  );
 });
 
 test('a stalled watch is restarted, and delivers the events that it missed', async (t) => {
-  const { store } = follow(t, 'silent', { stallMs: 2_000 });
-  await store.synced;
   await write('silent', 'a', 0);
-  await until('it watches', () => store.get(`${NAMESPACE}/a`) === '0');
-  proxy.stallPresent();
+  const signals: AbortSignal[] = [];
+  let stalledWatch: AbortSignal | undefined;
+  const { store } = follow(t, 'silent', { stallMs: 2_000, maxBackoffMs: 1_000 }, false, {
+    list: proxiedKube.list,
+    // Stalls the first watch that resumes from a version. The server does not end that watch.
+    watch: async (path, options) => {
+      const isResuming = options.query?.['resourceVersion'] !== undefined;
+      signals.push(options.signal);
+      if (stalledWatch || !isResuming) return proxiedKube.watch(path, options);
+      const query = { ...options.query, timeoutSeconds: HANG_MS / 1000 };
+      const body = await proxiedKube.watch(path, { ...options, query });
+      proxy.stallPresent();
+      stalledWatch = options.signal;
+      return body;
+    },
+  });
+  await until('a watch is stalled', () => stalledWatch !== undefined);
+  assert.equal(store.get(`${NAMESPACE}/a`), '0');
   await write('silent', 'a', 1);
   await until('it is told', () => store.get(`${NAMESPACE}/a`) === '1');
-  assert.equal(store.health().stalls, 1);
+  const hasStalled = (signal?: AbortSignal) => isKube(signal?.reason, 'Stalled');
+  assert.ok(hasStalled(stalledWatch));
+  // A busy server can stall other watches, too. None of them may count twice.
+  const { stalls } = store.health();
+  assert.ok(stalls >= 1 && stalls <= signals.filter(hasStalled).length, `${stalls} stalls`);
 });
 
 test('a stalled network is reported as failing, and no event is lost when it recovers', async (t) => {
-  const { store } = follow(t, 'gone', { stallMs: 1_000, maxBackoffMs: 200 });
+  const { store, failingAtChanges } = follow(t, 'gone', { stallMs: 1_000, maxBackoffMs: 200 });
   await store.synced;
   proxy.stall();
+  const { stalls } = store.health();
   await write('gone', 'b', 1);
-  await until('it failed again and again', () => store.health().stalls >= 2);
+  await until('it failed again and again', () => store.health().stalls >= stalls + 2);
   assert.match(store.health().failing ?? '', /silent for 1000 ms/);
   proxy.resume();
   await until('it is told', () => store.get(`${NAMESPACE}/b`) === '1');
-  assert.equal(store.health().failing, null);
+  assert.deepEqual(failingAtChanges, [null]);
 });
 
 test('a metadata-only watch delivers objects without their data', async (t) => {
@@ -192,22 +230,27 @@ function follow(
 ) {
   const stopping = new AbortController();
   const changes: Change<string>[] = [];
+  /** The value of `health().failing` at each change. */
+  const failingAtChanges: (string | null)[] = [];
   const silent = () => {};
-  const store = reflect({
+  const store: Store<string> = reflect({
     kube: through,
     path: at(),
     query: { labelSelector: `set=${set}` },
     metadataOnly,
     strip: ({ data }: ConfigMap) => data?.n ?? 'no data',
-    onChange: (change) => changes.push(change),
+    onChange: (change) => {
+      changes.push(change);
+      failingAtChanges.push(store.health().failing);
+    },
     signal: stopping.signal,
     log: { debug: silent, info: silent, warn: silent, error: silent },
-    tuning,
+    tuning: { stallMs: HANG_MS, ...tuning },
   });
   t.after(async () => {
     stopping.abort();
     await store.ended;
     proxy.resume();
   });
-  return { store, changes };
+  return { store, changes, failingAtChanges };
 }
