@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { connect, type Kube, pathOf } from '../../../lib/kube/client.ts';
 import { type Durations, type Election, elect, type Lease } from '../../../lib/kube/lease.ts';
 import { type FaultProxy, createFaultProxy } from '../../support/fault-proxy.ts';
-import { until } from '../../support/until.ts';
+import { HANG_MS, until } from '../../support/until.ts';
 
 const NAMESPACE = `lease-${process.pid}`;
 const SHORT: Durations = { leaseMs: 3_000, renewDeadlineMs: 2_000, retryMs: 200 };
@@ -21,10 +21,14 @@ let kube: Kube;
 let proxiedKube: Kube;
 let proxy: FaultProxy;
 before(async () => {
-  kube = await connect({ version: 'test' });
+  kube = await connect({ version: 'test', timeoutMs: HANG_MS });
   const { hostname, port } = new URL(kube.server);
   proxy = await createFaultProxy({ host: hostname, port: Number(port) });
-  proxiedKube = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
+  proxiedKube = await connect({
+    version: 'test',
+    server: `https://127.0.0.1:${proxy.port}`,
+    timeoutMs: HANG_MS,
+  });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
 });
 after(async () => {
@@ -35,16 +39,19 @@ after(async () => {
 
 test('a leader with a stalled connection steps down before the next one takes over with a higher number', async () => {
   const events: string[] = [];
-  const first = startCandidate('stalled', 'a', SHORT, { kube: proxiedKube, events });
-  await first.leads(1);
-  const second = startCandidate('stalled', 'b', SHORT, { events });
-  await until(
-    'the second one sees the first',
-    () => second.election.holder() === first.election.identity,
-  );
-  proxy.stall();
-  await second.leads(2);
-  assert.deepEqual(events, ['a leads 1', 'a lost', 'b leads 2']);
+  // The stall begins with the leadership, so the short Lease cannot run out for any other reason.
+  const first = startCandidate('stalled', 'a', SHORT, {
+    kube: proxiedKube,
+    events,
+    onLead: proxy.stall,
+  });
+  await until('the first one has led', () => events.length > 0);
+  // The number is above 1 if a write of the Lease was answered too late.
+  const transitions = Number(events[0]?.split(' ').at(-1));
+  // The second one waits for the duration that the first one wrote into the Lease.
+  const second = startCandidate('stalled', 'b', LONG, { events });
+  await second.leads(transitions + 1);
+  assert.deepEqual(events, [`a leads ${transitions}`, 'a lost', `b leads ${transitions + 1}`]);
   assert.deepEqual([first.election.isLeading(), second.election.isLeading()], [false, true]);
   proxy.resume();
   await until(
@@ -142,7 +149,7 @@ function startCandidate(
   name: string,
   identity: string,
   durations: Durations,
-  given: { kube?: Kube; events?: string[] } = {},
+  given: { kube?: Kube; events?: string[]; onLead?: () => void } = {},
 ) {
   const stopping = new AbortController();
   const { events = [] } = given;
@@ -154,6 +161,7 @@ function startCandidate(
     identity,
     durations,
     onLead: (transitions, signal) => {
+      given.onLead?.();
       events.push(`${identity} leads ${transitions}`);
       signal.addEventListener('abort', () => events.push(`${identity} lost`), { once: true });
     },
