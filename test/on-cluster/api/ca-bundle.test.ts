@@ -9,7 +9,7 @@ import { type Syncer, keepCaBundle } from '../../../operator/runtime/leader/ca.t
 import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { makeAuthority } from '../../../lib/pki/certificates.ts';
 import { stays } from '../../support/stays.ts';
-import { until } from '../../support/until.ts';
+import { HANG_MS, until } from '../../support/until.ts';
 
 type Configuration = {
   readonly webhooks: readonly { readonly clientConfig: { readonly caBundle?: string } }[];
@@ -23,7 +23,7 @@ const [first, second, theirs] = await Promise.all(
 );
 let kube: Kube;
 before(async () => {
-  kube = await connect({ version: 'test' });
+  kube = await connect({ version: 'test', timeoutMs: HANG_MS });
 });
 after(() => kube.close());
 afterEach(() => kube.remove(path));

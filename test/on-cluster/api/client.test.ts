@@ -12,7 +12,7 @@ import { connect, connectAs, type Kube, pathOf } from '../../../lib/kube/client.
 import { serviceAccount } from '../../../lib/kube/transport.ts';
 import { isKube } from '../../../lib/kube/errors.ts';
 import { type FaultProxy, createFaultProxy } from '../../support/fault-proxy.ts';
-import { until } from '../../support/until.ts';
+import { HANG_MS, until } from '../../support/until.ts';
 
 const NAMESPACE = `client-${process.pid}`;
 const at = (plural: string, name?: string, apiVersion = 'v1') =>
@@ -36,7 +36,7 @@ type ConfigMap = {
 let kube: Kube;
 let proxy: FaultProxy;
 before(async () => {
-  kube = await connect({ version: 'test' });
+  kube = await connect({ version: 'test', timeoutMs: HANG_MS });
   const { hostname, port } = new URL(kube.server);
   proxy = await createFaultProxy({ host: hostname, port: Number(port) });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
@@ -118,7 +118,11 @@ test('a conflicting write and a duplicate create are refused with a reason', asy
 });
 
 test('two hundred reads at once share eight connections, and a watch has one of its own', async () => {
-  const proxiedKube = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
+  const proxiedKube = await connect({
+    version: 'test',
+    server: `https://127.0.0.1:${proxy.port}`,
+    timeoutMs: HANG_MS,
+  });
   const before = proxy.made();
   await Promise.all(Array.from({ length: 200 }, () => proxiedKube.list(at('configmaps'))));
   assert.ok(proxy.made() - before <= 8, `${proxy.made() - before} connections`);
@@ -136,14 +140,11 @@ test('a server that is away, silent or resets is an outage, and the next call af
     server: `https://127.0.0.1:${proxy.port}`,
     timeoutMs: 300,
   });
+  // Only the call to the silent server has the client's short timeout.
+  const patiently = { timeoutMs: HANG_MS };
   proxy.stall();
-  await assert.rejects(proxiedKube.get(at('configmaps', 'a')), {
-    kind: 'outage',
-    reason: 'Timeout',
-    status: null,
-  });
   const made = proxy.made();
-  const reset = assert.rejects(proxiedKube.get(at('configmaps', 'a'), { timeoutMs: 60_000 }), {
+  const reset = assert.rejects(proxiedKube.get(at('configmaps', 'a'), patiently), {
     kind: 'outage',
     reason: 'ECONNRESET',
   });
@@ -151,18 +152,27 @@ test('a server that is away, silent or resets is an outage, and the next call af
   proxy.reset();
   await reset;
   await proxy.refuse();
-  await assert.rejects(proxiedKube.get(at('configmaps', 'a')), {
+  await assert.rejects(proxiedKube.get(at('configmaps', 'a'), patiently), {
     kind: 'outage',
     reason: 'ECONNREFUSED',
   });
   await proxy.accept();
+  await assert.rejects(proxiedKube.get(at('configmaps', 'a')), {
+    kind: 'outage',
+    reason: 'Timeout',
+    status: null,
+  });
   proxy.resume();
-  assert.equal(await proxiedKube.get(at('configmaps', 'nobody'), { timeoutMs: 5_000 }), null);
+  assert.equal(await proxiedKube.get(at('configmaps', 'nobody'), patiently), null);
   await proxiedKube.close();
 });
 
 test("an aborted call fails with the caller's reason, and does not count as an outage", async () => {
-  const proxiedKube = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
+  const proxiedKube = await connect({
+    version: 'test',
+    server: `https://127.0.0.1:${proxy.port}`,
+    timeoutMs: HANG_MS,
+  });
   const stop = new AbortController();
   proxy.stall();
   const call = proxiedKube.get(at('configmaps', 'a'), { signal: stop.signal });
@@ -208,6 +218,7 @@ test('in a pod, the token is read again as soon as it is refused', async () => {
     ),
     {
       version: 'test',
+      timeoutMs: HANG_MS,
     },
   );
   assert.equal(pod.namespace, NAMESPACE);

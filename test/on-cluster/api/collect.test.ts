@@ -8,7 +8,7 @@ import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/rights.ts';
 import { digestOf } from '../../../lib/sources/content.ts';
 import { keptName, createRevisions } from '../../../lib/sources/revisions.ts';
 import { collectRevisions, type Collecting } from '../../../operator/report/history/collect.ts';
-import { until } from '../../support/until.ts';
+import { HANG_MS, until } from '../../support/until.ts';
 import { aReload } from '../../../operator/report/history/testing/a-shop.ts';
 
 const NAMESPACE = `collect-${process.pid}`;
@@ -22,7 +22,7 @@ const at = (plural: string) => `/api/v1/namespaces/${NAMESPACE}/${plural}`;
 
 let kube: Kube;
 before(async () => {
-  kube = await connect({ version: 'test' });
+  kube = await connect({ version: 'test', timeoutMs: HANG_MS });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
   // A namespace admits no pods until its default ServiceAccount exists.
   await until(

@@ -41,7 +41,8 @@ for (const [i, pod] of ADMITTED_PODS.entries()) {
 
 test('a pod that PodSecurity "restricted" lets in is let in with the sidecar, too', async () => {
   await kubectl(['label', 'namespace', namespace, 'pod-security.kubernetes.io/enforce=restricted']);
-  await letsNoRootIn(namespace);
+  // The admission plugin reads the label from a cache.
+  await eventually(() => letsNoRootIn(namespace));
   const { stdout } = await run(
     ['create', '--dry-run=server', '-o', 'name', '-f', '-'],
     listOf(INJECTED.map(({ pod }) => pod)),

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { API_VERSION } from '../../../crds/kind.ts';
-import { retry } from '../../third-party/apps/retry.ts';
+import { eventually } from '../../support/api-user.ts';
 import { applyDefinitions } from '../../support/definitions.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 
@@ -55,11 +55,8 @@ after(async () => {
 });
 
 test("a user who may read the pod's log gets the key", async () => {
-  await retry(
-    'the policy is in force',
-    async () => assert.match(await requestKey('reads-web'), /the key is c0ffee/),
-    30_000,
-  );
+  // New admission policies take a moment to become active.
+  await eventually(async () => assert.match(await requestKey('reads-web'), /the key is c0ffee/));
 });
 
 test('other users do not, even if they may read the log of another pod', async () => {

@@ -3,17 +3,19 @@
  * objects are installed.
  */
 
+import { randomUUID } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { existsSync, readFileSync } from 'node:fs';
 import { isGolden } from '../../support/golden.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { until } from '../../support/until.ts';
 
 const OPERATOR_NAMESPACE = 'rights-system';
 const [SHOP, BLOG] = ['rights-shop', 'rights-blog'];
 /** The name of both the namespace and the ServiceAccount of `helm test`. */
 const TEST = 'rights-fleet-reload-test';
 const NAMESPACES = [OPERATOR_NAMESPACE, SHOP, BLOG];
+const MARKER_LABEL = 'rights-marker';
 
 /** The Helm values of each mode, by the name of its golden file in may/. */
 const MODES: Readonly<Record<string, readonly string[]>> = {
@@ -28,16 +30,17 @@ before(async () => {
   for (const name of NAMESPACES) await kubectl(['create', 'namespace', name]);
 });
 after(async () => {
+  await kubectl(['delete', 'clusterroles,clusterrolebindings', '-l', MARKER_LABEL]);
   await kubectl(['delete', 'namespace', ...NAMESPACES, TEST, '--ignore-not-found', '--wait=false']);
 });
 
 for (const [mode, values] of Object.entries(MODES))
   test(`the operator of ${mode} may do what may/${mode}.txt lists, and no more`, async () => {
     const roles = await renderRoles(values);
-    await kubectl(['apply', '-f', '-'], roles);
+    await applyRoles(roles);
     try {
-      const listed = () => listPermissions('rights-fleet-reload', NAMESPACES);
-      await assertMatchesGolden(`${import.meta.dirname}/may/${mode}.txt`, listed);
+      const listed = await listPermissions('rights-fleet-reload', NAMESPACES);
+      isGolden(`${import.meta.dirname}/may/${mode}.txt`, listed);
     } finally {
       await kubectl(['delete', '-f', '-', '--ignore-not-found'], roles);
     }
@@ -45,10 +48,11 @@ for (const [mode, values] of Object.entries(MODES))
 
 test('the webhook may read policies and workloads, remove bounds, and in its own namespace read its keys, and nothing else', async () => {
   const roles = await renderRoles([]);
-  await kubectl(['apply', '-f', '-'], roles);
+  await applyRoles(roles);
   try {
-    await assertMatchesGolden(`${import.meta.dirname}/may/webhook.txt`, () =>
-      listPermissions('rights-fleet-reload-webhook', NAMESPACES),
+    isGolden(
+      `${import.meta.dirname}/may/webhook.txt`,
+      await listPermissions('rights-fleet-reload-webhook', NAMESPACES),
     );
   } finally {
     await kubectl(['delete', '-f', '-', '--ignore-not-found'], roles);
@@ -57,9 +61,10 @@ test('the webhook may read policies and workloads, remove bounds, and in its own
 
 test('helm test may edit only in its temporary namespace', async () => {
   const roles = await renderRoles([], true);
-  await kubectl(['apply', '-f', '-'], roles);
-  await assertMatchesGolden(`${import.meta.dirname}/may/helm-test.txt`, () =>
-    listPermissions(TEST, [TEST, OPERATOR_NAMESPACE, SHOP]),
+  await applyRoles(roles);
+  isGolden(
+    `${import.meta.dirname}/may/helm-test.txt`,
+    await listPermissions(TEST, [TEST, OPERATOR_NAMESPACE, SHOP]),
   );
 });
 
@@ -119,11 +124,32 @@ async function rowsOf(account: string, namespace: string): Promise<readonly stri
   return rows.map((row) => row.replace(/ +/g, ' '));
 }
 
-/** Compares with the golden file. Retries for 5 s, because RBAC changes take a moment to apply. */
-async function assertMatchesGolden(file: string, listed: () => Promise<string>): Promise<void> {
-  const expected = existsSync(file) ? readFileSync(file, 'utf8') : '';
-  const end = performance.now() + 5_000;
-  let answer = await listed();
-  while (answer !== expected && performance.now() < end) answer = await listed();
-  isGolden(file, answer);
+/**
+ * Applies the roles, and waits until the API server's authorizer has seen them. It watches each of
+ * the four RBAC kinds in order. So it has seen all earlier changes when it knows a marker of each kind.
+ */
+async function applyRoles(roles: string): Promise<void> {
+  const name = `rights-marker-${randomUUID()}`;
+  const markers = ['Role', 'ClusterRole'].map((kind) => markerOf(kind, name)).join('\n---\n');
+  await kubectl(['apply', '-f', '-'], `${roles}\n---\n${markers}`);
+  await until('the authorizer knows the markers', async () => {
+    const granted = await kubectl(['auth', 'can-i', '--list', '--as', name, '-n', SHOP]);
+    return granted.includes('marker-of-Role') && granted.includes('marker-of-ClusterRole');
+  });
+}
+
+/** A role and its binding to the user `name`. They grant access to a ConfigMap that does not exist. */
+function markerOf(kind: string, name: string): string {
+  const metadata = `{ name: ${name}, namespace: ${SHOP}, labels: { ${MARKER_LABEL}: "" } }`;
+  return `
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ${kind}
+metadata: ${metadata}
+rules: [{ apiGroups: [""], resources: [configmaps], resourceNames: [marker-of-${kind}], verbs: [get] }]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ${kind}Binding
+metadata: ${metadata}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ${kind}, name: ${name} }
+subjects: [{ kind: User, name: ${name} }]`;
 }

@@ -9,6 +9,7 @@ import { ALL_RIGHTS } from '../../../operator/observe/rights.ts';
 import { createWatches, type Watches } from '../../../operator/runtime/watches/watches.ts';
 import { type Cluster, createCluster } from '../../support/cluster.ts';
 import { applyDefinitions } from '../../support/definitions.ts';
+import { podsAreLetIn } from '../../support/pods-let-in.ts';
 import { until } from '../../support/until.ts';
 
 const NAMESPACE = `watches-${process.pid}`;
@@ -29,6 +30,7 @@ before(async () => {
   ({ kube } = cluster);
   for (const name of [NAMESPACE, OTHER])
     await kube.create('/api/v1/namespaces', { metadata: { name } });
+  await podsAreLetIn(NAMESPACE);
   const listener = {
     policyTouched: (key: string) => void requeued.push(key),
     policySelects: nothing,
@@ -85,6 +87,7 @@ test("a disruption budget's status is tracked, and requeues only the policies of
   }
   const disruptionsAllowed = () => watches.budgets.get(`${NAMESPACE}/web`)?.left;
   await until('both have a pod', () => watches.pods.list(NAMESPACE).length === 2);
+  await until('both have a policy', () => watches.policies.list(NAMESPACE).length === 2);
   await kube.create(BUDGETS, {
     metadata: { name: 'web' },
     spec: { minAvailable: 0, selector: { matchLabels: { app: 'web' } } },
@@ -92,6 +95,9 @@ test("a disruption budget's status is tracked, and requeues only the policies of
   await until('none may be disrupted, since none is Ready', () => disruptionsAllowed() === 0);
   requeued.length = 0;
   await setReady('web');
+  await until('the pod runs', () =>
+    watches.pods.list(NAMESPACE).some(({ phase }) => phase === 'Running'),
+  );
   await until('one may be', () => disruptionsAllowed() === 1);
   await until('the policy looks at it', () => requeued.includes(`${NAMESPACE}/web`));
   await kube.patch(`${BUDGETS}/web`, { spec: { minAvailable: 1 } }, 'merge');
