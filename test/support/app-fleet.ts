@@ -3,6 +3,7 @@ import { get } from 'node:http';
 import { CANARY } from './canary.ts';
 import { SOME_CPU } from './containers.ts';
 import type { Kind } from './fleet.ts';
+import { HANG_MS } from './until.ts';
 
 export type AppFleet = {
   readonly replicas: number;
@@ -77,13 +78,16 @@ export function appConfig(version: string, more: object = {}): string {
   return JSON.stringify({ version, ...more });
 }
 
-function versionAt(ip: string): Promise<string> {
+function versionAt(ip: string, timeoutMs = 5000): Promise<string> {
   return new Promise((resolve) => {
-    get({ host: ip, port: 8080, path: '/version', agent: false, timeout: 5000 }, (response) => {
-      let body = '';
-      response.on('data', (part: Buffer) => (body += part.toString()));
-      response.on('end', () => resolve((JSON.parse(body) as { version: string }).version));
-    })
+    get(
+      { host: ip, port: 8080, path: '/version', agent: false, timeout: timeoutMs },
+      (response) => {
+        let body = '';
+        response.on('data', (part: Buffer) => (body += part.toString()));
+        response.on('end', () => resolve((JSON.parse(body) as { version: string }).version));
+      },
+    )
       .on('timeout', function (this: { destroy: () => void }) {
         this.destroy();
       })
@@ -135,7 +139,7 @@ spec:
           command: [node, /srv/app.ts]
           env: [{ name: RELOAD_MS, value: "${reloadMs}" }, { name: WATCHES, value: "${watches}" }]
           resources: ${JSON.stringify(SOME_CPU)}
-          readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, failureThreshold: 1 }
+          readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, timeoutSeconds: ${HANG_MS / 1000}, failureThreshold: 1 }
           securityContext: *locked
           volumeMounts:
             - { name: web-config, mountPath: /config, subPath: files, readOnly: true }

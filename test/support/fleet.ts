@@ -8,7 +8,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, linesOf, type Pod } from './containers.ts';
-import { kubectl } from './kubectl.ts';
+import { HANG_TIMEOUT, kubectl } from './kubectl.ts';
 import type { Operator } from './operator.ts';
 import { podsAreLetIn } from './pods-let-in.ts';
 import { keepLogs } from './cluster-text.ts';
@@ -46,12 +46,17 @@ export type Fleet = {
   readonly pod: (name: string) => Pod;
   /** The number of reloads in the log of each pod's app. */
   readonly reloadCounts: () => ReloadCounts;
+  /**
+   * The reloads since `before`, once the logs have at least `total` of them. The container runtime
+   * may write a line to the log after the rollout has ended.
+   */
+  readonly waitForReloads: (before: ReloadCounts, total: number) => Promise<ReloadCounts>;
   /** Asserts for one second that there are pods, and that no app has reloaded since `before`. */
   readonly assertNoReloadsSince: (before: ReloadCounts) => Promise<void>;
   /** The version that each pod's app serves at this moment. */
-  readonly serving: () => Promise<Serving>;
+  readonly serving: (timeoutMs?: number) => Promise<Serving>;
   /**
-   * Waits briefly until every pod serves this version. An old nginx worker may accept one more
+   * Waits until every pod serves this version. An old nginx worker may accept one more
    * connection while it exits.
    */
   readonly serves: (version: string) => Promise<void>;
@@ -59,6 +64,8 @@ export type Fleet = {
   readonly applyPolicy: () => Promise<void>;
   /** `kubectl patch` of the policy's spec. */
   readonly patch: (spec: object) => Promise<void>;
+  /** Like `patch`, and waits until the operator has seen the new spec. */
+  readonly patchAndWait: (spec: object) => Promise<void>;
   readonly scale: (replicas: number) => Promise<void>;
   /** Waits until every pod is Ready and its sidecar is connected to the current leader. */
   readonly waitForReadyPods: (replicas: number) => Promise<void>;
@@ -87,7 +94,7 @@ export type Kind = {
   /** Matches the line that the app logs for each reload. */
   readonly reloadLogPattern: RegExp;
   /** Asks the pod at this IP address for its version. */
-  readonly serves: (ip: string) => Promise<string>;
+  readonly serves: (ip: string, timeoutMs?: number) => Promise<string>;
 };
 
 /** Recreates the namespace first, unless `isThere` says that the caller has already called `makeAnew`. */
@@ -129,7 +136,7 @@ export async function createFleet(
     statuses: () => statuses,
     pods,
     until: async (what, holds) => {
-      await until(what, () => holds(status()), 60_000);
+      await until(what, () => holds(status()));
       return status();
     },
     edit: async (content, annotations = {}) => {
@@ -174,6 +181,12 @@ export async function createFleet(
           linesOf(pod, kind.container).filter((line) => kind.reloadLogPattern.test(line)).length,
         ]),
       ),
+    waitForReloads: async (before, total) => {
+      const reloads = () => since(before, fleet.reloadCounts());
+      const sum = () => counts(reloads()).reduce((a, b) => a + b, 0);
+      await until(`the apps have logged ${total} reloads`, () => sum() >= total);
+      return reloads();
+    },
     assertNoReloadsSince: (before) =>
       stays(
         'nobody is told to reload',
@@ -183,24 +196,20 @@ export async function createFleet(
         },
         1000,
       ),
-    serving: async () =>
+    serving: async (timeoutMs) =>
       Object.fromEntries(
         await Promise.all(
           pods().map(
             async ({ metadata, status: podStatus }) =>
-              [metadata.name, await kind.serves(podStatus?.podIP ?? '')] as const,
+              [metadata.name, await kind.serves(podStatus?.podIP ?? '', timeoutMs)] as const,
           ),
         ),
       ),
     serves: (version) =>
-      until(
-        `every pod serves ${version}`,
-        async () => {
-          const versions = Object.values(await fleet.serving());
-          return versions.length > 0 && versions.every((it) => it === version);
-        },
-        5_000,
-      ),
+      until(`every pod serves ${version}`, async () => {
+        const versions = Object.values(await fleet.serving());
+        return versions.length > 0 && versions.every((it) => it === version);
+      }),
     applyPolicy: async () => void (await apply(kind.manifests.policy)),
     patch: async (spec) =>
       void (await kubectl([
@@ -213,20 +222,24 @@ export async function createFleet(
         '-p',
         JSON.stringify({ spec }),
       ])),
+    patchAndWait: async (spec) => {
+      await fleet.patch(spec);
+      const policy = await cluster.kube.get<ReloadPolicy>(`${apiPath}/reloadpolicies/web`);
+      await fleet.until(
+        'the operator has seen the patch',
+        (it) => it.observedGeneration === policy?.metadata.generation,
+      );
+    },
     scale: async (replicas) =>
       void (await kubectl(['scale', '-n', namespace, 'deployment/web', `--replicas=${replicas}`])),
     waitForReadyPods: (replicas) =>
-      until(
-        `${replicas} pods of ${namespace} are Ready and connected`,
-        () => {
-          const connected = operator.connected(namespace);
-          return (
-            pods().length === replicas &&
-            pods().every((pod) => isReady(pod) && connected.has(pod.metadata.name))
-          );
-        },
-        120_000,
-      ),
+      until(`${replicas} pods of ${namespace} are Ready and connected`, () => {
+        const connected = operator.connected(namespace);
+        return (
+          pods().length === replicas &&
+          pods().every((pod) => isReady(pod) && connected.has(pod.metadata.name))
+        );
+      }),
   };
 
   await fleet.edit(kind.first);
@@ -238,7 +251,19 @@ export async function createFleet(
   await apply(kind.manifests.pods);
   await fleet.waitForReadyPods(kind.replicas);
   if (kind.replicas === 0) await podsAreLetIn(namespace);
+  else await waitUntilOperatorSeesReady(fleet);
   return fleet;
+}
+
+/**
+ * The operator's watch of pods may lag behind ours, and a wave counts only pods that have started.
+ * The metrics have the current count. The status has it up to 10 s later.
+ */
+function waitUntilOperatorSeesReady({ namespace, operator, replicas }: Fleet): Promise<void> {
+  const series = `fleet_pods{namespace="${namespace}",policy="web",state="ready"} ${replicas}\n`;
+  return until(`the operator sees ${replicas} Ready pods`, async () =>
+    (await operator.metrics().catch(() => '')).includes(series),
+  );
 }
 
 const POLICY_EVENTS = { fieldSelector: 'involvedObject.kind=ReloadPolicy,involvedObject.name=web' };
@@ -256,7 +281,7 @@ export function makeUnlabelled(namespace: string): Promise<void> {
 async function recreateNamespace(name: string, ownLabels: object): Promise<void> {
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted', ...ownLabels };
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } };
-  await kubectl(['delete', 'namespace', name, '--ignore-not-found', '--timeout=120s']);
+  await kubectl(['delete', 'namespace', name, '--ignore-not-found', `--timeout=${HANG_TIMEOUT}`]);
   await kubectl(['apply', '-f', '-'], JSON.stringify(namespace));
 }
 

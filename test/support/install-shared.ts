@@ -1,8 +1,9 @@
 /**
  * Installs the operator that the cluster tests share. It uses the chart's default Lease settings,
- * because a leader on a busy machine can lose a shorter Lease.
+ * because a leader on a busy machine can lose a shorter Lease. `--patient` is for runs that never
+ * disrupt the operator: see `PATIENT_VALUES`.
  */
 
-import { applyOperator, USUAL_LEASE } from './operator.ts';
+import { applyOperator, PATIENT_VALUES, USUAL_LEASE } from './operator.ts';
 
-await applyOperator(USUAL_LEASE);
+await applyOperator(process.argv.includes('--patient') ? PATIENT_VALUES : USUAL_LEASE);

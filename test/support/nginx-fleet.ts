@@ -1,24 +1,34 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { parse, parseAllDocuments, stringify } from 'yaml';
+import { pidOf, type Pod } from './containers.ts';
 import type { Kind } from './fleet.ts';
+import { HANG_MS } from './until.ts';
 
 /**
  * Builds a fleet from the manifests in examples/nginx, so that the tests also cover the example.
  * The caller sets the replicas, the waves and `maxUnavailable`.
  */
-export function nginxFleet({ replicas, ...spec }: { readonly replicas: number } & Spec): Kind {
+export function nginxFleet({
+  replicas,
+  timeout,
+  ...spec
+}: { readonly replicas: number } & Spec): Kind {
   const policy = parse(read('3-policy.yaml')) as Manifest;
   const [deployment] = parseAllDocuments(read('4-web.yaml')).map(
     (document) => document.toJS() as Manifest,
   );
+  // A probe that is answered late must not roll a good edit back.
+  for (const { readinessProbe } of deployment?.spec.template?.spec.containers ?? [])
+    readinessProbe.timeoutSeconds = HANG_MS / 1000;
+  const handle = { ...policy.spec.handle, ...(timeout !== undefined && { timeout }) };
   return {
     replicas,
     manifests: {
       policy: stringify({
         ...policy,
         metadata: { name: policy.metadata.name },
-        spec: { ...policy.spec, ...spec },
+        spec: { ...policy.spec, handle, ...spec },
       }),
       pods: stringify({
         ...deployment,
@@ -42,11 +52,17 @@ export function nginxFleet({ replicas, ...spec }: { readonly replicas: number } 
 type Spec = {
   readonly waves: readonly { readonly upTo: number | string; readonly bake: string }[];
   readonly maxUnavailable: string | number;
+  /** `handle.timeout`. A refusal shows only after this time. The default is the example's 3 s. */
+  readonly timeout?: string;
 };
 type Manifest = {
   readonly metadata: { readonly name: string };
-  readonly spec: Readonly<Record<string, unknown>>;
+  readonly spec: {
+    readonly handle?: object;
+    readonly template?: { readonly spec: { readonly containers: readonly Container[] } };
+  };
 };
+type Container = { readonly readinessProbe: { timeoutSeconds?: number } };
 
 /** An nginx config that serves its version. */
 export function page(version: string, more = ''): string {
@@ -58,17 +74,16 @@ export function badPage(version: string): string {
   return page(version, 'keepalive_timeot 65;');
 }
 
-/** A valid config with a rate limit: the first two probes pass, and the third gets a 503. */
+const POISON_FILE = '/tmp/poison';
+
+/** A valid config that passes its probes until the test calls `releasePoison`. */
 export function slowPoison(version: string): string {
-  const limit = 'limit_req_zone $binary_remote_addr zone=health:32k rate=6r/m;\n';
-  return (
-    limit +
-    pageWith(
-      version,
-      'limit_req zone=health burst=1 nodelay; try_files /none @ready;',
-      'location @ready { return 200 "ready\\n"; }',
-    )
-  );
+  return pageWith(version, `if (-f ${POISON_FILE}) { return 503; } return 200 "ready\\n";`, '');
+}
+
+/** From now on, this pod fails its probes while it runs a `slowPoison` config. */
+export function releasePoison(pod: Pod): void {
+  writeFileSync(`/proc/${pidOf(pod, 'nginx')}/root${POISON_FILE}`, '');
 }
 
 function pageWith(version: string, healthz: string, more: string): string {
@@ -83,9 +98,9 @@ function pageWith(version: string, healthz: string, more: string): string {
 }
 
 /** Reads the X-Config header over a new connection, so that a worker from the latest reload answers. */
-function versionAt(ip: string): Promise<string> {
+function versionAt(ip: string, timeoutMs = 5000): Promise<string> {
   return new Promise((resolve) => {
-    get({ host: ip, port: 8080, path: '/', agent: false, timeout: 5000 }, (response) => {
+    get({ host: ip, port: 8080, path: '/', agent: false, timeout: timeoutMs }, (response) => {
       response.resume();
       resolve(String(response.headers['x-config']));
     })

@@ -4,9 +4,10 @@
  */
 
 import assert from 'node:assert/strict';
+import type { Reload } from '../../crds/reload.ts';
 import { appConfig } from './app-fleet.ts';
 import { pidOf, restartsOf } from './containers.ts';
-import { counts, each, type Fleet, since, type ReloadCounts } from './fleet.ts';
+import { each, type Fleet, since, type ReloadCounts } from './fleet.ts';
 import { until } from './until.ts';
 
 /** Each app's reload count before a rollout, and the rollout's number. */
@@ -66,7 +67,7 @@ export async function canaryIsTold(
   more: object = {},
 ): Promise<string> {
   await fleet.edit(appConfig(version, more));
-  await until('the canary is told', () => counts(since(old, fleet.reloadCounts())).at(-1) === 1);
+  await fleet.waitForReloads(old, 1);
   return canaryOf(fleet, old);
 }
 
@@ -87,7 +88,7 @@ export async function succeeds(
   const reload = await fleet.ended(rollout);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.serves(version);
-  assert.deepEqual(since(old, fleet.reloadCounts()), each(old, 1));
+  assert.deepEqual(await fleet.waitForReloads(old, Object.keys(old).length), each(old, 1));
   await fleet.assertNoReloadsSince(fleet.reloadCounts());
   assert.equal(fleet.status().rollout, rollout);
 }
@@ -114,8 +115,17 @@ export async function whileSilent(
   }
 }
 
+/**
+ * Asserts by the recorded times that the app got its whole timeout. The time in a refusal's message
+ * cannot show this: it leaves out the steps before `verify`, which take longer on a busy machine.
+ */
+export function assertLastedAtLeast({ status }: Reload, ms: number): void {
+  const lastedMs = Date.parse(status?.completionTime ?? '') - Date.parse(status?.startTime ?? '');
+  assert.ok(lastedMs >= ms, `the rollout lasted only ${lastedMs} ms`);
+}
+
 const REFUSED =
-  /GET 127\.0\.0\.1:8080\/version answered "v\d" for 6s, not "v\d"; back on [0-9a-f]{16}; (kubectl logs|its log says:) \S/;
+  /GET 127\.0\.0\.1:8080\/version answered "v\d" for [\d.]+s, not "v\d"; back on [0-9a-f]{16}; (kubectl logs|its log says:) \S/;
 
 /**
  * Asserts a rollback to v1 in a fleet of three apps that watch their files, after the canary
@@ -125,9 +135,10 @@ export async function goesBack(fleet: Fleet, start: Start, canary: string): Prom
   const reload = await fleet.ended(start.rollout);
   assert.equal(reload.status?.outcome, 'RolledBack', reload.status?.message);
   assert.match(reload.status?.message ?? '', REFUSED);
+  assertLastedAtLeast(reload, 6_000);
   await fleet.waitForReadyPods(3);
   await fleet.serves('v1');
-  assert.equal(since(start.old, fleet.reloadCounts())[canary], 2);
+  assert.equal((await fleet.waitForReloads(start.old, 2))[canary], 2);
   assert.deepEqual(reloadCountsExcept(canary, fleet, start), [0, 0]);
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, linesOf, pidOf, type Pod, restartsOf } from './containers.ts';
-import { assertOwnCluster, isShared, kubectl, onCluster } from './kubectl.ts';
+import { assertOwnCluster, HANG_TIMEOUT, isShared, kubectl, onCluster } from './kubectl.ts';
 import { keepLogs } from './cluster-text.ts';
 import { until } from './until.ts';
 
@@ -37,6 +37,17 @@ export const USUAL_LEASE = [
   'lease.duration=15s',
   'lease.renewDeadline=10s',
   'lease.retryPeriod=2s',
+];
+/**
+ * Values for stories in which neither the leader nor the webhook is meant to fail. A slow leader
+ * keeps its Lease. If the webhook answers late, the controller creates the pod again, instead of
+ * starting it unprotected.
+ */
+export const PATIENT_VALUES = [
+  'lease.duration=2m',
+  'lease.renewDeadline=100s',
+  'lease.retryPeriod=2s',
+  'injection.failurePolicy=Fail',
 ];
 const LEADER_LABEL = 'fleetreload.dev/leader';
 
@@ -120,7 +131,7 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
           '--wait=false',
           ...restarted.map(({ metadata }) => metadata.name),
         ]);
-      await until('two replicas are Ready, and one leads', isSettled, 90_000);
+      await until('two replicas are Ready, and one leads', isSettled);
     },
     killLeader: () => {
       assertOwnCluster('kill the leader');
@@ -130,7 +141,6 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
       until(
         `another process than ${before} leads`,
         () => identity() !== before && holder()?.metadata.labels?.[LEADER_LABEL] === 'true',
-        60_000,
       ),
     connected: (namespace) => {
       const pod = holder();
@@ -164,7 +174,7 @@ export async function applyOperator(
     CHART,
     '--install',
     '--wait',
-    '--timeout=2m',
+    `--timeout=${HANG_TIMEOUT}`,
     ...takeOver,
     ...set,
     ...json,

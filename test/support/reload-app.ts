@@ -12,6 +12,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 type Config = {
   readonly version: string;
   readonly refuse?: string;
+  /** The reload does not end before POST /-/finish. */
+  readonly waitsForFinish?: boolean;
   readonly unreadyAfterMs?: number;
   readonly health?: string;
   readonly errors?: number;
@@ -25,6 +27,7 @@ type Config = {
 let config = read();
 const totals = { requests_total: 0, errors_total: 0 };
 let loadedAt = performance.now();
+const finish = Promise.withResolvers<void>();
 const server = createServer((request, response) => {
   const answer = (status: number, body: string) => void response.writeHead(status).end(body);
   switch (`${request.method} ${request.url}`) {
@@ -33,6 +36,9 @@ const server = createServer((request, response) => {
         () => answer(200, 'taken\n'),
         (error: Error) => answer(500, `${error.message}\nand this is its second line\n`),
       );
+    case 'POST /-/finish':
+      finish.resolve();
+      return answer(200, '');
     case 'GET /version':
       return answer(200, JSON.stringify({ version: config.version }));
     case 'GET /healthz':
@@ -76,6 +82,7 @@ async function reload(): Promise<void> {
   const next = read();
   console.log(`told ${next.version}`);
   await sleep(Number(process.env.RELOAD_MS));
+  if (next.waitsForFinish) await finish.promise;
   if (next.refuse !== undefined) throw new Error(next.refuse);
   config = next;
   loadedAt = performance.now();

@@ -6,7 +6,7 @@ import { isReady, type Pod, SOME_CPU } from './containers.ts';
 import { makeAnew } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import { keepLogs } from './cluster-text.ts';
-import { until } from './until.ts';
+import { HANG_MS, until } from './until.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
@@ -24,7 +24,7 @@ export type StartingFleet = {
   /** Waits until there are exactly this many pods, and all are Ready. */
   readonly waitForReadyPods: (replicas: number) => Promise<void>;
   /** Each pod's HTTP response: see starting-app.ts. */
-  readonly responses: () => Promise<readonly string[]>;
+  readonly responses: (timeoutMs?: number) => Promise<readonly string[]>;
   readonly close: () => Promise<void>;
 };
 
@@ -86,7 +86,7 @@ export async function createStartingFleet(
         data: { version },
       }),
     until: async (what, holds) => {
-      await until(what, () => holds(status()), 120_000).catch((error: unknown) => {
+      await until(what, () => holds(status())).catch((error: unknown) => {
         throw new Error(`${String(error)}: ${JSON.stringify(status(), null, 1)}`);
       });
     },
@@ -95,9 +95,9 @@ export async function createStartingFleet(
         `${replicas} pods are Ready`,
         () =>
           pods().length === replicas && pods().every((pod) => isReady(pod) && hasController(pod)),
-        120_000,
       ),
-    responses: () => Promise.all(pods().map((pod) => ask(`http://${pod.status?.podIP}:8080/`))),
+    responses: (timeoutMs) =>
+      Promise.all(pods().map((pod) => ask(`http://${pod.status?.podIP}:8080/`, timeoutMs))),
     close: async () =>
       void (await kubectl([
         'delete',
@@ -133,9 +133,9 @@ function hasController({ metadata }: Pod): boolean {
 }
 
 /** Returns the response body, or `failed: …` on an error. */
-export function ask(url: string): Promise<string> {
+export function ask(url: string, timeoutMs = 2_000): Promise<string> {
   return new Promise((resolve) => {
-    const request = get(url, { agent: false, timeout: 2_000 }, (response) => {
+    const request = get(url, { agent: false, timeout: timeoutMs }, (response) => {
       let body = '';
       response.on('data', (part: Buffer) => (body += part.toString()));
       response.on('end', () =>
@@ -206,6 +206,7 @@ function workloadOf({
           readinessProbe: {
             httpGet: { path: '/', port: 8080 },
             periodSeconds: 1,
+            timeoutSeconds: HANG_MS / 1000,
             failureThreshold: 1,
           },
           securityContext: locked,

@@ -5,17 +5,23 @@
 
 import assert from 'node:assert/strict';
 import { each } from '../../support/fleet.ts';
-import { kubectl } from '../../support/kubectl.ts';
+import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { SYSTEM } from '../../support/operator.ts';
 import { storiesOf } from '../../support/story.ts';
 
 const story = storiesOf(
-  nginxFleet({ replicas: 2, waves: [{ upTo: '100%', bake: '0s' }], maxUnavailable: '100%' }),
+  nginxFleet({
+    replicas: 2,
+    waves: [{ upTo: '100%', bake: '0s' }],
+    maxUnavailable: '100%',
+    timeout: HANG_TIMEOUT,
+  }),
 );
 
 story('replacing both replicas of the operator reloads no app', async (fleet) => {
   assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
+  await fleet.waitForReloads({}, 2);
   const { operator } = fleet;
   const leader = operator.identity();
   await kubectl([

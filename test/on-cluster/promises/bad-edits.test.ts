@@ -1,15 +1,17 @@
 /**
  * Bad edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log.
  *
- * `counts(since(before, fleet.reloadCounts()))` lists the new reloads in ascending order, so
+ * `counts(await fleet.waitForReloads(…))` lists the new reloads in ascending order, so
  * `[0, 0, 0, 2]` means that one of four apps reloaded twice.
  */
 
 import assert from 'node:assert/strict';
-import { counts, each, since } from '../../support/fleet.ts';
-import { kubectl } from '../../support/kubectl.ts';
-import { badPage, nginxFleet, page, slowPoison } from '../../support/nginx-fleet.ts';
+import { counts, each } from '../../support/fleet.ts';
+import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
+import { badPage, nginxFleet, page, releasePoison, slowPoison } from '../../support/nginx-fleet.ts';
+import { assertLastedAtLeast } from '../../support/one-rollout.ts';
 import { storiesOf } from '../../support/story.ts';
+import { HANG_MS } from '../../support/until.ts';
 
 const WAVES = [
   { upTo: 1, bake: '1s' },
@@ -26,18 +28,19 @@ story(
     const rollout = (fleet.status().rollout ?? 0) + 1;
     await fleet.edit(badPage('v3'));
     await fleet.until('the bad edit is rolled back', async () => {
-      for (const version of Object.values(await fleet.serving())) served.add(version);
+      for (const version of Object.values(await fleet.serving(HANG_MS))) served.add(version);
       return fleet.status().rollout === rollout && fleet.status().outcome !== undefined;
     });
     const reload = await fleet.ended(rollout);
     // The canary: once for the candidate, and once for the way back.
-    assert.deepEqual(counts(since(before, fleet.reloadCounts())), [0, 0, 0, 2]);
+    assert.deepEqual(counts(await fleet.waitForReloads(before, 2)), [0, 0, 0, 2]);
     assert.deepEqual([...served], ['v1']);
     assert.equal(reload.status?.outcome, 'RolledBack');
     assert.match(
       reload.status?.message ?? '',
-      /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for 3s after SIGHUP; back on \S+; its log says: \[emerg\] /,
+      /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for [\d.]+s after SIGHUP; back on \S+; its log says: \[emerg\] /,
     );
+    assertLastedAtLeast(reload, 3_000);
     assert.deepEqual(
       fleet.status().conditions?.map(({ type, status }) => `${type}=${status}`),
       ['Ready=False', 'Reconciling=False', 'Stalled=True', 'Protected=True'],
@@ -49,7 +52,7 @@ story(
   'quarantine refuses bad content that is applied again, with or without a good edit in between',
   async (fleet) => {
     assert.equal((await fleet.rollOut(badPage('v3'))).status?.outcome, 'RolledBack');
-    const before = fleet.reloadCounts();
+    const before = await fleet.waitForReloads({}, 2);
     const rollouts = fleet.status().rollout;
     for (const [content, phase] of [
       [badPage('v3'), 'Degraded'],
@@ -73,7 +76,10 @@ story(
   async (fleet) => {
     const before = fleet.reloadCounts();
     const rollout = (fleet.status().rollout ?? 0) + 1;
-    await fleet.patch({ waves: [{ upTo: 1, bake: '60s' }, { upTo: '100%' }] });
+    await fleet.patchAndWait({
+      handle: { timeout: HANG_TIMEOUT },
+      waves: [{ upTo: 1, bake: '1h' }, { upTo: '100%' }],
+    });
     await fleet.edit(slowPoison('v4'));
     await fleet.until(
       'the canary bakes',
@@ -86,10 +92,11 @@ story(
       fleet.namespace,
       'fleetreload.dev/freeze=we look into it',
     ]);
+    fleet.pods().forEach(releasePoison);
     const reload = await fleet.ended(rollout);
     assert.equal(reload.status?.outcome, 'RolledBack');
     assert.match(reload.status?.message ?? '', /^web-\S+ applied \S+, and is not Ready any more$/);
-    assert.deepEqual(counts(since(before, fleet.reloadCounts())), [0, 0, 0, 2]);
+    assert.deepEqual(counts(await fleet.waitForReloads(before, 2)), [0, 0, 0, 2]);
     await fleet.serves('v1');
   },
 );
@@ -98,25 +105,31 @@ story(
   'a freeze holds the fix and the policy says why, until the freeze is lifted',
   async (fleet) => {
     assert.equal((await fleet.rollOut(badPage('v4'))).status?.outcome, 'RolledBack');
+    const before = await fleet.waitForReloads({}, 2);
+    // The operator may see the edit before the freeze. A closed window holds the edit until then.
+    const inHalfAYear = ((new Date().getUTCMonth() + 6) % 12) + 1;
+    const windows = [{ cron: `0 0 1 ${inHalfAYear} *`, duration: '1h' }];
+    await fleet.patchAndWait({ handle: { timeout: HANG_TIMEOUT }, windows });
     await kubectl([
       'annotate',
       'namespace',
       fleet.namespace,
       'fleetreload.dev/freeze=we look into it',
     ]);
-    const before = fleet.reloadCounts();
     const rollout = (fleet.status().rollout ?? 0) + 1;
     await fleet.edit(page('v5'));
-    await fleet.until(
-      'it waits',
-      ({ phase, message }) =>
-        phase === 'Paused' && /is frozen: we look into it/.test(message ?? ''),
-    );
+    const isFrozen = () => {
+      const { phase, message } = fleet.status();
+      return phase === 'Paused' && /is frozen: we look into it/.test(message ?? '');
+    };
+    await fleet.until('it waits', isFrozen);
+    await fleet.patchAndWait({ windows: null });
+    assert.ok(isFrozen(), 'the freeze alone holds the edit');
     await fleet.assertNoReloadsSince(before);
     await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze-']);
     const reload = await fleet.ended(rollout);
     assert.equal(reload.status?.outcome, 'Succeeded');
-    assert.deepEqual(since(before, fleet.reloadCounts()), each(before, 1));
+    assert.deepEqual(await fleet.waitForReloads(before, 4), each(before, 1));
     await fleet.serves('v5');
   },
 );

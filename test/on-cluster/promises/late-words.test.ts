@@ -23,7 +23,7 @@ import type { Assign, Handle } from '../../../lib/protocol/protocol.ts';
 import { anAssignment as aFrame } from '../../../sidecar/testing/operator-double.ts';
 import { aPod, type Pod } from '../../../sidecar/testing/pod.ts';
 import { createFaultProxy } from '../../support/fault-proxy.ts';
-import { until } from '../../support/until.ts';
+import { HANG_MS, until } from '../../support/until.ts';
 
 const UID = '1';
 
@@ -33,7 +33,10 @@ test('the sidecar refuses an assignment with a stale epoch, reports the newer on
   const { operator } = pod;
   const assignAndAwaitAck = (text: string, more: Partial<Assign>) => {
     const bytes = { 'configmaps/web': { 'app.conf': `${text}\n` } };
-    operator.assign(aFrame(bytes, { handle: signalHandle(pod), ...more }), bytes);
+    operator.assign(
+      aFrame(bytes, { handle: signalHandle(pod), timeoutMs: HANG_MS, ...more }),
+      bytes,
+    );
     return operator.next('ack');
   };
   const sidecar = await pod.start();
@@ -120,7 +123,7 @@ async function aLeader(
 
 function assign(link: Link, pod: Pod, text: string): void {
   const bytes = Buffer.from(`${text}\n`);
-  const given = { attempt: `${text}.1`, handle: signalHandle(pod) };
+  const given = { attempt: `${text}.1`, handle: signalHandle(pod), timeoutMs: HANG_MS };
   link.assign(UID, anAssignment(text, { 'app.conf': bytes }, given), () => bytes);
 }
 

@@ -5,14 +5,21 @@ import { execFileSync } from 'node:child_process';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { isReady, linesOf, pidOf, restartsOf } from '../../support/containers.ts';
 import type { Fleet } from '../../support/fleet.ts';
-import { kubectl } from '../../support/kubectl.ts';
+import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
 import { atRest, succeeds } from '../../support/one-rollout.ts';
 import { storiesOf } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]';
 const story = storiesOf(
-  appFleet({ replicas: 3, waves: WAVES, maxUnavailable: 2, reloadMs: 0, source: 'ConfigMap' }),
+  appFleet({
+    replicas: 3,
+    waves: WAVES,
+    maxUnavailable: 2,
+    reloadMs: 0,
+    source: 'ConfigMap',
+    timeout: HANG_TIMEOUT,
+  }),
 );
 
 story(
@@ -58,12 +65,12 @@ story(
     await until(
       'both containers run again',
       () => containers.every((it) => restartsOf(pod(), it) === 1) && isReady(pod()),
-      60_000,
     );
     await fleet.serves('v2');
-    assert.ok(
-      !fleet.operator.connected(fleet.namespace).has(name),
-      'the sidecar did not reach the operator',
+    // The operator may log the end of the old connection late. A new connection would not end.
+    await until(
+      'the sidecar has no connection to the operator',
+      () => !fleet.operator.connected(fleet.namespace).has(name),
     );
   },
 );

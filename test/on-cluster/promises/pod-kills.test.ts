@@ -9,6 +9,7 @@
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
+import { HANG_TIMEOUT } from '../../support/kubectl.ts';
 import {
   atRest,
   canaryIsTold,
@@ -27,9 +28,9 @@ const APPS = {
   source: 'ConfigMap',
   watches: true,
 } as const;
-const story = storiesOf(appFleet(APPS));
-// The rollout must not race against the kubelet, which restarts the sidecar.
-const storyWithoutDeadline = storiesOf(appFleet({ ...APPS, timeout: '1m' }));
+const story = storiesOf(appFleet({ ...APPS, timeout: HANG_TIMEOUT }));
+// An app that keeps its old config is noticed only by the timeout.
+const storyWithTimeout = storiesOf(appFleet({ ...APPS, timeout: '6s' }));
 
 story(
   'apps that watch their files see one swap each, and every ack is Confirmed',
@@ -41,7 +42,7 @@ story(
   },
 );
 
-story(
+storyWithTimeout(
   'a canary that keeps its old config is rolled back and verified, and no other pod is affected',
   async (fleet) => {
     const start = await atRest(fleet);
@@ -50,12 +51,14 @@ story(
   },
 );
 
-storyWithoutDeadline(
+story(
   'the sidecar of the canary is killed while its app takes the files: it sees one swap, and the rollout goes on',
   async (fleet) => {
     const start = await atRest(fleet);
-    const canary = await canaryIsTold(fleet, start, 'v4');
+    const canary = await canaryIsTold(fleet, start, 'v4', { waitsForFinish: true });
     await killSidecar(fleet, canary);
+    for (const { status } of fleet.pods())
+      await fetch(`http://${status?.podIP}:8080/-/finish`, { method: 'POST' });
     await succeeds(fleet, start, 'v4');
   },
 );

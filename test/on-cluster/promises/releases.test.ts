@@ -6,39 +6,45 @@
  */
 
 import assert from 'node:assert/strict';
-import { kubectl } from '../../support/kubectl.ts';
+import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
 import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { stays } from '../../support/stays.ts';
 import { story } from '../../support/story.ts';
+import { HANG_MS } from '../../support/until.ts';
+
+const SHAPE = { replicas: 2, policy: { handle: { restart: { timeout: HANG_TIMEOUT } } } };
 
 story(
   'a bad edit with a new checksum reaches one pod, and the Deployment is unfinished until the revert',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
+    const fleet = await createStartingFleet(namespace, SHAPE, cluster);
     const release = async (version: string) => {
       await fleet.edit(version);
       const patch = { spec: { template: { metadata: { annotations: { checksum: version } } } } };
       await kubectl(['patch', 'deployment/web', '-n', namespace, '-p', JSON.stringify(patch)]);
     };
-    const finishes = (timeout: string) =>
-      kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, `--timeout=${timeout}`]);
+    const rolloutStatus = (flag: string) =>
+      kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, flag]);
     await release('bad');
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
     await fleet.waitForReadyPods(2);
-    assert.deepEqual(await fleet.responses(), ['1 1 1', '1 1 1']);
+    assert.deepEqual(await fleet.responses(HANG_MS), ['1 1 1', '1 1 1']);
     const refused = fleet.status().quarantined?.[0]?.revision;
     const reached = [...fleet.seen().values()].filter(
       ({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] === refused,
     );
     assert.equal(reached.length, 1);
-    await assert.rejects(finishes('2s'), /timed out/);
+    const isUnfinished = async () =>
+      (await rolloutStatus('--watch=false')).startsWith('Waiting for');
+    await stays('the Deployment is unfinished', isUnfinished, 2_000);
 
     await release('1');
-    await finishes('2m');
+    await rolloutStatus(`--timeout=${HANG_TIMEOUT}`);
   },
 );
 
 story('a revert waits for no bake and no freeze', async ({ namespace, cluster }) => {
-  const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
+  const fleet = await createStartingFleet(namespace, SHAPE, cluster);
   await fleet.edit('2');
   await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
   await kubectl([
@@ -57,5 +63,5 @@ story('a revert waits for no bake and no freeze', async ({ namespace, cluster })
     ({ rollout, outcome }) => rollout === 2 && outcome === 'Succeeded',
   );
   await fleet.waitForReadyPods(2);
-  assert.deepEqual(await fleet.responses(), ['1 1 1', '1 1 1']);
+  assert.deepEqual(await fleet.responses(HANG_MS), ['1 1 1', '1 1 1']);
 });

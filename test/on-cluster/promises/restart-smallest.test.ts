@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import { createStartingFleet } from '../../support/starting-fleet.ts';
 import { story } from '../../support/story.ts';
-import { until } from '../../support/until.ts';
+import { HANG_MS, until } from '../../support/until.ts';
 
 story(
   'a policy with only targets pins the first pods in a labelled namespace to their sources, and stops a bad edit at one pod',
@@ -23,12 +23,11 @@ story(
     await fleet.edit('bad');
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
     await fleet.waitForReadyPods(3);
-    assert.deepEqual(await fleet.responses(), Array(3).fill('1 1 1'));
+    assert.deepEqual(await fleet.responses(HANG_MS), Array(3).fill('1 1 1'));
     await fleet.edit('2');
     await until(
       'one pod has the edit',
       async () => (await fleet.responses()).toSorted().join() === '1 1 1,1 1 1,2 2 2',
-      60_000,
     );
   },
 );

@@ -5,10 +5,9 @@ import { createHash } from 'node:crypto';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { CANARY } from '../../support/canary.ts';
 import { linesOf } from '../../support/containers.ts';
-import { counts, each, type Fleet, since } from '../../support/fleet.ts';
-import { kubectl } from '../../support/kubectl.ts';
+import { counts, each, type Fleet } from '../../support/fleet.ts';
+import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
 import { storiesOf } from '../../support/story.ts';
-import { until } from '../../support/until.ts';
 
 /** CANARY is the marker string that the tests for leaks search for. */
 const PASSWORD = CANARY;
@@ -26,6 +25,7 @@ const story = storiesOf(
     maxUnavailable: 2,
     reloadMs: 0,
     source: 'Secret',
+    timeout: HANG_TIMEOUT,
   }),
 );
 
@@ -33,7 +33,7 @@ story('a good edit of a Secret is Confirmed by every app after one reload', asyn
   const reloadsBefore = fleet.reloadCounts();
   const reload = await fleet.rollOut(good('v2'));
   assert.equal(reload.status?.outcome, 'Succeeded');
-  assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
+  assert.deepEqual(await fleet.waitForReloads(reloadsBefore, 3), each(reloadsBefore, 1));
   await fleet.serves('v2');
   await fleet.until('all three are confirmed', ({ pods }) => pods?.confirmed === 3);
 });
@@ -49,7 +49,7 @@ story(
       /^web-\S+ refused \S+: POST 127\.0\.0\.1:8080\/-\/reload answered 500; back on \S+$/,
     );
     // Only the canary has reloaded: once for the edit, and once for the rollback.
-    assert.deepEqual(counts(since(reloadsBefore, fleet.reloadCounts())), [0, 0, 2]);
+    assert.deepEqual(counts(await fleet.waitForReloads(reloadsBefore, 2)), [0, 0, 2]);
     await fleet.serves('v1');
   },
 );
@@ -95,11 +95,7 @@ story(
     await fleet.rollOut(BAD);
     // Make sure that the content we search for has really reached the pods.
     await fleet.edit(good('v4'));
-    await until(
-      'v4 is everywhere',
-      async () => Object.values(await fleet.serving()).every((version) => version === 'v4'),
-      30_000,
-    );
+    await fleet.serves('v4');
     const file = good('v4');
     const secrets = [
       PASSWORD,

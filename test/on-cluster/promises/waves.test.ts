@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { each, type Fleet } from '../../support/fleet.ts';
-import { kubectl } from '../../support/kubectl.ts';
+import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { letsNoRootIn } from '../../support/pod-security.ts';
 import { storiesOf } from '../../support/story.ts';
@@ -13,7 +13,9 @@ const WAVES = [
   { upTo: '50%', bake: '1s' },
   { upTo: '100%', bake: '1s' },
 ];
-const story = storiesOf(nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: '50%' }));
+const story = storiesOf(
+  nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: '50%', timeout: HANG_TIMEOUT }),
+);
 
 story(
   "new pods are adopted on the source's content without a signal, and the policy is Ready",
@@ -26,7 +28,7 @@ story(
       fleet.namespace,
       '--for=condition=Ready',
       'reloadpolicy/web',
-      '--timeout=30s',
+      `--timeout=${HANG_TIMEOUT}`,
     ]);
     assert.equal(fleet.status().rollout, 0);
   },
@@ -40,7 +42,7 @@ story(
   'a good edit goes through the waves, and every pod is signalled exactly once',
   async (fleet) => {
     const reload = await fleet.rollOut(page('v2'));
-    assert.deepEqual(fleet.reloadCounts(), each(fleet.reloadCounts(), 1));
+    assert.deepEqual(await fleet.waitForReloads({}, 4), each(fleet.reloadCounts(), 1));
     await fleet.serves('v2');
     assert.equal(reload.status?.outcome, 'Succeeded');
     assert.deepEqual(
@@ -58,7 +60,7 @@ story(
       fleet.namespace,
       '--for=condition=Ready',
       'reloadpolicy/web',
-      '--timeout=30s',
+      `--timeout=${HANG_TIMEOUT}`,
     ]);
     // One Event for the adoption, at most one for each of the three waves, and two more.
     const events = await fleet.events();
@@ -98,7 +100,7 @@ story(
 story(
   'the metrics show two live revisions during the canary wave, and one after the rollout',
   async (fleet) => {
-    await fleet.patch({
+    await fleet.patchAndWait({
       waves: [
         { upTo: 1, bake: '0s' },
         { upTo: '100%', bake: '0s', approval: 'Required' },
@@ -120,8 +122,11 @@ story(
       'two revisions are alive',
       async () => (await scrapeMetrics(fleet))('config_revisions_running') === 2,
     );
+    await fleet.until(
+      'the metrics show the pause',
+      async () => (await scrapeMetrics(fleet))('policy_phase', 'phase="Paused",outcome=""') === 1,
+    );
     const canary = await scrapeMetrics(fleet);
-    assert.equal(canary('policy_phase', 'phase="Paused",outcome=""'), 1);
     assert.ok(canary('config_skew_seconds') > 0);
     const pods = (metrics: MetricReader) =>
       ['total', 'managed', 'connected', 'applied'].map((it) =>
@@ -146,10 +151,14 @@ story(
       'one revision is alive',
       async () => (await scrapeMetrics(fleet))('config_revisions_running') === 1,
     );
+    const succeeded = (metrics: MetricReader) => metrics('rollouts_total', 'outcome="Succeeded"');
+    await fleet.until(
+      'the rollout is counted',
+      async () => succeeded(await scrapeMetrics(fleet)) > 0,
+    );
     const after = await scrapeMetrics(fleet);
     assert.equal(after('config_skew_seconds'), 0);
     assert.deepEqual(pods(after), [4, 4, 4, 4]);
-    const succeeded = (metrics: MetricReader) => metrics('rollouts_total', 'outcome="Succeeded"');
     assert.deepEqual([succeeded(before) || 0, succeeded(after)], [0, 1]);
   },
 );
