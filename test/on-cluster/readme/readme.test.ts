@@ -6,17 +6,17 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { kubectl } from '../../support/kubectl.ts';
-import { SYSTEM, USUAL_LEASE } from '../../support/operator.ts';
+import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
+import { PATIENT_VALUES, SYSTEM } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
 import { type Stage, story } from '../../support/story.ts';
-import { until } from '../../support/until.ts';
+import { HANG_MS, until } from '../../support/until.ts';
 import { createShop } from './shop.ts';
 
 /** The first bake of the default class. */
 const BAKE_MS = 120_000;
 /** The gate can hold a suspect canary for twice the bake and 90 s. */
-const TIMEOUT_MS = 3 * BAKE_MS;
+const TIMEOUT_MS = 2 * BAKE_MS + 90_000 + HANG_MS;
 
 test('before anything is installed, status shows what the label would do', async (t) => {
   const run = (words: string) => kubectl([...words.split(' '), '-n', 'preview']);
@@ -32,13 +32,14 @@ test('before anything is installed, status shows what the label would do', async
 story(
   'with the label alone, a bad helm upgrade stops at one pod, although the leader changes in the bake',
   play,
-  { values: USUAL_LEASE },
+  { values: PATIENT_VALUES },
 );
 
 async function play(stage: Stage): Promise<void> {
   const { operator } = stage;
   const shop = await createShop(stage);
-  const { status, answers } = shop;
+  const { status, orders } = shop;
+  const { answers } = orders;
   const { stableRevision } = status();
   const waitFor = async (what: string, holds: () => boolean) => {
     console.log(`waiting until ${what}`);
@@ -52,14 +53,29 @@ async function play(stage: Stage): Promise<void> {
   };
 
   // Nothing listens on this port. Orders fail, and the probe stays green.
+  answers.length = 0;
   await shop.upgrade('backendPort=8082');
+  await waitFor('clients see errors', () => answers.includes('failed: 502'));
+  // With more errors, the first leader could judge the canary before the test has stopped it.
+  orders.isPaused = true;
   await waitFor('the canary is baking', () => status().bakeStartTime !== undefined);
-  await waitFor('clients see its errors', () => answers.includes('failed: 502'));
 
   // The worst case: the next leader finds that the bake time is over, and has measured nothing.
   const firstLeader = operator.identity();
   const bakeEnd = Date.parse(status().bakeStartTime ?? '') + BAKE_MS;
   await scaleOperator(0);
+  const operatorPods = [
+    'get',
+    'pods',
+    '-n',
+    SYSTEM,
+    '-l',
+    'app.kubernetes.io/name=fleet-reload',
+    '-o',
+    'name',
+  ];
+  await until('the operator has stopped', async () => (await kubectl(operatorPods)) === '');
+  orders.isPaused = false;
   await waitFor('the bake time is over, without a leader', () => Date.now() > bakeEnd);
   assert.equal(status().phase, 'Progressing', 'the first leader must not have judged the canary');
   await scaleOperator(2);
@@ -77,7 +93,7 @@ async function play(stage: Stage): Promise<void> {
     answers.slice(-100).every((answer) => answer === 'order taken'),
   );
 
-  await shop.helm('rollback', 'web', '--wait', '--timeout=1m');
+  await shop.helm('rollback', 'web', '--wait', `--timeout=${HANG_TIMEOUT}`);
   await waitFor('the policy is Healthy after helm rollback', () => status().phase === 'Healthy');
 }
 

@@ -24,7 +24,7 @@ spec:
           image: localhost/nginx:1
           resources: { requests: { cpu: 25m } }
           readinessProbe:
-            { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2, timeoutSeconds: 5 }
+            { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2, timeoutSeconds: 300 }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           volumeMounts:
             - { name: config, mountPath: /etc/nginx/conf.d }
