@@ -33,7 +33,10 @@ start_tier readme
 tiers fuzz
 cluster_env test
 tiers api
-progress 'installing the operator' node test/support/install-shared.ts
+# The stories of e2e need the chart's own Lease and failure policy.
+values=(--patient)
+[ -z "$extended" ] || values=()
+progress 'installing the operator' node test/support/install-shared.ts "${values[@]}"
 tiers promises
 [ -n "$extended" ] || tiers new_operator
 finish_tier readme || failed=1

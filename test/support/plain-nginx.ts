@@ -37,7 +37,7 @@ function nginxWorkload({ kind = 'Deployment', annotations = {}, container, more 
     readinessProbe: {
       httpGet: { path: '/healthz', port: 8080 },
       periodSeconds: 1,
-      timeoutSeconds: 60,
+      timeoutSeconds: HANG_MS / 1000,
     },
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
     volumeMounts: [
@@ -82,7 +82,7 @@ export async function createPlainNginx(stage: Stage, shape: Shape = {}) {
         ready.set(pod.metadata.uid, isReady(pod));
         if (isRunning) fewest = Math.min(fewest, [...ready.values()].filter(Boolean).length);
       });
-      const ended = await plugin(command.split(' ').slice(2), { maxMs: HANG_MS });
+      const ended = await plugin(command.split(' ').slice(2), { maxMs: 2 * HANG_MS });
       isRunning = false;
       assert.equal(fewest, fewestReady, 'the fewest Ready pods');
       return ended;

@@ -101,8 +101,7 @@ export async function createShop({ namespace, cluster, t }: Stage, classSpec: ob
       .map(({ metadata }) => metadata.name)
       .toSorted()
       .join();
-  const wait = (what: string, holds: () => boolean | Promise<boolean>) =>
-    until(what, holds, 180_000);
+  const wait = (what: string, holds: () => boolean | Promise<boolean>) => until(what, holds);
   return {
     run,
     apply,

@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
+/** The deadline of a wait. It only turns a hang into a failure, so no slow machine may reach it. */
 export const HANG_MS = 300_000;
+
 const PAUSE_MS = { min: 10, max: 250 };
 
 /** Polls until `condition` is true. After `ms`, throws an error that includes `what`. */
