@@ -7,7 +7,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { findSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { withMissingKeys } from './missing-keys.ts';
-import { findMissingSidecars } from './missing-sidecars.ts';
+import { findMissingSidecars, type MissingSidecars } from './missing-sidecars.ts';
 import { isOnlyPinned } from './observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from './observe-workloads.ts';
 import {
@@ -78,18 +78,11 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const signalledContainer = signalTarget(policy.spec.handle)?.container;
   const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
   const missing = findMissingSidecars(policy, isSystemNamespace ? [] : pods, input);
-  const { awaitingSidecar } = missing;
-  const isPinMode = policy.spec.mode === 'Pin';
-  const wantsSidecars = isPinMode && awaitingSidecar.size > 0;
-  const isAddingSidecars =
-    restart === undefined &&
-    addsSidecarsNow({
-      progress,
-      isWanted: wantsSidecars,
-      isReplacing,
-      hasAnySidecar: addresses.size > 0,
-    });
-  const isPinning = wantsSidecars || (isPinMode && (restart !== undefined || isAddingSidecars));
+  const hasAnySidecar = addresses.size > 0;
+  const { isPinning, isAddingSidecars } = judgePinMode(reconcileInput, missing, {
+    isReplacing,
+    hasAnySidecar,
+  });
   const replacesForContent = restart !== undefined || isReplacing;
   const usesReplacement = isObserving || isLeaving || replacesForContent || isAddingSidecars;
   /** The first case that fits decides: observed, in a system namespace, leaving, getting its sidecar, replaced, part of a release, or else reloaded. */
@@ -108,7 +101,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     if (isAddingSidecars)
       return {
         ...podOfRelease(pod, reloaded(), input),
-        managed: hasSidecar || awaitingSidecar.has(pod.uid),
+        managed: hasSidecar || missing.awaitingSidecar.has(pod.uid),
       };
     if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);
@@ -183,6 +176,19 @@ function judgeRestartOn(
 
   const withNextRevision = { ...input, running: [...running, reading.revision.name] };
   return { isReplacing, isReplacingNext: isReplacedNow(restartOn, withNextRevision) };
+}
+
+/** `isPinning`: `mode: Pin` may have pods to replace. `isAddingSidecars`: they reload, and are replaced now. */
+function judgePinMode(
+  { policy: { spec }, progress }: ReconcileInput,
+  { awaitingSidecar }: MissingSidecars,
+  pods: { readonly isReplacing: boolean; readonly hasAnySidecar: boolean },
+) {
+  const isPinMode = spec.mode === 'Pin';
+  if (spec.handle.restart !== undefined) return { isPinning: isPinMode, isAddingSidecars: false };
+  const isWanted = isPinMode && awaitingSidecar.size > 0;
+  const isAddingSidecars = addsSidecarsNow({ ...pods, progress, isWanted });
+  return { isPinning: isWanted || (isPinMode && isAddingSidecars), isAddingSidecars };
 }
 
 /** The policy reloads its pods by now, but this pod is pinned and has no sidecar. */
