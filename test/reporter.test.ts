@@ -67,7 +67,7 @@ test('each tier prints one line, later tiers run after a failure, and the log ha
     green: `test('is quiet', () => console.log('chatter'));`,
   }))
     writeFileSync(join(folder, `${name}.mjs`), `import { test } from 'node:test';\n${text}`);
-  const script = `. hack/make/lib.sh; cd "$1"; . "$ROOT/hack/make/tiers.sh"; begin_tests sample
+  const script = `. hack/make/lib.sh; cd "$1"; . "$ROOT/hack/make/tiers.sh"; begin_tiers sample
     red() { node_test red.mjs; }; green() { node_test green.mjs; }
     tier red || tier green`;
   const { status, stdout } = spawnSync('bash', ['-c', script, 'bash', folder], {

@@ -17,7 +17,7 @@ alone test
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
-begin_tests test
+begin_tiers test
 
 failed=0
 tiers() {

@@ -1,11 +1,15 @@
 # tiers.sh: the tiers of tests, each as a call of `node --test`. Sourced, in the project's root. CONTRIBUTING.md says what belongs into which tier.
 
-# begin_tests [NAME]: from now on the script ends with the failures and the counts of all tiers. Their whole output goes to dist/NAME.log.
+# begin_tests: from now on the script ends with the failures and the counts of all tiers.
 begin_tests() {
   TEST_RESULTS=$(mktemp)
   export TEST_RESULTS
   on_exit 'node test/reporter.ts || failed_tests=1; rm -f "$TEST_RESULTS"; [ -z "${failed_tests:-}" ] || exit 1'
-  [ $# -gt 0 ] || return 0
+}
+
+# begin_tiers NAME: the same, and the whole output of the tiers goes to dist/NAME.log.
+begin_tiers() {
+  begin_tests
   export TEST_LOG=dist/$1.log
   mkdir -p dist
   : >"$TEST_LOG"

@@ -6,7 +6,7 @@ needs packages
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
-begin_tests unit
+begin_tiers unit
 if [ "${1:-}" = --instead-of-all ]; then
   for name in api promises new_operator readme; do
     skip_tier $name 'these tiers need the embedded cluster, and `make cluster` says why it cannot run here'

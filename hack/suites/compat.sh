@@ -16,7 +16,7 @@ alone compat
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
-begin_tests compat
+begin_tiers compat
 progress "building Kubernetes $VERSION, once on this machine" test/cluster/build-version.sh "$VERSION"
 KUBE_BIN=$(test/cluster/build-version.sh "$VERSION")
 export KUBE_BIN

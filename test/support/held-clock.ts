@@ -49,7 +49,7 @@ export function holdClock(t?: TestContext) {
     /** The ms that have been turned so far. */
     now: clock.now,
     /** Advances the time, and runs the timers that fall due. */
-    turn: clock.turn,
+    turn: (ms: number) => clock.turn(ms),
     /** Turns in two halves, and lets sockets deliver data before each. A timer that data restarts does not fire. */
     async turnBetweenReads(ms: number): Promise<void> {
       for (let half = 0; half < 2; half++) {
