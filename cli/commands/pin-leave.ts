@@ -53,7 +53,7 @@ export const pin = clusterCommand<Options>(
       name === undefined ? await listEnforcing(cluster, timeout) : [await getPolicy(cluster, name)];
     if (policies.length === 0)
       return refused(
-        `no policy in the namespace ${cluster.namespace} protects pods: see kubectl reload status`,
+        `no policy in the namespace ${cluster.namespace} protects pods: see kubectl reload status -n ${cluster.namespace}`,
       );
     const inactive = policies.find((it) => !isEnforcing(it));
     if (inactive !== undefined)
@@ -122,12 +122,8 @@ async function protectPods(cluster: Cluster, name: string, timeout: string): Pro
   await cluster.kube.patch(path, { spec: { mode: 'Pin' } }, 'merge');
   const after = await waitForPolicy(cluster, name, timeout, hasFinishedPinning);
   if (after instanceof Problem) return { kind: 'unfinished', message: after.message };
-  if (after.spec.mode !== 'Pin')
-    return {
-      kind: 'leftOut',
-      message: `the mode of ${name} was changed while its pods were being pinned`,
-    };
-  await resetMode(cluster, after, earlierMode);
+  // Another run of this command, or a person, may have set the mode meanwhile.
+  if (after.spec.mode === 'Pin') await resetMode(cluster, after, earlierMode);
 
   const gap = whyUnprotected(after);
   return gap === null
