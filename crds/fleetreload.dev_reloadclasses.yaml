@@ -396,7 +396,7 @@ spec:
                                   - rule: "''.matches(self) in [true, false]"
                                     message: matches must be a valid RE2 regular expression; lookarounds and backreferences are not supported
                           interval:
-                            description: How often to probe the pods. A duration from 1s to 10m.
+                            description: How often to probe the pods. The first probe comes 2 s into the bake, and a shorter bake waits for it. A duration from 1s to 10m.
                             type: string
                             default: 10s
                             maxLength: 32

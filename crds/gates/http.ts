@@ -14,7 +14,9 @@ const HttpGate = ruled(
     ...access,
     interval: durationField('interval', { from: '1s', upTo: '10m' })
       .default('10s')
-      .describe('How often to probe the pods. A duration from 1s to 10m.'),
+      .describe(
+        'How often to probe the pods. The first probe comes 2 s into the bake, and a shorter bake waits for it. A duration from 1s to 10m.',
+      ),
     failures: z
       .int()
       .min(1)
@@ -28,6 +30,6 @@ const HttpGate = ruled(
 export const http = severalOf(HttpGate, {
   maxGates: 8,
   describe: 'HTTP probes that every updated pod must pass while a wave is baking.',
-  docs: 'probes an endpoint on each pod, such as `/health/config`. The response must be 2xx, or match [`expect`](../reference/reloadpolicy.md#spec.gates.http.expect).',
+  docs: 'probes an endpoint on each pod, such as `/health/config`. The response must be 2xx, or match [`expect`](../reference/reloadpolicy.md#spec.gates.http.expect). A bake shorter than [`interval`](../reference/reloadpolicy.md#spec.gates.http.interval) gets one probe, after 2 s. If your app takes longer to reload, set `handle.verify`.',
   mounts: (spec) => keysOf(spec),
 });

@@ -151,6 +151,10 @@ test('a long path is truncated to leave room for the response', async (t) => {
   );
 });
 
+test('the first probe waits, because the old config still answers right after a reload', () => {
+  assert.equal(gateOn(8080, {}).firstMs, 2_000);
+});
+
 test('each pod is probed separately, and a pod without an IP is skipped', async (t) => {
   const server = await aServer(t, (_, response) => response.end('ok'));
   const podOf = (uid: string) => ({

@@ -38,6 +38,11 @@ import { originAt } from '../../kube/transport.ts';
 import { Problem } from '../../text/problem.ts';
 
 const TIMEOUT_MS = 5_000;
+/**
+ * A reload takes a moment, in which the old config still answers. In a short bake the first probe is
+ * the only one, so it must not come in that moment.
+ */
+const FIRST_PROBE_MS = 2_000;
 const MAX_BODY_BYTES = 64 * 1024;
 /** The most requests of one gate at once, so that other gates get their turn. */
 const MAX_CONCURRENT_REQUESTS = 16;
@@ -66,7 +71,7 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
   return {
     name: spec.name,
     spec,
-    firstMs: 0,
+    firstMs: FIRST_PROBE_MS,
     everyMs: millis(spec.interval),
     measure: async ({ measure, policy }, signal) => {
       if (expression instanceof Problem) return mistake(expression.message);
