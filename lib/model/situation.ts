@@ -92,6 +92,8 @@ export type Situation = {
   readonly isLeaving?: boolean;
   /** `mode: Pin`: pods without a pin or a sidecar are replaced, though there is no other revision. */
   readonly isPinning?: boolean;
+  /** `mode: Pin` has pods to replace for their sidecar, now or after the present rollout. */
+  readonly wantsSidecars?: boolean;
   /** The input of operator/plan/repin.ts. Absent unless `spec.repin` applies. */
   readonly repin?: Repin | undefined;
 };

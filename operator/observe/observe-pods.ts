@@ -79,7 +79,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
   const missing = findMissingSidecars(policy, isSystemNamespace ? [] : pods, input);
   const hasAnySidecar = addresses.size > 0;
-  const { isPinning, isAddingSidecars } = judgePinMode(reconcileInput, missing, {
+  const { isAddingSidecars, situation: ofPinMode } = judgePinMode(reconcileInput, missing, {
     isReplacing,
     hasAnySidecar,
   });
@@ -135,7 +135,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       workloads: hasConflict ? [] : workloads.owners,
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
-      ...(isPinning && { isPinning }),
+      ...ofPinMode,
       ...describeGeneratedPolicy(input),
       ...(isObserving && { isObserving }),
     } satisfies Partial<Situation>,
@@ -178,17 +178,22 @@ function judgeRestartOn(
   return { isReplacing, isReplacingNext: isReplacedNow(restartOn, withNextRevision) };
 }
 
-/** `isPinning`: `mode: Pin` may have pods to replace. `isAddingSidecars`: they reload, and are replaced now. */
+/** `isAddingSidecars`: the pods reload, but are replaced now. `situation` has the planner's part. */
 function judgePinMode(
   { policy: { spec }, progress }: ReconcileInput,
   { awaitingSidecar }: MissingSidecars,
   pods: { readonly isReplacing: boolean; readonly hasAnySidecar: boolean },
 ) {
   const isPinMode = spec.mode === 'Pin';
-  if (spec.handle.restart !== undefined) return { isPinning: isPinMode, isAddingSidecars: false };
-  const isWanted = isPinMode && awaitingSidecar.size > 0;
-  const isAddingSidecars = addsSidecarsNow({ ...pods, progress, isWanted });
-  return { isPinning: isWanted || (isPinMode && isAddingSidecars), isAddingSidecars };
+  const usesPins = spec.handle.restart !== undefined;
+  const wantsSidecars = isPinMode && awaitingSidecar.size > 0;
+  const isAddingSidecars =
+    !usesPins && addsSidecarsNow({ ...pods, progress, isWanted: wantsSidecars });
+  const isPinning = isPinMode && (usesPins || isAddingSidecars);
+  return {
+    isAddingSidecars,
+    situation: { ...(isPinning && { isPinning }), ...(wantsSidecars && { wantsSidecars }) },
+  };
 }
 
 /** The policy reloads its pods by now, but this pod is pinned and has no sidecar. */

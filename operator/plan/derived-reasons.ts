@@ -47,9 +47,9 @@ export function deriveReasons(view: View): readonly Reason[] {
   );
 }
 
-/** A later reconcile begins that restart, because only it has the driver that replaces pods. */
-function isAboutToAddSidecars({ isPinning = false, driver, rollout }: View): boolean {
-  return isPinning && !driver.replacesPods && !isActive(rollout);
+/** A later reconcile begins that restart. `kubectl reload pin` must not think that it is over. */
+function isAboutToAddSidecars({ wantsSidecars = false, rollout }: View): boolean {
+  return wantsSidecars && !isActive(rollout);
 }
 
 /** `situation.progress` is the status before this plan, and `rollout` is the state after it. */

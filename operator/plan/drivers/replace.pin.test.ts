@@ -10,6 +10,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
+import { plan } from '../plan.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 10_000, approval: false, spread: null },
@@ -84,5 +85,14 @@ test('no pod is pinned during a freeze, and the rollout of a later edit pins the
   assert.ok(
     await fleet.runs(200, () => fleet.with('good 2') === 4 && fleet.progress?.phase === 'Healthy'),
     JSON.stringify(fleet.logEntries.slice(-20)),
+  );
+});
+
+test('a policy is not Healthy between the end of an edit and the restart that adds sidecars', async () => {
+  const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
+  const { progress } = plan({ ...fleet.situation(), wantsSidecars: true });
+  assert.deepEqual(
+    [progress.phase, progress.reasons.at(-1)],
+    ['Progressing', { reason: 'Pinning' }],
   );
 });
