@@ -7,7 +7,7 @@ import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
-import { findMissingSidecars } from './missing-sidecars.ts';
+import { findPodsWithoutSidecar } from './missing-sidecars.ts';
 
 const policy = {
   metadata: { name: 'web' },
@@ -32,7 +32,7 @@ for (const [pods, input, expected, why] of [
   [[{}, { ...leftOut, templateHash: 'b' }], {}, ['old'], 'goes on with other templates'],
 ] as const)
   test(`mode: Pin ${why}`, () => {
-    const found = findMissingSidecars(
+    const found = findPodsWithoutSidecar(
       policy,
       pods.map((pod) => ({ ...old, ...pod }) as Pod),
       { isLabelled: true, ...having({}), ...input },

@@ -22,7 +22,7 @@ export type MissingSidecars = {
   readonly unsafeToRestart: ReadonlyMap<Uid, Harm>;
 };
 
-export function findMissingSidecars(
+export function findPodsWithoutSidecar(
   policy: ReloadPolicy,
   pods: readonly Pod[],
   { harm, isLabelled, workloadOf }: Pick<PodInput, 'harm' | 'isLabelled' | 'workloadOf'>,

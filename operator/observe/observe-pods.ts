@@ -7,7 +7,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { findSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { withMissingKeys } from './missing-keys.ts';
-import { findMissingSidecars, type MissingSidecars } from './missing-sidecars.ts';
+import { findPodsWithoutSidecar, type MissingSidecars } from './missing-sidecars.ts';
 import { isOnlyPinned } from './observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from './observe-workloads.ts';
 import {
@@ -77,7 +77,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const input = buildPodInput(reconcileInput, context);
   const signalledContainer = signalTarget(policy.spec.handle)?.container;
   const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
-  const missing = findMissingSidecars(policy, isSystemNamespace ? [] : pods, input);
+  const missing = findPodsWithoutSidecar(policy, isSystemNamespace ? [] : pods, input);
   const hasAnySidecar = addresses.size > 0;
   const { isAddingSidecars, situation: ofPinMode } = judgePinMode(reconcileInput, missing, {
     isReplacing,
