@@ -125,7 +125,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     situation: {
       pods: pods.map((pod) => {
         const converted = withOwner(convertPod(pod), pod);
-        // A pod that is about to be replaced is judged like a pod without a pin.
+        // While sidecars are added, a pod without one is judged like a pod without a pin.
         const followsKubelet = readsLive(policy, pod) && !(isAddingSidecars && converted.managed);
         return followsKubelet ? { ...converted, readsLive: true } : converted;
       }),
@@ -178,7 +178,7 @@ function judgeRestartOn(
   return { isReplacing, isReplacingNext: isReplacedNow(restartOn, withNextRevision) };
 }
 
-/** `isAddingSidecars`: the pods reload, but are replaced now. `situation` has the planner's part. */
+/** Applies `mode: Pin`. `isAddingSidecars`: pods are replaced now, so that their successors get the sidecar. */
 function judgePinMode(
   { policy: { spec }, progress }: ReconcileInput,
   { awaitingSidecar }: MissingSidecars,

@@ -47,7 +47,7 @@ export function deriveReasons(view: View): readonly Reason[] {
   );
 }
 
-/** A later reconcile begins that restart. `kubectl reload pin` must not think that it is over. */
+/** A later reconcile begins the restart. The reason `Pinning` keeps `kubectl reload pin` waiting until then. */
 function isAboutToAddSidecars({ wantsSidecars = false, rollout }: View): boolean {
   return wantsSidecars && !isActive(rollout);
 }

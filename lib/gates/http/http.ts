@@ -39,8 +39,8 @@ import { Problem } from '../../text/problem.ts';
 
 const TIMEOUT_MS = 5_000;
 /**
- * A reload takes a moment, in which the old config still answers. In a short bake the first probe is
- * the only one, so it must not come in that moment.
+ * The delay of the first probe. An app still serves its old config for a moment after a reload. A
+ * short bake has only this one probe.
  */
 const FIRST_PROBE_MS = 2_000;
 const MAX_BODY_BYTES = 64 * 1024;
