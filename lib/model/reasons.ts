@@ -179,7 +179,7 @@ const PAUSED = {
   Unmanaged: reason(
     [],
     () =>
-      'no pods are managed: kubectl reload pin protects pods that are older than the policy, and kubectl reload doctor POD explains any other',
+      'no pods are managed: kubectl reload pin protects pods that are older than the policy. For other pods, run kubectl reload doctor POD',
   ),
   BudgetExhausted: reason(
     ['names'],
