@@ -36,7 +36,7 @@ export const pin = clusterCommand<Options>(
     usage: 'pin [name]',
     summary: 'Replace pods that are not protected yet',
     description:
-      'replace, in waves, the pods that have neither a pin nor the sidecar. Such pods read your sources directly, so a bad edit can reach all of them at once. They are older than their policy, or were created while our admission webhook was down. If a restart could do harm, as to a single database pod, the command replaces nothing, and says which pods to delete when that is safe',
+      'replace, in waves, the pods that have neither a pin nor the sidecar. Such pods read your sources directly, so a bad edit can reach all of them at once. They are older than their policy, or were created while our admission webhook was down. If a restart could do harm, as to a single database pod, the command replaces nothing, and says which pods to delete when that is safe. A written policy with the handle restart has no such check',
     example: 'kubectl reload pin --all -n shop',
     options: [
       new Option('--all', 'every policy of the namespace, one after the other'),
