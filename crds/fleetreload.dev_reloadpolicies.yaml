@@ -2079,12 +2079,6 @@ spec:
                   enum:
                     - Allow
                     - Forbid
-                repin:
-                  description: How generated policies handle pods that started unpinned while the webhook was unavailable. Automatic (the default) replaces them in waves, one workload at a time, if they are safe to restart. Never leaves them until you or an edit replaces them.
-                  type: string
-                  enum:
-                    - Automatic
-                    - Never
                 change:
                   description: An identifier for the current content of the sources, such as a checksum or commit. Set it from your templating tool so that Argo CD, Flux and Helm wait for the result of this edit instead of reading the previous result. If a source has the fleetreload.dev/change annotation, they also wait until its value matches.
                   type: string

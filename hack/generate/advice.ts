@@ -19,10 +19,6 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   Aborted: 'Someone aborted the rollout. Revert the edit, which is still in the source.',
   Undone:
     'Someone rolled back to an earlier revision. Revert the edit, which is still in the source.',
-  ReleaseUndone:
-    'The workload was rolled back to an earlier template, and its config was rolled back with it. Revert the source if its content is wrong. If you meant to revert only the image, run the `kubectl reload retry` command that the status shows.',
-  ComparingPods:
-    'Wait: the edit is refused only if its pod alone fails. If both pods fail, look for a shared cause, such as a database.',
   PodsNotBack:
     'These pods may still be running the bad edit. Follow [FleetReloadRollbackFailed](#fleetreloadrollbackfailed).',
   PreflightFailed:

@@ -63,21 +63,14 @@ for (const [a, b, isSame, why] of [
   });
 
 test('a template records its owner, revision, creation time and labels', () => {
-  const { owner, number, isBack, since, labels } = strip(replicaSet());
+  const { owner, number, since, labels } = strip(replicaSet());
   assert.deepEqual(
-    [owner, number, isBack, since, labels],
-    [workloadId('Deployment', 'web'), 2, false, Date.parse('2026-01-01'), { app: 'web' }],
+    [owner, number, since, labels],
+    [workloadId('Deployment', 'web'), 2, Date.parse('2026-01-01'), { app: 'web' }],
   );
 });
 
-test('a ReplicaSet with a revision history is marked as a rollback', () => {
-  assert.equal(
-    strip(replicaSet({}, { 'deployment.kubernetes.io/revision-history': '1' })).isBack,
-    true,
-  );
-});
-
-test('a ControllerRevision that gets a new number is marked as a rollback', () => {
+test('a ControllerRevision that gets a new number is the newest since then', () => {
   const revision = (number: number): RawTemplate => ({
     metadata: {
       ...replicaSet().metadata,
@@ -90,12 +83,9 @@ test('a ControllerRevision that gets a new number is marked as a rollback', () =
   const first = stripTemplate(revision(1), undefined, () => 5);
   const again = stripTemplate(revision(1), first, () => 6);
   const back = stripTemplate(revision(3), again, () => 7);
-  assert.deepEqual(
-    [first.owner, first.isBack, again.isBack, again.since],
-    [workloadId('StatefulSet', 'db'), false, false, first.since],
-  );
-  assert.deepEqual([back.number, back.isBack, back.since], [3, true, 7]);
-  assert.equal(stripTemplate(revision(3), back).isBack, true);
+  assert.deepEqual([first.owner, again.since], [workloadId('StatefulSet', 'db'), first.since]);
+  assert.deepEqual([back.number, back.since], [3, 7]);
+  assert.equal(stripTemplate(revision(3), back).since, 7);
 });
 
 test('the template name is derived from the pod, even during admission', () => {

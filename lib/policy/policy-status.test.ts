@@ -175,7 +175,6 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     candidate: fc.option(revision),
     startedAt: fc.option(at),
     bakeStartedAt: fc.option(at),
-    trialStartedAt: fc.option(at),
     waves: fc.array(
       plainRecord({
         upTo,

@@ -33,7 +33,6 @@ const paused = { ...rolling, failed: { reason: 'GateFailed', message: '' } } as 
 
 for (const [specs, before, formerSpecs, stable, why] of [
   ['a', {}, 'a', 'r2', 'the content was never tried'],
-  ['a', inQuarantine('ReleaseUndone', 'a'), 'a', 'r2', 'its release was only undone'],
   ['a', inQuarantine('Undecided', 'a'), 'a', 'r2', 'the last rollout was undecided'],
   ['b', inQuarantine('GateFailed', 'a'), 'a', 'r2', 'the content failed in another pod spec'],
   ['a', inQuarantine('GateFailed', 'a'), 'b', 'r1', 'this target failed'],

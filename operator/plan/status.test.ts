@@ -377,17 +377,12 @@ test('a template that failed with the content of stable keeps the policy Degrade
 
 for (const [reason, revision, phase, why] of [
   [
-    'ReleaseUndone',
+    'PodRestarted',
     'r2',
     'Progressing',
     'a revert brings back the content of stable, and then its template',
   ],
-  [
-    'ReleaseUndone',
-    'r3',
-    'Degraded',
-    'the template went back, and the sources still have the edit',
-  ],
+  ['PodRestarted', 'r3', 'Degraded', 'the template went back, and the sources still have the edit'],
   ['GateFailed', 'r2', 'Degraded', 'a template failed with the content of stable'],
 ] as const)
   test(`a policy is ${phase} during a rollback: ${why}`, () => {

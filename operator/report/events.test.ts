@@ -75,9 +75,9 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
     {
       ...rolling,
       phase: 'Degraded',
-      reasons: [{ reason: 'ComparingPods', revision: 'r2', text: 'web-1 is not Ready' }],
+      reasons: [{ reason: 'PodNotReady', revision: 'r2', text: 'web-1 is not Ready' }],
     },
-    'ComparingPods',
+    'PodNotReady',
     'pods fail, and the rollout goes on',
   ],
   [failed, { ...failed, outcome: 'RolledBack' }, 'RolledBack', 'all pods have rolled back'],

@@ -218,7 +218,6 @@ for (const [what, more] of [
           labels,
           number,
           spec: `v${number}`,
-          isBack: false,
           since: NOW,
         })),
       );

@@ -1027,12 +1027,6 @@ spec:
                   enum:
                     - Allow
                     - Forbid
-                repin:
-                  description: How generated policies handle pods that started unpinned while the webhook was unavailable. Automatic (the default) replaces them in waves, one workload at a time, if they are safe to restart. Never leaves them until you or an edit replaces them.
-                  type: string
-                  enum:
-                    - Automatic
-                    - Never
                 revisionHistoryLimit:
                   description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of quarantined revisions are kept in addition.
                   type: integer

@@ -56,7 +56,6 @@ export class Fleet {
   isLeaving = false;
   /** `mode: Pin`. */
   isPinning = false;
-  repin: Situation['repin'];
   isGenerated = false;
   progress: Progress | null = null;
   last: Plan | null = null;
@@ -139,7 +138,6 @@ export class Fleet {
       turn: null,
       isGenerated: this.isGenerated,
       expiries: this.expiries,
-      repin: this.repin,
     };
     return {
       ...operator,
@@ -246,7 +244,6 @@ export class Fleet {
       ...fresh,
       ...before,
       number: fresh.number,
-      isBack: before !== undefined,
       createdAt: before === undefined ? this.now : (before.createdAt ?? 0),
       since: this.now,
       ...held,

@@ -90,7 +90,7 @@ function watchedInputs(fleet: Fleet): readonly unknown[] {
   const { cluster } = fleet;
   return [
     [fleet.measured, fleet.progress, fleet.pods, fleet.templates, fleet.workload],
-    [fleet.policy, fleet.isLeaving, fleet.isPinning, fleet.repin, fleet.isGenerated],
+    [fleet.policy, fleet.isLeaving, fleet.isPinning, fleet.isGenerated],
     [fleet.hasRestartOn, fleet.onlyReloads, fleet.hasRestartOn && hasReports(fleet)],
     [fleet.leaderSince, fleet.isCaughtUp, fleet.isWebhookAway],
     [fleet.source, fleet.edited, fleet.bootable, ...fleet.expiries],

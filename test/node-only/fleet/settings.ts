@@ -59,7 +59,6 @@ export function aTemplate(owner: WorkloadId, hash: string, number: number): Temp
     labels: {},
     number,
     spec,
-    isBack: false,
     since: 0,
     ...restart,
   };

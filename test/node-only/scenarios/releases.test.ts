@@ -179,9 +179,6 @@ async function perform(
     case 'pin':
       fleet.isPinning = true;
       return;
-    case 'repin':
-      fleet.repin = rest === 'never' ? undefined : { since: -Infinity, hasTurn: rest !== 'waits' };
-      return;
     case 'cold-start':
       fleet.pods = [];
       return;
