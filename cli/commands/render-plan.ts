@@ -10,7 +10,7 @@ import type { Millis } from '../../lib/model/situation.ts';
 import type { GatePreview } from '../preview/gates.ts';
 import { estimateRollout } from '../show/estimate.ts';
 import { formatDuration, renderTable } from '../show/screen.ts';
-import { allowedUnavailable, countReached } from '../../operator/plan/pods/shares.ts';
+import { allowedUnavailable, countReached } from '../../operator/plan/pods/index.ts';
 
 /** All that `renderPlan` prints. */
 export type PlanFacts = {

@@ -30,7 +30,7 @@ import { estimateRollout } from '../show/estimate.ts';
 import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
 import { WAVES_MAX } from '../../crds/rollout.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { causeOf } from '../../operator/plan/causes.ts';
+import { causeOf } from '../../operator/plan/state/index.ts';
 
 /** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
 const REASON = new Option(

@@ -12,7 +12,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import type { Measurement } from '../../lib/model/situation.ts';
-import { faultIn } from '../../operator/plan/steps/gate-faults.ts';
+import { faultIn } from '../../operator/plan/judge/index.ts';
 import { parseServiceHost, createPodProxy, createServiceProxy } from '../cluster/proxy.ts';
 import { describeError } from '../terminal/outcome.ts';
 

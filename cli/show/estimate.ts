@@ -3,7 +3,7 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { Wave } from '../../lib/model/policy.ts';
 import { formatDuration } from './screen.ts';
-import { countReached } from '../../operator/plan/pods/shares.ts';
+import { countReached } from '../../operator/plan/pods/index.ts';
 
 /** The estimate uses this many successful rollouts. */
 const RECENT_ROLLOUTS = 5;

@@ -1,7 +1,7 @@
 /**
  * The planner's input and output for exemptions. Our sidecar, or our pin (a reference to an
  * immutable copy of the config), may keep a workload's pods from starting. An exemption lets the
- * pods of one template start without either. operator/plan/exemptions.ts decides.
+ * pods of one template start without either. operator/plan/move/exemptions.ts decides.
  */
 
 import type { Millis } from './policy.ts';

@@ -1,7 +1,7 @@
 /**
  * The public status of a policy: the planner's phase, checked against the pods.
  *
- * operator/plan/status.ts computes it. This `Verdict` is unrelated to the verdict of a gate or
+ * operator/plan/status/status.ts computes it. This `Verdict` is unrelated to the verdict of a gate or
  * wave.
  */
 

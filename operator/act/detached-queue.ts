@@ -14,7 +14,7 @@ import { selects } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import { isTargetPod, isAlive } from '../observe/selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
-import { fateOfDetached } from '../plan/pods/detached.ts';
+import { fateOfDetached } from '../plan/move/index.ts';
 import {
   type RestartContext,
   deletePod,

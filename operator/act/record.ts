@@ -17,11 +17,10 @@ import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/policy-status.ts';
 import type { ActContext } from './act-context.ts';
-import { judgeStatus } from '../plan/status.ts';
+import { judgeStatus, type StatusInput } from '../plan/status/index.ts';
 import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { FINDINGS } from '../../lib/model/verdict.ts';
-import type { StatusInput } from '../plan/protection-gaps.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
 
 export type Recorded = {

@@ -18,7 +18,7 @@ import { stableIn } from '../../crds/reload-policy-status.ts';
 import type { Checks } from '../../lib/preflight/preflight.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
-import { causeOf } from '../plan/causes.ts';
+import { causeOf } from '../plan/state/index.ts';
 
 /** The spec that the status describes: its `observedGeneration` and its `change`. */
 export type Judged = { readonly generation: number; readonly change: string | undefined };

@@ -36,9 +36,9 @@ import type {
   TargetPod,
 } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
-import { addsSidecarsNow } from '../plan/drivers/choose-driver.ts';
-import { mayLeaveNow } from '../plan/leaving.ts';
-import { isReleased } from '../plan/releases/release-records.ts';
+import { addsSidecarsNow } from '../plan/move/index.ts';
+import { mayLeaveNow } from '../plan/holds/index.ts';
+import { isReleased } from '../plan/releases/index.ts';
 import { isReplacedNow } from './startup-keys.ts';
 
 type ReconcileInput = {

@@ -20,7 +20,7 @@ import type { Millis, Owner } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { distinctOwners, ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
 import { observeSuccession, type Succession, withoutLeftovers } from './succession.ts';
-import { digestSpecs } from '../plan/targets.ts';
+import { digestSpecs } from '../plan/state/index.ts';
 
 /** The pods that a policy selects, and their workloads. */
 export type Workloads = {

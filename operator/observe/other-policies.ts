@@ -18,7 +18,7 @@ import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Millis, Situation } from '../../lib/model/situation.ts';
-import { type OtherPolicy, whoseTurn } from '../plan/turns.ts';
+import { type OtherPolicy, whoseTurn } from '../plan/holds/index.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { editedSources } from './edits.ts';

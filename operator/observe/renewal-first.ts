@@ -14,9 +14,9 @@ import {
 import type { PresentSource, Situation } from '../../lib/model/situation.ts';
 import type { Millis, Revision } from '../../lib/model/policy.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
-import { causeOf } from '../plan/causes.ts';
+import { causeOf } from '../plan/state/index.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
-import { chooseContent, type ContentParts, keepsItsTurn } from '../plan/choose-content.ts';
+import { chooseContent, type ContentParts, keepsItsTurn } from '../plan/releases/index.ts';
 
 export type RenewalInput = Pick<Situation, 'progress' | 'workloads' | 'now'> & {
   readonly live: RevisionContent;

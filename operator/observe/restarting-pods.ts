@@ -10,7 +10,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
 import { templateName } from '../../lib/kube/templates.ts';
-import { isSince } from '../plan/pods/state.ts';
+import { isSince } from '../plan/pods/index.ts';
 import type { DepartedPod, TargetPod, Millis, Revision } from '../../lib/model/situation.ts';
 import { templateOfPod } from './observe-workloads.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';

@@ -14,7 +14,7 @@ import { isPin, pinnedName, withoutDigest } from '../../lib/sources/revisions.ts
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { isAlive } from './selected-pods.ts';
 import type { Progress, Revision } from '../../lib/model/situation.ts';
-import { replacesNow } from '../plan/drivers/choose-driver.ts';
+import { replacesNow } from '../plan/move/index.ts';
 
 type RestartInput = {
   readonly contents: readonly RevisionContent[];

@@ -8,7 +8,7 @@ import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { encryptFailedLog, keepFailedLog, withAppLogs } from './app-log.ts';
-import { plan } from '../plan/plan.ts';
+import { plan } from '../plan/steps/index.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import {

@@ -22,7 +22,7 @@ import { controllerUid, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { exemptedBy } from '../../lib/inject/eligibility.ts';
 import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
-import { startWithoutLeader } from '../plan/without-leader.ts';
+import { startWithoutLeader } from '../plan/releases/index.ts';
 import { templateOf } from '../../lib/kube/templates.ts';
 
 export type PinningOptions = {

@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet } from '../../../test/node-only/fleet/index.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
+import { aFleet } from '../../../test/node-only/fleet/index.ts';
 import { needsSending } from './attempts.ts';
 
 const [pod] = [...aFleet(1).scriptedPods.values()];

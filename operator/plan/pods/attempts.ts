@@ -16,8 +16,7 @@ import type {
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { wasGivenUp } from '../rollout.ts';
-import type { Snapshot, View } from '../snapshot.ts';
+import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
 
 /**
  * Rollback retries at least twice, even if the policy allows fewer retries: the app may be

@@ -5,10 +5,7 @@
  */
 
 import type { GateVerdict, Millis, TargetPod } from '../../../lib/model/situation.ts';
-import { causeOf } from '../causes.ts';
-import { bakingSince } from '../rollout.ts';
-import type { View } from '../snapshot.ts';
-import { isLate } from './order.ts';
+import { bakingSince, causeOf, type View } from '../state/index.ts';
 import {
   hasLostReadiness,
   isCrashing,
@@ -18,7 +15,7 @@ import {
   UNREADY_MS,
 } from './pod-health.ts';
 import { runsStable } from './pod-revision.ts';
-import { reloadsInPlace, startedPods } from './state.ts';
+import { isLate, reloadsInPlace, startedPods } from './state.ts';
 
 /**
  * The canaries have to stay Ready for this long to prove a cure. After an outage of a shared

@@ -4,7 +4,7 @@
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../snapshot.ts';
+import type { Snapshot } from '../state/index.ts';
 
 /** Counts the placeholders. Where pods are replaced, only a placeholder has no `pin`. */
 export function countMissing({ driver, pods }: Snapshot): number {

@@ -17,8 +17,8 @@
  */
 
 import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../snapshot.ts';
-import { reloadsInPlace, timeoutMs } from './state.ts';
+import type { Snapshot } from '../state/index.ts';
+import { isSince, reloadsInPlace, timeoutMs } from './state.ts';
 
 /**
  * A pod that was Ready has this time to be Ready again. The failover of a shared dependency makes
@@ -96,4 +96,10 @@ export function graceEndsAt(pod: TargetPod, policy: Policy): Millis {
 /** The observed restarts of a pod that reloads. The first start of each container is not one. */
 export function countRestarts({ startedAt, firstStarts = 1 }: TargetPod): number {
   return Math.max(0, startedAt.length - firstStarts);
+}
+
+/** The pod does not serve, and has not served since before the rollout began at `startedAt`. */
+export function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
+  const notServingSince = Math.max(pod.unreadySince ?? 0, pod.bornAt);
+  return !isServing(pod) && !isSince(notServingSince, startedAt);
 }

@@ -3,7 +3,7 @@
  */
 
 import type { Owner, Share } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../snapshot.ts';
+import type { Snapshot } from '../state/index.ts';
 
 /** 10% of 25 pods is 3: a wave rounds up, so a canary is never empty. */
 export function countReached(share: Share, podCount: number): number {

@@ -7,7 +7,7 @@
 import type { TargetPod } from '../../../lib/model/pod.ts';
 import type { Uid } from '../../../lib/model/policy.ts';
 import type { Owner } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../snapshot.ts';
+import type { Snapshot } from '../state/index.ts';
 import { servingDetached } from './state.ts';
 
 /** Undefined if the workload has no spare, or if another pod serves on stable by now. */

@@ -18,7 +18,7 @@ import type {
   Situation,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import type { Facts } from '../snapshot.ts';
+import type { Facts, Rollout } from '../state/index.ts';
 
 /**
  * The extra time for an ack to arrive, after the policy's `timeout`. A sidecar that was killed
@@ -55,10 +55,6 @@ export function startedPods(pods: readonly TargetPod[]): readonly TargetPod[] {
 
 export function isStarted({ managed, phase, isLost }: TargetPod): boolean {
   return managed && phase === 'running' && !isLost;
-}
-
-export function areAllUnmanaged(pods: readonly TargetPod[]): boolean {
-  return pods.length > 0 && pods.every(({ managed }) => !managed);
 }
 
 /**
@@ -115,4 +111,12 @@ export function servingDetached({ departed }: Facts, { detached }: Owner): reado
 /** The waves pick this pod. Pods with a role are moved by a release, or stay: see roles.ts. */
 export function isInWaves({ role }: TargetPod): boolean {
   return role === undefined;
+}
+
+/**
+ * The pod was created after the rollout began. It comes last in the order, and does not restart the
+ * bake.
+ */
+export function isLate({ bornAt }: TargetPod, { startedAt }: Rollout): boolean {
+  return startedAt !== null && bornAt > startedAt;
 }

@@ -6,7 +6,7 @@
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../snapshot.ts';
+import type { Snapshot } from '../state/index.ts';
 import { isYetToServe } from './pod-health.ts';
 
 /**

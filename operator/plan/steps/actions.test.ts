@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, type Fleet } from '../../../test/node-only/fleet/index.ts';
 import type { Actions } from '../../../lib/model/situation.ts';
+import { aFleet, aPolicy, type Fleet } from '../../../test/node-only/fleet/index.ts';
 
 const NO_ACTIONS: Actions = { abort: null, pause: null, promote: null, approve: null };
 

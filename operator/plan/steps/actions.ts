@@ -6,11 +6,16 @@
 import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Acknowledged, Actions, Attribution } from '../../../lib/model/situation.ts';
 import { sayAction } from '../../../lib/model/words.ts';
-import { currentRestart } from '../causes.ts';
-import { evictedCanaries } from '../pods/evicted.ts';
-import { nextWave } from '../pods/waves.ts';
-import { isActive, type Rollout, type State } from '../rollout.ts';
-import { hasCandidate, type View } from '../snapshot.ts';
+import {
+  currentRestart,
+  hasCandidate,
+  isActive,
+  type Rollout,
+  type State,
+  type View,
+} from '../state/index.ts';
+import { nextWave } from '../waves/index.ts';
+import { evictedCanaries } from '../judge/index.ts';
 import { undoneInCandidate } from './open-wave.ts';
 import { failCandidate } from './roll-back.ts';
 

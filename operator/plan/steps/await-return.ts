@@ -1,16 +1,26 @@
-/** Waits until the pods of a failed rollout are back on stable. pods/assign.ts sends them back. */
+/** Waits until the pods of a failed rollout are back on stable. move/assign.ts sends them back. */
 
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, sentence } from '../../../lib/model/words.ts';
-import { readAnswer } from '../pods/answer.ts';
-import { hasRefused, isExhausted } from '../pods/attempts.ts';
-import { isFailing } from '../pods/pod-health.ts';
-import { returnsAtOnce } from '../pods/pod-revision.ts';
-import { reportsDeadline, unreportedPods } from '../pods/sidecar-reports.ts';
-import { startedPods } from '../pods/state.ts';
-import { endAs, type State } from '../rollout.ts';
-import { type PodAnswer, type StepResult, type View, withReasons } from '../snapshot.ts';
-import { isAborted } from './accepted-actions.ts';
+import {
+  endAs,
+  isAborted,
+  type PodAnswer,
+  type State,
+  type StepResult,
+  type View,
+  withReasons,
+} from '../state/index.ts';
+import {
+  hasRefused,
+  isExhausted,
+  isFailing,
+  reportsDeadline,
+  returnsAtOnce,
+  startedPods,
+  unreportedPods,
+} from '../pods/index.ts';
+import { readAnswer } from '../waves/index.ts';
 import { describeDepartedOffStable } from './pods-behind.ts';
 import {
   sayLastFailure,

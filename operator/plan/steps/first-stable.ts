@@ -5,12 +5,9 @@
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Revision } from '../../../lib/model/situation.ts';
-import { hasLostReadiness, isServing } from '../pods/pod-health.ts';
-import { unreportedPods } from '../pods/sidecar-reports.ts';
-import { startedPods } from '../pods/state.ts';
-import { endAs, type State } from '../rollout.ts';
-import type { ActiveView, View } from '../snapshot.ts';
-import { createView } from '../view.ts';
+import { type ActiveView, endAs, type State, type View } from '../state/index.ts';
+import { hasLostReadiness, isServing, startedPods, unreportedPods } from '../pods/index.ts';
+import { createView } from '../waves/index.ts';
 import { adopt } from './adopt.ts';
 import { startIfAllowed } from './start-from-sources.ts';
 

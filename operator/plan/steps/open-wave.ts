@@ -3,12 +3,18 @@
 import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Reason } from '../../../lib/model/situation.ts';
 import { awaitingPods, countWave } from '../../../lib/model/words.ts';
-import { causeOf, currentCause } from '../causes.ts';
-import { countMissing } from '../pods/missing.ts';
-import { nextWave, reachesFurther } from '../pods/waves.ts';
-import { enter, type State } from '../rollout.ts';
-import { type ActiveSnapshot, liveRevision, type Snapshot } from '../snapshot.ts';
-import { findApprover } from './accepted-actions.ts';
+import {
+  type ActiveSnapshot,
+  causeOf,
+  currentCause,
+  enter,
+  findApprover,
+  liveRevision,
+  type Snapshot,
+  type State,
+} from '../state/index.ts';
+import { countMissing } from '../pods/index.ts';
+import { nextWave, reachesFurther } from '../waves/index.ts';
 
 /** Pending or Baking → Rolling. A wave that adds no pod stays Baking, so no pod bakes twice. */
 export function openWave(snapshot: ActiveSnapshot): State {

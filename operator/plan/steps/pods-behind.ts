@@ -12,12 +12,10 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { earliest, firstNames } from '../../../lib/model/words.ts';
-import { isMidReload, settleDeadlines, whyReloadsWait } from '../pods/reload-budget.ts';
-import { isCutOff } from '../pods/sidecar-reports.ts';
-import { podsThatSkipStable } from '../pods/skip-stable.ts';
-import { reloadsInPlace, startedPods } from '../pods/state.ts';
-import { type StepResult, type View, withReasons } from '../snapshot.ts';
-import { currentStop } from './holds.ts';
+import { type StepResult, type View, withReasons } from '../state/index.ts';
+import { isCutOff, reloadsInPlace, startedPods } from '../pods/index.ts';
+import { currentStop } from '../holds/index.ts';
+import { isMidReload, podsThatSkipStable, settleDeadlines, whyReloadsWait } from '../move/index.ts';
 
 /**
  * Adds the pods that have not caught up with stable to `reasons`. It also adds the pause, freeze or

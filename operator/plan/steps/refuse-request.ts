@@ -2,17 +2,17 @@
 
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { RevisionRequest } from '../../../lib/model/situation.ts';
-import { currentRestart } from '../causes.ts';
-import { wasStable } from '../earlier-targets.ts';
-import { NO_ROLLOUT } from '../rollout.ts';
 import {
   type ActiveView,
+  currentRestart,
   hasCandidate,
   hasExpiredCertificate,
+  NO_ROLLOUT,
   pendingEdit,
   type View,
-} from '../snapshot.ts';
-import { holdsOnlyTheEdit } from './fault-holds.ts';
+  wasStable,
+} from '../state/index.ts';
+import { holdsOnlyTheEdit } from '../holds/index.ts';
 
 export function whyRefused(view: View, request: RevisionRequest): string | null {
   const { source } = view;

@@ -5,9 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
-import { plan } from '../plan.ts';
 import type { RevisionRequest } from '../../../lib/model/situation.ts';
+import { aFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
+import { plan } from './plan.ts';
 
 const GO_TO_R0: RevisionRequest = {
   reload: 'web-undo',

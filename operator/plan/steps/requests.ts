@@ -12,17 +12,23 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { cut } from '../../../lib/text/cut.ts';
-import { causeOf } from '../causes.ts';
-import { waitingReleases } from '../releases/find-releases.ts';
-import { isActive, type State } from '../rollout.ts';
-import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
-import { inServingSpecs } from '../targets.ts';
+import {
+  addToQuarantine,
+  causeOf,
+  hasCandidate,
+  inServingSpecs,
+  isActive,
+  liveRevision,
+  MESSAGE_MAX,
+  rememberTakenBack,
+  type State,
+  type View,
+} from '../state/index.ts';
+import { waitingReleases } from '../releases/index.ts';
 import { followTarget, mayRollbackHang } from './follow-target.ts';
-import { addToQuarantine, MESSAGE_MAX } from './quarantine.ts';
 import { isChangingTarget, waitsForDecision, whyRefused, whyStopped } from './refuse-request.ts';
 import { failCandidate } from './roll-back.ts';
 import { type Start, startRollout } from './start.ts';
-import { rememberTakenBack } from './undone-changes.ts';
 
 /** `state` is null for no change. `answer` is null if there is nothing to reply yet. */
 type RequestResult = { readonly state: State | null } & Pick<Plan, 'answer'>;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as status from '../../../crds/kind.ts';
-import { aFleet, apply, askedPods, refuse } from '../../../test/node-only/fleet/index.ts';
-import { cut } from '../../../lib/text/cut.ts';
-import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from './quarantine.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
+import { cut } from '../../../lib/text/cut.ts';
+import { aFleet, apply, askedPods, refuse } from '../../../test/node-only/fleet/index.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../state/index.ts';
 
 test('the planner and the status schema have the same message limits', () => {
   assert.deepEqual(

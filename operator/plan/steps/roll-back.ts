@@ -1,15 +1,22 @@
 /**
- * Gives a candidate up. That only changes the state: without a candidate, pods/assign.ts sends each
+ * Gives a candidate up. That only changes the state: without a candidate, move/assign.ts sends each
  * pod to stable, and await-return.ts waits for them.
  */
 
 import type { Failure, Reason } from '../../../lib/model/situation.ts';
-import { causeOf } from '../causes.ts';
-import { type ActiveRollout, endAs, type State } from '../rollout.ts';
-import type { ActiveView } from '../snapshot.ts';
-import { isOldSpecLost } from '../way-back.ts';
-import { addToQuarantine, cutFailure, reasonOfFailure } from './quarantine.ts';
-import { quarantineUndone, rememberTakenBack } from './undone-changes.ts';
+import {
+  type ActiveRollout,
+  type ActiveView,
+  addToQuarantine,
+  causeOf,
+  cutFailure,
+  endAs,
+  quarantineUndone,
+  reasonOfFailure,
+  rememberTakenBack,
+  type State,
+} from '../state/index.ts';
+import { isOldSpecLost } from '../releases/index.ts';
 
 /**
  * Quarantines the candidate, and begins the rollback. The result is built on `before`: that is

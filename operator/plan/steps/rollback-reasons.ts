@@ -2,13 +2,9 @@
 
 import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { isFailing } from '../pods/pod-health.ts';
-import { runsStable } from '../pods/pod-revision.ts';
-import { whyReplacementsWait } from '../pods/stuck.ts';
-import { findAwaitedSuccessors } from '../pods/successors.ts';
-import { lastFailure, type State } from '../rollout.ts';
-import { pendingEdit, type View } from '../snapshot.ts';
-import { recallFailure } from './quarantine.ts';
+import { lastFailure, pendingEdit, recallFailure, type State, type View } from '../state/index.ts';
+import { findAwaitedSuccessors, isFailing, runsStable } from '../pods/index.ts';
+import { whyReplacementsWait } from '../move/index.ts';
 
 /** These reasons are not carried over. `sayWaiting` adds them again while they apply. */
 const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([

@@ -4,12 +4,10 @@
  */
 
 import type { Revision } from '../../../lib/model/situation.ts';
-import { isRevert } from '../earlier-targets.ts';
-import { isRenewal } from '../renewals.ts';
-import type { State } from '../rollout.ts';
-import type { View } from '../snapshot.ts';
-import { findAnotherTry, hasOtherTemplate } from './another-try.ts';
-import { holdBeforeStart } from './holds.ts';
+import { isRevert, type State, type View } from '../state/index.ts';
+import { isRenewal } from '../releases/index.ts';
+import { holdBeforeStart } from '../holds/index.ts';
+import { findAnotherTry, hasOtherTemplate } from '../judge/index.ts';
 import { type Start, startRollout } from './start.ts';
 
 /** Begins the rollout. Null if the revision may not be tried, or has to wait. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy } from '../../../test/node-only/fleet/index.ts';
-import { plan } from '../plan.ts';
+import { plan } from './plan.ts';
 
 test('a recreated policy continues the rollout numbers of its existing Reloads', () => {
   const fleet = aFleet(3);

@@ -9,18 +9,25 @@
 
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { NoWaves, Revision, StartCause } from '../../../lib/model/situation.ts';
-import { causeOf } from '../causes.ts';
-import { wasStable } from '../earlier-targets.ts';
-import { findUnhealthy } from '../pods/already-unhealthy.ts';
-import { hasNeverServed, isScaledToZero } from '../pods/nothing-to-protect.ts';
-import { recordOpened } from '../releases/release-records.ts';
-import { joinsRunningRenewal, rollsOutWith } from '../renewals.ts';
-import type { ActiveRollout, State } from '../rollout.ts';
-import type { Release, View } from '../snapshot.ts';
-import { candidacyIn } from '../stored-state.ts';
-import { targetOf } from '../targets.ts';
-import { createView } from '../view.ts';
-import { followServingSpecs } from './accept-templates.ts';
+import {
+  type ActiveRollout,
+  candidacyIn,
+  causeOf,
+  type Release,
+  type State,
+  targetOf,
+  type View,
+  wasStable,
+} from '../state/index.ts';
+import {
+  followServingSpecs,
+  hasNeverServed,
+  isScaledToZero,
+  joinsRunningRenewal,
+  recordOpened,
+  rollsOutWith,
+} from '../releases/index.ts';
+import { createView, findUnhealthy } from '../waves/index.ts';
 import { approvalNeeded, openWave } from './open-wave.ts';
 
 export type Start = {

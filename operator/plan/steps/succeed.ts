@@ -1,13 +1,17 @@
 /** Active → Idle: the candidate becomes stable. */
 
 import type { Source } from '../../../lib/model/situation.ts';
-import { causeOf } from '../causes.ts';
-import { recordsOfRollout } from '../releases/release-records.ts';
-import { endAs, type State } from '../rollout.ts';
-import type { ActiveView } from '../snapshot.ts';
-import { historyAfterAdvance, historyAfterReturn } from '../target-history.ts';
-import { sayChecked } from './success-message.ts';
-import { quarantineUndone } from './undone-changes.ts';
+import {
+  type ActiveView,
+  causeOf,
+  endAs,
+  historyAfterAdvance,
+  historyAfterReturn,
+  quarantineUndone,
+  type State,
+} from '../state/index.ts';
+import { recordsOfRollout } from '../releases/index.ts';
+import { sayChecked } from '../judge/index.ts';
 
 export function succeed(view: ActiveView): State {
   const { state, rollout, candidate, stable, now } = view;

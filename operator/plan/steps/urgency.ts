@@ -4,8 +4,7 @@
  * usually stays there after the edit, so we remember each mark, and accept it only once.
  */
 
-import type { State } from '../rollout.ts';
-import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
+import { hasCandidate, liveRevision, type State, type View } from '../state/index.ts';
 
 const MAX_USED_MARKS = 16;
 

@@ -25,7 +25,7 @@ import { cut } from '../../../lib/text/cut.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { editorOfRevision } from '../../../lib/sources/read.ts';
 import { nullIf } from '../../../lib/kube/errors.ts';
-import { causeOf } from '../../plan/causes.ts';
+import { causeOf } from '../../plan/state/index.ts';
 
 /**
  * Keeps one Reload for each rollout, derived from the policy's status.

@@ -11,14 +11,14 @@ import type {
   TargetPod,
   Acknowledged,
 } from '../../../lib/model/situation.ts';
-import { startedPods } from '../../plan/pods/state.ts';
+import { startedPods } from '../../plan/pods/index.ts';
 import type { Counter } from 'prom-client';
 import { Outcome as OutcomeField } from '../../../crds/rollout.ts';
 import type { Proof } from '../../../lib/protocol/protocol.ts';
 import type { Metered } from '../../../lib/http/endpoints.ts';
-import { progressDeadline } from '../../plan/steps/wave-limits.ts';
-import { hasCandidate } from '../../plan/snapshot.ts';
-import { snapshotOf } from '../../plan/plan.ts';
+import { progressDeadline } from '../../plan/judge/index.ts';
+import { hasCandidate } from '../../plan/state/index.ts';
+import { snapshotOf } from '../../plan/steps/index.ts';
 
 /** The values of one policy's metrics after a reconcile. */
 export type PolicySnapshot = ReturnType<typeof takeSnapshot>;

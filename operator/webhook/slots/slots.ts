@@ -12,7 +12,7 @@ import { randomUUID } from 'node:crypto';
 import type { Names } from '../../../lib/sources/names.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import type { SlotAnswer, SlotQuestion } from './ask-slot.ts';
-import { revisionOfNewPod } from '../../plan/drivers/new-pods.ts';
+import { revisionOfNewPod } from '../../plan/move/index.ts';
 import type { Deletion } from '../../../lib/model/situation.ts';
 
 /** The revisions that new pods of a policy may start with. Each reconcile replaces the offer. */

@@ -33,7 +33,7 @@ import { type Driver, Fleet } from './fleet.ts';
 import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
 import { aPolicy, aWorkload, type WorkloadKind } from './settings.ts';
-import { isReleased } from '../../../operator/plan/releases/release-records.ts';
+import { isReleased } from '../../../operator/plan/releases/index.ts';
 import { findUnwantedPods } from '../../../operator/observe/unwanted-pods.ts';
 
 const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };

@@ -14,8 +14,8 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
-import { needsSending } from '../../../operator/plan/pods/attempts.ts';
-import { replacesNow } from '../../../operator/plan/drivers/choose-driver.ts';
+import { needsSending } from '../../../operator/plan/pods/index.ts';
+import { replacesNow } from '../../../operator/plan/move/index.ts';
 
 const OWNER = 'Deployment web';
 

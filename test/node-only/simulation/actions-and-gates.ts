@@ -13,13 +13,12 @@ import type {
   Revision,
   Situation,
 } from '../../../lib/model/situation.ts';
-import { countReached } from '../../../operator/plan/pods/shares.ts';
-import { runsCandidate } from '../../../operator/plan/pods/pod-revision.ts';
+import { countReached, runsCandidate } from '../../../operator/plan/pods/index.ts';
 import { type Fleet, measureGates, recordMeasurement } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import type { Random } from './random.ts';
-import { causeOf } from '../../../operator/plan/causes.ts';
-import { viewOf } from '../../../operator/plan/plan.ts';
+import { causeOf } from '../../../operator/plan/state/index.ts';
+import { viewOf } from '../../../operator/plan/steps/index.ts';
 
 const GATES: readonly Gate[] = [
   { kind: 'job', name: 'job' },
@@ -335,7 +334,7 @@ function describeStep(
 
 /**
  * The rollout succeeded early, because a newer template arrived when all serving pods already ran
- * the candidate. See operator/plan/steps/early-success.ts.
+ * the candidate. See operator/plan/judge/early-success.ts.
  */
 function isEndedByTemplate(fleet: Fleet, before: Progress, after: Progress): boolean {
   const { name, since = 0 } = fleet.templates.at(-1) ?? {};

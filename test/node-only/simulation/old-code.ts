@@ -6,8 +6,8 @@
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
 import type { Plan, Situation } from '../../../lib/model/situation.ts';
-import { viewOf } from '../../../operator/plan/plan.ts';
-import { judgeGates } from '../../../operator/plan/steps/measured-gates.ts';
+import { viewOf } from '../../../operator/plan/steps/index.ts';
+import { judgeGates } from '../../../operator/plan/judge/index.ts';
 import type { Fleet } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 

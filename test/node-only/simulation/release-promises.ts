@@ -11,7 +11,7 @@ import type { Fleet } from '../fleet/index.ts';
 import { isPromoted, isStableBroken } from './broken-stable.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
-import { allowedUnavailable, countReached } from '../../../operator/plan/pods/shares.ts';
+import { allowedUnavailable, countReached } from '../../../operator/plan/pods/index.ts';
 
 /**
  * I1: the candidate reaches no more pods than the open wave allows, and config that every app

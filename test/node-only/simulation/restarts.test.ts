@@ -16,9 +16,8 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { isTargetPod } from '../../../operator/observe/selected-pods.ts';
 import type { Progress, Situation } from '../../../lib/model/situation.ts';
-import { timeoutMs } from '../../../operator/plan/pods/state.ts';
-import { judgeStatus } from '../../../operator/plan/status.ts';
-import { allowedUnavailable, countReached } from '../../../operator/plan/pods/shares.ts';
+import { allowedUnavailable, countReached, timeoutMs } from '../../../operator/plan/pods/index.ts';
+import { judgeStatus } from '../../../operator/plan/status/index.ts';
 
 /**
  * The random events. One that is listed more often is more likely.

@@ -11,13 +11,12 @@ import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.t
 import type { Share } from '../../../../crds/schedule.ts';
 import type { Pod as KubePod } from '../../../../lib/kube/pods.ts';
 import { type Report, afterAssign } from '../../../../operator/link/report.ts';
-import { ACK_GRACE_MS } from '../../../../operator/plan/pods/state.ts';
+import { ACK_GRACE_MS, countReached } from '../../../../operator/plan/pods/index.ts';
 import type { Assign } from '../../../../lib/protocol/protocol.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
 import type { Judge } from './judge.ts';
 import { rememberedIn, shareOf } from '../../../../lib/policy/policy-status.ts';
-import { countReached } from '../../../../operator/plan/pods/shares.ts';
 
 /** An outgoing assignment, classified by what the sending operator knows. */
 export type Frame = {

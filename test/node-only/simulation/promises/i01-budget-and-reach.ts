@@ -1,4 +1,4 @@
-import { REPORT_MS } from '../../../../operator/plan/pods/sidecar-reports.ts';
+import { allowedUnavailable, REPORT_MS } from '../../../../operator/plan/pods/index.ts';
 import type { Pod as KubePod } from '../../../../lib/kube/pods.ts';
 import type { Assign } from '../../../../lib/protocol/protocol.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
@@ -7,7 +7,6 @@ import type { Pod } from '../pod.ts';
 import { type Frame, frameOf, holds, isAllReady, isLive, openReach, timeoutOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { allowedUnavailable } from '../../../../operator/plan/pods/shares.ts';
 
 /**
  * I1: a candidate is never newly assigned beyond the open wave's reach. Nor may an assignment

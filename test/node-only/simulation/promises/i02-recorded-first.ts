@@ -7,7 +7,7 @@ import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { wrongGates } from './measured.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
-import { allowedFailures } from '../../../../operator/plan/pods/shares.ts';
+import { allowedFailures } from '../../../../operator/plan/pods/index.ts';
 
 /** The tempers (see content.ts) that no app can reload or start with. */
 const NEVER_PASS = ['bad', 'crash'];

@@ -1,0 +1,97 @@
+/**
+ * The holds for a fault outside the rollout: the sources cannot be used, the nodes are full, or new
+ * pods get no pin. Each returns null if it does not apply. holds.ts has their order.
+ */
+
+import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.ts';
+import { formatTime } from '../../../lib/model/words.ts';
+import {
+  type Cause,
+  type Hold,
+  holdIndefinitely,
+  holdUntil,
+  type Snapshot,
+} from '../state/index.ts';
+import { isSince, unpinnedSince } from '../pods/index.ts';
+import { waitingReleases } from '../releases/index.ts';
+import { currentNoRoom } from './no-room.ts';
+
+/** The pods belong to an older policy, so no rollout can move them, whatever its cause. */
+export function holdByConflict({ source }: Snapshot): Hold | null {
+  if (source.kind !== 'held' || source.reason !== 'PolicyConflict') return null;
+  return holdIndefinitely({ reason: source.reason, text: source.message });
+}
+
+/**
+ * A fault of the sources holds each rollout that needs their content. A restart does not need it.
+ * An undo (`bypassesSources`) is held only by a fault that concerns more than the edit.
+ */
+export function holdBySources(
+  { source }: Snapshot,
+  { restart, bypassesSources }: Cause,
+): Hold | null {
+  if (source.kind !== 'held' || restart !== null) return null;
+  if (bypassesSources && holdsOnlyTheEdit(source)) return null;
+  return holdIndefinitely({ reason: source.reason, text: source.message });
+}
+
+/** These reasons hold an edit, but not an undo, whose revision the pods have run before. */
+export function holdsOnlyTheEdit({
+  reason,
+}: Situation['source'] & { readonly kind: 'held' }): boolean {
+  return (
+    reason === 'PreflightRunning' || reason === 'PreflightFailed' || reason === 'RevisionsTooLarge'
+  );
+}
+
+export function holdByNoRoom(snapshot: Snapshot): Hold | null {
+  const noRoom = currentNoRoom(snapshot);
+  if (noRoom === null) return null;
+  return holdUntil(
+    { reason: 'NoRoom', text: noRoom.message, at: formatTime(noRoom.until) },
+    noRoom.until,
+  );
+}
+
+/**
+ * A pod was created without a pin during the rollout: the webhook could not pin it (`unpinnable`),
+ * or did not answer. Each further replacement would create another pod that reads the live objects.
+ */
+export function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot): Hold | null {
+  const { startedAt } = rollout;
+  if (candidate === null || startedAt === null) return null;
+  const successor = findUnpinnableSuccessor(pods, startedAt);
+  if (successor !== undefined) {
+    const text = `${successor.name} reads the live objects: ${successor.pin?.unpinnable}`;
+    return holdIndefinitely({ reason: 'PodUnpinnable', text });
+  }
+  const unpinned = unpinnedSince(pods, startedAt);
+  if (unpinned === null) return null;
+  // At `nextTestAt`, one pod is replaced to test the webhook. The hold lasts until a pin appears.
+  const { reason, nextTestAt } = unpinned;
+  return now < nextTestAt ? holdUntil(reason, nextTestAt) : holdIndefinitely(reason);
+}
+
+/**
+ * A new unpinnable pod that may be the successor of one that we replaced. We replace only managed
+ * pods, so its workload must have some.
+ */
+function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): TargetPod | undefined {
+  const unpinnable = pods.filter(
+    (pod) => pod.pin?.unpinnable != null && isSince(pod.bornAt, since),
+  );
+  if (unpinnable.length === 0) return undefined;
+  const managedOwners = new Set(pods.filter(({ managed }) => managed).map(({ owner }) => owner));
+  return unpinnable.find(({ owner }) => managedOwners.has(owner));
+}
+
+/**
+ * `holdByUnpinnedPods` also keeps the next rollout from starting, with two exceptions:
+ * - A new template asks for new pods anyway, and the first one tests the webhook.
+ * - Where we may replace no pod (`harm`), no test would ever end the hold.
+ */
+export function holdStartByUnpinnedPods(snapshot: Snapshot): Hold | null {
+  const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
+  if (hasNewTemplate || snapshot.harm !== undefined) return null;
+  return holdByUnpinnedPods(snapshot);
+}

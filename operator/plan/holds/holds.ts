@@ -1,0 +1,170 @@
+/**
+ * A "hold" is a reason why a rollout does not go forward. The rollback of a failed candidate is
+ * never held.
+ * - `currentHold` keeps a running rollout from reaching more pods.
+ * - `holdBeforeStart` keeps a new revision from beginning its rollout.
+ * - `currentStop` is a part of both: a pause, a freeze or a closed window.
+ *
+ * Each returns the first hold that applies. fault-holds.ts has the holds for faults outside the
+ * rollout, and pacing.ts has those that space rollouts out.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import { formatTime } from '../../../lib/model/words.ts';
+import {
+  type ActiveSnapshot,
+  type Cause,
+  CAUSES,
+  currentCause,
+  currentRestart,
+  hasCandidate,
+  type Hold,
+  holdIndefinitely,
+  holdUntil,
+  isActive,
+  isRevert,
+  recallFailure,
+  type Snapshot,
+} from '../state/index.ts';
+import { isRenewal, staysOnCandidateAfter } from '../releases/index.ts';
+import {
+  holdByConflict,
+  holdByNoRoom,
+  holdBySources,
+  holdByUnpinnedPods,
+  holdStartByUnpinnedPods,
+} from './fault-holds.ts';
+import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
+import {
+  holdByEditRate,
+  holdByInterval,
+  holdByOtherPolicy,
+  holdForPair,
+  holdOfRenewal,
+} from './pacing.ts';
+
+/** The hold of the current rollout, or null. */
+export function currentHold(snapshot: Snapshot): Hold | null {
+  const { rollout } = snapshot;
+  if (isActive(rollout) && rollout.noWaves === 'GoingBack') return holdWhileGoingBack(snapshot);
+  return (
+    holdByConflict(snapshot) ??
+    holdBySources(snapshot, currentCause(rollout)) ??
+    holdByFailure(snapshot) ??
+    holdByUnpinnedPods(snapshot) ??
+    currentStop(snapshot) ??
+    holdByNoRoom(snapshot) ??
+    holdByNextRevision(snapshot) ??
+    holdByNextTemplate(snapshot)
+  );
+}
+
+/** Going back to an earlier stable target is urgent, so most holds do not apply. */
+function holdWhileGoingBack(snapshot: Snapshot): Hold | null {
+  return (
+    holdByConflict(snapshot) ??
+    pauseOfRollout(snapshot) ??
+    holdByNoRoom(snapshot) ??
+    holdByNextTemplate(snapshot)
+  );
+}
+
+/**
+ * The hold that keeps the sources' revision from starting a rollout, or null. A failure of the
+ * current rollout is no such hold.
+ */
+export function holdBeforeStart(snapshot: Snapshot): Hold | null {
+  const { source } = snapshot;
+  // A revert is urgent. It only waits a moment for a template that may come with it.
+  if (source.kind === 'present' && isRevert(snapshot, source.revision))
+    return holdForPair(snapshot);
+  const cause = isRenewal(snapshot) ? CAUSES.Renewal : CAUSES.Edit;
+  const hold =
+    holdBySources(snapshot, cause) ??
+    holdStartByUnpinnedPods(snapshot) ??
+    currentStop(snapshot, cause) ??
+    holdByEditRate(snapshot);
+  if (hold !== null) return hold;
+  // A renewal has its own limit. An edit waits for `minInterval`, and for its turn among policies.
+  if (cause.renews) return holdOfRenewal(snapshot);
+  return holdByInterval(snapshot) ?? holdByOtherPolicy(snapshot);
+}
+
+/**
+ * A pause, a freeze or a closed window. It stops every assignment except a rollback, including pods
+ * that catch up with stable.
+ */
+export function currentStop(
+  snapshot: Snapshot,
+  cause: Cause = currentCause(snapshot.rollout),
+): Hold | null {
+  const { policy, freeze, window } = snapshot;
+  if (policy.paused) return holdIndefinitely({ reason: 'PolicyPaused' });
+  const pause = pauseOfRollout(snapshot);
+  if (pause !== null) return pause;
+  if (freeze !== null) return holdIndefinitely({ reason: 'Frozen', text: freeze });
+  if (window.open || !cause.waitsForWindow) return null;
+  // A closed window has no opening time only if the policy's windows cannot be read.
+  if (window.changesAt === null)
+    return holdIndefinitely({ reason: 'WindowInvalid', text: window.mistake });
+  return holdUntil({ reason: 'WindowClosed', at: formatTime(window.changesAt) }, window.changesAt);
+}
+
+function pauseOfRollout({ rollout }: Snapshot): Hold | null {
+  const pause = rollout.actions.find(({ verb, refused }) => verb === 'pause' && refused === null);
+  if (pause === undefined || !isActive(rollout)) return null;
+  return holdIndefinitely({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
+}
+
+/** The candidate has failed. It waits for a person, or for its pods to recover. */
+function holdByFailure(snapshot: Snapshot): Hold | null {
+  const { state, rollout } = snapshot;
+  if (!isActive(rollout) || rollout.failed === null) return null;
+  const failure = recallFailure(state, { ...rollout.candidate, ...rollout.failed });
+  const reason = staysOnCandidateAfter(snapshot, rollout.failed) ? 'NoWayBack' : 'AwaitingDecision';
+  // The person also has to know what would hold the rollout after their decision.
+  const { reasons = [], until = null } =
+    holdByUnpinnedPods(snapshot) ?? currentStop(snapshot) ?? {};
+  return { reasons: [...reasons, failure, { reason }], until };
+}
+
+/**
+ * Names a newer revision, and why it does not supersede the candidate yet. The reasons of `hold`,
+ * the rollout's own hold, are not repeated.
+ */
+export function queuedRevision(snapshot: ActiveSnapshot, hold: Hold | null): Hold | null {
+  const revision = newerRevision(snapshot);
+  if (revision === null) return null;
+  if (finishesFirst(snapshot)) return holdIndefinitely({ reason: 'RevisionComesAfter', revision });
+  const startHold = holdBeforeStart(snapshot);
+  if (startHold === null) return null;
+  const newReasons = isDeepStrictEqual(startHold.reasons, hold?.reasons) ? [] : startHold.reasons;
+  return { ...startHold, reasons: [{ reason: 'RevisionComesNext', revision }, ...newReasons] };
+}
+
+/**
+ * A newer edit is about to supersede the candidate, after the short wait of `holdByEditRate`. No
+ * more pods get this candidate meanwhile.
+ */
+function holdByNextRevision(snapshot: Snapshot): Hold | null {
+  if (!hasCandidate(snapshot) || currentRestart(snapshot.rollout) !== null) return null;
+  const revision = newerRevision(snapshot);
+  if (revision === null || revision === snapshot.stable || finishesFirst(snapshot)) return null;
+  const hold = holdByEditRate(snapshot);
+  return hold && { ...hold, reasons: [{ reason: 'RevisionComesNext', revision }, ...hold.reasons] };
+}
+
+/**
+ * A workload has left the template that this rollout brings, and supersede.ts has yet to follow it.
+ * Until then, the waves would give the candidate to pods of the old template.
+ */
+function holdByNextTemplate(snapshot: Snapshot): Hold | null {
+  if (!hasCandidate(snapshot) || !hasWorkloadMovedOn(snapshot)) return null;
+  const { rollout, candidate } = snapshot;
+  // An undo or a renewal has to go on, because the next template may be waiting for its end.
+  const isUndo = rollout.undone !== null;
+  if (isUndo || currentCause(rollout).renews) return null;
+  const revision = newerRevision(snapshot) ?? candidate;
+  const { reasons = [], until = null } = holdBeforeStart(snapshot) ?? {};
+  return { reasons: [{ reason: 'RevisionComesNext', revision }, ...reasons], until };
+}

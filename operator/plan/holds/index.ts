@@ -1,0 +1,10 @@
+/** May the rollout move forward now? */
+
+export { holdsOnlyTheEdit } from './fault-holds.ts';
+export { currentHold, currentStop, holdBeforeStart } from './holds.ts';
+export { isHeldBy, keepWaiting } from './keep-waiting.ts';
+export { mayLeaveNow } from './leaving.ts';
+export { finishesFirst } from './next-revision.ts';
+export { currentNoRoom, keepsOnlyPod, noRoomTimes, recordNoRoom } from './no-room.ts';
+export { holdForPair } from './pacing.ts';
+export { type OtherPolicy, whoseTurn } from './turns.ts';

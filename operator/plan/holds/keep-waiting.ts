@@ -1,0 +1,39 @@
+/**
+ * Ends a step in which the rollout does not move, and sets `rollout.pace`. While that is Held, the
+ * progress deadline does not run.
+ */
+
+import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
+import type { Millis, Reason } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
+import type { ActiveView, StepResult } from '../state/index.ts';
+import { currentHold, queuedRevision } from './holds.ts';
+
+type WaitOptions = { readonly waitsFor?: readonly Reason[]; readonly until?: Millis | null };
+
+/**
+ * The rollout stays where it is. Its reasons name the hold, what it waits for, and the next
+ * revision.
+ */
+export function keepWaiting(
+  view: ActiveView,
+  { waitsFor = [], until = null }: WaitOptions = {},
+): StepResult {
+  const hold = currentHold(view);
+  const next = queuedRevision(view, hold);
+  const reasons = joinReasons(hold?.reasons, waitsFor, next?.reasons);
+  // A routine hold (one with the phase Progressing) does not stop the deadline. But a deadline that
+  // is already stopped stays so until no hold is left. For example, a pause ends while a newer edit
+  // is waiting 2 s for its template: the rollout stays Held during that wait.
+  const staysHeld = view.rollout.pace === 'Held' && hold !== null;
+  const pace = isHeldBy(reasons) || staysHeld ? 'Held' : 'Moving';
+  return {
+    state: { ...view.state, rollout: { ...view.rollout, pace }, reasons },
+    wakeAt: earliest([hold?.until ?? null, until, next?.until ?? null]),
+  };
+}
+
+/** Whether the reasons stop the deadline. A wait that is Progressing, such as a bake, does not. */
+export function isHeldBy(reasons: readonly Reason[]): boolean {
+  return phaseOf(reasons) !== 'Progressing';
+}

@@ -1,0 +1,53 @@
+/**
+ * Finds an edit that came during a rollout, and says whether it has to wait for the end of that
+ * rollout.
+ */
+
+import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
+import type { Revision } from '../../../lib/model/situation.ts';
+import { type ActiveSnapshot, causeOf, liveRevision } from '../state/index.ts';
+import { recordsOfRollout, waitingReleases } from '../releases/index.ts';
+
+/**
+ * The sources' revision, if it is a new edit. It is not new if it is in quarantine, is the
+ * candidate, or is the revision that this rollout undoes.
+ */
+export function newerRevision(snapshot: ActiveSnapshot): Revision | null {
+  const live = liveRevision(snapshot.source);
+  if (live === null || isQuarantined(snapshot, live)) return null;
+  return live === snapshot.candidate || live === snapshot.rollout.undone ? null : live;
+}
+
+/**
+ * Whether the next edit waits for the end of the rollout, instead of superseding it. The policy's
+ * `onNewRevision` decides that, with four exceptions.
+ */
+export function finishesFirst(snapshot: ActiveSnapshot): boolean {
+  const { policy, rollout } = snapshot;
+  if (hasWorkloadMovedOn(snapshot)) return false;
+  // A restart tests no new content, and the edit would replace the same pods a second time.
+  if (causeOf(rollout).restart !== null) return false;
+  if (wouldReverseUndo(snapshot)) return true;
+  if (isTemplatePastFirstWave(snapshot)) return true;
+  return policy.onNewRevision === 'Finish';
+}
+
+/** The rollout is an undo, and the new edit still has the change that is being undone. */
+function wouldReverseUndo({ rollout, broughtBack }: ActiveSnapshot): boolean {
+  const isUndo = causeOf(rollout).bypassesSources;
+  return isUndo && broughtBack !== undefined;
+}
+
+/**
+ * The rollout has a new template but no new config, and is past its first wave. If the edit joined
+ * it now and failed, a template that works would be rolled back too.
+ */
+function isTemplatePastFirstWave({ rollout, candidate, stable }: ActiveSnapshot): boolean {
+  return candidate === stable && openedWaves(rollout) > 1;
+}
+
+/** A workload of this rollout has gone on to another template, so its release cannot finish. */
+export function hasWorkloadMovedOn(snapshot: ActiveSnapshot): boolean {
+  const releasing = recordsOfRollout(snapshot).map(({ owner }) => owner);
+  return waitingReleases(snapshot).some(({ owner }) => releasing.includes(owner.name));
+}

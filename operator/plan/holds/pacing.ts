@@ -1,0 +1,114 @@
+/**
+ * The holds that space rollouts out: a new revision waits for further edits, for its template, for
+ * an interval, or for another policy. Each returns null if it does not apply. holds.ts has their
+ * order.
+ */
+
+import type { Millis } from '../../../lib/model/situation.ts';
+import { formatTime } from '../../../lib/model/words.ts';
+import {
+  type Hold,
+  holdIndefinitely,
+  holdUntil,
+  isActive,
+  liveRevision,
+  type Snapshot,
+} from '../state/index.ts';
+import { isNextStart } from '../pods/index.ts';
+import {
+  awaitsEditUntil,
+  awaitsTemplateUntil,
+  nextRenewalAt,
+  waitingReleases,
+  waitsForEdit,
+} from '../releases/index.ts';
+
+/** The time from the beginning of a rollout until another edit may supersede it. */
+const SUPERSEDE_MS: Millis = 5_000;
+
+/**
+ * Replaces `SUPERSEDE_MS` where we must not restart pods (`harm`). There, a person may edit two
+ * sources and delete a pod at once, and expects its successor to have both edits.
+ */
+const QUICK_SUPERSEDE_MS: Millis = 500;
+
+/**
+ * Policies that share a source take turns with an edit: see turns.ts. A policy "claims" the turn
+ * just before it begins. A claim lasts a few seconds, and no event reports its end, so we poll.
+ */
+const CLAIM_POLL_MS: Millis = 3_000;
+
+/** The watch reports the other policy's result. This poll only finds a turn that has expired. */
+const TURN_POLL_MS: Millis = 30_000;
+
+/** Slows down a burst of edits, or a writer in a loop. */
+export function holdByEditRate(snapshot: Snapshot): Hold | null {
+  return holdByYoungRollout(snapshot) ?? holdForPair(snapshot) ?? holdForQuiet(snapshot);
+}
+
+/**
+ * A rollout that has just begun is not superseded yet. Each rollout stores a copy of its revision,
+ * and a writer in a loop must not fill the cluster with copies.
+ */
+function holdByYoungRollout(snapshot: Snapshot): Hold | null {
+  const { now, rollout } = snapshot;
+  const minAgeMs = snapshot.harm ? QUICK_SUPERSEDE_MS : SUPERSEDE_MS;
+  const startedAt = rollout.startedAt ?? 0;
+  // If the clock was set back, the start is in the future. That must not hold a fix.
+  const isYoung = Math.abs(now - startedAt) < minAgeMs;
+  const needsCopy = liveRevision(snapshot.source) !== snapshot.candidate;
+  if (!isActive(rollout) || rollout.failed !== null || !isYoung || !needsCopy) return null;
+  return holdUntil({ reason: 'JustBegun' }, startedAt + minAgeMs);
+}
+
+/**
+ * Waits until no edit has come for `quietMs`, but at most `maxWaitMs` from the first edit. There is
+ * no wait if edits reach only new pods (`isNextStart`).
+ */
+function holdForQuiet(snapshot: Snapshot): Hold | null {
+  const { policy, edited, now } = snapshot;
+  const { quietMs, maxWaitMs } = policy.trigger;
+  if (edited === null || quietMs <= 0 || isNextStart(snapshot)) return null;
+  const until = Math.min(edited.last + quietMs, edited.first + maxWaitMs);
+  return now < until ? holdUntil({ reason: 'AwaitingQuiet' }, until) : null;
+}
+
+/** An edit waits a moment for a template, and a template for an edit. */
+export function holdForPair(snapshot: Snapshot): Hold | null {
+  const { source, now, stable } = snapshot;
+  // An edit that reaches only new pods touches no pod of the old template, so it need not wait.
+  const templateUntil = isNextStart(snapshot) ? null : awaitsTemplateUntil(snapshot);
+  if (templateUntil !== null) return holdUntil({ reason: 'AwaitingTemplate' }, templateUntil);
+
+  const isUnedited = source.kind === 'present' && source.revision === stable;
+  const deadlines = waitingReleases(snapshot).flatMap((it) => awaitsEditUntil(it, now) ?? []);
+  if (!isUnedited || deadlines.length === 0) return null;
+  return holdUntil({ reason: 'AwaitingEdit' }, Math.max(...deadlines));
+}
+
+export function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
+  const { minIntervalMs } = policy.trigger;
+  if (minIntervalMs === 0 || rollout.startedAt === null) return null;
+  const next = rollout.startedAt + minIntervalMs;
+  return now < next ? holdUntil({ reason: 'AwaitingInterval', at: formatTime(next) }, next) : null;
+}
+
+/** A renewal waits for an edit that is rolling out, and for `trigger.renewalInterval`. */
+export function holdOfRenewal(snapshot: Snapshot): Hold | null {
+  if (waitsForEdit(snapshot)) return holdIndefinitely({ reason: 'RenewalComesAfter' });
+  const at = nextRenewalAt(snapshot);
+  if (at === null || snapshot.now >= at) return null;
+  return holdUntil({ reason: 'RenewalWaits', at: formatTime(at) }, at);
+}
+
+/** Waits while another policy tries the same edit first, or has refused it. */
+export function holdByOtherPolicy({ turn, harm, now }: Snapshot): Hold | null {
+  if (turn === null) return null;
+  const names = [turn.policy];
+  const pollAt = now + (turn.kind === 'claimed' ? CLAIM_POLL_MS : TURN_POLL_MS);
+  if (turn.kind === 'refused') return holdUntil({ reason: 'RefusedElsewhere', names }, pollAt);
+  // A policy whose pods we must not restart does not wait for its turn. A pod that a person
+  // restarts meanwhile would miss the edit, and may never reread its files.
+  if (harm !== undefined) return null;
+  return holdUntil({ reason: 'AwaitingTurn', names }, pollAt);
+}

@@ -1,0 +1,88 @@
+/**
+ * Policies that read the same source take turns with an edit of it. One begins, and the others
+ * follow when its first wave has passed. If the edit fails there, they wait for another edit.
+ * Without turns, an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
+ *
+ * operator/observe/other-policies.ts calls this before the plan is made, and holds/pacing.ts turns
+ * the result into a hold.
+ */
+
+import { isUnproved } from '../../../lib/model/reasons.ts';
+import type { Millis, Progress, Revision, Situation } from '../../../lib/model/situation.ts';
+
+/**
+ * A policy keeps its turn this long while it waits for a second try, or is held with a pod on the
+ * edit.
+ */
+const KEEPS_TURN_MS: Millis = 600_000;
+
+export type OtherPolicy = {
+  readonly name: string;
+  readonly progress: Progress;
+  readonly hasPods: boolean;
+  /** The policy is about to begin with the edit, and its status does not show that yet. */
+  readonly hasClaimed: boolean;
+  /** Whether that revision of the policy contains the edit. */
+  readonly containsEdit: (revision: Revision | null) => boolean;
+};
+
+/** How far another policy has come with the edit. */
+type EditState =
+  /** Its first wave has passed, so all others may follow. */
+  | 'passed'
+  /** The edit failed there. */
+  | 'refused'
+  /** It has the turn, and no result yet. */
+  | 'begun'
+  /** It has not begun, has been held for long, or has no pods. Nobody waits for it. */
+  | 'away';
+
+/** Returns the policy to wait for, or null if this policy may begin. */
+export function whoseTurn(others: Iterable<OtherPolicy>, now: Millis): Situation['turn'] {
+  // The name of the first policy in each state.
+  const first: Partial<Record<EditState | 'claimed', string>> = {};
+  for (const other of others) {
+    const state = editState(other, now);
+    if (state === 'passed') return null;
+    first[state] ??= other.name;
+    if (other.hasClaimed) first.claimed ??= other.name;
+  }
+  if (first.refused !== undefined) return { kind: 'refused', policy: first.refused };
+  if (first.begun !== undefined) return { kind: 'begun', policy: first.begun };
+  return first.claimed === undefined ? null : { kind: 'claimed', policy: first.claimed };
+}
+
+function editState(other: OtherPolicy, now: Millis): EditState {
+  const { progress, hasPods, containsEdit } = other;
+  if (hasPods && containsEdit(progress.stable)) return 'passed';
+  if (containsEdit(progress.candidate)) return stateInRollout(other, now);
+  const failures = failuresOfEdit(other);
+  // An "unproved" failure, such as `Suspected`, gets a second try. Any other refuses the edit.
+  if (failures.some(({ reason }) => !isUnproved(reason))) return 'refused';
+  const awaitsSecondTry = failures.some(({ at }) => now < at + KEEPS_TURN_MS);
+  return awaitsSecondTry ? 'begun' : 'away';
+}
+
+function stateInRollout({ progress, hasPods }: OtherPolicy, now: Millis): EditState {
+  // With `onFailure: Pause`, a failed edit stays the candidate until a person decides.
+  if (progress.failed !== null) return 'refused';
+  const [firstWave] = progress.waves;
+  if (firstWave?.passedAt != null) return 'passed';
+
+  // Its pods get the edit only when they next start, which may take any time.
+  if (progress.reasons.some(({ reason }) => reason === 'AwaitingNextStart')) return 'away';
+  // A held rollout keeps its turn for a while. Its canary may still start, as when a node is added.
+  const hasBegunRecently = firstWave !== undefined && now < firstWave.openedAt + KEEPS_TURN_MS;
+  const keepsTurn = progress.phase === 'Progressing' || hasBegunRecently;
+  return hasPods && keepsTurn ? 'begun' : 'away';
+}
+
+/**
+ * The entries of the policy's quarantine that count against the edit. An undo does not count. Nor
+ * does an entry with the stable revision, because only a template has failed there.
+ */
+function failuresOfEdit({ progress, containsEdit }: OtherPolicy): Progress['quarantined'] {
+  return progress.quarantined
+    .filter(({ reason }) => reason !== 'Undone')
+    .filter(({ revision }) => revision !== progress.stable && containsEdit(revision));
+}

@@ -1,0 +1,132 @@
+/**
+ * Decides whether an edit is at fault when pods become unhealthy on it. The cause may be the outage
+ * of a shared dependency, such as a database. So the pods on the candidate are compared with the
+ * same workloads' pods on stable.
+ *
+ * The edit is "undecided" if pods on stable fail at least half as often. For example, if 2 of 2
+ * canaries fail, 4 unhealthy pods of 8 on stable leave it undecided, and with 3 of 8 it fails.
+ */
+
+import type { Failure, Millis, Owner, TargetPod } from '../../../lib/model/situation.ts';
+import { appendToMessage, joinFailures } from '../../../lib/model/words.ts';
+import { type AnsweredPod, causeOf, type Snapshot } from '../state/index.ts';
+import {
+  graceEndsAt,
+  hasLostReadiness,
+  isCrashing,
+  isServing,
+  isSince,
+  reloadsInPlace,
+  runsStable,
+  startedPods,
+  UNREADY_MS,
+  wasUnhealthyBefore,
+} from '../pods/index.ts';
+
+/**
+ * - `fail`: the edit failed.
+ * - `undecided`: pods on stable are unhealthy, too. The pods go back, and the candidate is tried
+ *   once more.
+ */
+export type Evidence = {
+  readonly kind: 'fail' | 'undecided';
+  readonly failure: Failure;
+};
+
+/** `answers` has one entry for each canary, whether it has failed or not. */
+export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[]): Evidence {
+  const failure = failureOfAnswers(answers);
+  const failed = answers.filter(({ answer }) => answer.kind === 'failed').map(({ pod }) => pod);
+  // Pods that reload are rolled back first, and compared afterwards: see other-cause.ts.
+  if (failed.every(reloadsInPlace)) return { kind: 'fail', failure };
+
+  const { total, unhealthy } = countStablePeers(snapshot, failed);
+  if (total === 0) return weighWithoutPeers(snapshot, failure, failed);
+
+  const failureRateOnCandidate = failed.length / answers.length;
+  const failsOnStableToo = unhealthy / total >= failureRateOnCandidate / 2;
+  const health = `${total - unhealthy} of ${total} pods on stable are healthy`;
+  if (!failsOnStableToo) return { kind: 'fail', failure: appendToMessage(failure, health) };
+  return { kind: kindInDoubt(snapshot), failure: appendToMessage(failure, `but only ${health}`) };
+}
+
+/** There is no comparable pod on stable, as in the last wave or with a single replica. */
+function weighWithoutPeers(
+  snapshot: Snapshot,
+  failure: Failure,
+  failed: readonly TargetPod[],
+): Evidence {
+  const replicas = findOwners(snapshot, failed).reduce((sum, { wanted }) => sum + wanted, 0);
+  // Nothing can be compared, so the edit gets a second try if that is safe. It is not safe if it
+  // would stop the workload's only pod again, or all pods because there are no waves.
+  const isSecondTrySafe = replicas > 1 && goesInWaves(snapshot);
+  return {
+    kind: isSecondTrySafe ? kindInDoubt(snapshot) : 'fail',
+    failure: appendToMessage(failure, 'there is no other pod to compare it with'),
+  };
+}
+
+/** `undecided` leads to one more try, so the last try fails instead. */
+function kindInDoubt({ rollout }: Snapshot): Evidence['kind'] {
+  return causeOf(rollout).isLastTry ? 'fail' : 'undecided';
+}
+
+/** Counts the pods on stable in the workloads of the failed pods. */
+function countStablePeers(snapshot: Snapshot, failed: readonly TargetPod[]) {
+  const startedAt = snapshot.rollout.startedAt ?? 0;
+  const names = new Set(failed.map(({ owner }) => owner));
+  const peers = startedPods(snapshot.pods)
+    .filter((pod) => names.has(pod.owner) && runsStable(pod, snapshot))
+    .filter((pod) => !wasUnhealthyBefore(pod, startedAt));
+  const unhealthy = peers.filter((pod) => isUnhealthySince(snapshot, pod, startedAt));
+  const counts = { total: peers.length, unhealthy: unhealthy.length };
+  for (const owner of findOwners(snapshot, failed)) {
+    // A detached pod has left its ReplicaSet, and serves on stable until its successor is Ready.
+    counts.total += owner.detached.length;
+    counts.unhealthy += owner.detached.length - owner.detachedReady;
+  }
+  return counts;
+}
+
+/** The pod has restarted too often after `since`, or is unready and not merely starting. */
+function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, since: Millis): boolean {
+  const { pin, startedAt } = pod;
+  // For a pod that is replaced, restarts before it was first Ready are part of its start.
+  const restarts = startedAt.filter((at) => isSince(at, since) && at > (pin?.firstReadyAt ?? 0));
+  if (restarts.length > policy.restarts) return true;
+  if (isServing(pod)) return false;
+  const isStarting = !reloadsInPlace(pod) && !hasLostReadiness(pod) && !isCrashing(pod);
+  return !isStarting || now >= graceEndsAt(pod, policy);
+}
+
+function findOwners({ owners }: Snapshot, pods: readonly TargetPod[]): readonly Owner[] {
+  const names = new Set(pods.map(({ owner }) => owner));
+  return owners.filter(({ name }) => names.has(name));
+}
+
+function goesInWaves({ rollout, releases }: Snapshot): boolean {
+  const open = releases.filter(({ stage }) => stage === 'open');
+  return rollout.noWaves === null && open.every(({ noWaves }) => noWaves === null);
+}
+
+/**
+ * The time when an outage counts as over: `UNREADY_MS` after the last pod on stable became Ready.
+ * The canaries have then had that long to recover, too. Null while a pod on stable is not Ready.
+ * Pods that were unhealthy before the rollout are left out.
+ */
+export function stableRecoveredAt(snapshot: Snapshot): Millis | null {
+  const { pods, owners, rollout } = snapshot;
+  const onStable = startedPods(pods).filter(
+    (pod) => runsStable(pod, snapshot) && !wasUnhealthyBefore(pod, rollout.startedAt ?? 0),
+  );
+  const areDetachedReady = owners.every((it) => it.detachedReady === it.detached.length);
+  if (!areDetachedReady || !onStable.every(isServing)) return null;
+  const readyTimes = onStable.map(({ pin, readySince = 0 }) => pin?.readyAt ?? readySince);
+  return readyTimes.reduce((last, at) => Math.max(last, at), 0) + UNREADY_MS;
+}
+
+export function failureOfAnswers(answers: readonly AnsweredPod[]): Failure {
+  return joinFailures(
+    answers.flatMap(({ answer }) => (answer.kind === 'failed' ? answer.failure : [])),
+  );
+}

@@ -1,0 +1,43 @@
+/** Sums up the gates of a wave that has passed, for the wave's record in the status. */
+
+import type { GateVerdict } from '../../../lib/model/situation.ts';
+import { sayVerdict } from '../../../lib/model/words.ts';
+import { cut } from '../../../lib/text/cut.ts';
+import { bakingSince, LISTED_MESSAGE_MAX, type View } from '../state/index.ts';
+import { openBakeMs } from '../waves/index.ts';
+import { judgeGates } from './measured-gates.ts';
+import { measurementsOf, MIN_JUDGED_BAKE_MS } from './measurements.ts';
+
+/** What the gates saw in this bake. Undefined if the wave had no bake of its own. */
+export function sayGates(view: View): string | undefined {
+  const { policy } = view;
+  if (policy.gates.length === 0 || !hadOwnBake(view)) return undefined;
+  const verdicts = judgeGates(view).map((verdict) => explainShortBake(view, verdict));
+  return cut(verdicts.map(sayVerdict).join('; '), LISTED_MESSAGE_MAX);
+}
+
+/** If the bake is too short for the gate `errors` to have a result, the message says so. */
+function explainShortBake(view: View, verdict: GateVerdict): GateVerdict {
+  const isErrorsGate = view.policy.gates.some(
+    ({ kind, name }) => kind === 'errors' && name === verdict.gate,
+  );
+  const isTooShort = isErrorsGate && openBakeMs(view) < MIN_JUDGED_BAKE_MS;
+  return verdict.isUnjudged && isTooShort
+    ? { ...verdict, message: 'not judged: the bake is too short' }
+    : verdict;
+}
+
+/**
+ * Whether the gates have results that belong to this wave. A later wave may have measured nothing.
+ * Or it added no pod, and only continued the bake of the wave before.
+ */
+function hadOwnBake(view: View): boolean {
+  const { policy, rollout, now } = view;
+  if (rollout.wave === 0) return true;
+  const wasMeasured = policy.gates.some(({ name }) => measurementsOf(view, name).length > 0);
+  const openedAt = rollout.waves.at(-1)?.openedAt ?? 0;
+  const bakeBeganInThisWave = (bakingSince(rollout) ?? now) >= openedAt;
+  // A wave that stays open for long enough gets results of its own, even in a continued bake.
+  const wasOpenLongEnough = now >= openedAt + MIN_JUDGED_BAKE_MS;
+  return wasMeasured && (bakeBeganInThisWave || wasOpenLongEnough);
+}

@@ -1,0 +1,22 @@
+/** Has the open wave passed or failed? */
+
+export { findAnotherTry, hasOtherTemplate, renewalRetryAt } from './another-try.ts';
+export type { Wait } from './await-pods.ts';
+export { planBaseline } from './before-and-after.ts';
+export { servesOnAllPods } from './early-success.ts';
+export { evictedCanaries } from './evicted.ts';
+export { stableRecoveredAt, weighFailures } from './evidence.ts';
+export { faultIn } from './gate-faults.ts';
+export { sayGates } from './gate-summary.ts';
+export { judgeWave, type WaveVerdict } from './judge.ts';
+export { judgeGates } from './measured-gates.ts';
+export { nextRecoveryDeadline } from './other-cause.ts';
+export { planMeasurement } from './plan-measurement.ts';
+export { reconsiderFailure, secondTryAt } from './second-try.ts';
+export { sayChecked } from './success-message.ts';
+export {
+  judgeLostCanaries,
+  outageDeadline,
+  progressDeadline,
+  recordCanaries,
+} from './wave-limits.ts';

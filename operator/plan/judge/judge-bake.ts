@@ -1,0 +1,47 @@
+/**
+ * Judges a wave in which all pods run the candidate, and no gate has failed. It passes when its
+ * bake time is over and all gates have passed. A gate without a result prolongs the bake.
+ */
+
+import type { GateVerdict, Reason } from '../../../lib/model/situation.ts';
+import { baking, earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
+import { type ActiveView, bakingSince, isPromoted } from '../state/index.ts';
+import { affordableBakeMs, openBakeMs } from '../waves/index.ts';
+import type { Wait } from './await-pods.ts';
+
+export function judgeBake(
+  view: ActiveView,
+  gates: readonly GateVerdict[],
+): Wait | { readonly kind: 'pass' } {
+  const { policy, now, rollout, candidate } = view;
+  // If the clock was ahead when the bake began, the bake does not get longer.
+  const since = Math.min(bakingSince(rollout) ?? now, now);
+  // The time budget of a release may shorten the bake.
+  const endsAt = since + Math.min(openBakeMs(view), affordableBakeMs(view));
+  const wait = {
+    kind: 'wait',
+    stage: 'bake',
+    bake: { kind: 'running', since },
+    reasons: [baking(candidate, rollout.wave, policy)],
+  } as const;
+  if (now < endsAt) return { ...wait, until: endsAt };
+
+  // Gates are measured only in the state Baking, which a bake of 0 s would never enter. Returning
+  // one more wait makes the rollout enter that state. This is not done for the gate `errors` alone,
+  // because it cannot get a result in so short a time.
+  const needsMeasurement =
+    !isPromoted(rollout) && policy.gates.some(({ kind }) => kind !== 'errors');
+  if (needsMeasurement && rollout.kind !== 'Baking') return { ...wait, until: now };
+
+  if (gates.every(({ kind }) => kind === 'pass')) return { kind: 'pass' };
+  const unmeasurable = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
+  if (unmeasurable.length > 0)
+    return { ...wait, until: null, reasons: sayUnmeasurable(unmeasurable) };
+  return { ...wait, until: earliest(gates.map((gate) => gate.until ?? null)) };
+}
+
+function sayUnmeasurable(gates: readonly GateVerdict[]): readonly Reason[] {
+  const reason: Reason = { reason: 'GateUnknown', text: sentence(gates.map(sayVerdict)) };
+  const needsPerson = gates.some(({ kind }) => kind === 'pause');
+  return needsPerson ? [reason, { reason: 'AwaitingGateFix' }] : [reason];
+}

@@ -1,0 +1,87 @@
+/**
+ * Judges the open wave of a rollout. The wave passes when its pods run the candidate, stay healthy
+ * for the bake time, and pass the measured gates.
+ */
+
+import { isLastWave } from '../../../lib/model/progress.ts';
+import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
+import { earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
+import { areAllUnmanaged, type ActiveView, isPromoted } from '../state/index.ts';
+import {
+  allowedFailures,
+  countMissing,
+  reportsDeadline,
+  startDeadlines,
+  startedPods,
+  unreportedPods,
+} from '../pods/index.ts';
+import { countUnreleased } from '../waves/index.ts';
+import { findObstacles, sayLostPods } from '../move/index.ts';
+import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
+import { judgeEvictions } from './evicted.ts';
+import { type Evidence, weighFailures } from './evidence.ts';
+import { judgeBake } from './judge-bake.ts';
+import { judgeGates } from './measured-gates.ts';
+import { reasonOfFailedGates } from './suspected-edits.ts';
+
+/** Whether the rollout may go beyond the open wave. */
+export type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;
+
+/**
+ * Judges the open wave: first its pods, then the bake and its measured gates. A promotion skips
+ * these gates.
+ */
+export function judgeWave(view: ActiveView): WaveVerdict {
+  const { pods, rollout, answers } = view;
+  if (unreportedPods(view).length > 0)
+    return waitAndKeepBake(view, { reason: 'AwaitingReports' }, reportsDeadline(view));
+
+  const evicted = judgeEvictions(view);
+  if (evicted !== null) return { kind: 'fail', failure: evicted };
+  if (hasTooManyFailures(view)) return weighFailures(view, answers);
+
+  // In a release, the wave also waits for pods of the new template that it does not have yet.
+  const lacksReleasePods = countUnreleased(view) > 0;
+  const isWaveEmpty = answers.length === 0 && !lacksReleasePods;
+  if (isWaveEmpty) {
+    const reason = findObstacles(view, { outside: sayLostPods(view) }) ?? whyWaveIsEmpty(pods);
+    return waitAndResetBake(reason, earliest(startDeadlines(view)));
+  }
+
+  const isBaking = rollout.kind === 'Baking';
+  const gates = isBaking && !isPromoted(rollout) ? judgeGates(view) : [];
+  const failedGates = gates.filter(({ kind }) => kind === 'fail');
+  if (failedGates.length > 0) {
+    const message = sentence(failedGates.map(sayVerdict));
+    return { kind: 'fail', failure: { reason: reasonOfFailedGates(view, failedGates), message } };
+  }
+
+  // The last bake begins only when the workloads have created all their pods. Pods that go missing
+  // later do not stop it.
+  const arePodsMissing = isLastWave(rollout) && !isBaking && countMissing(view) > 0;
+  const isAnyAwaited = answers.some(({ answer }) => answer.kind === 'awaited');
+  if (arePodsMissing || lacksReleasePods || isAnyAwaited) return waitForAnswers(view);
+  return judgeBake(view, gates);
+}
+
+/** `rollout.forgiven` counts the failures that a person accepted by a promotion. */
+function hasTooManyFailures({ policy, pods, rollout, answers }: ActiveView): boolean {
+  const failures = answers.filter(({ answer }) => answer.kind === 'failed').length;
+  const allowed = allowedFailures(policy.maxFailures, startedPods(pods).length) + rollout.forgiven;
+  if (failures > allowed) return true;
+
+  // A wave in which all pods fail proves nothing, so it fails even within `maxFailures`.
+  const haveAllFailed = failures > 0 && failures === answers.length;
+  // A promotion can forgive that, except in the last wave: no pod would work on the new stable.
+  const isForgiven = failures <= rollout.forgiven && !isLastWave(rollout);
+  return haveAllFailed && !isForgiven;
+}
+
+/**
+ * Why the wave reaches no pod. `Unmanaged` is what most new users meet first: pods that were made
+ * before their policy.
+ */
+function whyWaveIsEmpty(pods: readonly TargetPod[]): Reason {
+  if (startedPods(pods).length > 0) return { reason: 'NoPodReady' };
+  return { reason: areAllUnmanaged(pods) ? 'Unmanaged' : 'AwaitingFirstPod' };
+}

@@ -1,0 +1,70 @@
+/**
+ * Looks up what the gates have measured in this bake, and the two groups of pods that they compare.
+ */
+
+import type { Uid } from '../../../lib/model/policy.ts';
+import type { Measurement, Millis, TargetPod } from '../../../lib/model/situation.ts';
+import { bakingSince, type Snapshot, type View } from '../state/index.ts';
+import {
+  listSpares,
+  runsCandidate,
+  runsOrIsAskedFor,
+  runsStable,
+  startedPods,
+} from '../pods/index.ts';
+
+/** The gate `errors` has no result in a shorter bake. */
+export const MIN_JUDGED_BAKE_MS: Millis = 25_000;
+
+export function measurementsOf({ measured, rollout }: View, gate: string): readonly Measurement[] {
+  const isOfThisBake =
+    measured?.rollout === rollout.number &&
+    measured.wave === rollout.wave &&
+    measured.since === bakingSince(rollout);
+  return isOfThisBake ? (measured.measurements.get(gate) ?? []) : [];
+}
+
+export function lastComparison(measurements: readonly Measurement[]) {
+  return measurements.findLast((it) => it.kind === 'compared');
+}
+
+export function hasNoValues(measurement: Measurement): boolean {
+  return measurement.kind === 'values' && measurement.values.length === 0;
+}
+
+/** When this leader began to watch the bake. The measurements of an earlier leader are lost. */
+export function watchedSince({ leaderSince, rollout }: Snapshot): Millis {
+  return Math.max(bakingSince(rollout) ?? 0, leaderSince);
+}
+
+/**
+ * Pods of the open wave that run the candidate, in the order of the rollout. Where pods are
+ * replaced, the gates measure a pod only after it has been Ready once.
+ */
+export function canaryPods(view: View): readonly TargetPod[] {
+  const { reached } = view;
+  // Only a pod that is replaced has a `pin`.
+  const isYetToBeReady = ({ pin }: TargetPod) => pin?.firstReadyAt === null;
+  return reached.filter((pod) => runsCandidate(pod, view) && !isYetToBeReady(pod));
+}
+
+/**
+ * The uids of the pods on stable, with which the gates compare the canaries. They include "spares":
+ * detached pods that still serve on stable (see pods/spare.ts).
+ */
+export function controlPods(snapshot: Snapshot): readonly Uid[] {
+  const { pods, stable } = snapshot;
+  if (stable === null) return [];
+  const hasOpenAssignment = ({ asked }: TargetPod) => asked !== null;
+  const onStable = startedPods(pods).filter(
+    (pod) => runsStable(pod, snapshot) && !hasOpenAssignment(pod),
+  );
+  return [...onStable.map(({ uid }) => uid), ...listSpares(snapshot)];
+}
+
+/** Every started pod has the candidate or is being asked for it, and no spare serves on stable. */
+export function isOnAllPods(snapshot: Snapshot): boolean {
+  const { pods, candidate } = snapshot;
+  if (listSpares(snapshot).length > 0) return false;
+  return candidate !== null && startedPods(pods).every((pod) => runsOrIsAskedFor(pod, candidate));
+}

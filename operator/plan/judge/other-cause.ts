@@ -1,0 +1,79 @@
+/**
+ * Checks after a rollback whether the edit was blamed wrongly. Pods that reload are rolled back at
+ * the first failure, because a reload costs no availability. If the real cause is an outage, such
+ * as that of a database, the pods on stable show it a moment later.
+ */
+
+import { isHealthFailure } from '../../../lib/model/reasons.ts';
+import type { Failure, Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { appendToMessage, earliest } from '../../../lib/model/words.ts';
+import { causeOf, lastFailure, type Snapshot } from '../state/index.ts';
+import { startedPods, UNREADY_MS, wasUnhealthyBefore } from '../pods/index.ts';
+
+/** A pod that is back on stable has this time to recover. */
+const RECOVERY_MS: Millis = 10_000;
+
+/**
+ * Another cause is likely if at most half of the pods on stable are Ready. Then this returns the
+ * rollout's failure, with that count added to its message. Otherwise it returns null.
+ */
+export function findOtherCause(snapshot: Snapshot): Failure | null {
+  const failure = recentHealthFailure(snapshot);
+  if (failure === null) return null;
+  const compared = podsToCompare(snapshot);
+  const readyCount = compared.filter(({ ready }) => ready).length;
+  if (compared.length === 0 || readyCount > compared.length / 2) return null;
+  return appendToMessage(
+    failure,
+    `but only ${readyCount} of ${compared.length} pods on stable are healthy`,
+  );
+}
+
+/** The pods that never got the edit. If there are none, the rolled-back pods may stand in. */
+function podsToCompare({ pods, now, stable, rollout }: Snapshot): readonly TargetPod[] {
+  const startedAt = rollout.startedAt ?? 0;
+  const healthyBefore = startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, startedAt));
+  // An only pod cannot show that a failure is shared.
+  if (healthyBefore.length < 2) return [];
+  const neverEdited = healthyBefore.filter(
+    ({ running }) => running?.revision === stable && running.at < startedAt,
+  );
+  if (neverEdited.length > 0) return neverEdited;
+  // All pods had the edit, and it may have damaged them for good. So they count only if the edit
+  // has passed a wave, which makes that unlikely, and if they have had time to recover.
+  const hasPassedAWave = rollout.waves.some(({ passedAt }) => passedAt !== null);
+  const hadTimeToRecover = healthyBefore
+    .map((pod) => recoveryDeadline(pod, stable))
+    .every((at) => at !== null && at <= now);
+  return hasPassedAWave && hadTimeToRecover ? healthyBefore : [];
+}
+
+/**
+ * The next time when an unhealthy pod should have recovered on stable. Null if no pod is awaited.
+ */
+export function nextRecoveryDeadline(snapshot: Snapshot): Millis | null {
+  const { pods, now, candidate, stable } = snapshot;
+  if (candidate !== null || recentHealthFailure(snapshot) === null) return null;
+  const times = startedPods(pods).flatMap((pod) =>
+    pod.ready ? [] : (recoveryDeadline(pod, stable) ?? []),
+  );
+  return earliest(times.filter((time) => time > now));
+}
+
+/**
+ * Returns the failure if the rollout has just failed because of unhealthy pods. Null for a last
+ * try, whose failure is final. Null also for pods that are replaced: evidence.ts compares those.
+ */
+function recentHealthFailure(snapshot: Snapshot): Failure | null {
+  const { rollout, driver, now } = snapshot;
+  const last = lastFailure(snapshot);
+  if (last === undefined || driver.replacesPods || causeOf(rollout).isLastTry) return null;
+  return isHealthFailure(last.reason) && now < last.at + UNREADY_MS ? last : null;
+}
+
+/**
+ * The end of the pod's time to recover on stable. Null if the pod is not back on stable yet.
+ */
+function recoveryDeadline({ running }: TargetPod, stable: Revision | null): Millis | null {
+  return running === null || running.revision !== stable ? null : running.at + RECOVERY_MS;
+}

@@ -1,0 +1,63 @@
+/** Says which pods the gates measure during a bake. `lib/gates/` does the measuring. */
+
+import type { Assignment, Measure } from '../../../lib/model/situation.ts';
+import { causeOf, type View } from '../state/index.ts';
+import { isReportOnly } from '../releases/index.ts';
+import { planRecheck } from './before-and-after.ts';
+import { longestComparisonMs } from './comparing-gates.ts';
+import {
+  canaryPods,
+  controlPods,
+  lastComparison,
+  measurementsOf,
+  watchedSince,
+} from './measurements.ts';
+import { planSecondTry } from './suspected-edits.ts';
+
+/**
+ * Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if
+ * there is nothing to measure.
+ */
+export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
+  const { rollout, stable, policy } = view;
+  if (policy.gates.length === 0) return null;
+  // Outside a bake, the only measurement is a recheck after a rollback: see before-and-after.ts.
+  if (rollout.kind !== 'Baking') return planRecheck(view);
+  const candidate = rollout.candidate.revision;
+  // The canaries are compared with the `control`: the pods on stable. That leaves out the pods
+  // that this reconcile sends to the candidate. If only a template rolls out, no revision changes.
+  const changesRevision = candidate !== stable;
+  const leaving = assignments.filter(({ revision }) => changesRevision && revision === candidate);
+  const leavingUids = new Set(leaving.map(({ uid }) => uid));
+  return {
+    rollout: rollout.number,
+    wave: rollout.wave,
+    since: rollout.since,
+    candidate,
+    canary: canaryPods(view).map(({ uid }) => uid),
+    control: controlPods(view).filter((uid) => !leavingUids.has(uid)),
+    // The gates are told if a failure would be final, or would not be rolled back.
+    ...(causeOf(rollout).isLastTry && { isLastTry: true }),
+    ...(isReportOnly(view) && { isReportOnly: true }),
+    // A second try adds reference pods, to distinguish real errors from those of a warm-up.
+    ...planSecondTry(view),
+    ...gatesToStopMeasuring(view),
+  };
+}
+
+/**
+ * A wave may wait for days, and each measurement risks a false alarm. So the gate `errors` is no
+ * longer measured (it is `resting`) if it has found nothing after `longestComparisonMs`.
+ */
+function gatesToStopMeasuring(view: View): Pick<Measure, 'resting'> {
+  const { policy, now } = view;
+  if (now < watchedSince(view) + longestComparisonMs(view)) return {};
+  const mayRest = (name: string) => {
+    const measurements = measurementsOf(view, name);
+    const finding = lastComparison(measurements)?.state ?? '';
+    const hasSignOfErrors = ['rising', 'suspect', 'certain'].includes(finding);
+    return measurements.length > 0 && !hasSignOfErrors;
+  };
+  const resting = policy.gates.filter(({ kind, name }) => kind === 'errors' && mayRest(name));
+  return { resting: resting.map(({ name }) => name) };
+}

@@ -1,0 +1,76 @@
+/**
+ * A failure may prove nothing against the edit, for example if a database was down. The edit then
+ * gets a second try. This file recognizes such failures after the fact, and says when the try is
+ * due: usually once the pods have been Ready for as long as the first wave bakes, and for at least
+ * 30 s.
+ */
+
+import type { Millis } from '../../../lib/model/situation.ts';
+import {
+  addToQuarantine,
+  cutFailure,
+  lastFailure,
+  reasonOfFailure,
+  type Snapshot,
+  type State,
+} from '../state/index.ts';
+import { isServing, startedPods, UNREADY_MS, wasUnhealthyBefore } from '../pods/index.ts';
+import { findLostNodeFailure } from '../move/index.ts';
+import { findPersistingFailure } from './before-and-after.ts';
+import { findOtherCause } from './other-cause.ts';
+
+/**
+ * A pod that is not Ready for this long, while most others are Ready, has a problem of its own. It
+ * no longer delays the second try.
+ */
+const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
+
+/**
+ * Changes the last failure to `Undecided` if it may have another cause, so that the target gets a
+ * second try. Null for no change. The other causes are, in this order: pods on stable are unhealthy
+ * too, the rollback did not help, or a node was lost.
+ */
+export function reconsiderFailure(snapshot: Snapshot): State | null {
+  const otherCause =
+    findOtherCause(snapshot) ?? findPersistingFailure(snapshot) ?? findLostNodeFailure(snapshot);
+  const last = lastFailure(snapshot);
+  if (otherCause === null || last === undefined) return null;
+  const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
+  return {
+    // The new entry replaces the old one, and keeps its time.
+    ...addToQuarantine({ now: last.at }, snapshot.state, last, failure),
+    reasons: [reasonOfFailure(last.revision, failure)],
+  };
+}
+
+/** When the second try is due. Null while at least half of the pods are not Ready. */
+export function secondTryAt(snapshot: Snapshot): Millis | null {
+  const since = healthySince(snapshot);
+  if (since === null) return null;
+  // `Suspected` means that the gate `errors` may have mistaken a warm-up for a fault. This try
+  // begins at once, while the pod that was just rolled back is still warming up on stable. The gate
+  // can then compare two pods that are both warming up: see suspected-edits.ts.
+  if (snapshot.quarantined.at(-1)?.reason === 'Suspected') return since;
+  return since + Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0);
+}
+
+/**
+ * The time from which all pods count as healthy. Null if at least half of them are not Ready. Pods
+ * that were unhealthy before the rollout, such as standbys, do not count.
+ */
+function healthySince({ pods: allPods, rollout, quarantined }: Snapshot): Millis | null {
+  const pods = startedPods(allPods).filter(
+    (pod) => !wasUnhealthyBefore(pod, rollout.startedAt ?? 0),
+  );
+  const unhealthy = pods.filter((pod) => !isServing(pod));
+  if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
+  // The wait for a pod ends when it is Ready, or has been unready for `MAX_WAIT_FOR_POD_MS`.
+  const waitEnds = pods.map((pod) => {
+    const { pin, readySince = 0, unreadySince, bornAt } = pod;
+    return unhealthy.includes(pod)
+      ? (unreadySince ?? bornAt) + MAX_WAIT_FOR_POD_MS
+      : (pin?.readyAt ?? readySince);
+  });
+  const failedAt = quarantined.at(-1)?.at ?? 0;
+  return waitEnds.reduce((last, at) => Math.max(last, at), failedAt);
+}

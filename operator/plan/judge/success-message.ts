@@ -1,0 +1,69 @@
+/** Gives the message of a rollout that has succeeded. */
+
+import type { WaveRecord } from '../../../lib/model/situation.ts';
+import { formatDuration } from '../../../lib/model/words.ts';
+import { type ActiveView, bakingSince, findPromoter } from '../state/index.ts';
+import { isPinnedTo } from '../pods/index.ts';
+import { NO_WAVES, recordsOfRollout } from '../releases/index.ts';
+import { openBakeMs } from '../waves/index.ts';
+import { judgeGates } from './measured-gates.ts';
+
+/** Says what was checked or skipped, for example "3 pods stayed Ready for 30s". */
+export function sayChecked(view: ActiveView): string {
+  const { rollout, answers, now } = view;
+  const applied = answers.filter(({ answer }) => answer.kind === 'applied').length;
+  const count = applied + countPodsThatLeftWave(view);
+  const pods = count === 1 ? '1 pod' : `${count} pods`;
+  const promoter = findPromoter(rollout);
+  if (rollout.isAtZero) return 'nothing was checked, since there are no replicas';
+  if (rollout.noWaves !== null)
+    return `${pods} became Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
+  if (promoter !== null)
+    return `${pods} became Ready; ${promoter} skipped the last bake and its gates`;
+  if (rollout.isUrgent)
+    return `${pods} became Ready; bakes were skipped, since the edit was urgent`;
+  if (rollout.isCure)
+    return `${pods} became Ready; bakes were skipped, since pods on stable were failing`;
+
+  const elapsedSeconds = Math.floor((now - (bakingSince(rollout) ?? now)) / 1000);
+  const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));
+  return [
+    `${pods} stayed Ready for ${baked}`,
+    ...sayGatesOfWaves(rollout.waves),
+    ...sayUnfinishedGates(view),
+  ].join('; ');
+}
+
+/** The next template may end the last bake before its gates have a result: see early-success.ts. */
+function sayUnfinishedGates(view: ActiveView): readonly string[] {
+  const { rollout } = view;
+  if (rollout.kind !== 'Baking') return [];
+  return judgeGates(view)
+    .filter(({ kind }) => kind === 'wait')
+    .map(({ gate }) => `the next change came before gate ${gate} had judged the last wave`);
+}
+
+/**
+ * Counts the pods that serve the candidate but are missing from `answers`. When a workload gets its
+ * next template, its pods of this rollout's template become `ignored`, and leave the wave.
+ */
+function countPodsThatLeftWave(view: ActiveView): number {
+  const templates = recordsOfRollout(view).map(({ template }) => template);
+  return view.pods
+    .filter(({ role, template }) => role === 'ignored' && templates.includes(template ?? ''))
+    .filter((pod) => pod.ready && isPinnedTo(pod, view.candidate)).length;
+}
+
+/**
+ * A wave's `gates` is the text about the gates that it passed. Two waves are reported at most: the
+ * first has the longest bake, and the last has all pods.
+ */
+function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
+  const summaries = waves.flatMap(({ gates }, i) =>
+    gates === undefined ? [] : { gates, wave: i + 1 },
+  );
+  const [first, last] = [summaries[0], summaries.at(-1)];
+  if (first === undefined || last === undefined) return [];
+  if (first.gates === last.gates) return [first.gates];
+  return [first, last].map(({ gates, wave }) => `in wave ${wave}, ${gates}`);
+}

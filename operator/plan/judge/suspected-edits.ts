@@ -1,0 +1,55 @@
+/**
+ * A canary that fails the gate `errors` may only be warming up. So where possible, its edit is
+ * rolled back as `Suspected`, and gets a second try next to a pod that is warming up too.
+ *
+ * For example, web-1 has more errors on r2, and goes back to r1. Then web-2 gets r2. Both are cold
+ * now, so if web-2 has more errors than web-1, r2 is the cause.
+ */
+
+import type { GateVerdict, Measure } from '../../../lib/model/situation.ts';
+import { causeOf, type View } from '../state/index.ts';
+import { hasWayBack } from '../releases/index.ts';
+import { freshPods } from '../waves/index.ts';
+import { canaryPods } from './measurements.ts';
+
+/** `WorseThanBefore`: no pod is left on stable, so the pods were compared with their own past. */
+export function reasonOfFailedGates(
+  view: View,
+  failed: readonly GateVerdict[],
+): 'WorseThanBefore' | 'Suspected' | 'GateFailed' {
+  if (failed.every(({ isAgainstBefore }) => isAgainstBefore)) return 'WorseThanBefore';
+  // However clear the errors are, a warm-up may be their cause.
+  const hasOnlyErrorsGateFailed = failed.every(({ gate }) =>
+    view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'),
+  );
+  return hasOnlyErrorsGateFailed && wouldGetSecondTry(view) ? 'Suspected' : 'GateFailed';
+}
+
+/**
+ * A second try needs a rollback first, which gives it a cold pod on stable. A release gets no such
+ * pod: a ReplicaSet deletes its newest pod first, and a StatefulSet cannot create one.
+ */
+export function wouldGetSecondTry(view: View): boolean {
+  const { policy, releases, rollout } = view;
+
+  return (
+    causeOf(rollout).getsSecondTry &&
+    policy.onFailure === 'Rollback' &&
+    hasWayBack(view) &&
+    releases.every(({ stage }) => stage !== 'open')
+  );
+}
+
+/**
+ * Chooses the pods that help a second try to rule out a warm-up. Empty for any other rollout.
+ * - `fresh`, in the first wave: pods that have just got stable, and are as cold as the canary.
+ * - `warm`, in later waves: the canaries that got the candidate before the first wave passed.
+ */
+export function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
+  const { rollout } = view;
+  if (!causeOf(rollout).comparesFreshPods) return {};
+  if (rollout.wave === 0) return { fresh: freshPods(view).map(({ uid }) => uid) };
+  const firstWavePassedAt = rollout.waves[0]?.passedAt ?? 0;
+  const warm = canaryPods(view).filter(({ running }) => (running?.at ?? 0) < firstWavePassedAt);
+  return { warm: warm.map(({ uid }) => uid) };
+}

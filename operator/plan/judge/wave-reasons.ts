@@ -1,0 +1,101 @@
+/**
+ * Gives the status reason of a wave that is waiting for pods. await-pods.ts decides about its bake.
+ */
+
+import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
+import { awaitingPods, baking, countWave, firstNames, sentence } from '../../../lib/model/words.ts';
+import {
+  type ActiveView,
+  bakingSince,
+  type PodAnswer,
+  type Snapshot,
+  type View,
+} from '../state/index.ts';
+import { runsCandidate, sayNextStart } from '../pods/index.ts';
+import {
+  findObstacles,
+  nextInReleases,
+  rollingOwners,
+  sayLostPods,
+  whyReloadsWait,
+  whyReplacementsWait,
+} from '../move/index.ts';
+
+export type AwaitedPod = { readonly pod: TargetPod } & Extract<PodAnswer, { kind: 'awaited' }>;
+
+/**
+ * Finds what blocks the wave and has nothing to do with the candidate. Null if there is nothing.
+ */
+export function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
+  const pods = awaited.map(({ pod }) => pod);
+  const outside = sayOutsideCauses(view, awaited);
+  return (
+    // Only a person may restart these pods.
+    sayNextStart(view, pods) ??
+    // The wave's pods cannot be replaced, for example because of a quota or a PodDisruptionBudget.
+    whyReplacementsWait(view, { outside, next: withoutCandidate(view, awaited) }) ??
+    // The same for the next pods of a release, which ignores PodDisruptionBudgets.
+    findObstacles(view, { next: nextInReleases(view) })
+  );
+}
+
+/** Problems that the revision cannot have caused, such as a missing node or a paused workload. */
+function sayOutsideCauses(view: ActiveView, awaited: readonly AwaitedPod[]): readonly string[] {
+  const ofPods = awaited.filter(({ isOutside }) => isOutside).map(({ message }) => message);
+  const paused = view.releases
+    .filter(({ stage, owner }) => stage === 'open' && owner.isPaused)
+    .map(({ owner }) => `${owner.name} is paused`);
+  // Lost pods are named only if the wave is waiting for no other pod.
+  const isOnlyLostLeft = awaited.length === 0 && nextInReleases(view).length === 0;
+  return [...ofPods, ...paused, ...(isOnlyLostLeft ? sayLostPods(view) : [])];
+}
+
+/** The bake goes on. The reason names the pods that are restarting, if any. */
+export function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
+  const { rollout, candidate, policy } = view;
+  const restarting = awaited.filter(({ pod }) => appliedBeforeBake(pod, view));
+  if (restarting.length === 0) return baking(candidate, rollout.wave, policy);
+  return {
+    reason: 'PodRestarting',
+    ...countWave(rollout.wave, policy),
+    text: sayAll(restarting),
+  };
+}
+
+/** The bake has not begun. The reason names the most useful cause of the wait. */
+export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
+  const { rollout, candidate, policy } = view;
+  const failing = awaited.filter(({ pod }) => runsCandidate(pod, view) && pod.pin?.trouble != null);
+  if (failing.length > 0)
+    return { reason: 'CanaryFailing', revision: candidate, text: sayAll(failing) };
+
+  const next = withoutCandidate(view, awaited);
+  // These pods may be waiting because their workload is in a rolling update of its own.
+  const rolling = next.length === 0 ? [] : rollingOwners(view).map(({ name }) => name);
+  if (rolling.length > 0) return { reason: 'ReleaseInProgress', names: firstNames(rolling) };
+  const yetToBeAsked = next.filter(({ asked }) => asked === null);
+  return whyReloadsWait(view, yetToBeAsked) ?? awaitingPods(candidate, rollout.wave, policy);
+}
+
+function withoutCandidate(view: View, awaited: readonly AwaitedPod[]): readonly TargetPod[] {
+  return awaited.map(({ pod }) => pod).filter((pod) => !runsCandidate(pod, view));
+}
+
+function sayAll(awaited: readonly AwaitedPod[]): string {
+  return sentence(awaited.map(({ message }) => message));
+}
+
+/**
+ * The pod applied the candidate before the bake began, and has no open assignment. If the wave is
+ * still waiting for such a pod, the pod is in a restart that the policy allows.
+ */
+export function appliedBeforeBake(pod: TargetPod, snapshot: Snapshot): boolean {
+  const { rollout } = snapshot;
+  const { link, running, asked } = pod;
+  return (
+    link.kind === 'connected' &&
+    asked === null &&
+    runsCandidate(pod, snapshot) &&
+    (running?.at ?? 0) <= (bakingSince(rollout) ?? 0)
+  );
+}

@@ -1,0 +1,57 @@
+/**
+ * A StatefulSet works through its pods in order, and waits at the first one that is not Ready.
+ * While web-1 crashes, it neither creates web-2 nor replaces web-1, even if a new template has the
+ * fix. This file finds such a pod, so that release.ts or replace.ts can delete it.
+ */
+
+import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import type { View } from '../state/index.ts';
+import { byOwner, hasLostReadiness, isDown, isFailing, isServing } from '../pods/index.ts';
+import { isUnbounded } from '../releases/index.ts';
+
+/** Whether the StatefulSet is waiting at one of `pods`, and that pod is failing. */
+export function isBlockedByOneOf(view: View, owner: Owner, pods: readonly TargetPod[]): boolean {
+  const awaited = owner.kind === 'StatefulSet' ? findAwaitedPod(view, owner) : undefined;
+  if (awaited === undefined) return false;
+  return pods.some(({ uid }) => uid === awaited.uid) && isFailing(awaited, view);
+}
+
+/** Counts the missing pods that will not be created until one of `pods` is replaced. */
+export function countBlockedBy(view: View, pods: readonly TargetPod[]): number {
+  return view.owners
+    .filter((owner) => owner.missing > 0 && isBlockedByOneOf(view, owner, pods))
+    .reduce((sum, { missing }) => sum + missing, 0);
+}
+
+/**
+ * A pod is "abandoned" if it has an old template and its StatefulSet is waiting for it. The
+ * controller never replaces such a pod (kubernetes#67250). It serves nobody, so no limit applies.
+ */
+export function abandonedPods(view: View): readonly TargetPod[] {
+  return view.releases.flatMap((release) => {
+    const { owner, template, stage } = release;
+    if (owner.kind !== 'StatefulSet') return [];
+    // In a release with waves, release.ts replaces the old pods anyway.
+    if (stage === 'waiting' || !isUnbounded(release, view.rollout)) return [];
+
+    const pod = findAwaitedPod(view, owner);
+    if (pod === undefined) return [];
+    const hasOldTemplate = pod.template !== undefined && pod.template !== template.name;
+    if (!hasOldTemplate) return [];
+    // A pod that was Ready before gets its grace period first.
+    const mayRecover = hasLostReadiness(pod) && !isDown(pod, view);
+    return mayRecover ? [] : [pod];
+  });
+}
+
+/**
+ * The pod at which the StatefulSet waits: its first one that does not serve. Undefined if an
+ * earlier pod is missing, because the controller creates that one first.
+ */
+function findAwaitedPod(view: View, owner: Owner): TargetPod | undefined {
+  const pods = byOwner(view.pods)(owner).toSorted((a, b) => (a.ordinal ?? 0) - (b.ordinal ?? 0));
+  const index = pods.findIndex((pod) => !isServing(pod));
+  const pod = pods[index];
+  const doAllEarlierPodsExist = pod?.ordinal === owner.firstOrdinal + index;
+  return doAllEarlierPodsExist ? pod : undefined;
+}

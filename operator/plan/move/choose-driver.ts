@@ -1,0 +1,63 @@
+/**
+ * Chooses between reloading and replacing, for an app that can reload. operator/observe/ calls this
+ * before the plan is made. Such an app's pods are replaced in two cases:
+ * - `handle.restartOn` lists a "startup key", such as the app's port, and that key is edited.
+ * - `mode: Pin` asks to give the sidecar to pods that are older than the policy.
+ */
+
+import type { Progress, Revision } from '../../../lib/model/situation.ts';
+import { isActive, loadState } from '../state/index.ts';
+
+type RevisionsInUse = {
+  /**
+   * Reduces a revision's startup keys to one value. Two revisions have the same value if they
+   * differ only in keys that the app can reload. Undefined for an unknown revision.
+   */
+  readonly startOf: (revision: Revision) => string | undefined;
+  readonly progress: Pick<Progress, 'stable' | 'candidate'> | null;
+  /** The revisions that pods run. */
+  readonly running: readonly Revision[];
+  /** A detached pod waits for its successor. */
+  readonly hasDetached: boolean;
+};
+
+/**
+ * With `handle.restartOn`, pods are replaced while the revisions in use differ in a key that apps
+ * read only at startup. Otherwise they reload.
+ */
+export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
+  // A replacement is under way, and only the replace driver can finish it.
+  if (hasDetached) return true;
+  const inUse = [...new Set([progress?.stable, progress?.candidate, ...running])];
+  // An unknown revision has its own name as its value, so it differs from all others.
+  const startupValues = inUse
+    .filter((revision) => revision != null)
+    .map((revision) => startOf(revision) ?? revision);
+  return new Set(startupValues).size > 1;
+}
+
+type SidecarNeed = {
+  readonly progress: Progress | null;
+  /** `mode: Pin` is set, and a pod's successor would get the sidecar that the pod lacks. */
+  readonly isWanted: boolean;
+  /** Pods are being replaced for a startup key. */
+  readonly isReplacing: boolean;
+  readonly hasAnySidecar: boolean;
+};
+
+/** Whether pods are replaced now, so that their successors get the sidecar. */
+export function addsSidecarsNow({
+  progress,
+  isWanted,
+  isReplacing,
+  hasAnySidecar,
+}: SidecarNeed): boolean {
+  // A new sidecar starts on stable.
+  if (progress?.stable == null) return false;
+  const { rollout } = loadState(progress);
+  if (!isActive(rollout)) return isWanted && !isReplacing && rollout.kind === 'Idle';
+  // Only the replace driver can finish this restart, or abort it.
+  if (rollout.startedBy?.kind === 'Pin') return true;
+  // An edit goes first. It needs one sidecar for its canary, or it would wait for ever.
+  return isWanted && !hasAnySidecar;
+}

@@ -1,0 +1,151 @@
+/**
+ * Our webhook changes new pods: it adds a sidecar, or pins the pod to immutable copies of its
+ * config. That change may keep pods from starting. An exemption then lets the workload create its
+ * next pods unchanged ("unmanaged"). It begins as `Trying`, and ends as `Proved` (our change was
+ * the cause) or `Cleared` (it was not, and new pods are managed again).
+ *
+ * | Cause      | Symptom                              | Proved                            |
+ * | ---------- | ------------------------------------ | --------------------------------- |
+ * | Refused    | the API server refuses new pods      | when it accepts an unmanaged pod  |
+ * | NotStarted | pods with the sidecar keep crashing  | when an unmanaged pod starts      |
+ * | NoImage    | the sidecar's image cannot be pulled | at once                           |
+ */
+
+import { isQuarantined } from '../../../lib/model/progress.ts';
+import type { Millis, Progress, Situation } from '../../../lib/model/situation.ts';
+import type {
+  Exemption,
+  ExemptionPlan,
+  StartingWorkload,
+  Starts,
+} from '../../../lib/model/starts.ts';
+import { earliest } from '../../../lib/model/words.ts';
+import { currentRestart, loadState } from '../state/index.ts';
+import {
+  hasFailedToStart,
+  hasStarted,
+  judgeExemption,
+  planWith,
+  WEBHOOK_LAG_MS,
+} from './judge-exemption.ts';
+
+/** A registry may be down for a moment. */
+const IMAGE_TIMEOUT_MS: Millis = 60_000;
+/** A `NoImage` exemption lasts this long. */
+const IMAGE_RETRY_MS: Millis = 3_600_000;
+/** A refusal by the API server counts only after this time. */
+const REFUSAL_GRACE_MS: Millis = 10_000;
+
+export const NO_EXEMPTIONS: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
+
+type ExemptionInput = Starts & Pick<Situation, 'source' | 'now'> & { readonly progress: Progress };
+
+type Symptom = Pick<Exemption, 'cause' | 'message'>;
+
+/** `progress` is the new progress that this reconcile is about to record. */
+export function planExemptions(
+  { starts, source, now, isLeaving }: Situation,
+  progress: Progress,
+): ExemptionPlan {
+  if (starts === undefined || isLeaving) return NO_EXEMPTIONS;
+  return decideExemptions({ ...starts, source, now, progress });
+}
+
+export function decideExemptions(input: ExemptionInput): ExemptionPlan {
+  const plans = input.workloads.map((workload) => decideForWorkload(workload, input));
+  return {
+    // The status has room for a limited number. `Cleared` ones affect no pod, so they come last.
+    exemptions: plans
+      .flatMap(({ exemptions }) => exemptions)
+      .toSorted((a, b) => Number(a.verdict === 'Cleared') - Number(b.verdict === 'Cleared')),
+    remove: plans.flatMap(({ remove }) => remove),
+    wakeAt: earliest([input.pollAt ?? null, ...plans.map(({ wakeAt }) => wakeAt)]),
+  };
+}
+
+/** Judges the workload's exemption if it has one. Otherwise a symptom begins one. */
+function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): ExemptionPlan {
+  const { handle, usesPins, now } = input;
+  const { template } = workload;
+  const begin = (verdict: Exemption['verdict'], symptom: Symptom) =>
+    planWith({ template, handle, at: now, verdict, ...symptom }, { wakeAt: now + WEBHOOK_LAG_MS });
+  // `before` has the exemptions in the status. Each applies to one template with one handle.
+  const exemption = input.before.find(
+    (it) => it.template === template && it.handle === handle && !hasExpired(it, now),
+  );
+
+  // If the sidecar's image cannot be pulled, the cause is known, so `Trying` is skipped.
+  const missingImage = findMissingImage(workload, now);
+  const isAlreadyProved = exemption?.verdict === 'Proved';
+  if (missingImage !== null && !isAlreadyProved) return begin('Proved', missingImage);
+
+  // Earlier versions of the operator exempted crashing pods from their pin. Such a record is
+  // dropped.
+  const isObsolete = usesPins && exemption?.cause === 'NotStarted';
+  if (exemption !== undefined && !isObsolete) return judgeExemption(exemption, workload, now);
+
+  const symptom = findRefusedPod(workload, input) ?? findCrashingPod(workload, input);
+  if (symptom !== null) return begin('Trying', symptom);
+  return { ...NO_EXEMPTIONS, wakeAt: nextSymptomAt(workload, now) };
+}
+
+/** When a refusal or a missing image will have lasted long enough to count. */
+function nextSymptomAt({ refused, pods }: StartingWorkload, now: Millis): Millis | null {
+  const times = pods
+    .filter(({ noImage }) => noImage !== null)
+    .map(({ bornAt }) => bornAt + IMAGE_TIMEOUT_MS);
+  if (refused !== null) times.push(refused.since + REFUSAL_GRACE_MS);
+  return earliest(times.filter((time) => time > now));
+}
+
+/** A `NoImage` exemption expires, because the registry may be back. */
+function hasExpired({ cause, at }: Exemption, now: Millis): boolean {
+  return cause === 'NoImage' && now >= at + IMAGE_RETRY_MS;
+}
+
+function findMissingImage({ pods }: StartingWorkload, now: Millis): Symptom | null {
+  const pod = pods.find(
+    ({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS,
+  );
+  if (pod === undefined) return null;
+  return { cause: 'NoImage', message: `the pod did not start: ${pod.noImage}` };
+}
+
+function findRefusedPod(
+  { pods, refused }: StartingWorkload,
+  input: ExemptionInput,
+): Symptom | null {
+  const { usesPins, now } = input;
+  if (refused === null || now < refused.since + REFUSAL_GRACE_MS) return null;
+  // If the API server has accepted the sidecar before, a full quota is the more likely cause.
+  const hasPodWithSidecar = !usesPins && pods.some(({ isManaged }) => isManaged);
+  if (hasPodWithSidecar) return null;
+  // An unmanaged pod reads the live sources. It must not get a failed edit while others serve.
+  const wouldReadFailedEdit = usesPins && isFailedEditLive(input);
+  const isAnyReady = pods.some(({ readySince }) => readySince !== null);
+  if (wouldReadFailedEdit && isAnyReady) return null;
+  return { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
+}
+
+/** Suspects the sidecar if no pod has started with it, and nothing else explains the crashes. */
+function findCrashingPod({ pods }: StartingWorkload, input: ExemptionInput): Symptom | null {
+  const { usesPins, progress, now } = input;
+  // A pinned pod reads the same bytes as any other, so its crash says nothing about the pin.
+  if (usesPins) return null;
+  const managed = pods.filter(({ isManaged }) => isManaged);
+  if (managed.some((pod) => hasStarted(pod, now))) return null;
+  // During a rollout or a rollback, a bad revision may be the reason why a pod does not start.
+  // A restart, as for `mode: Pin`, brings no other revision.
+  const { rollout } = loadState(progress);
+  if (rollout.kind !== 'Idle' && currentRestart(rollout) === null) return null;
+  // If the sources still have a failed edit, the pod may be in its back-off from that edit. A pod
+  // without the sidecar would read the edit, too.
+  if (isFailedEditLive(input)) return null;
+  const failed = managed.find(hasFailedToStart);
+  if (failed === undefined) return null;
+  return { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
+}
+
+function isFailedEditLive({ source, progress }: ExemptionInput): boolean {
+  return source.kind === 'present' && isQuarantined(progress, source.revision);
+}

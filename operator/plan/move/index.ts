@@ -1,0 +1,17 @@
+/** Which pods are reloaded, replaced or scaled now? */
+
+export { assignRevisions } from './assign.ts';
+export { rollingOwners } from './busy-workloads.ts';
+export { addsSidecarsNow, replacesNow } from './choose-driver.ts';
+export { fateOfDetached } from './detached.ts';
+export { NO_EXEMPTIONS, planExemptions } from './exemptions.ts';
+export { findLostNodeFailure, sayLostPods } from './lost.ts';
+export { revisionOfNewPod } from './new-pods.ts';
+export { nextInReleases } from './release.ts';
+export { isMidReload, settleDeadlines, whyReloadsWait } from './reload-budget.ts';
+export { reloadDriver } from './reload.ts';
+export { findOnRefusedContent } from './replace-unpinned.ts';
+export { replaceDriver } from './replace.ts';
+export { scaleDriver } from './scale.ts';
+export { podsThatSkipStable } from './skip-stable.ts';
+export { findObstacles, whyReplacementsWait } from './stuck.ts';

@@ -1,0 +1,44 @@
+/**
+ * A StatefulSet or DaemonSet deletes its old pods as soon as it has a new template. To hold it to
+ * the waves, the webhook refuses those deletes. `unwanted` lists the pods that a controller would
+ * delete.
+ *
+ * | Answer     | When                                      | The webhook                         |
+ * | ---------- | ----------------------------------------- | ----------------------------------- |
+ * | `allowed`  | a scale-down, or a template without waves | lets the delete through             |
+ * | `surplus`  | a DaemonSet's pod is on the wrong node    | allows one after we have recounted  |
+ * | `deciding` | an edit may still follow the new template | waits a moment for the final answer |
+ * | `refused`  | the template needs its waves              | refuses the delete                  |
+ */
+
+import type { Deletion, Plan, UnwantedPod } from '../../../lib/model/situation.ts';
+import type { View } from '../state/index.ts';
+import { isAwaitingEdit, isUnbounded } from '../releases/index.ts';
+
+/** Says which pods a StatefulSet or DaemonSet may delete. The webhook refuses the other deletes. */
+export function judgeDeletions({ unwanted = [], releases, rollout, now }: View): Plan['deletions'] {
+  const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
+  const judge = ({ owner, why }: UnwantedPod): Deletion => {
+    if (why === 'misplaced') return 'surplus';
+    const release = releaseByOwner.get(owner);
+    const isHeldToWaves = release !== undefined && !isUnbounded(release, rollout);
+    if (why === 'scaledDown' || !isHeldToWaves) return 'allowed';
+    const mayEditFollow = release.stage === 'waiting' && isAwaitingEdit(release, now);
+    return mayEditFollow ? 'deciding' : 'refused';
+  };
+  return new Map(unwanted.map((pod) => [pod.name, judge(pod)]));
+}
+
+/**
+ * The old pods of each StatefulSet or DaemonSet whose newest template has failed. They are
+ * "shielded": the API server refuses their deletion even while our webhook is down.
+ */
+export function findShielded({ unwanted = [], releases, rollout }: View): Plan['shielded'] {
+  // A template has failed if a rollout has tried it, and it is waiting again.
+  const failed = releases
+    .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith !== null)
+    .filter((release) => !isUnbounded(release, rollout));
+  const owners = new Set(failed.map(({ owner }) => owner.name));
+  const pods = unwanted.filter(({ owner, why }) => why === 'outdated' && owners.has(owner));
+  return new Set(pods.map(({ name }) => name));
+}

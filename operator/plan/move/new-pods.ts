@@ -1,0 +1,93 @@
+/**
+ * Decides which revision a new pod starts on. A pod of a release gets the content of its template.
+ * Any other pod gets the candidate only if the open wave has a free slot, and otherwise stable.
+ *
+ * A "slot" is the permission for one new pod to start on the candidate. A wave of 3 pods, of which
+ * one is Ready on the candidate, has 2 slots left. The webhook hands them out as pods are created.
+ *
+ * This file counts the slots. Three kinds of pods need none: those of a release
+ * (new-release-pods.ts), those that we never replace (next-start.ts), and a policy's only pod.
+ */
+
+import { isLastWave } from '../../../lib/model/progress.ts';
+import { currentRestart, isActive, type Snapshot, type View } from '../state/index.ts';
+import {
+  departsWithCandidate,
+  isInWaves,
+  runsStable,
+  servingDetached,
+  wasEverReady,
+} from '../pods/index.ts';
+import { currentHold } from '../holds/index.ts';
+import { hasSlot, waveSize } from '../waves/index.ts';
+
+/**
+ * The revision of a new pod. In a release, `rule` is the revision of the pod's template (see
+ * new-release-pods.ts). Otherwise it is `waves`, and the slots decide. The result `slot` means
+ * that the pod gets the candidate, and uses up one slot.
+ */
+export function revisionOfNewPod(
+  rule: 'candidate' | 'stable' | 'waves',
+  freeSlots: number,
+): 'candidate' | 'stable' | 'slot' {
+  if (rule !== 'waves') return rule;
+  return freeSlots > 0 ? 'slot' : 'stable';
+}
+
+/** How many more pods may start on the candidate. */
+export function slotsLeft(view: View): number {
+  const { pods, rollout } = view;
+  if (!isActive(rollout) || currentHold(view) !== null || isUncuredPodGoingBack(view)) return 0;
+  const pickedByWaves = pods.filter(isInWaves);
+  const holders = pickedByWaves.filter((pod) => hasSlot(view, pod));
+  const size = waveSize(view) - countDetachedCanaries(view);
+  // However large a wave is, it has only one slot until a pod on the candidate has been Ready.
+  const hasNoWaves = rollout.noWaves !== null;
+  const mayFillWave = hasNoWaves || holders.some(wasEverReady);
+  const allowed = mayFillWave ? size : Math.min(1, size);
+  return Math.max(0, allowed - holders.length);
+}
+
+/**
+ * An "uncured" pod failed before the rollout, and on the candidate, too. It goes back to stable, so
+ * its successor must get no slot.
+ */
+function isUncuredPodGoingBack(view: View): boolean {
+  const { pods, rollout } = view;
+  // A restart leaves an uncured pod alone.
+  if (currentRestart(rollout) !== null) return false;
+  // A StatefulSet's pod comes back under its old name.
+  const isBack = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, view));
+  if (rollout.uncured.every(isBack)) return false;
+  // In a Deployment, any unready pod may be the successor. So the slots wait until all are Ready.
+  return pods.some(({ ready }) => !ready);
+}
+
+/**
+ * A detached pod may have the candidate from an earlier rollout. It serves, so it counts in the
+ * wave. The last wave has no limit to exceed.
+ */
+function countDetachedCanaries(view: View): number {
+  const { owners, rollout } = view;
+  if (isLastWave(rollout)) return 0;
+  const detached = owners.flatMap((owner) => servingDetached(view, owner));
+  return detached.filter((pod) => departsWithCandidate(pod, view)).length;
+}
+
+/**
+ * Whether every new pod gets the candidate while a wave is open, without counting slots. That is so
+ * if we never replace the pods (see next-start.ts), or if the only replica is starting.
+ */
+export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
+  const { harm, rollout, releases, workloads, pods } = snapshot;
+  const isNeverReplaced = harm !== undefined;
+  // The pod of a single replica is the canary anyway. It may be unable to start on stable.
+  const isOnlyPodStarting =
+    workloads[0]?.wanted === 1 && pods.length === 1 && pods[0]?.phase === 'booting';
+  if (!isNeverReplaced && !isOnlyPodStarting) return false;
+
+  const hasOpenWave = isActive(rollout) && rollout.kind !== 'Pending';
+  // In a release, a pod's template decides its content: see new-release-pods.ts.
+  const hasUnfinishedRelease = releases.some(({ stage }) => stage !== 'passed');
+  return hasOpenWave && !hasUnfinishedRelease && currentHold(snapshot) === null;
+}

@@ -1,0 +1,61 @@
+/**
+ * Decides which revision a new pod starts on during a release. Pods of old templates start on
+ * stable. A pod of the new template starts on the candidate if the wave has room for it.
+ *
+ * Each pod is decided once, in one of two places:
+ * - `shouldPinToCandidate`: the webhook pins the pod. The pod does not exist yet.
+ * - `bootsOnCandidate`: the pod has no pin, and its sidecar asks for its first files.
+ *
+ * A Deployment (`keepsOldTemplate`) creates only as many new pods as its bounds allow. A
+ * StatefulSet or DaemonSet creates every pod from the new template, also after a drain.
+ */
+
+import type { Restarts } from '../../../lib/model/situation.ts';
+import type { Release, View } from '../state/index.ts';
+import { isUnbounded } from '../releases/index.ts';
+import { currentHold } from '../holds/index.ts';
+import { allowedInRelease, releasedPods } from '../waves/index.ts';
+
+/** Tells the webhook, for each template of an open release, which revision its next pod gets. */
+export function startsOnByTemplate(view: View): Restarts['startsOn'] {
+  const startsOn = new Map<string, 'candidate' | 'stable'>();
+  for (const release of view.releases.filter(({ stage }) => stage === 'open'))
+    for (const template of release.owner.templates) {
+      const getsCandidate = template === release.template && shouldPinToCandidate(view, release);
+      startsOn.set(template.name, getsCandidate ? 'candidate' : 'stable');
+    }
+  return startsOn;
+}
+
+/** For the next pod of the new template, which the webhook is about to pin. */
+function shouldPinToCandidate(view: View, release: Release): boolean {
+  if (view.rollout.kind === 'Pending') return false;
+  // A Deployment's bounds let it create only pods for which the wave has room.
+  if (release.driver.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
+  // With `harm` we replace no serving pod. An only pod that started on stable would stay there.
+  const isOnlyChance = view.harm !== undefined && release.owner.wanted <= 1;
+  if (isOnlyChance && currentHold(view) === null) return true;
+  // All missing pods may be made before the next reconcile, so the wave needs room for each.
+  const coming = Math.max(1, release.owner.missing);
+  return releasedPods(view, release).length + coming <= allowedInRelease(view, release);
+}
+
+/**
+ * For a pod of the new template that exists already, and whose sidecar is waiting for its first
+ * files.
+ */
+export function bootsOnCandidate(view: View, release: Release): boolean {
+  if (release.stage !== 'open' || view.rollout.kind === 'Pending') return false;
+  if (mustHaveCandidate(view, release)) return true;
+  // During a hold, no further pod may get the candidate. A Deployment's bounds already ensure that.
+  if (!release.driver.keepsOldTemplate && currentHold(view) !== null) return false;
+  // `releasedPods` counts this pod already, so nothing is added for it.
+  return releasedPods(view, release).length <= allowedInRelease(view, release);
+}
+
+/** Whether each pod of the new template gets the candidate, even if the wave is full. */
+function mustHaveCandidate({ rollout }: View, release: Release): boolean {
+  // A StatefulSet or DaemonSet gives each new pod the new spec, which must not get older content.
+  const isForcedOnNewSpec = !release.driver.keepsOldTemplate && !release.isSameSpec;
+  return isForcedOnNewSpec || isUnbounded(release, rollout);
+}

@@ -1,0 +1,135 @@
+/**
+ * Says how many pods may reload at the same time. The budget is `maxUnavailable`, minus the pods
+ * that are reloading or have stopped being Ready in this rollout. With a limit of 3, one pod
+ * reloading and another one unready, one more Ready pod may reload.
+ */
+
+import type { Millis, Reason, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import { firstNames } from '../../../lib/model/words.ts';
+import type { Snapshot } from '../state/index.ts';
+import {
+  allowedUnavailable,
+  isSince,
+  runsOrIsAskedFor,
+  startedPods,
+  timeoutMs,
+} from '../pods/index.ts';
+import { currentHold } from '../holds/index.ts';
+
+type BudgetOptions = {
+  /** During a hold, the budget is 0. */
+  readonly isHeld: boolean;
+  /** Pods that are about to go back to stable. They use budget, but never wait for it. */
+  readonly returning: readonly TargetPod[];
+};
+
+export type ReloadBudget = {
+  /** Reserves budget for the pod. Returns false if none is left. */
+  readonly take: (pod: TargetPod) => boolean;
+  /** Whether there will be budget again when the present reloads have finished. */
+  readonly isFreedSoon: () => boolean;
+};
+
+/**
+ * Creates the budget for reloads. A reload is no disruption, so PodDisruptionBudgets do not apply.
+ */
+export function createBudget(
+  snapshot: Snapshot,
+  { isHeld, returning }: BudgetOptions,
+): ReloadBudget {
+  const { policy, pods, driver } = snapshot;
+  // `limitReplacements` applies the limit for pods that are replaced.
+  if (driver.replacesPods) return { take: () => !isHeld, isFreedSoon: () => false };
+  const started = startedPods(pods);
+  const max = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
+  const reloading = new Set<Uid>(
+    [...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid),
+  );
+  const becameUnready = new Set<Uid>(podsUnreadySinceStart(snapshot).map(({ uid }) => uid));
+  const unavailable = reloading.union(becameUnready);
+  return {
+    take: ({ uid, ready }) => {
+      // An unready pod is unavailable already, so only other reloads can make it wait.
+      const competing = ready ? unavailable : reloading;
+      const countWithPod = competing.size + (competing.has(uid) ? 0 : 1);
+      if (countWithPod > max) return false;
+      reloading.add(uid);
+      unavailable.add(uid);
+      return true;
+    },
+    isFreedSoon: () => reloading.size > 0 && becameUnready.size < max,
+  };
+}
+
+/**
+ * Returns a reason if unready pods use up the whole budget, so that no `waiting` pod can reload.
+ * Null if a hold explains the wait, or if the wait may soon end by itself.
+ */
+export function whyReloadsWait(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
+  const { policy, pods } = snapshot;
+  if (currentHold(snapshot) !== null) return null;
+  const started = startedPods(pods);
+  const maySoonBeFree =
+    settleDeadlines(snapshot).length > 0 || started.some((pod) => isMidReload(snapshot, pod));
+  if (maySoonBeFree) return null;
+  // Unready pods do not block a pod that is unready itself.
+  if (waiting.some(({ ready }) => !ready)) return null;
+  const unready = podsUnreadySinceStart(snapshot);
+  if (unready.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
+  const names = firstNames(unready.map(({ name }) => name));
+  return { reason: 'PodsNotReady', limit: String(policy.maxUnavailable), names };
+}
+
+/** A pod may be unready for the timeout after its reload. Returns when each such wait ends. */
+export function settleDeadlines({
+  pods,
+  policy,
+  now,
+}: Pick<Situation, 'pods' | 'policy' | 'now'>): readonly Millis[] {
+  return startedPods(pods)
+    .filter(({ ready }) => !ready)
+    .map(({ running }) => (running?.at ?? 0) + timeoutMs(policy))
+    .filter((time) => time > now);
+}
+
+/**
+ * Pods that stopped being Ready during this rollout. Pods that were not Ready before it, such as
+ * standbys, use no budget.
+ */
+function podsUnreadySinceStart({ pods, rollout, candidate }: Snapshot): readonly TargetPod[] {
+  const { startedAt } = rollout;
+  const unready = pods.filter(
+    (pod) => pod.managed && startedAt !== null && becameUnreadySince(pod, startedAt),
+  );
+  // Lost pods use no budget, except for lost canaries after the first. One canary may lose its node
+  // by chance. If more do, the edit may be the cause.
+  const lostCanaries = unready.filter(
+    (pod) => pod.isLost && runsOrIsAskedFor(pod, candidate ?? ''),
+  );
+  return [...unready.filter(({ isLost }) => !isLost), ...lostCanaries.slice(1)];
+}
+
+/**
+ * The pod was Ready at or after `since`, and is not Ready now. A pod that was never Ready has an
+ * `unreadySince` before the first start of its app.
+ */
+function becameUnreadySince(
+  { ready, unreadySince, startedAt: [firstStart] }: TargetPod,
+  since: Millis,
+): boolean {
+  return (
+    !ready &&
+    unreadySince !== null &&
+    firstStart !== undefined &&
+    unreadySince > firstStart &&
+    isSince(unreadySince, since)
+  );
+}
+
+/**
+ * The pod was asked to reload, and has yet to answer. After the timeout it no longer counts, so a
+ * silent pod does not use budget for ever.
+ */
+export function isMidReload({ policy, now }: Snapshot, { asked }: TargetPod): boolean {
+  return asked !== null && now < asked.at + timeoutMs(policy);
+}

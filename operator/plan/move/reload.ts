@@ -1,0 +1,72 @@
+/**
+ * The driver for apps that reload. move/assign.ts has said which revision each pod should run. This
+ * driver passes those assignments on to the sidecars, and sets timers for the ones that stay
+ * silent.
+ */
+
+import type { Assignment, Millis } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
+import type { Driver, View } from '../state/index.ts';
+import {
+  cutOffAt,
+  needsSending,
+  reloadsInPlace,
+  retryWaitsUntil,
+  timeoutMs,
+} from '../pods/index.ts';
+import { assignFirstFiles } from './first-files.ts';
+import { replaceForReleases } from './release.ts';
+
+export const reloadDriver: Driver = {
+  replacesPods: false,
+  // Unused here: the field matters only for the driver of a release, which this one never is.
+  keepsOldTemplate: true,
+  move: (view, assignments) => ({ forSidecars: sidecarAssignments(view, assignments) }),
+  wakeTimes: sidecarTimes,
+};
+
+/**
+ * A pod that gets its revision by being replaced must not also reload it. Its sidecar gets just
+ * one assignment, for the files that its app starts with.
+ */
+function sidecarAssignments(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
+  const replacedForContent = view.situation.pods.filter((pod) => !reloadsInPlace(pod));
+  const replacedForTemplate = replaceForReleases(view);
+  const replaced = new Set([...replacedForContent, ...replacedForTemplate].map(({ uid }) => uid));
+  // A shortcut for large fleets. Only a pod that is replaced can be waiting for its first files.
+  if (replaced.size === 0) return assignments;
+  const reloads = assignments.filter(({ uid }) => !replaced.has(uid));
+  return [...reloads, ...assignFirstFiles(view)];
+}
+
+/** When a retry is due, when a silent sidecar counts as cut off, and when an answer is overdue. */
+function sidecarTimes(view: View, assignments: readonly Assignment[]): readonly (Millis | null)[] {
+  const nextOf = (times: readonly (Millis | null)[]) =>
+    earliest(times.filter((at) => at !== null && at > view.now));
+  return [
+    nextOf(retryTimes(view)),
+    nextOf(view.pods.map((pod) => cutOffAt(view, pod))),
+    nextOf(answerDeadlines(view, assignments)),
+  ];
+}
+
+/** A pod that has refused a rollback is asked again after a pause. */
+function retryTimes(view: View): readonly Millis[] {
+  const refusing = view.pods.filter(({ refused }) => refused?.revision === view.stable);
+  return refusing.flatMap((pod) => retryWaitsUntil(view, pod) ?? []);
+}
+
+/** No event reports the silence of a sidecar, so each open assignment needs a timer. */
+function answerDeadlines(
+  { pods, policy, now }: View,
+  assignments: readonly Assignment[],
+): readonly (Millis | null)[] {
+  const assigned = new Map<string, Assignment>();
+  for (const assignment of assignments) assigned.set(assignment.uid, assignment);
+  return pods.map((pod) => {
+    const assignment = assigned.get(pod.uid);
+    const isAskedNow = assignment && pod.link.kind === 'connected' && needsSending(pod, assignment);
+    const askedAt = isAskedNow ? now : pod.asked?.at;
+    return askedAt === undefined ? null : askedAt + timeoutMs(policy);
+  });
+}

@@ -1,0 +1,135 @@
+/**
+ * Pods that are created while the webhook is unavailable ("away") get no pin, and read the live
+ * sources. This file chooses pods for replace.ts to replace, so that their successors get a pin:
+ * - `harmedUnpinnedPod`, at any time: a pod without a pin is down, or has read a refused edit.
+ * - `podToTestWebhook`, during a rollout: the rollout is held until a new pod has a pin.
+ *
+ * Each returns a list of at most one pod, because the webhook may still be away. The limits of
+ * move/limits.ts apply to these pods as to any other.
+ */
+
+import type { Millis, Quarantined, TargetPod } from '../../../lib/model/situation.ts';
+import {
+  type ActiveRollout,
+  currentRestart,
+  isActive,
+  lastFailure,
+  liveRevision,
+  type Snapshot,
+  type View,
+} from '../state/index.ts';
+import {
+  countMissing,
+  isDown,
+  isFailing,
+  isPinnedTo,
+  isServing,
+  isSince,
+  missedItsPin,
+  PIN_RETRY_MS,
+  runsCandidate,
+  type Unpinned,
+  unpinnedSince,
+} from '../pods/index.ts';
+import { limitReplacements } from './limits.ts';
+
+/** An edit is usually in the sources for a few seconds before its rollout begins. */
+const BEFORE_ROLLOUT_MS: Millis = 60_000;
+
+/** Pods that are replaced one at a time, and when the next one is due. */
+type PodQueue = Pick<Unpinned, 'pods' | 'nextTestAt'>;
+
+/**
+ * At most one unpinned pod that fails, or that started on refused content. Its successor is pinned
+ * to stable if the webhook is back.
+ */
+export function harmedUnpinnedPod(snapshot: Snapshot): readonly TargetPod[] {
+  const { pods, now, stable, isWebhookAway } = snapshot;
+  if (stable === null || isWebhookAway) return [];
+  const down = pods.filter((pod) => missedItsPin(pod) && isDown(pod, snapshot));
+  if (down.length === 0) return firstPodIfDue(findOnRefusedContent(snapshot), now);
+  // A young pod without a pin shows that the webhook was away a moment ago, so we wait.
+  const hasJustMissedPin = down.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
+  return hasJustMissedPin ? [] : down.slice(0, 1);
+}
+
+/** The pods that started on the content that was refused last, and when to replace the next one. */
+export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
+  const { source, stable, owners } = snapshot;
+  const failure = lastFailure(snapshot);
+  if (failure === undefined || failure.revision === stable) return null;
+  const pods = snapshot.pods.filter(
+    (pod) => missedItsPin(pod) && mayHaveRead(snapshot, pod, failure),
+  );
+  if (pods.length === 0) return null;
+
+  // A pod on the refused content may be the last one that serves.
+  if (isStableDown(snapshot)) return null;
+
+  const outageBeganAt = Math.min(failure.at, ...pods.map(({ bornAt }) => bornAt));
+  // The webhook's outage is over, and so null, once a newer pod has got a pin.
+  const outage = unpinnedSince(snapshot.pods, outageBeganAt);
+  const isWebhookBack = outage === null;
+  // After a revert, even a successor without a pin gets the right content.
+  const isReverted = liveRevision(source) === stable;
+  if (isWebhookBack || isReverted) return { pods, nextTestAt: snapshot.now };
+  // The successor may read the refused content again. With a surge, the old pod serves meanwhile.
+  const canSurge = ({ owner }: TargetPod) =>
+    owners.some(({ name, surge }) => name === owner && surge > 0);
+  return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
+}
+
+function isStableDown(snapshot: Snapshot): boolean {
+  const onStable = snapshot.pods.filter((pod) => isPinnedTo(pod, snapshot.stable));
+  return !onStable.some(isServing) && onStable.some((pod) => isFailing(pod, snapshot));
+}
+
+/** Whether a pod without a pin started while the sources had the content that then failed. */
+function mayHaveRead(
+  { source, state, rollout }: Snapshot,
+  pod: TargetPod,
+  failure: Quarantined,
+): boolean {
+  if (source.kind !== 'present') return false;
+  // The failed edit came shortly before its rollout, and after the present stable.
+  const earliestEditAt = Math.max(
+    (rollout.startedAt ?? 0) - BEFORE_ROLLOUT_MS,
+    state.stable?.since ?? 0,
+  );
+  if (pod.bornAt <= earliestEditAt) return false;
+
+  const startedBeforeLastEdit = pod.pin?.mayBeOlder === true;
+  const isStillLive = source.revision === failure.revision;
+  // If a later edit has replaced the failed content, only a pod from before that edit can have it.
+  if (!isStillLive) return startedBeforeLastEdit;
+  return !startedBeforeLastEdit || isSince(pod.bornAt, failure.at);
+}
+
+/**
+ * At most one pod, whose successor shows whether the webhook is back. Usually it is a pod
+ * without a pin. If failing pods have used up the budget, a failing pod goes instead, which
+ * needs no budget.
+ */
+export function podToTestWebhook(view: View): readonly TargetPod[] {
+  const { pods, now, rollout } = view;
+  if (!isActive(rollout) || rollout.startedAt === null) return [];
+  const due = firstPodIfDue(unpinnedSince(pods, rollout.startedAt), now);
+  const lacksBudget = due.some(isServing) && limitReplacements(view, due).length === 0;
+  if (!lacksBudget) return due;
+  // A missing pod is about to test the webhook anyway. The caller's limits will drop `due`.
+  if (countMissing(view) > 0) return due;
+  return replaceableFailingPods(view, rollout).slice(0, 1);
+}
+
+/** A failing canary is evidence. It stays until its failure is recorded or forgiven. */
+function replaceableFailingPods(view: View, rollout: ActiveRollout): readonly TargetPod[] {
+  const failing = view.order.filter((pod) => isFailing(pod, view));
+  // A restart keeps the content, so it has no canaries.
+  const isRestart = currentRestart(rollout) !== null;
+  const isJudged = rollout.failed !== null || rollout.forgiven > 0;
+  return isRestart || isJudged ? failing : failing.filter((pod) => !runsCandidate(pod, view));
+}
+
+function firstPodIfDue(queue: PodQueue | null, now: Millis): readonly TargetPod[] {
+  return queue === null || now < queue.nextTestAt ? [] : queue.pods.slice(0, 1);
+}

@@ -1,0 +1,65 @@
+/**
+ * Counts how many serving pods of a workload may be replaced now:
+ *
+ * budget = maxSurge + maxUnavailable - pods that are missing or not Ready
+ *
+ * Both limits come from the workload's strategy, and the policy's `maxUnavailable` caps each of
+ * them. For example, with a surge of 2, a `maxUnavailable` of 1 and one successor that is still
+ * starting, 2 more pods may be replaced. A StatefulSet instead replaces one pod at a time.
+ *
+ * With a surge, we "detach" a pod: it leaves its ReplicaSet, and serves until the "successor" that
+ * the ReplicaSet creates for it is Ready. Without a surge, the pod goes before its successor comes.
+ */
+
+import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import type { Snapshot } from '../state/index.ts';
+import { allowedUnavailable, maxUnavailablePods } from '../pods/index.ts';
+import { isUnbounded } from '../releases/index.ts';
+import { allowedInRelease } from '../waves/index.ts';
+import { countTolerated } from './broken-pods.ts';
+import { countReadyBeyondSets } from './surplus.ts';
+
+/** `due` lists the serving pods that are waiting to be replaced. */
+export function replacementBudget(
+  snapshot: Snapshot,
+  owner: Owner,
+  due: readonly TargetPod[],
+): number {
+  const { policy, pods } = snapshot;
+  const { name, wanted, missing, stranded = 0, surge, kind } = owner;
+  const hasSurge = surge > 0;
+  // A ReplicaSet with too many pods has already chosen one to delete. Detaching does not stop that.
+  if (hasSurge && countReadyBeyondSets(owner, pods) > 0) return 0;
+
+  // A due pod may be within its `minReadySeconds`. It must not block its own replacement.
+  const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !due.includes(pod));
+  // With a surge, the replaced pod keeps serving. So most pods that are down on stable are
+  // "tolerated": they do not block the rollout. Pods that are about to go do not block it either.
+  const tolerated = hasSurge ? countTolerated(snapshot, owner, unready) : 0;
+  const aboutToGo = hasSurge ? 0 : countAboutToGo(snapshot, owner);
+  // `stranded` counts the pods of a DaemonSet on lost nodes.
+  const downCount = missing + stranded + unready.length + aboutToGo - tolerated;
+
+  if (kind === 'StatefulSet') return downCount === 0 ? 1 : 0;
+  const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
+  return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - downCount);
+}
+
+/**
+ * Counts the Ready pods of ReplicaSets that a release is scaling down. They go as soon as
+ * `maxUnavailable` allows it, so a replacement cannot rely on them.
+ */
+function countAboutToGo(snapshot: Snapshot, { name }: Owner): number {
+  const { releases, rollout, pods } = snapshot;
+  const release = releases.find(({ owner }) => owner.name === name);
+  // Only a Deployment has ReplicaSets, and we size them only in a bounded release.
+  if (!release?.driver.keepsOldTemplate || isUnbounded(release, rollout)) return 0;
+  const { from, template, stage } = release;
+  const offStableTemplate = pods.filter(
+    (pod) => pod.owner === name && pod.ready && pod.template !== from.name,
+  );
+  // Of these pods, only the canaries that the release allows will stay.
+  const canaries = offStableTemplate.filter((pod) => pod.template === template.name);
+  const allowedCanaries = stage === 'open' ? allowedInRelease(snapshot, release) : 0;
+  return offStableTemplate.length - Math.min(canaries.length, allowedCanaries);
+}

@@ -1,0 +1,127 @@
+/**
+ * The driver for a Deployment's release. We never write to the Deployment. We size its ReplicaSets
+ * ("sets"), and put a bound on each, which our webhook enforces against the Deployment's
+ * controller. This file decides which sets are written, and in which order. set-sizes.ts computes
+ * the sizes during a release.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Millis, Owner, SetChange, TargetPod } from '../../../lib/model/situation.ts';
+import type { Driver, Release, View } from '../state/index.ts';
+import { byOwner, unpinnedSince } from '../pods/index.ts';
+import { hasTwoTemplates, isEmptyDeployment, isUnbounded } from '../releases/index.ts';
+import { sizeSetsInWave } from './set-sizes.ts';
+import { type Sized, sizeOf } from './stable-set.ts';
+
+/** Unless there is a hold, we let a new template pass or start its rollout within this time. */
+const DECISION_MS: Millis = 10_000;
+
+/** The Deployment's own controller replaces the pods. */
+export const scaleDriver: Driver = {
+  replacesPods: true,
+  keepsOldTemplate: true,
+  move: (view) => ({ sets: sizeSets(view) }),
+  wakeTimes: (view) => {
+    const podsOf = byOwner(view.pods);
+    return view.releases.map((release) => leftAloneUntil(view, release, podsOf(release.owner)));
+  },
+};
+
+/** The ReplicaSets whose bound or size has to change, in the order in which they are written. */
+function sizeSets(view: View): readonly SetChange[] {
+  // Without the webhook no bound holds, and the controller would undo each write.
+  if (view.isWebhookAway === true) return [];
+  // `ownPace: 'Unbounded'`: another policy may have put bounds on the sets. We must not clear them.
+  const deployments = view.workloads.filter(
+    (owner) => view.driverOfRelease(owner) === scaleDriver && owner.ownPace !== 'Unbounded',
+  );
+  return deployments.flatMap((owner) =>
+    wantedSets(view, owner)
+      .filter(needsWrite)
+      .toSorted((a, b) => writeOrder(a) - writeOrder(b))
+      .map(({ set, bound, size }) => ({ owner: owner.name, template: set.name, bound, size })),
+  );
+}
+
+function needsWrite({ set, bound, size }: Sized): boolean {
+  return size !== sizeOf(set) || !isDeepStrictEqual(bound, set.bound ?? null);
+}
+
+/**
+ * Sets shrink before others grow, so that the surge holds. The stable set's floor comes first, or
+ * the controller might lower that set while we lower another.
+ */
+const WRITE_ORDER = { stableFloor: 0, shrinking: 1, growingStable: 2, other: 3 };
+
+function writeOrder({ set, bound, size }: Sized): number {
+  if (size < sizeOf(set)) return WRITE_ORDER.shrinking;
+  if (bound?.role !== 'stable') return WRITE_ORDER.other;
+  return size === sizeOf(set) ? WRITE_ORDER.stableFloor : WRITE_ORDER.growingStable;
+}
+
+/** The size and the bound that each set should have. Empty while we leave the sets alone. */
+function wantedSets(view: View, owner: Owner): readonly Sized[] {
+  const release = view.releases.find((it) => it.owner.name === owner.name);
+  if (release === undefined || !hasTwoTemplates(release)) return setsOutsideWaves(owner);
+  if (isUnbounded(release, view.rollout)) return setsOutsideWaves(owner);
+  const until = leftAloneUntil(view, release, byOwner(view.pods)(owner));
+  return until !== null && view.now < until ? [] : sizeSetsInWave(view, release);
+}
+
+/** Until when we write none of the release's ReplicaSets. Null if there is no such wait. */
+function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]): Millis | null {
+  const waits = [staysEmptyUntil(release), webhookInDoubtUntil(view, release, pods)];
+  const ends = waits.filter((end) => end !== null);
+  return ends.length === 0 ? null : Math.max(...ends);
+}
+
+/**
+ * A Deployment without pods has a new template, which will pass in a moment. Until then we do not
+ * raise the old set, because the new version may have migrated the app's data, and old code must
+ * not start on that. The wait has a limit, so that a hold does not keep the app down.
+ */
+function staysEmptyUntil({ owner, template, triedWith }: Release): Millis | null {
+  const isUntried = triedWith === null;
+  const canGoInWaves = owner.ownPace === undefined;
+  const isAboutToPass = isUntried && canGoInWaves && isEmptyDeployment(owner);
+  return isAboutToPass ? template.since + DECISION_MS : null;
+}
+
+/**
+ * Outside of waves, the sets keep their sizes and have no bounds. The exception is a Deployment
+ * without a surge. Its controller would take pods away as soon as the next template comes, before
+ * we have decided about it. So the newest set keeps a floor of all replicas, which is written as
+ * `{ role: 'rest', pods: 0 }`: between rollouts, the set may lack 0 replicas.
+ */
+function setsOutsideWaves({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] {
+  const canGoInWaves = ownPace === undefined;
+  const areOlderSetsEmpty = templates.slice(1).every((set) => sizeOf(set) === 0);
+  const needsFloor = surge === 0 && wanted > 0 && canGoInWaves && areOlderSetsEmpty;
+  return templates.map((set, i) => {
+    const isNewest = i === 0;
+    // The set gets its floor when it has all replicas, and keeps it when the Deployment is scaled.
+    const isOrWasComplete = sizeOf(set) === wanted || set.bound?.role === 'rest';
+    const hasFloor = needsFloor && isNewest && isOrWasComplete;
+    return { set, bound: hasFloor ? { role: 'rest', pods: 0 } : null, size: sizeOf(set) };
+  });
+}
+
+/** The operator needs up to this long to notice that the webhook's pods are down. */
+const WEBHOOK_DOUBT_MS: Millis = 20_000;
+
+/**
+ * If the newest pod came without a pin, the webhook is probably away and enforces no bounds. The
+ * controller would undo each of our writes, and each such round would delete pods. So we wait for
+ * `WEBHOOK_DOUBT_MS` after that pod's creation. Null if there is no such pod.
+ */
+function webhookInDoubtUntil(
+  { rollout }: View,
+  { template }: Release,
+  own: readonly TargetPod[],
+): Millis | null {
+  // Only pods since the release or its rollout count. Older pods may be from before the policy.
+  const since = Math.min(template.since, rollout.startedAt ?? template.since);
+  const unpinned = unpinnedSince(own, since);
+  if (unpinned === null) return null;
+  return Math.max(...unpinned.pods.map(({ bornAt }) => bornAt)) + WEBHOOK_DOUBT_MS;
+}

@@ -1,0 +1,86 @@
+/**
+ * A pod outside the wave usually reloads stable. But a pod that serves on another revision stays
+ * there if stable may break it: pods on stable crash and none serves, or the pod's spec is newer
+ * than stable.
+ *
+ * For example, stable r1 has begun to crash. The fix r2 has cured one pod when r3 supersedes it.
+ * That pod keeps r2 until a wave of r3 reaches it.
+ */
+
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import { hasCandidate, type Release, type View } from '../state/index.ts';
+import { isFailing, isOnSuperseded, isServing, returnsAtOnce, runsStable } from '../pods/index.ts';
+import { isUnbounded } from '../releases/index.ts';
+
+/** The pods that get no assignment for now. */
+export function podsThatSkipStable(view: View): readonly TargetPod[] {
+  if (view.driver.replacesPods) return [];
+  // The Ready pods that would otherwise reload stable. A "superseded" revision is neither stable
+  // nor the candidate, like r2 above.
+  const serving = view.pods.filter(
+    (pod) => pod.ready && (isOnSuperseded(pod, view) || isOldCanaryWithoutWaves(pod, view)),
+  );
+  if (serving.length === 0) return [];
+  return seemsStableBroken(view)
+    ? keepOffBrokenStable(view, serving)
+    : keepNewerSpecsOffStable(view, serving);
+}
+
+/**
+ * All pods stay where they are, except those that `returnsAtOnce` sends back, for example because
+ * their revision has failed.
+ */
+function keepOffBrokenStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
+  // While a fix is rolling out, even a failed revision is better than a crash. So a pod waits for
+  // the fix, unless its sidecar already has an assignment to answer.
+  const awaitsFix = (pod: TargetPod) => hasCandidate(view) && pod.asked === null;
+  return serving.filter((pod) => awaitsFix(pod) || !returnsAtOnce(pod, view));
+}
+
+/** A newer pod spec may not work with stable's content, so such a pod waits for the candidate. */
+function keepNewerSpecsOffStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
+  if (view.candidate === null) return [];
+  const newerTemplates = new Set(view.releases.flatMap(findNewerTemplates));
+  return serving
+    .filter(({ template = '' }) => newerTemplates.has(template))
+    .filter((pod) => !returnsAtOnce(pod, view));
+}
+
+/**
+ * An "old canary" has the old template and the candidate's content. It got an edit, which then
+ * turned out to belong to a newer template. So its role says that it should be on stable.
+ */
+export function isOldCanary({ role, running }: TargetPod, { candidate }: View): boolean {
+  return role === 'stable' && running?.revision === candidate;
+}
+
+/**
+ * An old canary may skip stable only if its release is unbounded, and so has no waves. In waves it
+ * always goes back, to free its slot.
+ */
+function isOldCanaryWithoutWaves(pod: TargetPod, view: View): boolean {
+  if (!isOldCanary(pod, view)) return false;
+  return view.releases.some((it) => it.owner.name === pod.owner && isUnbounded(it, view.rollout));
+}
+
+function seemsStableBroken(view: View): boolean {
+  const onStable = view.pods.filter((pod) => runsStable(pod, view));
+  if (onStable.length > 0)
+    return !onStable.some(isServing) && onStable.some((pod) => isFailing(pod, view));
+  // Crashing pods get the candidate first, so they may all have left stable. Then the rollout's
+  // record says whether pods were failing when it began.
+  if (!hasCandidate(view)) return false;
+  const beganWithFailingPods = view.rollout.unhealthy.length > 0;
+  return (
+    beganWithFailingPods ||
+    view.releases.some(({ stage, noWaves }) => stage === 'open' && noWaves === 'Unhealthy')
+  );
+}
+
+/** The templates that came after the stable one, and have another pod spec. */
+function findNewerTemplates({ stage, owner: { templates }, from }: Release): readonly string[] {
+  if (stage === 'passed') return [];
+  // `templates` has the newest first, and `from` is the stable one.
+  const newer = templates.slice(0, templates.indexOf(from));
+  return newer.filter(({ spec }) => spec !== from.spec).map(({ name }) => name);
+}

@@ -1,0 +1,68 @@
+/** What does each pod run, and is it healthy? */
+
+export {
+  createAssignment,
+  hasRefused,
+  isExhausted,
+  needsSending,
+  nextAttempt,
+  retryWaitsUntil,
+} from './attempts.ts';
+export { cureProvedAt, hasStableRecovered, isCure, isStableDown } from './cure.ts';
+export { countMissing, MAX_MISSING, missingPods } from './missing.ts';
+export { awaitsPerson, isNextStart, sayNextStart } from './next-start.ts';
+export {
+  countRestarts,
+  graceEndsAt,
+  hasLostReadiness,
+  isCrashing,
+  isDown,
+  isFailing,
+  isFullyReady,
+  isServing,
+  isYetToServe,
+  UNREADY_MS,
+  wasEverReady,
+  wasUnhealthyBefore,
+} from './pod-health.ts';
+export {
+  departsWithCandidate,
+  isOnSuperseded,
+  isPinnedTo,
+  mayRunStable,
+  returnsAtOnce,
+  runsCandidate,
+  runsOrIsAskedFor,
+  runsStable,
+} from './pod-revision.ts';
+export { allowedFailures, allowedUnavailable, countReached, maxUnavailablePods } from './shares.ts';
+export {
+  awaySince,
+  bootsFromSidecar,
+  cutOffAt,
+  followsLiveSources,
+  hasReported,
+  hasUnknownFiles,
+  isCutOff,
+  isUnreported,
+  REPORT_MS,
+  reportsDeadline,
+  unreportedPods,
+} from './sidecar-reports.ts';
+export { findSpare, listSpares, mustRunAlone } from './spare.ts';
+export {
+  ACK_GRACE_MS,
+  areAllPodsDown,
+  byOwner,
+  isInWaves,
+  isLate,
+  isSince,
+  isStarted,
+  reloadsInPlace,
+  servingDetached,
+  startDeadlines,
+  startedPods,
+  timeoutMs,
+} from './state.ts';
+export { findAwaitedSuccessors } from './successors.ts';
+export { missedItsPin, PIN_RETRY_MS, type Unpinned, unpinnedSince } from './unpinned.ts';

@@ -1,0 +1,53 @@
+/**
+ * The rules for workloads whose serving pods we do not replace, because a restart would do harm. A
+ * new pod appears only when a person or Kubernetes causes it. A person who deletes a pod expects
+ * its successor to have the latest edit, as it would without us. So each new pod starts on the
+ * candidate, whatever the wave. With the delivery NextStart, that is the only way in which an edit
+ * arrives.
+ *
+ * `harm` says why a restart would do harm, such as the strategy OnDelete. It is undefined if we may
+ * replace pods.
+ */
+
+import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
+import { firstNames } from '../../../lib/model/words.ts';
+import { type ActiveSnapshot, currentRestart, type Facts, type Snapshot } from '../state/index.ts';
+import { hasLostReadiness, isCrashing } from './pod-health.ts';
+import { runsCandidate } from './pod-revision.ts';
+import { reloadsInPlace } from './state.ts';
+
+/** Edits reach only new pods. */
+export function isNextStart({ harm, driver, isLeaving }: Facts): boolean {
+  return harm !== undefined && driver.replacesPods && !isLeaving;
+}
+
+/** The reason for a wave whose `waiting` pods all need a person to delete them. Otherwise null. */
+export function sayNextStart(
+  snapshot: ActiveSnapshot,
+  waiting: readonly TargetPod[],
+): Reason | null {
+  const { rollout, candidate } = snapshot;
+  if (!isNextStart(snapshot)) return null;
+  const isRestart = currentRestart(rollout) !== null;
+  if (isRestart || waiting.length === 0) return null;
+  // `blocked` says why we must not replace the pod.
+  const needsPerson = (pod: TargetPod) => pod.pin?.blocked != null && !runsCandidate(pod, snapshot);
+  if (!waiting.every(needsPerson)) return null;
+  return {
+    reason: 'AwaitingNextStart',
+    revision: candidate,
+    names: firstNames(waiting.map(({ name }) => name)),
+  };
+}
+
+/**
+ * Whether an unready pod may only be waiting for a person, as a sealed Vault does. That is assumed
+ * with OnDelete, unless the pod has crashed, or has been Ready on its present revision.
+ */
+export function awaitsPerson(snapshot: Snapshot, pod: TargetPod): boolean {
+  const hasCrashed = isCrashing(pod) || pod.endedAt.length > 0;
+  if (snapshot.harm !== 'OnDelete' || hasCrashed) return false;
+  if (!reloadsInPlace(pod)) return !hasLostReadiness(pod);
+  const wasUnreadyBeforeReload = (pod.unreadySince ?? 0) <= (pod.running?.at ?? 0);
+  return wasUnreadyBeforeReload;
+}

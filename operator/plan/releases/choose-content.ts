@@ -1,0 +1,137 @@
+/**
+ * Chooses what rolls out next if the sources have both an edit and a renewed Secret. The renewal
+ * usually goes first, so that no edit lets a certificate expire, and a failure has only one cause.
+ * For example, stable has config A0 and password P0, and the sources have A1 and P1:
+ * 1. A0 with P1 rolls out. This is the `renewal`. It hides the edit from the planner meanwhile.
+ * 2. A1 with P1 follows. This is the `live` content. It is tried even if step 1 failed, because the
+ *    password may belong to a new user in A1.
+ *
+ * operator/observe/renewal-first.ts calls this before the plan is made, so the rest of the planner
+ * sees only the chosen content.
+ */
+
+import { isByPerson } from '../../../lib/model/reasons.ts';
+import type { Failure, Millis, Owner, Progress, Target } from '../../../lib/model/situation.ts';
+import { digestSpecs } from '../state/index.ts';
+
+/** A template that is younger than this came together with the live content. */
+const NEW_TEMPLATE_MS: Millis = 300_000;
+
+/** A failed edit may have needed a new password, so it is tried once more after a renewal. */
+const MAX_TRIES = 2;
+
+/** The two parts of a revision, each as one digest: what people write, and what machines renew. */
+export type ContentParts = { readonly written: string; readonly renewed: string };
+
+export type ContentChoice = {
+  /** What the sources have now. The written part differs from that of stable. */
+  readonly live: ContentParts;
+  readonly stable: ContentParts & Pick<Target, 'specs'>;
+  /** The content in quarantine. */
+  readonly failed: readonly (ContentParts & Pick<Failure, 'reason'>)[];
+  /** The live content is the candidate of a rollout that `keepsItsTurn`. */
+  readonly isLiveRollingOut: boolean;
+  /**
+   * The rollout of a renewal is not moving, and the edit may be the fix: the edit came after that
+   * rollout began.
+   */
+  readonly isEditedWhileStuck: boolean;
+  readonly workloads: readonly Owner[];
+  readonly now: Millis;
+};
+
+/**
+ * `spent`: nothing rolls out, and A1 with P1 is not tried. A1 has used up its tries with older
+ * passwords, or a person has stopped it.
+ */
+type Content = 'renewal' | 'live' | 'spent';
+
+export function chooseContent(choice: ContentChoice): Content {
+  if (mustRollOutTogether(choice)) return 'live';
+  const isRenewalUntried = isRenewed(choice) && !findRenewalFailure(choice);
+  if (isRenewalUntried) return 'renewal';
+  const mayTryLive = hasEditTryLeft(choice) && !findLiveFailure(choice);
+  return mayTryLive ? 'live' : chooseAmongFailed(choice);
+}
+
+/**
+ * Whether the running rollout of an edit goes on although a renewal has come. A moving rollout
+ * does. A held or overdue one lets the renewal go first, unless the edit may be a fix: its first
+ * wave is waiting for pods that were already failing, and the renewal would wait for them, too.
+ */
+export function keepsItsTurn(progress: Progress): boolean {
+  const { pace, failed, waves, bakeStartedAt, unhealthy } = progress;
+  if (pace === 'Moving') return true;
+  const isFillingFirstWave = waves.length === 1 && bakeStartedAt === null;
+  const werePodsFailingBefore = unhealthy.length > 0;
+  return isFillingFirstWave && failed === null && werePodsFailingBefore;
+}
+
+/**
+ * Nothing is left to try, so this only chooses the failed content that the planner sees. That
+ * content stays in quarantine and is reported, unless judge/another-try.ts tries it again.
+ */
+function chooseAmongFailed(choice: ContentChoice): Content {
+  const liveFailure = findLiveFailure(choice);
+  // The gate `errors` has only suspected the edit, so the same revision gets a second try.
+  if (liveFailure?.reason === 'Suspected') return 'live';
+  // The planner tries a refused renewal again if stable stops working.
+  if (isRenewed(choice)) return 'renewal';
+  return liveFailure === undefined ? 'spent' : 'live';
+}
+
+function isRenewed({ live, stable }: ContentChoice): boolean {
+  return live.renewed !== stable.renewed;
+}
+
+/** The failure of A0 with P1. */
+function findRenewalFailure({ failed, live, stable }: ContentChoice) {
+  return failed.find((it) => it.written === stable.written && it.renewed === live.renewed);
+}
+
+/** The failure of A1 with P1. */
+function findLiveFailure({ failed, live }: ContentChoice) {
+  return failed.find((it) => it.written === live.written && it.renewed === live.renewed);
+}
+
+/** The failures of A1, with any password. */
+function findEditFailures({ failed, live }: ContentChoice): ContentChoice['failed'] {
+  return failed.filter(({ written }) => written === live.written);
+}
+
+function hasEditTryLeft(choice: ContentChoice): boolean {
+  const failures = findEditFailures(choice);
+  const wasStoppedByPerson = failures.some(({ reason }) => isByPerson(reason));
+  return failures.length < MAX_TRIES && !wasStoppedByPerson;
+}
+
+/** Whether the edit and the Secret roll out as one revision, instead of the Secret first. */
+function mustRollOutTogether(choice: ContentChoice): boolean {
+  const { workloads, stable, isLiveRollingOut, isEditedWhileStuck, now } = choice;
+  if (isLiveRollingOut) return true;
+  const hasNewSpec = stable.specs !== undefined && digestSpecs(workloads) !== stable.specs;
+  const hasNewRelease = workloads.some((owner) => isJustReleased(owner, now));
+  const hasEditFailed = findEditFailures(choice).length > 0;
+
+  // A failed edit may work in a new pod spec. `kubectl rollout restart` does not bring one.
+  if (hasEditFailed) return hasNewRelease && hasNewSpec;
+  // A release may need both its edit and its Secret.
+  if (hasNewRelease) return true;
+  // The edit may be the fix for the stuck renewal.
+  if (isEditedWhileStuck) return true;
+  // With several workloads, the digest does not tell whose spec is new.
+  if (!hasNewSpec || workloads.length !== 1) return false;
+  // If all new pods get the new spec, the renewal alone would give that spec the old config.
+  return !workloads.some(canMakeOldPods);
+}
+
+/** A young template is replacing older pods.  */
+function isJustReleased({ templates: [newest, ...older] }: Owner, now: Millis): boolean {
+  if (newest === undefined) return false;
+  return now < newest.since + NEW_TEMPLATE_MS && older.some(({ hasPods }) => hasPods);
+}
+
+/** An older ReplicaSet still wants pods. Only a Deployment's templates have a size. */
+function canMakeOldPods({ templates }: Owner): boolean {
+  return templates.slice(1).some(({ size = 0 }) => size > 0);
+}

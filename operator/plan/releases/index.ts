@@ -1,0 +1,38 @@
+/** Which content and templates do the user's objects ask for? */
+
+export { acceptPassedTemplates, followServingSpecs } from './accept-templates.ts';
+export { chooseContent, type ContentParts, keepsItsTurn } from './choose-content.ts';
+export {
+  blockingReleases,
+  findReleases,
+  hasTwoTemplates,
+  isUnbounded,
+  waitingReleases,
+} from './find-releases.ts';
+export {
+  hasNeverServed,
+  isEmptyDeployment,
+  isScaledToZero,
+  passesAtZero,
+} from './nothing-to-protect.ts';
+export { awaitsEditUntil, awaitsTemplateUntil, isAwaitingEdit, pairingTimes } from './pairing.ts';
+export { isReleased, MAX_RELEASES, recordOpened, recordsOfRollout } from './release-records.ts';
+export { OTHER_REVISION, withReleaseRole } from './release-roles.ts';
+export {
+  isEditHidden,
+  isRenewal,
+  joinsRunningRenewal,
+  nextRenewalAt,
+  rollsOutWith,
+  waitsForEdit,
+} from './renewals.ts';
+export { countReady } from './stable-template.ts';
+export {
+  canRestoreStable,
+  hasWayBack,
+  isOldSpecLost,
+  isReportOnly,
+  NO_WAVES,
+  staysOnCandidateAfter,
+} from './way-back.ts';
+export { findUntriedSpecs, startWithoutLeader } from './without-leader.ts';

@@ -1,0 +1,160 @@
+/**
+ * Gives a pod its role (see roles.ts) while its workload has a release: a new pod template. The
+ * release is `waiting` for its rollout, is `open` during it, and has `passed` afterwards.
+ *
+ * | Stage   | The pod has                   | Deployment | StatefulSet, DaemonSet             |
+ * | ------- | ----------------------------- | ---------- | ---------------------------------- |
+ * | waiting | the stable template           | no role    | no role                            |
+ * | waiting | another template              | ignored    | no role                            |
+ * | open    | new template, new content     | released   | released                           |
+ * | open    | new template, old content     | ignored    | ignored                            |
+ * | open    | the stable template           | stable     | stable if it reloads, else ignored |
+ * | passed  | old template, outdated config | ignored    | ignored                            |
+ *
+ * The columns differ because a Deployment can still create pods of its old template
+ * (`keepsOldTemplate`). The other two create each pod from the newest one.
+ *
+ * `released` pods are judged as canaries, `stable` pods are sent to stable, and `ignored` pods are
+ * left alone. Without a role, the waves pick the pod, unless it is marked as `blocked`.
+ */
+
+import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { pendingEdit, type Release, type Snapshot } from '../state/index.ts';
+import {
+  bootsFromSidecar,
+  isFailing,
+  isOnSuperseded,
+  isPinnedTo,
+  isServing,
+  isSince,
+  mustRunAlone,
+  reloadsInPlace,
+  reportsDeadline,
+  runsCandidate,
+  runsStable,
+} from '../pods/index.ts';
+import { isUnbounded } from './find-releases.ts';
+
+/** Stands for any revision that is neither stable nor the candidate. */
+export const OTHER_REVISION = 'other';
+
+export function withReleaseRole(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
+  switch (release.stage) {
+    case 'waiting':
+      return withWaitingRole(snapshot, pod, release);
+    case 'open':
+      return pod.template === release.template.name
+        ? withNewPodRole(snapshot, pod)
+        : withOldPodRole(snapshot, pod, release);
+    case 'passed':
+      return withPassedRole(snapshot, pod, release);
+  }
+}
+
+function withWaitingRole(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
+  // The controller moves these pods at its own pace, so we do not hold the template back.
+  if (isUnbounded(release, snapshot.rollout)) return pod;
+  if (!release.driver.keepsOldTemplate) return blockIfSpecWouldChange(snapshot, pod, release);
+  if (pod.template === release.from.name) return pod;
+  // All other ReplicaSets are being scaled down. Their pods are not on the stable target.
+  return { ...countAs(pod, OTHER_REVISION), role: 'ignored' };
+}
+
+/**
+ * A StatefulSet or DaemonSet creates each successor from the waiting template. Replacing a pod
+ * would therefore roll that template out without a wave.
+ */
+function blockIfSpecWouldChange(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  { template, from, isSameSpec }: Release,
+): TargetPod {
+  const keepsItsSpec = pod.template === template.name || isSameSpec;
+  if (pod.pin === undefined || keepsItsSpec) return pod;
+
+  // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
+  const isFailedCanary =
+    pod.template !== from.name && !runsStable(pod, snapshot) && isFailing(pod, snapshot);
+  if (isFailedCanary && pendingEdit(snapshot) === null) return pod;
+
+  const blocked = `it would come back on ${template.name}, a template that has not passed`;
+  return { ...pod, pin: { ...pod.pin, blocked } };
+}
+
+/** A pod of the new template is `released` if it has the candidate's content, or may have it. */
+function withNewPodRole(snapshot: Snapshot, pod: TargetPod): TargetPod {
+  const { candidate, rollout, now } = snapshot;
+  const released: TargetPod = { ...countAs(pod, candidate), role: 'released' };
+  if (runsCandidate(pod, snapshot)) return released;
+
+  // The pod's sidecar has not said which revision it has.
+  const hasSilentSidecar = bootsFromSidecar(pod) && pod.pin?.on === null;
+  // A sidecar that starts in this rollout gets the content of its template.
+  const startsInRollout =
+    pod.pin?.sidecar === 'starting' || isSince(pod.bornAt, rollout.startedAt ?? 0);
+  if (hasSilentSidecar && startsInRollout) return released;
+  // An older sidecar may have an earlier candidate. As `unreported`, it makes the wave wait.
+  if (hasSilentSidecar && now < reportsDeadline(snapshot))
+    return { ...released, link: { kind: 'unreported' } };
+
+  // The pod was created before its content came. move/release.ts replaces it.
+  return markBehind(snapshot, pod, 'ignored');
+}
+
+/**
+ * A pod of an old template belongs on stable. It is ignored if it cannot get there, because its
+ * successor would have another template.
+ */
+function withOldPodRole(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  { driver, from, owner }: Release,
+): TargetPod {
+  if (mustRunAlone(owner) && mayAwaitItsSuccessor(snapshot, pod))
+    return markBehind(snapshot, pod, 'ignored');
+
+  const canGetStable = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
+  return markBehind(snapshot, pod, canGetStable ? 'stable' : 'ignored');
+}
+
+/**
+ * The single replica serves on a superseded edit, and the open wave is about to replace it. Sending
+ * it to stable first would start a third pod, beside this one and its successor.
+ */
+function mayAwaitItsSuccessor(snapshot: Snapshot, pod: TargetPod): boolean {
+  if (snapshot.rollout.kind === 'Pending' || reloadsInPlace(pod)) return false;
+  return isServing(pod) && isOnSuperseded(pod, snapshot);
+}
+
+/** Gives the pod its role, and notes that it lacks a part of the candidate (`isBehind`). */
+function markBehind({ stable }: Snapshot, pod: TargetPod, role: 'stable' | 'ignored'): TargetPod {
+  // A pin that fits both revisions counts as stable here.
+  const counted = isPinnedTo(pod, stable) ? countAs(pod, stable) : pod;
+  return { ...counted, role, isBehind: true };
+}
+
+/**
+ * A pod with an old template and outdated config is ignored, because its controller is about to
+ * remove it. Returning `pod` as it is leaves it without a role.
+ */
+function withPassedRole(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  { owner, template }: Release,
+): TargetPod {
+  const { candidate, stable } = snapshot;
+  const revision = pod.running?.revision;
+  const isOutdated = pod.template !== template.name && revision !== stable;
+  if (!isOutdated) return pod;
+  // But a StatefulSet waits for an unready pod, which may need stable to start or to recover.
+  const needsStable = pod.phase === 'booting' || isFailing(pod, snapshot);
+  if (owner.kind === 'StatefulSet' && needsStable) return pod;
+
+  // During a later rollout, the waves pick the pod as usual.
+  return candidate === null ? { ...pod, role: 'ignored' } : pod;
+}
+
+/** Makes the rest of the planner treat the pod as running that revision. */
+function countAs(pod: TargetPod, revision: Revision | null): TargetPod {
+  return { ...pod, running: pod.running && { ...pod.running, revision } };
+}

@@ -1,0 +1,149 @@
+/**
+ * Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us.
+ * There is no way back:
+ * - from a restart, which does not change the target.
+ * - to a certificate that has expired.
+ * - to a pod spec that is gone, while only the new one serves.
+ * - if the rollback would make a failed release look successful to Helm.
+ * - from most rollouts without waves: see `NO_WAVES`.
+ * - to a stable target that was already crashing, if the last serving pods would reload it.
+ *
+ * Even with a way back, weak evidence does not justify a risky rollback: see `isReportOnly`.
+ */
+
+import type { Failure, NoWaves, TargetPod } from '../../../lib/model/situation.ts';
+import {
+  currentRestart,
+  digestSpecs,
+  hasExpiredCertificate,
+  isActive,
+  type Release,
+  type Snapshot,
+} from '../state/index.ts';
+import { isFailing, isServing, isStarted, runsStable, wasUnhealthyBefore } from '../pods/index.ts';
+
+/**
+ * The reasons why a rollout, or the release of one workload, has no waves. All pods then move at
+ * the workload's own pace. `goesBack` says whether a failure is rolled back. `words` gives the
+ * reason in messages.
+ */
+export const NO_WAVES = {
+  GoingBack: { goesBack: false, words: 'it was stable before' },
+  NeverReady: { goesBack: false, words: 'no pod has ever been Ready' },
+  Together: { goesBack: true, words: 'a source has together: true' },
+  Unhealthy: { goesBack: false, words: 'most pods were already unhealthy' },
+  NoPods: { goesBack: false, words: 'it had no pods' },
+  Recreate: { goesBack: false, words: 'its strategy is Recreate' },
+  NodeSurge: { goesBack: true, words: 'it is a DaemonSet with maxSurge' },
+  Driven: { goesBack: false, words: 'Flagger or Kruise drives it' },
+  Unbounded: { goesBack: false, words: 'this policy leaves its templates to Kubernetes' },
+} as const satisfies Record<NoWaves, object>;
+
+/** After this failure, the rollout waits for its pods to recover on the candidate. */
+export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | null): boolean {
+  return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !hasWayBack(snapshot);
+}
+
+/**
+ * Whether the failure `WorseThanBefore` is only reported, and not rolled back. It compares pods
+ * with their own past (see judge/before-and-after.ts), which is weak evidence.
+ */
+export function isReportOnly(snapshot: Snapshot): boolean {
+  return !hasWayBack(snapshot) || isRollbackRisky(snapshot);
+}
+
+export function hasWayBack(snapshot: Snapshot): boolean {
+  return canRestoreStable(snapshot) && !wouldCrashAllPods(snapshot);
+}
+
+/** Whether the pods can get the stable target again, however well it works now. */
+export function canRestoreStable(snapshot: Snapshot): boolean {
+  const { rollout, releases } = snapshot;
+  if (currentRestart(rollout) !== null) return false;
+  if (hasExpiredCertificate(snapshot, snapshot.stable)) return false;
+  if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
+  const open = releases.filter(({ stage }) => stage === 'open');
+  if (open.some((release) => wouldMisleadHelm(snapshot, release))) return false;
+  return allowsRollback(rollout.noWaves) && open.every(canReleaseGoBack);
+}
+
+/**
+ * The rollout changes both content and pod spec, and Kubernetes can no longer create pods of the
+ * stable spec. A rollback could only put the old content into the new spec, which nobody has asked
+ * for. Always false with several workloads, because they share one digest of their specs.
+ */
+export function isOldSpecLost({
+  state: { stable },
+  rollout,
+  workloads,
+  releases,
+}: Snapshot): boolean {
+  if (!isActive(rollout) || stable?.specs === undefined || workloads.length !== 1) return false;
+  const { revision, specs = stable.specs } = rollout.candidate;
+  const changesBoth = revision !== stable.revision && specs !== stable.specs;
+  // `from` is the new template itself if Kubernetes has deleted the old one.
+  const hasOldTemplate = releases.some(
+    ({ driver, from, template }) => driver.keepsOldTemplate && from !== template,
+  );
+  const hasStableSpecAgain = digestSpecs(workloads) === stable.specs;
+  return changesBoth && !hasOldTemplate && !hasStableSpecAgain;
+}
+
+/** All serving pods have the newest template, so trying the old content would risk them all. */
+function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
+  const servesOnOldSpec = (pod: TargetPod) =>
+    isServing(pod) && pod.template !== owner?.templates[0]?.name;
+  return pods.some(isServing) && !pods.some(servesOnOldSpec);
+}
+
+/**
+ * A StatefulSet or DaemonSet keeps its new template in a rollback. Its only pod would become Ready
+ * on that template with the old config, and Helm would report success for a failed release. A
+ * generated policy must not cause that.
+ */
+function wouldMisleadHelm({ isGenerated }: Snapshot, { driver, owner }: Release): boolean {
+  return isGenerated === true && !driver.keepsOldTemplate && owner.wanted === 1;
+}
+
+/**
+ * Recreate goes back only to the same pod spec, because a new version may have changed the data.
+ */
+function canReleaseGoBack({ noWaves, isSameSpec }: Release): boolean {
+  return noWaves === 'Recreate' ? isSameSpec : allowsRollback(noWaves);
+}
+
+/** Null stands for the usual waves, which always allow a rollback. */
+function allowsRollback(noWaves: NoWaves | null): boolean {
+  return noWaves === null || NO_WAVES[noWaves].goesBack;
+}
+
+/**
+ * Pods that reload all go back at once. That would stop the last ones that serve, if stable was
+ * crashing before the rollout and still is. A pod that is replaced waits for its budget instead.
+ */
+function wouldCrashAllPods(snapshot: Snapshot): boolean {
+  const { driver, pods, rollout } = snapshot;
+  if (driver.replacesPods || !pods.some(isServing)) return false;
+  const isOnStable = (pod: TargetPod) => isStarted(pod) && runsStable(pod, snapshot);
+  if (pods.some((pod) => isOnStable(pod) && isServing(pod))) return false;
+  // A disconnected or uncured pod may have a problem of its own, so it is no evidence.
+  return pods
+    .filter(isOnStable)
+    .filter(({ link, isUncured }) => link.kind === 'connected' && !isUncured)
+    .some((pod) => isFailing(pod, snapshot) && wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
+}
+
+/** A rollback would do a harmful restart, stop an only pod, or start an old image. */
+function isRollbackRisky({ driver, releases, workloads, harm }: Snapshot): boolean {
+  const open = releases.filter(({ stage }) => stage === 'open');
+  const replacesPods = driver.replacesPods || open.length > 0;
+  // Without a surge, the only pod stops before its successor starts. In a release, the controller
+  // may also stop it first if `maxUnavailable` allows that.
+  const stopsOnlyPod =
+    workloads.some(({ wanted, surge }) => wanted === 1 && surge === 0) ||
+    open.some(({ owner }) => owner.wanted === 1 && owner.unavailable > 0);
+  // The new image may have migrated the data.
+  const startsOldImage = open.some(({ template, from }) => template.images !== from.images);
+  const isRestartHarmful = harm !== undefined;
+  return replacesPods && (isRestartHarmful || stopsOnlyPod || startsOldImage);
+}

@@ -1,0 +1,53 @@
+/**
+ * The webhook normally asks the operator's leader which revision a new pod gets. If no leader
+ * answers, operator/webhook/pinning.ts uses this file to decide from the policy's status alone.
+ */
+
+import type { Progress } from '../../../lib/model/situation.ts';
+import type { Snapshot } from '../state/index.ts';
+import { isReleased } from './release-records.ts';
+
+export type LastKnown = {
+  readonly progress: Progress;
+  /** The sources had refused content when the leader last looked. */
+  readonly isLiveRefused: boolean;
+  /** We replace no pod of this workload, so a pod that misses an edit now keeps the old content. */
+  readonly isNeverReplaced?: boolean;
+  /** Digests of the pod specs that the leader has decided about. Undefined if too many to store. */
+  readonly podSpecs: readonly string[] | undefined;
+};
+
+/** `spec` is the digest of the template's pod spec, or null if that could not be read. */
+export type NewPod = { readonly template: string | null; readonly spec: string | null };
+
+/**
+ * Chooses the content of a new pod, which is usually `stable`. But a new pod spec may need the
+ * content that came with it: the `candidate` if its release has begun, or else the `live` sources.
+ */
+export function startWithoutLeader(
+  { progress, isLiveRefused, isNeverReplaced, podSpecs }: LastKnown,
+  { template, spec }: NewPod,
+): 'stable' | 'candidate' | 'live' {
+  const isInRollout = isReleased(progress, template ?? undefined);
+  // Without a wave, the release is still waiting for its approval.
+  const hasBegun = progress.waves.length > 0;
+  const changesPodSpec = progress.candidateSpecs !== progress.stableSpecs;
+  if (isInRollout && hasBegun && changesPodSpec) return 'candidate';
+  if (isNeverReplaced && !isLiveRefused) return 'live';
+
+  // If `spec` or `podSpecs` is unknown, the spec does not count as new.
+  const isNewSpec = spec !== null && podSpecs?.includes(spec) === false;
+  // The pod reads the live sources, because no leader has made an immutable copy of them for it.
+  return isNewSpec && !isLiveRefused ? 'live' : 'stable';
+}
+
+/**
+ * The new pod specs that are waiting for their first rollout. The leader leaves them out of
+ * `podSpecs`, so that they still count as new above.
+ */
+export function findUntriedSpecs({ releases }: Snapshot): readonly string[] {
+  return releases
+    .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith === null)
+    .filter(({ isSameSpec }) => !isSameSpec)
+    .map(({ template }) => template.spec);
+}

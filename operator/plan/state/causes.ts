@@ -1,0 +1,150 @@
+/**
+ * Every change is a rollout: it moves the pods from the stable target to the candidate. Waves,
+ * gates, limits and holds are the same for each cause. The table here has all that differs.
+ */
+
+import type { Reason, StartCause, TargetPod } from '../../../lib/model/situation.ts';
+import { isActive, type Rollout } from './rollout.ts';
+import { areAllUnmanaged, type Snapshot } from './snapshot.ts';
+
+export type Cause = {
+  readonly waitsForWindow: boolean;
+  readonly waitsForApproval: boolean;
+  /** With `onNewRevision: Finish`, it waits for the end of the present rollout. */
+  readonly waitsForFinish: boolean;
+  /** Pod templates that wait for a rollout join this one. */
+  readonly takesTemplates: boolean;
+  /** A new pod template began the rollout, and not a change of the sources or a request. */
+  readonly isStartedByTemplate: boolean;
+  /** `ifStableBefore`: only if the candidate is a recent stable target. */
+  readonly skipsWaves: 'never' | 'ifStableBefore' | 'always';
+  /** A candidate that only the gate `errors` has refused is tried once more. */
+  readonly getsSecondTry: boolean;
+  /** The candidate has failed before. It must prove itself on a pod, and a failure is final. */
+  readonly isLastTry: boolean;
+  /** The candidate was proved bad once, so its first wave bakes even if it ends an outage. */
+  readonly wasRefused: boolean;
+  /** The gate `errors` compares the canary with a stable pod that has just started, too. */
+  readonly comparesFreshPods: boolean;
+  /** A person named the revision, so it may bring back a change that was undone. */
+  readonly isNamedByPerson: boolean;
+  /** The candidate does not come from the sources, so a fault of their edit does not hold it. */
+  readonly bypassesSources: boolean;
+  /** The candidate has new credentials, so those of earlier targets may have stopped working. */
+  readonly renews: boolean;
+  /** Null unless the cause is a restart. */
+  readonly restart: Restart | null;
+};
+
+/**
+ * Pods are replaced although the target stays the same. There is no way back: after a failure, the
+ * rollout waits until the pods recover.
+ */
+export type Restart = {
+  readonly isWanted: (snapshot: Snapshot) => boolean;
+  /** Whether the pod counts in the waves. */
+  readonly concerns: (pod: TargetPod) => boolean;
+  /** Whether the pod has yet to be replaced. */
+  readonly isBehind: (pod: TargetPod) => boolean;
+  /** The new pods are unmanaged. Such a restart ends any other rollout, instead of waiting. */
+  readonly leaves: boolean;
+  /** The status shows this reason during the restart. */
+  readonly reason: Reason;
+};
+
+/** Each row of the table lists how its cause differs from this. */
+const USUAL: Cause = {
+  waitsForWindow: true,
+  waitsForApproval: true,
+  waitsForFinish: true,
+  takesTemplates: true,
+  isStartedByTemplate: false,
+  skipsWaves: 'never',
+  getsSecondTry: false,
+  isLastTry: false,
+  wasRefused: false,
+  comparesFreshPods: false,
+  isNamedByPerson: false,
+  bypassesSources: false,
+  renews: false,
+  restart: null,
+};
+const WITHOUT_WAITING = {
+  ...USUAL,
+  waitsForWindow: false,
+  waitsForApproval: false,
+  waitsForFinish: false,
+};
+
+export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
+  /** The sources changed. */
+  Edit: { ...USUAL, getsSecondTry: true },
+  /** A workload has a new pod template. Its own controller is held to the waves. */
+  Release: { ...USUAL, isStartedByTemplate: true },
+  /** A machine renewed a source, such as a certificate: see renewals.ts. */
+  Renewal: { ...WITHOUT_WAITING, renews: true },
+  /**
+   * The first try was inconclusive: pods on stable were unhealthy too, or the canary may only have
+   * been warming up.
+   */
+  SecondTry: { ...USUAL, waitsForWindow: false, isLastTry: true, comparesFreshPods: true },
+  /** Stable has stopped working, and the refused content may be the password that is valid now. */
+  Rescue: { ...WITHOUT_WAITING, waitsForApproval: true, isLastTry: true, wasRefused: true },
+  /** A person asked for a failed revision again. */
+  Retry: { ...USUAL, waitsForWindow: false, getsSecondTry: true, isNamedByPerson: true },
+  /** A person asked for another revision than the sources have. */
+  Undo: {
+    ...USUAL,
+    waitsForWindow: false,
+    takesTemplates: false,
+    skipsWaves: 'ifStableBefore',
+    isNamedByPerson: true,
+    bypassesSources: true,
+  },
+  /** The sources or a workload went back to an earlier stable target. */
+  Rollback: { ...WITHOUT_WAITING, skipsWaves: 'always' },
+  /**
+   * `mode: Leave`: pods with a sidecar or a pin are replaced by pods that read the live objects.
+   */
+  Leave: {
+    ...USUAL,
+    takesTemplates: false,
+    restart: {
+      isWanted: ({ isLeaving = false }) => isLeaving,
+      concerns: () => true,
+      isBehind: ({ managed }) => managed,
+      leaves: true,
+      reason: { reason: 'Leaving' },
+    },
+  },
+  /** `mode: Pin`: pods that read the live objects are replaced by pods with a pin or a sidecar. */
+  Pin: {
+    ...USUAL,
+    takesTemplates: false,
+    restart: {
+      // If the webhook leaves all pods out, a wave would wait for ever.
+      isWanted: ({ isPinning = false, pods }) => isPinning && !areAllUnmanaged(pods),
+      concerns: ({ managed }) => managed,
+      // `mayBeOlder`: the pod reads a live object, and started before its last edit.
+      isBehind: ({ managed, pin }) =>
+        managed && (pin?.isPinned === false || pin?.mayBeOlder === true),
+      leaves: false,
+      reason: { reason: 'Pinning' },
+    },
+  },
+};
+
+/** Looks up the rollout's entry in `CAUSES`. This also works after the rollout has ended. */
+export function causeOf({ startedBy }: Pick<Rollout, 'startedBy'>): Cause {
+  return CAUSES[startedBy?.kind ?? 'Edit'];
+}
+
+/** The active rollout's entry in `CAUSES`. Between rollouts, this is the entry for an edit. */
+export function currentCause(rollout: Rollout): Cause {
+  return isActive(rollout) ? causeOf(rollout) : CAUSES.Edit;
+}
+
+/** Null unless the active rollout is a restart. */
+export function currentRestart(rollout: Rollout): Restart | null {
+  return currentCause(rollout).restart;
+}

@@ -1,0 +1,59 @@
+/** What is known about a rollout, and how is it stored? */
+
+export { findApprover, findPromoter, isAborted, isPromoted } from './accepted-actions.ts';
+export {
+  type Cause,
+  causeOf,
+  CAUSES,
+  currentCause,
+  currentRestart,
+  type Restart,
+} from './causes.ts';
+export { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
+export { isRevert, revisionsOfPresentSpecs, wasStable } from './earlier-targets.ts';
+export {
+  addToQuarantine,
+  cutFailure,
+  LISTED_MESSAGE_MAX,
+  MESSAGE_MAX,
+  reasonOfFailure,
+  recallFailure,
+} from './quarantine.ts';
+export {
+  type ActiveRollout,
+  bakingSince,
+  endAs,
+  enter,
+  isActive,
+  isInProvedLastWave,
+  lastFailure,
+  NO_ROLLOUT,
+  type Rollout,
+  type State,
+  wasGivenUp,
+  withoutBake,
+} from './rollout.ts';
+export {
+  areAllUnmanaged,
+  type ActiveSnapshot,
+  type ActiveView,
+  type AnsweredPod,
+  type Driver,
+  type Facts,
+  hasCandidate,
+  hasExpiredCertificate,
+  liveRevision,
+  NO_MOVES,
+  pendingEdit,
+  type PlanInput,
+  type PodAnswer,
+  type Release,
+  type Snapshot,
+  type StepResult,
+  type View,
+  withReasons,
+} from './snapshot.ts';
+export { candidacyIn, loadState, storeState } from './stored-state.ts';
+export { historyAfterAdvance, historyAfterReturn } from './target-history.ts';
+export { digestSpecs, inServingSpecs, isSameTarget, targetOf } from './targets.ts';
+export { quarantineUndone, rememberTakenBack } from './undone-changes.ts';

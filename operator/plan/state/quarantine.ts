@@ -1,0 +1,69 @@
+/**
+ * Records failed targets in the quarantine, and turns their failures into reasons for the status.
+ */
+
+import type {
+  Failure,
+  Quarantined,
+  Reason,
+  Revision,
+  Target,
+} from '../../../lib/model/situation.ts';
+import { cut } from '../../../lib/text/cut.ts';
+import { causeOf } from './causes.ts';
+import type { State } from './rollout.ts';
+import type { Snapshot } from './snapshot.ts';
+
+/**
+ * The maximum length of a failure's message in the status. The planner cuts the message itself, so
+ * that it still equals the recorded one when a later reconcile compares the two.
+ */
+export const MESSAGE_MAX = 512;
+
+/** The shorter limit for a message in a list, such as the quarantine. */
+export const LISTED_MESSAGE_MAX = 180;
+
+const MAX_QUARANTINED = 20;
+
+/** Puts the target last, in place of any entry for its revision. A full list drops its oldest. */
+export function addToQuarantine(
+  { now }: Pick<Snapshot, 'now'>,
+  state: State,
+  { revision, specs }: Target,
+  { reason, message }: Failure,
+): State {
+  const { rollout, quarantined } = state;
+  const entry: Quarantined = {
+    revision,
+    ...(specs !== undefined && { specs }),
+    at: now,
+    reason,
+    message: cut(message, LISTED_MESSAGE_MAX),
+    rollout: rollout.number,
+    ...(causeOf(rollout).isLastTry && { isFinal: true }),
+  };
+  const others = quarantined.filter((it) => it.revision !== revision);
+  return { ...state, quarantined: [...others, entry].slice(-MAX_QUARANTINED) };
+}
+
+export function reasonOfFailure(revision: Revision, { reason, message }: Failure): Reason {
+  return { reason, revision, text: message };
+}
+
+/**
+ * The status reason for a failure. It prefers the reason that the status already has, because an
+ * entry of the quarantine keeps only the beginning of the message.
+ */
+export function recallFailure(
+  { reasons }: State,
+  failed: Failure & { readonly revision: Revision },
+): Reason {
+  const recorded = reasons.find(
+    (it) => it.reason === failed.reason && 'revision' in it && it.revision === failed.revision,
+  );
+  return recorded ?? reasonOfFailure(failed.revision, failed);
+}
+
+export function cutFailure({ reason, message }: Failure): Failure {
+  return { reason, message: cut(message, MESSAGE_MAX) };
+}

@@ -1,0 +1,170 @@
+/**
+ * The inputs and results of steps and drivers. view.ts builds the input in four layers:
+ * 1. `PlanInput`: the observed situation, and the drivers.
+ * 2. `Facts` adds the planner's state.
+ * 3. `Snapshot` adds the releases, and the roles of the pods.
+ * 4. `View` adds the pods of the open wave, and their answers.
+ */
+
+import { isQuarantined } from '../../../lib/model/progress.ts';
+import type {
+  Assignment,
+  Failure,
+  Millis,
+  NoWaves,
+  Owner,
+  Plan,
+  Reason,
+  Revision,
+  Situation,
+  Source,
+  TargetPod,
+  Template,
+} from '../../../lib/model/situation.ts';
+import { type ActiveRollout, isActive, type State } from './rollout.ts';
+
+/** The situation, with the drivers that plan.ts has chosen for it. */
+export type PlanInput = Omit<Situation, 'driver'> & {
+  /** The driver that delivers content. */
+  readonly driver: Driver;
+  /** The driver that delivers the workload's new template. */
+  readonly driverOfRelease: (owner: Owner) => Driver;
+};
+
+/** The input with a state: the recorded one, or the result of earlier steps in this reconcile. */
+export type Facts = Omit<PlanInput, 'progress'> &
+  Pick<State, 'rollout' | 'quarantined'> & {
+    readonly state: State;
+    /** The content of the stable target. */
+    readonly stable: Revision | null;
+    /** The content of the candidate. It equals `stable` if only templates or pins change. */
+    readonly candidate: Revision | null;
+  };
+
+/** Here `pods` has only the pods that take part in the rollout, each with its role. */
+export type Snapshot = Facts & {
+  readonly releases: readonly Release[];
+  /** The workloads whose pods the rollout replaces. */
+  readonly owners: readonly Owner[];
+};
+
+/**
+ * The input of a step: the situation, one state, and the values that follow from both. Each value
+ * is computed once, here.
+ */
+export type View = Snapshot & {
+  /** The planner's input, with all pods and workloads, and with the policy's own waves. */
+  readonly situation: PlanInput;
+  /** All started pods, in the order of the rollout. Empty without a candidate. */
+  readonly order: readonly TargetPod[];
+  /** The pods that the open wave reaches, in that order. */
+  readonly reached: readonly TargetPod[];
+  /** The answer of each reached pod for the candidate. */
+  readonly answers: readonly AnsweredPod[];
+};
+
+type WithCandidate = { readonly rollout: ActiveRollout; readonly candidate: Revision };
+export type ActiveSnapshot = Snapshot & WithCandidate;
+export type ActiveView = View & WithCandidate;
+
+export function hasCandidate<T extends Facts>(facts: T): facts is T & WithCandidate {
+  return isActive(facts.rollout);
+}
+
+/** The result of a step: the next state, and the time when it could change without an event. */
+export type StepResult = { readonly state: State; readonly wakeAt: Millis | null };
+
+/** A way to move pods to a target. drivers/ has three: reload, replace and scale. */
+export type Driver = {
+  /** A pod gets the target by being replaced, so each move is a disruption. */
+  readonly replacesPods: boolean;
+  /** During a release, the workload can still create pods of its old template. */
+  readonly keepsOldTemplate: boolean;
+  /** The driver's part of the plan, for the pods and workloads that it drives. */
+  readonly move: (view: View, assignments: readonly Assignment[]) => Partial<Moves>;
+  /** The times at which that part may change without an event. Past times are ignored. */
+  readonly wakeTimes: (
+    view: View,
+    assignments: readonly Assignment[],
+  ) => readonly (Millis | null)[];
+};
+
+export type Moves = Pick<Plan, 'forSidecars' | 'restarts' | 'sets' | 'deletions' | 'shielded'>;
+export const NO_MOVES: Moves = {
+  forSidecars: [],
+  restarts: null,
+  sets: [],
+  deletions: new Map(),
+  shielded: new Set(),
+};
+
+/** A workload's new pod template. */
+export type Release = {
+  /**
+   * - `waiting`: the template needs a rollout, which has not begun or has failed.
+   * - `open`: that rollout is running.
+   * - `passed`: the rest is left to the workload's controller.
+   */
+  readonly stage: 'waiting' | 'open' | 'passed';
+  readonly owner: Owner;
+  readonly driver: Driver;
+  readonly template: Template;
+  /** The template that serves on stable. It is `template` itself if there is no other. */
+  readonly from: Template;
+  /** `template` and `from` differ only in annotations, labels and hashes of config. */
+  readonly isSameSpec: boolean;
+  readonly noWaves: NoWaves | null;
+  /** The revision with which a rollout has tried this template, or null. */
+  readonly triedWith: Revision | null;
+};
+
+/** How a pod is doing with a revision: it runs it, we are still waiting, or it has failed. */
+export type PodAnswer =
+  | { readonly kind: 'applied' }
+  | {
+      readonly kind: 'awaited';
+      /** When the wait becomes a failure. Null if there is no deadline. */
+      readonly until: Millis | null;
+      readonly message: string;
+      /** The pod has a problem that the revision cannot have caused, such as a missing node. */
+      readonly isOutside?: true;
+    }
+  | { readonly kind: 'failed'; readonly failure: Failure };
+
+/** A pod that was given the revision, and its answer. */
+export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer };
+
+/** The sources' revision, or null while they cannot be used. */
+export function liveRevision(source: Source): Revision | null {
+  return source.kind === 'present' ? source.revision : null;
+}
+
+/** The sources' revision, if it is neither stable nor in quarantine. */
+export function pendingEdit(facts: Facts): Revision | null {
+  const live = liveRevision(facts.source);
+  return live === null || live === facts.stable || isQuarantined(facts, live) ? null : live;
+}
+
+/**
+ * The revision has an expired certificate, which the sources have replaced. A failed rollout is not
+ * rolled back to such a revision.
+ */
+export function hasExpiredCertificate(
+  { expiries, now }: Facts,
+  revision: Revision | null,
+): boolean {
+  const expiresAt = revision === null ? undefined : expiries?.get(revision);
+  return expiresAt !== undefined && now >= expiresAt;
+}
+
+export function withReasons(
+  state: State,
+  reasons: readonly Reason[],
+  wakeAt: Millis | null = null,
+): StepResult {
+  return { state: { ...state, reasons }, wakeAt };
+}
+
+export function areAllUnmanaged(pods: readonly TargetPod[]): boolean {
+  return pods.length > 0 && pods.every(({ managed }) => !managed);
+}

@@ -1,0 +1,153 @@
+/**
+ * The planner's reasons propose a phase, and this file checks it against the pods. A "finding" is
+ * something that the check has found, and the reasons do not say. The first matching row wins:
+ *
+ * |   | Proposed          | But                                         | Phase                  |
+ * | - | ----------------- | ------------------------------------------- | ---------------------- |
+ * | 1 | after a failure   | the sources no longer have the failed edit  | Progressing            |
+ * | 2 | Healthy or Paused | a tenth of the pods fail now                | Degraded               |
+ * | 3 | Paused            | the edit only waits for the next pod        | Healthy                |
+ * | 4 | Healthy           | the sources or some pods differ from stable | Progressing            |
+ * | 5 | all is well       | new pods crash at their start after an edit | Progressing            |
+ * | 6 | all is well       | we cannot know what some pods run           | Paused                 |
+ * | 7 | all is well       | pods follow the live sources                | as proposed, and noted |
+ * | 8 | any               |                                             | as proposed            |
+ *
+ * "All is well" means Healthy, or Paused only because no pod is managed. Each `check…` function
+ * returns null if its row does not match.
+ */
+
+import { isQuarantined } from '../../../lib/model/progress.ts';
+import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
+import type { Progress, Reason, Revision, Situation } from '../../../lib/model/situation.ts';
+import type { Finding, Verdict } from '../../../lib/model/verdict.ts';
+import { liveRevision } from '../state/index.ts';
+import { isCutOff, startedPods } from '../pods/index.ts';
+import { failuresAtRest, mayUndo, whyInactive } from './failures-at-rest.ts';
+import { type Gap, GAP_EFFECTS } from './protection-gaps.ts';
+import type { Health } from './reported-health.ts';
+
+/** A phase, with the reason and the message of its conditions. */
+export type Summary = Pick<Verdict, 'phase' | 'findings' | 'message'> & { readonly reason: string };
+
+/** `lastRead` stands in for sources that cannot be read now. */
+export function checkPhase(
+  situation: Situation,
+  progress: Progress,
+  health: Health,
+  gaps: readonly Gap[],
+  lastRead?: Revision,
+): Summary {
+  return (
+    checkRevert(situation, progress) ??
+    checkFailingPods(situation, progress, health, lastRead) ??
+    checkNextStart(progress) ??
+    checkCatchingUp(situation, progress, lastRead) ??
+    checkNewPods(situation, progress, health) ??
+    checkGaps(progress, gaps) ??
+    fromReasons(progress.phase, progress.reasons)
+  );
+}
+
+/**
+ * Row 1: the reasons still report a failed edit, but a person has reverted or fixed that edit. The
+ * phase is Progressing, because Degraded would make Flux and Helm fail the revert or the fix.
+ */
+function checkRevert({ source }: Situation, progress: Progress): Summary | null {
+  const { candidate, outcome, stable, reasons } = progress;
+  if (candidate !== null || outcome === 'RollbackFailed') return null;
+  if (stable === null || source.kind !== 'present') return null;
+  const failure = findReportedFailure(progress);
+  if (failure === undefined || isQuarantined(progress, source.revision)) return null;
+  if (source.revision === failure.revision) return null;
+  const message = sayReasons([{ reason: 'GoingBack', revision: stable }, ...reasons]);
+  return { phase: 'Progressing', reason: 'GoingBack', message, findings: [] };
+}
+
+/** The failure of the last rollout, if the reasons still begin with it. */
+function findReportedFailure({ quarantined, rollout, reasons: [first] }: Progress) {
+  return quarantined.find(
+    (it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision,
+  );
+}
+
+/** Row 2. `failuresAtRest` finds nothing unless the proposed phase is Healthy or Paused. */
+function checkFailingPods(
+  situation: Situation,
+  progress: Progress,
+  { failing }: Health,
+  lastRead?: Revision,
+): Summary | null {
+  const degraded = fromFindings('Degraded', failuresAtRest(situation, progress, failing));
+  if (degraded === null) return null;
+  // The message keeps reasons that still matter, such as a pause. It drops "all is well".
+  const doReasonsMatter = !claimsAllIsWell(progress) || isCatchingUp(situation, progress, lastRead);
+  if (!doReasonsMatter) return degraded;
+  return { ...degraded, message: `${degraded.message}; ${sayReasons(progress.reasons)}` };
+}
+
+/** Row 3. */
+function checkNextStart({ reasons }: Progress): Summary | null {
+  return codeOf(reasons) === 'AwaitingNextStart' ? fromReasons('Healthy', reasons) : null;
+}
+
+/** Row 4. */
+function checkCatchingUp(
+  situation: Situation,
+  progress: Progress,
+  lastRead?: Revision,
+): Summary | null {
+  if (!isCatchingUp(situation, progress, lastRead)) return null;
+  return fromReasons('Progressing', progress.reasons);
+}
+
+/**
+ * Row 5. A new pod may crash for a minute, for example until its database has started. So the phase
+ * is only Progressing. After that minute the pod counts as failing, and row 2 applies.
+ */
+function checkNewPods(situation: Situation, progress: Progress, health: Health): Summary | null {
+  const isAfterEdit = mayUndo(progress);
+  if (!claimsAllIsWell(progress) || !isAfterEdit) return null;
+  const crashingInFirstMinute = health.struggling;
+  return fromFindings('Progressing', failuresAtRest(situation, progress, crashingInFirstMinute));
+}
+
+/** Rows 6 and 7. A "gap" is a reason why a bad edit would not be stopped. */
+function checkGaps(progress: Progress, gaps: readonly Gap[]): Summary | null {
+  if (!claimsAllIsWell(progress)) return null;
+  const pausingGaps = gaps.filter(({ reason }) => GAP_EFFECTS[reason] === 'pauses');
+  const notedGaps = gaps.filter(({ reason }) => GAP_EFFECTS[reason] === 'isReported');
+  return fromFindings('Paused', pausingGaps) ?? fromFindings(progress.phase, notedGaps);
+}
+
+function claimsAllIsWell({ phase, reasons }: Progress): boolean {
+  return phase === 'Healthy' || (phase === 'Paused' && codeOf(reasons) === 'Unmanaged');
+}
+
+/** Healthy is proposed, but the sources have moved on, or a sidecar has yet to run stable. */
+function isCatchingUp(situation: Situation, progress: Progress, lastRead?: Revision): boolean {
+  const { source, pods } = situation;
+  const { phase, stable } = progress;
+  // An inactive policy moves no pod. For example, it only observes.
+  if (phase !== 'Healthy' || whyInactive(progress).length > 0) return false;
+  const differs = (revision: string | null = null) => revision !== null && revision !== stable;
+  if (differs(liveRevision(source) ?? lastRead)) return true;
+  // A renewal has just become stable. Only the next reconcile sees the edit that waited behind it.
+  if (source.kind === 'present' && source.hidesEdit !== undefined) return true;
+  // The last report of a sidecar that is cut off says nothing about its files.
+  return startedPods(pods).some(
+    (pod) => differs(pod.running?.revision) && !isCutOff(situation, pod),
+  );
+}
+
+/** Null if there are no findings. */
+function fromFindings(phase: Summary['phase'], findings: readonly Finding[]): Summary | null {
+  const [first] = findings;
+  if (first === undefined) return null;
+  const message = findings.map(({ text }) => text).join('; ');
+  return { phase, findings, message, reason: first.reason };
+}
+
+function fromReasons(phase: Summary['phase'], reasons: readonly Reason[]): Summary {
+  return { phase, findings: [], message: sayReasons(reasons), reason: codeOf(reasons) };
+}

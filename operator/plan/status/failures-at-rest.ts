@@ -1,0 +1,75 @@
+/**
+ * Describes the pods that fail while a policy is "at rest": Healthy or Paused. While it is
+ * Progressing, failing pods do not change the phase, because the rollout may be the fix.
+ */
+
+import type { ReasonCode } from '../../../lib/model/reasons.ts';
+import type { Progress, Reason, Situation } from '../../../lib/model/situation.ts';
+import type { Finding } from '../../../lib/model/verdict.ts';
+import { causeOf } from '../state/index.ts';
+import type { Health } from './reported-health.ts';
+
+/** This share of the pods must fail, so that one broken node does not degrade a large fleet. */
+const FAILING_SHARE = 0.1;
+
+/** With these reasons the policy looks after no pod. */
+const INACTIVE: readonly ReasonCode[] = [
+  'Observing',
+  'Leaving',
+  'Left',
+  'PolicyConflict',
+  'RightMissing',
+  'PolicyTooLarge',
+  'ClassUnusable',
+];
+
+/** The findings are for check-phase.ts. There are none for a policy that has left its pods. */
+export function failuresAtRest(
+  situation: Situation,
+  progress: Progress,
+  failing: Health['failing'],
+): readonly Finding[] {
+  const isAtRest = progress.phase === 'Healthy' || progress.phase === 'Paused';
+  const hasLeft = whyInactive(progress)[0]?.reason === 'Left';
+  if (!isAtRest || hasLeft) return [];
+  return [
+    ...sayFailing(failing, situation.pods.length, progress),
+    ...sayOutage(situation, progress),
+  ];
+}
+
+/** Reports the failing pods if there are enough of them. Suggests an undo if one is possible. */
+function sayFailing(
+  failing: Health['failing'],
+  total: number,
+  progress: Progress,
+): readonly Finding[] {
+  const { stable } = progress;
+  const [first] = failing;
+  if (first === undefined || failing.length < total * FAILING_SHARE) return [];
+  const example = `${first.name}: ${first.message}`;
+  const text = mayUndo(progress)
+    ? `${failing.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, kubectl reload undo goes back`
+    : `${failing.length} of ${total} pods fail (${example})`;
+  return [{ reason: 'PodsFailing', text }];
+}
+
+/** Reports an outage: a gate has no verdict, because its last measurement failed on stable too. */
+function sayOutage({ measured }: Situation, { reasons }: Progress): readonly Finding[] {
+  const hasUnknownGate = reasons.some(({ reason }) => reason === 'GateUnknown');
+  const lastOfEachGate = [...(measured?.measurements.values() ?? [])].map((all) => all.at(-1));
+  const failsOnStable = lastOfEachGate.some((it) => it?.kind === 'unknown' && it.isOutage);
+  if (!hasUnknownGate || !failsOnStable) return [];
+  return [{ reason: 'Outage', text: 'the app fails a gate on stable, too' }];
+}
+
+/** An undo needs a last rollout that succeeded. A restart leaves nothing to undo. */
+export function mayUndo(progress: Progress): boolean {
+  const { candidate, outcome } = progress;
+  return candidate === null && outcome === 'Succeeded' && causeOf(progress).restart === null;
+}
+
+/** The reasons why the policy looks after no pod. Empty for a policy that is in force. */
+export function whyInactive({ reasons }: Progress): readonly Reason[] {
+  return reasons.filter(({ reason }) => INACTIVE.includes(reason));
+}

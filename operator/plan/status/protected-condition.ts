@@ -1,0 +1,57 @@
+/**
+ * Writes the condition `Protected`. It is True if the policy is in force and has no "gap": a reason
+ * why a bad edit might not be stopped. protection-gaps.ts finds the gaps.
+ */
+
+import { DELIVERY_REASONS } from '../../../lib/model/delivery.ts';
+import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
+import type { Reason } from '../../../lib/model/situation.ts';
+import type { Condition } from '../../../lib/model/verdict.ts';
+import { firstThree, type Gap, isUnprotected, type StatusInput } from './protection-gaps.ts';
+
+export function sayProtection(gaps: readonly Gap[], input: StatusInput): Condition {
+  const [gap] = gaps;
+  const notes = sideNotes(input);
+  if (gap !== undefined) {
+    const message = [...gaps.map(({ text }) => text), ...notes].join('; ');
+    return { type: 'Protected', status: 'False', reason: gap.reason, message };
+  }
+  const allIsWell = 'every pod is pinned or has the sidecar, and the operator sees the sources';
+  const message = [allIsWell, ...notes].join('; ');
+  return { type: 'Protected', status: 'True', reason: 'Protected', message };
+}
+
+/** Remarks that are added to the condition's message, but do not make it False. */
+function sideNotes({
+  jobs,
+  restless: oftenChanged,
+  warnings = [],
+  deliveries = [],
+  hasSources,
+}: StatusInput): readonly string[] {
+  const notes: string[] = [];
+  // One source that is read live gets a note: an unprotected one, or else a certificate. If the
+  // policy follows no source, the gap `ReadsLive` already reports the unprotected one.
+  const unprotected = hasSources ? deliveries.find(isUnprotected) : undefined;
+  const live = unprotected ?? deliveries.find(({ reason }) => reason === 'Certificate');
+  if (live) notes.push(`${live.source} is read live, because ${DELIVERY_REASONS[live.reason]}`);
+  if (jobs > 0) {
+    const podsTake = jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`;
+    notes.push(`${podsTake} no part: Job pods are never reloaded`);
+  }
+  if (oftenChanged.length > 0) {
+    const remedy = 'let the policy name its sources without it, or set trigger.minInterval';
+    notes.push(`${firstThree(oftenChanged)} changed more than 20 times within an hour: ${remedy}`);
+  }
+  return [...notes, ...warnings.slice(0, 1)];
+}
+
+/** For a policy that looks after no pod, for example because it only observes. */
+export function sayInactive(reasons: readonly Reason[]): Condition {
+  return {
+    type: 'Protected',
+    status: 'False',
+    reason: codeOf(reasons),
+    message: sayReasons(reasons),
+  };
+}

@@ -1,0 +1,239 @@
+/**
+ * A policy protects its pods if a bad edit would be stopped: every pod is pinned or has the
+ * sidecar, and the operator sees all their sources. This file finds the "gaps", the reasons why
+ * that is not so. protected-condition.ts reports them.
+ */
+
+import {
+  DELIVERY_REASONS,
+  type DeliveryReason,
+  type Harm,
+  HARMS,
+  type SourceDelivery,
+} from '../../../lib/model/delivery.ts';
+import type { Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import { followsLiveSources } from '../pods/index.ts';
+import type { PodVitals } from './reported-health.ts';
+
+/**
+ * How each gap changes a status that would otherwise say that all is well:
+ * - `pauses`: we cannot know what some pods run, so the phase becomes Paused.
+ * - `isReported`: pods follow the live sources. The phase stays, and the message names the gap.
+ * - `none`: only the condition `Protected` shows the gap.
+ */
+export const GAP_EFFECTS = {
+  Unmanaged: 'pauses',
+  SecretsUnseen: 'pauses',
+  PodsMayBeOlder: 'pauses',
+  PinLeftOver: 'pauses',
+  ReadsLive: 'isReported',
+  SidecarMissing: 'isReported',
+  NoPods: 'none',
+  PodsUnpinned: 'none',
+  InvalidDelivery: 'none',
+} as const;
+
+export type Gap = { readonly reason: keyof typeof GAP_EFFECTS; readonly text: string };
+
+/** Observations that only the status needs. No step of a rollout reads them. */
+export type StatusInput = {
+  /**
+   * All pods that can serve: the target pods, the detached ones, and terminating ones that are
+   * still Ready.
+   */
+  readonly serving: readonly PodVitals[];
+  /** The `serving` pods that are pinned, or have the policy's sidecar. */
+  readonly guarded: ReadonlySet<Uid>;
+  /** The pods without the sidecar that `pinCommand` replaces. */
+  readonly awaitingSidecar?: ReadonlySet<Uid>;
+  /** The pods without the sidecar that only a person may replace. */
+  readonly unsafeToRestart?: ReadonlyMap<Uid, Harm>;
+  /** The command that protects this policy's existing pods. */
+  readonly pinCommand: string;
+  /** Why the webhook left a pod out, if it said so. */
+  readonly whyLeftOut: (pod: TargetPod) => string | null;
+  /** How many pods of Jobs the policy selects. They are left out on purpose. */
+  readonly jobs: number;
+  /** Secrets that the pods read, and the operator may not see. */
+  readonly unseen: readonly string[];
+  /** Sources that change more than 20 times an hour. */
+  readonly restless: readonly string[];
+  /** Settings of the workloads that do not fit the policy. */
+  readonly warnings?: readonly string[];
+  /** Names a policy that runs different content of a shared source. */
+  readonly otherVerdict?: string | null;
+  /** For a generated policy: the delivery of each source, and a mistake in the annotations. */
+  readonly deliveries?: readonly SourceDelivery[];
+  readonly mistake?: string | null;
+  /** False if the policy follows no source. */
+  readonly hasSources?: boolean;
+  /** While the sources cannot be read: the revision that they had before. */
+  readonly lastRead?: string | undefined;
+};
+
+/** Lists the gaps, each with its remedy. The first one becomes the condition's reason. */
+export function findGaps(situation: Situation, input: StatusInput): readonly Gap[] {
+  const { pods } = situation;
+  const { mistake } = input;
+  const mistakes: Gap[] = mistake ? [{ reason: 'InvalidDelivery', text: mistake }] : [];
+  const liveReason = whyAllLive(input);
+  if (liveReason !== null) return [...mistakes, ...findLiveGaps(pods, liveReason)];
+  return [
+    ...mistakes,
+    ...findMissingSidecars(situation, input),
+    ...findEmptySelector(pods, input),
+    ...findUnmanagedPods(pods, input),
+    ...findUnseenSecrets(input),
+    ...findOlderPods(pods, input),
+    ...findUnpinnedPods(pods, input),
+    ...findUnpinnedDetached(situation, input),
+  ];
+}
+
+/**
+ * A generated policy follows no source if the pods read all their config live. This returns the
+ * reason of the first unprotected source. Null if there is none, or if the policy follows a source.
+ */
+export function whyAllLive({ deliveries = [], hasSources }: StatusInput): DeliveryReason | null {
+  if (hasSources) return null;
+  return deliveries.find(isUnprotected)?.reason ?? null;
+}
+
+/**
+ * The pods read the source live, so no wave tests its edits. Certificates and sources that are not
+ * config are live on purpose. A Secret that we cannot see has its own gap, `SecretsUnseen`.
+ */
+export function isUnprotected({ delivery, reason }: SourceDelivery): boolean {
+  return delivery === 'Live' && !['Unseen', 'Certificate', 'NotConfig'].includes(reason);
+}
+
+/** The gaps if all config is read live. A pod that is still pinned then gets no edit at all. */
+function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): readonly Gap[] {
+  const readsLive: Gap = {
+    reason: 'ReadsLive',
+    text: `edits arrive as without Fleet Reload, because ${DELIVERY_REASONS[reason]}`,
+  };
+  const pinned = sortedNames(pods.filter(({ pin }) => pin?.isLeftover === true));
+  if (pinned.length === 0) return [readsLive];
+  const text = `no edit reaches pods that are still pinned (${firstThree(pinned)}): delete them when a restart is safe`;
+  return [{ reason: 'PinLeftOver', text }, readsLive];
+}
+
+function findMissingSidecars(situation: Situation, input: StatusInput): readonly Gap[] {
+  const { pods } = situation;
+  const affected = pods.filter((pod) => followsLiveSources(situation, pod));
+  const [first] = affected;
+  if (first === undefined) return [];
+  // A managed pod has the sidecar, but that sidecar is cut off. Any other pod has no sidecar.
+  const why = first.managed
+    ? 'it does not reach the operator, so check the NetworkPolicies with kubectl reload doctor'
+    : (input.whyLeftOut(first) ?? sayHowToAddSidecar(first, input));
+  const problem = 'have no working sidecar, and get edits as without Fleet Reload';
+  return [{ reason: 'SidecarMissing', text: sayPods(affected, pods, problem, why) }];
+}
+
+function sayHowToAddSidecar({ uid }: TargetPod, input: StatusInput): string {
+  const harm = input.unsafeToRestart?.get(uid);
+  if (harm !== undefined)
+    return `a restart could harm the workload, because ${HARMS[harm]}. Delete each pod when that is safe`;
+  return input.awaitingSidecar?.has(uid) ? sayHowToPin(input) : 'their successors will get it';
+}
+
+function findEmptySelector(pods: readonly TargetPod[], { jobs }: StatusInput): readonly Gap[] {
+  return pods.length + jobs === 0
+    ? [{ reason: 'NoPods', text: 'the selector matches no pod' }]
+    : [];
+}
+
+function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+  // The gap `SidecarMissing` reports the pods with `readsLive`.
+  const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
+  const isOlderThanPolicy = ({ uid }: TargetPod) =>
+    input.awaitingSidecar?.has(uid) || input.unsafeToRestart?.has(uid);
+  const byRemedy = Map.groupBy(leftOut.filter(isOlderThanPolicy), (pod) =>
+    sayHowToAddSidecar(pod, input),
+  );
+  const texts = [...byRemedy].map(([remedy, older]) =>
+    sayPods(older, pods, 'have no sidecar yet', remedy),
+  );
+  const others = leftOut.filter((pod) => !isOlderThanPolicy(pod));
+  if (others.length > 0)
+    texts.push(sayPods(others, pods, 'are not protected', explainLeftOut(others, input)));
+  return texts.map((text) => ({ reason: 'Unmanaged', text }));
+}
+
+/** The webhook's reason. It names a pod unless all these pods have the same one. */
+function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput): string {
+  const explained = pods.filter((pod) => whyLeftOut(pod) !== null);
+  const [first] = explained.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  if (first === undefined) return `kubectl reload doctor ${sortedNames(pods)[0]} says why`;
+  const reason = whyLeftOut(first) ?? '';
+  return pods.every((pod) => whyLeftOut(pod) === reason) ? reason : `in ${first.name}, ${reason}`;
+}
+
+function findUnseenSecrets({ unseen }: StatusInput): readonly Gap[] {
+  if (unseen.length === 0) return [];
+  const text = `the operator may not see these Secrets: ${firstThree(unseen)}. Switch the chart's value secrets.enabled on, or name the other sources in spec.sources`;
+  return [{ reason: 'SecretsUnseen', text }];
+}
+
+function findOlderPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+  const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder);
+  if (older.length === 0) return [];
+  // With NextStart it is expected that a pod runs older content, so the policy is not paused.
+  const reason = usesNextStart(input) ? 'PodsUnpinned' : 'PodsMayBeOlder';
+  const problem = 'may run older content, since they started before the last edit';
+  return [{ reason, text: sayPods(older, pods, problem, sayHowToPin(input)) }];
+}
+
+function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+  // `findOlderPods` reports the pods with `mayBeOlder`.
+  const unpinned = pods.filter(
+    ({ uid, managed, pin }) => managed && !input.guarded.has(uid) && !pin?.mayBeOlder,
+  );
+  if (unpinned.length === 0) return [];
+  const text = sayPods(unpinned, pods, 'read the live objects', sayHowToPin(input));
+  return [{ reason: 'PodsUnpinned', text }];
+}
+
+/** A detached pod is in no wave, but it serves until its successor is Ready. */
+function findUnpinnedDetached(
+  { departed, workloads }: Situation,
+  { guarded }: StatusInput,
+): readonly Gap[] {
+  const names = departed
+    .filter(({ uid, isUnpinned }) => isUnpinned && !guarded.has(uid))
+    .filter(({ uid }) => workloads.some(({ detached }) => detached.includes(uid)))
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const text = `pods read the live objects until their successors are Ready (${firstThree(names)})`;
+  return [{ reason: 'PodsUnpinned', text }];
+}
+
+function usesNextStart({ deliveries = [] }: StatusInput): boolean {
+  return deliveries.some(({ delivery }) => delivery === 'NextStart');
+}
+
+function sayHowToPin(input: StatusInput): string {
+  return usesNextStart(input)
+    ? 'their successors will be pinned'
+    : `${input.pinCommand} restarts them in waves`;
+}
+
+function sayPods(
+  affected: readonly TargetPod[],
+  all: readonly TargetPod[],
+  problem: string,
+  remedy: string,
+): string {
+  const names = firstThree(sortedNames(affected));
+  return `${affected.length} of ${all.length} pods ${problem} (${names}): ${remedy}`;
+}
+
+function sortedNames(pods: readonly TargetPod[]): readonly string[] {
+  return pods.map(({ name }) => name).toSorted();
+}
+
+export function firstThree(names: readonly string[]): string {
+  return `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}`;
+}

@@ -1,0 +1,127 @@
+/**
+ * Tells which pods fail now, whatever the cause. Only the status uses the answer. A pod fails if it
+ * is in a crash loop, or if it is not Ready and is no standby. A "standby" is unready on purpose:
+ * some apps keep only one pod Ready at a time.
+ */
+
+import type { Millis, Uid } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
+import { UNREADY_MS } from '../pods/index.ts';
+
+/**
+ * What Kubernetes says about a pod. The cached `Pod` of lib/kube/pods.ts has these fields, and
+ * describes them.
+ */
+export type PodVitals = {
+  readonly uid: Uid;
+  readonly name: string;
+  readonly bornAt: Millis;
+  readonly begunAt?: Millis;
+  readonly firstReadyAt?: Millis;
+  readonly readySince?: Millis;
+  readonly unreadySince: Millis | null;
+  readonly trouble?: { readonly cause: 'ended' | 'config' | 'outside'; readonly message: string };
+  readonly containers: readonly {
+    readonly starts: readonly Millis[];
+    readonly endedAt: Millis | null;
+    readonly lastRunMs?: Millis;
+  }[];
+};
+
+/** The pods are sorted by name. `changesAt`: when the answer may change without an event. */
+export type Health = {
+  readonly failing: readonly { readonly name: string; readonly message: string }[];
+  /** Pods that crash in their first start. They are not `failing` before `FIRST_START_MS` ends. */
+  readonly struggling: Health['failing'];
+  readonly changesAt: Millis | null;
+};
+
+/** The kubelet forgives a container that has run for this long. */
+const CRASH_LOOP_MS: Millis = 600_000;
+/**
+ * A crash loop has ended when the container has run twice as long as last time, and at least this
+ * long.
+ */
+const MIN_RUN_MS: Millis = 15_000;
+/** A new pod may crash for this long, for example until its database has started. */
+const FIRST_START_MS: Millis = 60_000;
+
+/** The end of a period that only a change of the pod can end. */
+const OPEN_END: Millis = Infinity;
+/** The start of a period that has begun already. */
+const AT_ONCE: Millis = 0;
+
+export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
+  const ready = pods.filter(({ readySince }) => readySince !== undefined);
+  // If only one pod is Ready, it may have taken over from a pod that is now a standby.
+  const takeoverAt = ready.length === 1 ? ready[0]?.readySince : undefined;
+  const periods = pods
+    .flatMap((pod) => failingPeriod(pod, takeoverAt) ?? [])
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const current = periods.filter(({ from, until }) => from <= now && now < until);
+  const changes = periods.flatMap(({ from, until }) => [from, until]);
+  return {
+    failing: current,
+    struggling: periods.filter(({ isNew, from, until }) => isNew && now < Math.min(from, until)),
+    changesAt: earliest(changes.filter((at) => at > now && at !== OPEN_END)),
+  };
+}
+
+/**
+ * The period in which the pod counts as failing, if nothing else happens. Null if there is none.
+ * It may begin in the future (`from`), because an unready pod gets time to start or to recover.
+ * It lasts `until` the pod is Ready and its crash loops have ended. `isNew`: it was never Ready.
+ */
+function failingPeriod(pod: PodVitals, takeoverAt: Millis | undefined) {
+  const { name, bornAt, readySince, unreadySince, trouble, containers } = pod;
+  const loopEnds = containers.flatMap((it) => crashLoopEnd(it) ?? []);
+  const isDown = readySince === undefined && !isStandby(pod, takeoverAt);
+  if (!isDown && loopEnds.length === 0) return null;
+
+  const unreadyAt = unreadySince ?? bornAt;
+  // A loop that ended before the pod became unready does not explain why it is unready.
+  const isLooping = loopEnds.some((end) => end > unreadyAt);
+  const symptom = isLooping ? 'it keeps restarting' : 'it is not Ready any more';
+  const until = isDown ? OPEN_END : Math.max(...loopEnds);
+  const period = { name, message: trouble?.message ?? symptom, until, isNew: !wasReadyOnce(pod) };
+  if (period.isNew) return { ...period, from: bornAt + FIRST_START_MS };
+  if (isLooping) return { ...period, from: AT_ONCE };
+  return { ...period, from: unreadyAt + UNREADY_MS };
+}
+
+/**
+ * An unready pod is a standby if its app has no error, and it was never Ready or has handed over to
+ * the only Ready pod. Trouble from `outside`, such as a missing node, is no error of the app.
+ */
+function isStandby(pod: PodVitals, takeoverAt: Millis | undefined): boolean {
+  const { trouble, unreadySince, bornAt } = pod;
+  const hasAppError = trouble?.cause === 'ended' || trouble?.cause === 'config';
+  if (hasAppError) return false;
+  if (!wasReadyOnce(pod)) return true;
+  // In a handover, one pod becomes unready at about the time when the other becomes Ready.
+  const unreadyAt = unreadySince ?? bornAt;
+  return takeoverAt !== undefined && Math.abs(takeoverAt - unreadyAt) < UNREADY_MS;
+}
+
+/** An operator that has just started has not seen the pod Ready, but the pod's times still tell. */
+function wasReadyOnce({ firstReadyAt, begunAt, unreadySince }: PodVitals): boolean {
+  const becameUnreadyAfterStart = begunAt !== undefined && (unreadySince ?? 0) > begunAt;
+  return firstReadyAt !== undefined || becameUnreadyAfterStart;
+}
+
+/** Until when the container counts as crashing. Null if it is in no crash loop. */
+function crashLoopEnd({
+  starts,
+  endedAt,
+  lastRunMs,
+}: PodVitals['containers'][number]): Millis | null {
+  const startedAt = starts.at(-1) ?? 0;
+  if (endedAt !== null) {
+    // The container has ended. A single crash is no loop.
+    const hasCrashedAgain = starts.length > 1 && endedAt - startedAt < CRASH_LOOP_MS;
+    return hasCrashedAgain ? OPEN_END : null;
+  }
+  // The container runs, but may crash again. `lastRunMs` is set only from its second restart on.
+  const wasLastRunShort = lastRunMs !== undefined && lastRunMs < CRASH_LOOP_MS;
+  return wasLastRunShort ? startedAt + Math.max(MIN_RUN_MS, 2 * lastRunMs) : null;
+}

@@ -1,0 +1,407 @@
+/**
+ * Tests a policy's phase, message and conditions. The summary
+ * `Healthy Ready=True UpToDate, Protected=True 2` has the phase, the Ready condition with its
+ * reason, the Protected condition, and the number of protected pods.
+ */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import type { Progress, Situation } from '../../../lib/model/situation.ts';
+import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+import type { StatusInput } from './protection-gaps.ts';
+import { judgeStatus } from './status.ts';
+
+const NOW = 1_000_000;
+/**
+ * - `pinned`: healthy and protected.
+ * - `unpinned`: reads the live sources, and started after their last edit.
+ * - `older`: reads the live sources, and started before their last edit.
+ * - `plain`: not managed.
+ * - `crashing`: pinned, and in a crash loop.
+ */
+type PodKind = 'pinned' | 'unpinned' | 'older' | 'plain' | 'crashing';
+type Given = {
+  readonly progress?: Partial<Progress>;
+  readonly input?: Partial<StatusInput>;
+  readonly situation?: Partial<Situation>;
+};
+
+/** Pods web-1, web-2, … after the rollout of r2 has succeeded. */
+function judge(kinds: readonly PodKind[], { progress, input, situation }: Given = {}) {
+  const all = kinds.map((kind, i) => ({
+    kind,
+    uid: `web-${i + 1}`,
+    name: `web-${i + 1}`,
+    bornAt: 0,
+    firstReadyAt: 1,
+    containers: [],
+  }));
+  const pods = all.map(({ kind, ...pod }) => ({
+    ...pod,
+    managed: kind !== 'plain',
+    pin: { mayBeOlder: kind === 'older' },
+  }));
+  const crashing = {
+    unreadySince: 2,
+    trouble: { cause: 'ended', message: 'container app ended with exit code 1' },
+  } as const;
+  const reasons = [{ reason: 'UpToDate', revision: 'r2' }] as const;
+  const verdict = judgeStatus(
+    {
+      pods,
+      now: NOW,
+      source: { kind: 'present', revision: 'r2' },
+      measured: null,
+      departed: [],
+      ...situation,
+    } as unknown as Situation,
+    {
+      ...INITIAL_PROGRESS,
+      rollout: 1,
+      stable: 'r2',
+      outcome: 'Succeeded',
+      phase: 'Healthy',
+      reasons,
+      ...progress,
+    },
+    {
+      serving: all.map((pod) => ({
+        ...pod,
+        ...(pod.kind === 'crashing' ? crashing : { readySince: 1, unreadySince: null }),
+      })),
+      guarded: new Set(
+        all.filter(({ kind }) => kind === 'pinned' || kind === 'crashing').map(({ uid }) => uid),
+      ),
+      pinCommand: 'kubectl reload pin web -n shop',
+      whyLeftOut: () => null,
+      jobs: 0,
+      unseen: [],
+      restless: [],
+      ...input,
+    },
+  );
+  const [ready, , , protection] = verdict.conditions;
+  const summary = `${verdict.phase} Ready=${ready?.status} ${ready?.reason}, Protected=${protection?.status} ${verdict.protectedCount}`;
+  return { ...verdict, summary, protection: protection?.message ?? '' };
+}
+
+const crashesAtStart = {
+  uid: 'web-1',
+  name: 'web-1',
+  bornAt: NOW - 20_000,
+  unreadySince: NOW - 20_000,
+  containers: [],
+  trouble: { cause: 'ended', message: 'container app ended with exit code 1' },
+} as const;
+const paused = { progress: { phase: 'Paused', reasons: [{ reason: 'PolicyPaused' }] } } as const;
+const moving = {
+  progress: {
+    candidate: 'r3',
+    outcome: null,
+    phase: 'Progressing',
+    reasons: [{ reason: 'JustBegun' }],
+  },
+} as const;
+const heldByUnknownGate = (isOutage: boolean): Given => ({
+  progress: {
+    candidate: 'r3',
+    outcome: null,
+    phase: 'Paused',
+    reasons: [{ reason: 'GateUnknown', text: 'gate up: it answered 500' }],
+  },
+  situation: {
+    measured: {
+      rollout: 1,
+      wave: 0,
+      since: 0,
+      measurements: new Map([
+        ['up', [{ kind: 'unknown', at: 0, message: '', mistake: true, isOutage }]],
+      ]),
+    },
+  },
+});
+
+for (const [kinds, given, summary, why] of [
+  [
+    ['pinned', 'pinned'],
+    {},
+    'Healthy Ready=True UpToDate, Protected=True 2',
+    'all pods run stable',
+  ],
+  [
+    ['pinned'],
+    {
+      situation: {
+        workloads: [{ detached: ['old'] }],
+        departed: [{ uid: 'old', name: 'old', state: 'serving', isUnpinned: true }],
+      } as never,
+    },
+    'Healthy Ready=True UpToDate, Protected=False 1',
+    'a detached pod without a pin still serves',
+  ],
+  [
+    ['pinned', 'pinned'],
+    { situation: { source: { kind: 'unknown', message: '' } }, input: { lastRead: 'r3' } },
+    'Progressing Ready=False UpToDate, Protected=True 2',
+    'the sources cannot be read, and had another edit before',
+  ],
+  [
+    ['crashing', 'crashing', 'pinned'],
+    {},
+    'Degraded Ready=False PodsFailing, Protected=True 3',
+    '2 of 3 pods are in a crash loop',
+  ],
+  [
+    ['crashing'],
+    { input: { serving: [crashesAtStart] } },
+    'Progressing Ready=False PodsFailing, Protected=True 1',
+    'a new pod crashes at its start after an edit',
+  ],
+  [
+    ['crashing'],
+    { input: { serving: [crashesAtStart] }, progress: { rollout: 0, outcome: null } },
+    'Healthy Ready=True UpToDate, Protected=True 1',
+    'the first pod of an install may be waiting for its database',
+  ],
+  [
+    ['crashing'],
+    paused,
+    'Degraded Ready=False PodsFailing, Protected=True 1',
+    'pods fail during a pause',
+  ],
+  [
+    ['crashing'],
+    moving,
+    'Progressing Ready=False JustBegun, Protected=True 1',
+    'the rollout may be the fix',
+  ],
+  [
+    ['crashing', ...Array<PodKind>(10).fill('pinned')],
+    {},
+    'Healthy Ready=True UpToDate, Protected=True 11',
+    'one pod of many fails',
+  ],
+  [
+    ['pinned'],
+    heldByUnknownGate(true),
+    'Degraded Ready=False Outage, Protected=True 1',
+    'all pods answer 500',
+  ],
+  [
+    ['pinned'],
+    heldByUnknownGate(false),
+    'Paused Ready=False GateUnknown, Protected=True 1',
+    'a gate cannot reach the pods',
+  ],
+  [
+    ['unpinned', 'pinned'],
+    {},
+    'Healthy Ready=True UpToDate, Protected=False 1',
+    'a pod started on the live objects after their last edit',
+  ],
+  [
+    ['older', 'pinned'],
+    {},
+    'Paused Ready=Unknown PodsMayBeOlder, Protected=False 1',
+    'the ConfigMap was edited before the policy existed',
+  ],
+  [
+    ['plain', 'pinned'],
+    {},
+    'Paused Ready=Unknown Unmanaged, Protected=False 1',
+    'a pod is unmanaged',
+  ],
+  [
+    ['pinned'],
+    { input: { unseen: ['db'] } },
+    'Paused Ready=Unknown SecretsUnseen, Protected=False 0',
+    'a Secret may be rotated unseen',
+  ],
+  [
+    [],
+    {},
+    'Healthy Ready=True UpToDate, Protected=False 0',
+    'the selector matches nothing, as before the workload is applied',
+  ],
+  [
+    [],
+    { input: { jobs: 2 } },
+    'Healthy Ready=True UpToDate, Protected=True 0',
+    'pods of Jobs are left out on purpose',
+  ],
+  [
+    ['older'],
+    { progress: { reasons: [{ reason: 'Observing' }] } },
+    'Healthy Ready=True Observing, Protected=False 0',
+    'the policy is in Observe mode',
+  ],
+  [
+    ['pinned'],
+    { situation: { source: { kind: 'present', revision: 'r3' } } },
+    'Progressing Ready=False UpToDate, Protected=True 1',
+    'an undo has just ended',
+  ],
+] as const satisfies readonly (readonly [readonly PodKind[], Given, string, string])[])
+  test(`${summary}: ${why}`, () => assert.equal(judge(kinds, given).summary, summary));
+
+test('a policy is not Healthy until every sidecar reports the stable revision', () => {
+  const pods = [
+    { uid: 'web-1', name: 'web-1', managed: true, phase: 'running', running: { revision: 'r1' } },
+  ] as never;
+  assert.equal(judge(['pinned'], { situation: { pods } }).phase, 'Progressing');
+});
+
+const waves = [
+  { upTo: 1, bakeMs: 5_000, approval: false, spread: null },
+  { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
+] as const;
+
+test('a rollout is not RolledBack while a detached pod serves the withdrawn edit', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+  fleet.app.startsInMs = 5_000;
+  fleet.text = 'good 2';
+  assert.ok(await fleet.runs(60, () => fleet.progress?.bakeStartedAt != null));
+  fleet.text = 'good 1';
+  const serves = () =>
+    fleet.pods.filter((pod) => pod.readySince !== undefined && fleet.textOf(pod) === 'good 2');
+  assert.ok(await fleet.runs(60, () => serves().some(({ isDetached }) => isDetached)));
+  fleet.check = () =>
+    assert.ok(
+      serves().length === 0 ||
+        (fleet.progress?.outcome === null && fleet.progress.phase !== 'Healthy'),
+    );
+  assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'));
+});
+
+test('a success names what was checked, and what a person skipped', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+  const succeeds = (rollout: number) =>
+    fleet.runs(
+      100,
+      () => fleet.progress?.rollout === rollout && fleet.progress.outcome === 'Succeeded',
+    );
+  fleet.text = 'good 2';
+  assert.ok(await succeeds(1));
+  assert.match(fleet.message, /is stable: 4 pods stayed Ready for \d+s$/);
+  fleet.text = 'good 3';
+  assert.ok(await fleet.runs(60, () => fleet.progress?.rollout === 2));
+  fleet.say({ promote: { by: 'alice', reason: null, wave: null } });
+  assert.ok(await succeeds(2));
+  assert.match(fleet.message, /alice/);
+  assert.doesNotMatch(fleet.message, /stayed Ready|held/);
+});
+
+test('a canary in a crash loop is named while its wave waits', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+  fleet.text = 'bad 2';
+  assert.ok(await fleet.runs(60, () => fleet.pods.some(({ trouble }) => trouble !== undefined)));
+  await fleet.runs(1);
+  assert.match(fleet.message, /web-\S+.*exit code/);
+});
+
+test('pods that fail after a success are counted, and the message names the revision and undo', () => {
+  assert.equal(
+    judge(['crashing', 'crashing', 'pinned']).message,
+    '2 of 3 pods have been failing since revision r2 (web-1: container app ended with exit code 1). If that revision is the cause, kubectl reload undo goes back',
+  );
+  assert.doesNotMatch(judge(['crashing'], { progress: { outcome: 'RolledBack' } }).message, /undo/);
+});
+
+test('the Protected condition lists every gap with its remedy', () => {
+  const { protection } = judge(['plain', 'older', 'unpinned', 'pinned'], {
+    input: { unseen: ['db'], restless: ['ConfigMap leader'] },
+  });
+  for (const part of [
+    '1 of 4 pods are not protected (web-1): kubectl reload doctor web-1 says why',
+    "these Secrets: db. Switch the chart's value secrets.enabled on",
+    'before the last edit (web-2): kubectl reload pin',
+    'read the live objects (web-3): kubectl reload pin',
+    'ConfigMap leader changed more than 20 times',
+  ])
+    assert.ok(protection.includes(part), `${protection} lacks ${part}`);
+  assert.match(
+    judge(['plain', 'plain'], { input: { whyLeftOut: () => 'it has hostPID' } }).message,
+    /\(web-1, web-2\): it has hostPID$/,
+  );
+  const whyLeftOut = ({ name }: { name: string }) => (name === 'web-2' ? 'it has hostPID' : null);
+  assert.match(
+    judge(['plain', 'plain'], { input: { whyLeftOut } }).message,
+    /\(web-1, web-2\): in web-2, it has hostPID$/,
+  );
+});
+
+test('pods that are older than a policy with a sidecar get the command that protects them', () => {
+  const { message } = judge(['plain', 'plain'], { input: { awaitingSidecar: new Set(['web-1']) } });
+  assert.equal(
+    message,
+    '1 of 2 pods have no sidecar yet (web-1): kubectl reload pin web -n shop restarts them in waves; 1 of 2 pods are not protected (web-2): kubectl reload doctor web-2 says why',
+  );
+});
+
+test('while pods return from a failed edit, the policy is Degraded only if the sources still have that edit', () => {
+  const failure = { reason: 'GateFailed', revision: 'r3' } as const;
+  const quarantined = [{ ...failure, message: '500', at: NOW, rollout: 1, specs: '' }];
+  const progress = {
+    phase: 'Degraded',
+    reasons: [{ ...failure, text: '500' }],
+    quarantined,
+  } as const;
+  const summaryFor = (revision: string, outcome: Progress['outcome'] = null) => {
+    const situation = { source: { kind: 'present', revision } } as Partial<Situation>;
+    return judge(['pinned'], { progress: { ...progress, outcome }, situation }).summary.split(
+      ',',
+    )[0];
+  };
+  assert.deepEqual(
+    [summaryFor('r3'), summaryFor('r2', 'RollbackFailed')],
+    Array(2).fill('Degraded Ready=False GateFailed'),
+  );
+  assert.deepEqual(
+    [summaryFor('r2'), summaryFor('r4'), summaryFor('r2', 'RolledBack')],
+    Array(3).fill('Progressing Ready=False GoingBack'),
+  );
+});
+
+test('a template that failed with the content of stable keeps the policy Degraded', () => {
+  const failure = { reason: 'GateFailed', revision: 'r2' } as const;
+  const quarantined = [{ ...failure, message: '500', at: NOW, rollout: 1, specs: '' }];
+  const progress = {
+    phase: 'Degraded',
+    outcome: 'RolledBack',
+    reasons: [{ ...failure, text: '500' }],
+    quarantined,
+  } as const;
+  assert.match(judge(['pinned'], { progress }).summary, /^Degraded Ready=False GateFailed/);
+});
+
+for (const [reason, revision, phase, why] of [
+  [
+    'PodRestarted',
+    'r2',
+    'Progressing',
+    'a revert brings back the content of stable, and then its template',
+  ],
+  ['PodRestarted', 'r3', 'Degraded', 'the template went back, and the sources still have the edit'],
+  ['GateFailed', 'r2', 'Degraded', 'a template failed with the content of stable'],
+] as const)
+  test(`a policy is ${phase} during a rollback: ${why}`, () => {
+    const quarantined = [{ reason, revision, rollout: 1, at: NOW, message: '' }];
+    const progress = {
+      outcome: null,
+      phase: 'Degraded',
+      reasons: [{ reason, revision, text: '' }],
+      quarantined,
+    } as const;
+    assert.equal(
+      judge(['pinned'], { progress, situation: { source: { kind: 'present', revision } } }).phase,
+      phase,
+    );
+  });
+
+test('a policy is not Healthy between a renewal and the edit queued behind it', () => {
+  const source = { kind: 'present', revision: 'r2', isRenewal: true } as const;
+  assert.equal(judge(['pinned'], { situation: { source } }).phase, 'Healthy');
+  const withEdit = { ...source, hidesEdit: 'untried' } as const;
+  assert.equal(judge(['pinned'], { situation: { source: withEdit } }).phase, 'Progressing');
+});

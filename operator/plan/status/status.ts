@@ -1,0 +1,87 @@
+/**
+ * Gives the public status of a policy: its phase (see check-phase.ts), its message and its
+ * conditions. No decision of the planner depends on the result.
+ */
+
+import { HARMS } from '../../../lib/model/delivery.ts';
+import type { Progress, Situation } from '../../../lib/model/situation.ts';
+import type { Condition, Verdict } from '../../../lib/model/verdict.ts';
+import { checkPhase, type Summary } from './check-phase.ts';
+import { whyInactive } from './failures-at-rest.ts';
+import { sayInactive, sayProtection } from './protected-condition.ts';
+import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
+import { judgeHealth } from './reported-health.ts';
+
+export function judgeStatus(situation: Situation, progress: Progress, input: StatusInput): Verdict {
+  const { pods, now } = situation;
+  // `input.serving` also has detached and terminating pods. Their health does not count.
+  const selected = new Set(pods.map(({ uid }) => uid));
+  const vitals = input.serving.filter(({ uid }) => selected.has(uid));
+  const health = judgeHealth(vitals, now);
+  const { failing, changesAt } = health;
+
+  // A policy is not in force if, for example, it only observes, is leaving, or lacks a right.
+  const inactiveReasons = whyInactive(progress);
+  const isInForce = inactiveReasons.length === 0;
+  // A "gap" is a weakness in the protection, such as a pod without a pin.
+  const gaps = isInForce ? findGaps(situation, input) : [];
+
+  const ownSummary = checkPhase(situation, progress, health, gaps, input.lastRead);
+  const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
+  const protection = isInForce ? sayProtection(gaps, input) : sayInactive(inactiveReasons);
+  const conditions = [...conditionsOfPhase(summary), protection];
+  const protectedCount = isInForce ? countProtectedPods(input) : 0;
+  const { phase, findings, message } = summary;
+  return { phase, findings, message, conditions, failing, protectedCount, changesAt };
+}
+
+/** Pods with a pin or a sidecar (`guarded`) count only if edits really go through us. */
+function countProtectedPods(input: StatusInput): number {
+  const seesAllSources = input.unseen.length === 0;
+  const readsAllConfigLive = whyAllLive(input) !== null;
+  return seesAllSources && !readsAllConfigLive ? input.guarded.size : 0;
+}
+
+/**
+ * Adds a warning to a Healthy status if a source has the delivery Watch only because a restart
+ * would do harm. The pods have the new files, but we do not know whether the app rereads them.
+ */
+function withDeliveryNote(
+  summary: Summary,
+  { pods }: Situation,
+  { deliveries = [] }: StatusInput,
+): Summary {
+  const mayBeUnread = deliveries.some(
+    ({ delivery, reason }) => delivery === 'Watch' && reason in HARMS,
+  );
+  if (summary.phase !== 'Healthy' || summary.findings.length > 0 || !mayBeUnread) return summary;
+  if (!pods.some(({ running }) => running?.proof === 'Delivered')) return summary;
+
+  const text = 'the files are delivered, but the app may read them only at its next start';
+  return {
+    ...summary,
+    reason: 'Delivered',
+    findings: [{ reason: 'Delivered', text }],
+    message: `${text}; ${summary.message}`,
+  };
+}
+
+/** Adds what another policy has decided about the same edit. */
+function withOtherVerdict(summary: Summary, { otherVerdict }: StatusInput): Summary {
+  return otherVerdict ? { ...summary, message: `${summary.message}; ${otherVerdict}` } : summary;
+}
+
+/** The conditions that tools such as Flux read, through the library kstatus. */
+function conditionsOfPhase({ phase, findings, reason, message }: Summary): readonly Condition[] {
+  const statusIf = (isTrue: boolean) =>
+    ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
+  // Findings are what check-phase.ts saw in the pods. They pause a policy only if we cannot
+  // know what the pods run.
+  const isInDoubt = phase === 'Paused' && findings.length > 0;
+  const notReady = isInDoubt ? 'Unknown' : 'False';
+  return [
+    { type: 'Ready', status: phase === 'Healthy' ? 'True' : notReady, reason, message },
+    { type: 'Reconciling', ...statusIf(phase === 'Progressing' || phase === 'Paused') },
+    { type: 'Stalled', ...statusIf(phase === 'Degraded') },
+  ];
+}

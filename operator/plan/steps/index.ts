@@ -1,0 +1,4 @@
+/** What is the next step of the rollout? */
+
+export { findRefusal } from './new-workload.ts';
+export { plan, snapshotOf, viewOf } from './plan.ts';

@@ -1,0 +1,206 @@
+/**
+ * The entry point of the planner. It is a pure function from the observed state of one policy to
+ * the actions of one reconcile.
+ */
+
+import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import type { Millis, Plan, Progress, Situation } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
+import {
+  CAUSES,
+  hasCandidate,
+  loadState,
+  NO_MOVES,
+  type PlanInput,
+  type Snapshot,
+  type StepResult,
+  storeState,
+  type View,
+} from '../state/index.ts';
+import { cureProvedAt } from '../pods/index.ts';
+import {
+  acceptPassedTemplates,
+  findUntriedSpecs,
+  isRenewal,
+  isUnbounded,
+  pairingTimes,
+  waitingReleases,
+} from '../releases/index.ts';
+import { currentStop } from '../holds/index.ts';
+import { createSnapshot, createView } from '../waves/index.ts';
+import {
+  assignRevisions,
+  findOnRefusedContent,
+  planExemptions,
+  reloadDriver,
+  replaceDriver,
+  scaleDriver,
+} from '../move/index.ts';
+import {
+  judgeGates,
+  nextRecoveryDeadline,
+  planBaseline,
+  planMeasurement,
+  reconsiderFailure,
+  renewalRetryAt,
+  servesOnAllPods,
+} from '../judge/index.ts';
+import { acknowledgeAction } from './actions.ts';
+import { awaitReturn } from './await-return.ts';
+import { reportIdle } from './between-rollouts.ts';
+import { deriveReasons, withoutDerived } from './derived-reasons.ts';
+import { followTarget, interruptsRollbackAt } from './follow-target.ts';
+import { adoptForNewWorkload } from './new-workload.ts';
+import { observeEdits } from './observe-edits.ts';
+import { recordRefusal, takeRequest } from './requests.ts';
+import { completeLeave } from './restarts.ts';
+import { succeed } from './succeed.ts';
+import { rollForward } from './wave.ts';
+
+const DRIVERS = { reload: reloadDriver, replace: replaceDriver, scale: scaleDriver };
+
+const READ_AGAIN_MS: Millis = 5_000;
+/** Held sources are polled, because no watch reports a raised quota or a restored object. */
+const HELD_POLL_MS: Millis = 30_000;
+
+/**
+ * Moves the rollout by one step, lets the drivers say which pods move, and derives the status.
+ * The same situation always gives the same plan. A reconcile opens at most one wave.
+ */
+export function plan(situation: Situation): Plan {
+  const input = withDrivers(situation);
+  const recorded = withoutDerived(situation.progress ?? INITIAL_PROGRESS);
+  if (situation.isObserving) return observeEdits(input, recorded);
+
+  // The step changes the state. All that follows reads `view`, which has the state after the step.
+  const before = createView(input, loadState(recorded));
+  const { state, wakeAt, answer } = advance(before);
+  const view = createView(input, state, before);
+
+  const assignments = assignRevisions(view);
+  // Every driver is asked, because a release may have another driver than the policy's content.
+  const drivers = Object.values(DRIVERS);
+  const moves = drivers.reduce(
+    (all, { move }) => ({ ...all, ...move(view, assignments) }),
+    NO_MOVES,
+  );
+  const gates = view.rollout.kind === 'Baking' ? judgeGates(view) : [];
+  const refusal = recordRefusal(state.refusal, answer);
+  const progress = storeState({ ...state, refusal, reasons: deriveReasons(view) });
+  const { wakeAt: exemptionsAt, ...exempted } = planExemptions(situation, progress);
+  const timers = [
+    exemptionsAt,
+    ...timersOfSteps(view, gates),
+    ...drivers.flatMap(({ wakeTimes }) => wakeTimes(view, assignments)),
+  ];
+  return {
+    progress,
+    exempted,
+    answer,
+    assignments,
+    ...moves,
+    measure: planMeasurement(view, assignments),
+    baseline: planBaseline(view),
+    gates,
+    untriedSpecs: findUntriedSpecs(view),
+    isRenewalStopped: isRenewal(view) && currentStop(view, CAUSES.Renewal) !== null,
+    wakeAt: earliest([wakeAt, ...timers.filter((time) => time !== null && time > view.now)]),
+  };
+}
+
+/** The planner's view of a recorded progress, for reports. */
+export function viewOf(situation: Situation, progress: Progress): View {
+  return createView(withDrivers(situation), loadState(progress));
+}
+
+/** Like `viewOf`, but it does not order the pods, which is costly. */
+export function snapshotOf(situation: Situation, progress: Progress): Snapshot {
+  return createSnapshot(withDrivers(situation), loadState(progress));
+}
+
+function withDrivers(situation: Situation): PlanInput {
+  return {
+    ...situation,
+    driver: DRIVERS[situation.driver],
+    driverOfRelease: ({ kind }) => (kind === 'Deployment' ? DRIVERS.scale : DRIVERS.replace),
+  };
+}
+
+/**
+ * Takes at most one step. People come first, then the sources and templates, and then the pods. A
+ * step returns null if it does not apply. `answer` is the reply to a person's request.
+ */
+function advance(view: View): StepResult & Pick<Plan, 'answer'> {
+  const { now, rollout, situation } = view;
+  const left = completeLeave(view);
+  if (left !== null) return { state: left, wakeAt: null, answer: null };
+
+  const adopted = adoptForNewWorkload(view);
+  if (adopted !== null) return { state: adopted, wakeAt: now, answer: null };
+
+  // A release succeeds early if the next one comes in its last bake: see early-success.ts. This
+  // step goes before people's actions, or the drivers would meanwhile scale the stable template up
+  // again. Only an abort goes first, because it asks for the stable template.
+  const isAbortRequested = view.actions?.abort != null;
+  const isOvertaken = waitingReleases(view).some(
+    (it) => it.triedWith === null && !isUnbounded(it, rollout),
+  );
+  if (hasCandidate(view) && !isAbortRequested && isOvertaken && servesOnAllPods(view))
+    return { state: succeed(view), wakeAt: now, answer: null };
+
+  const acknowledged = acknowledgeAction(view);
+  if (acknowledged !== null) return { state: acknowledged, wakeAt: now, answer: null };
+  const { state: requested, answer } = takeRequest(view);
+  if (requested !== null) return { state: requested, wakeAt: now, answer };
+
+  // A change of the sources or of a template may start or supersede a rollout.
+  const next = followTarget(view);
+  // A new rollout forgets the accepted request, so it waits until the answer is written.
+  const isRequestAccepted = answer !== null && answer.refused === null;
+  const mustAnswerFirst = isRequestAccepted && next?.rollout.number !== rollout.number;
+  if (next !== null && !mustAnswerFirst) return { state: next, wakeAt: now, answer };
+
+  // Recording the templates that have passed is no step, so the pods are followed in any case.
+  const withTemplates = acceptPassedTemplates(view);
+  const current = withTemplates === null ? view : createView(situation, withTemplates, view);
+  return { ...followPods(current), answer };
+}
+
+/** Moves a rollout forward, waits for the end of a rollback, or reports on an idle policy. */
+function followPods(view: View): StepResult {
+  if (hasCandidate(view)) return rollForward(view);
+  const { rollout, stable, now } = view;
+  // The last failure may turn out to have another cause than the edit.
+  const reconsidered = reconsiderFailure(view);
+  if (reconsidered !== null) return { state: reconsidered, wakeAt: now };
+  if (rollout.kind === 'Returning' && stable !== null) return awaitReturn(view, stable);
+  return reportIdle(view);
+}
+
+/** The times at which a step may be due without an event. */
+function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | null)[] {
+  return [
+    nextReadAt(view),
+    // The status of a rollout changes when its window closes.
+    view.candidate === null ? null : view.window.changesAt,
+    // A template stops waiting for an edit, or an edit for a template.
+    ...pairingTimes(view),
+    // A certificate of stable expires.
+    view.expiries?.get(view.stable ?? '') ?? null,
+    // After a rollback, an unhealthy pod should have recovered.
+    nextRecoveryDeadline(view),
+    // The next pod that started on refused content may be replaced.
+    findOnRefusedContent(view)?.nextTestAt ?? null,
+    renewalRetryAt(view),
+    // An edit that may fix a failing stable is no longer held.
+    interruptsRollbackAt(view),
+    // The candidate has ended an outage for long enough to skip its bake.
+    cureProvedAt(view, gates),
+  ];
+}
+
+/** The watch reports an edit only once. After a failed read, a timer has to start the next one. */
+function nextReadAt({ source, now }: View): Millis | null {
+  if (source.kind === 'present') return null;
+  return now + (source.kind === 'held' ? HELD_POLL_MS : READ_AGAIN_MS);
+}

@@ -1,0 +1,128 @@
+/**
+ * A pod's *answer* is the planner's verdict on it during a rollout: `applied`, `failed`, or
+ * `awaited` until a deadline. `startedAt` lists the times at which its containers started.
+ */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import { aFleet, aPolicy, aRestartingFleet, change } from '../../../test/node-only/fleet/index.ts';
+import type { PodAnswer } from '../state/index.ts';
+import { viewOf } from '../steps/index.ts';
+import { readAnswer } from './answer.ts';
+
+const T = 1_000_000;
+
+/**
+ * The answer of a pod that has run r2 since T. The bake began 1 s later, and two restarts are
+ * allowed. The pod has 25 s to answer: a timeout of 20 s, plus 5 s for transit.
+ */
+function answerAt(now: number, changes: Partial<TargetPod>): PodAnswer {
+  const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000, restarts: 2 }));
+  const { progress } = fleet.reconcile();
+  change(fleet, 'pod-1', {
+    running: { revision: 'r2', at: T, proof: 'Confirmed' },
+    asked: null,
+    ready: false,
+    startedAt: [],
+    ...changes,
+  });
+  const situation = { ...fleet.situation(), now };
+  const [pod] = situation.pods;
+  assert.ok(pod);
+  return readAnswer(
+    viewOf(situation, { ...progress, candidate: 'r2', bakeStartedAt: T + 1_000 }),
+    pod,
+    'r2',
+  );
+}
+
+test('the timeout counts from the latest allowed restart', () => {
+  const answer = answerAt(T + 30_000, { startedAt: [T + 5_000, T + 29_000] });
+  assert.deepEqual(
+    [answer.kind, answer.kind === 'awaited' && answer.until],
+    ['awaited', T + 54_000],
+  );
+});
+
+test('a pod that disconnects after its assignment fails one timeout after the disconnect', () => {
+  const lost = (now: number) =>
+    answerAt(now, {
+      link: { kind: 'away', since: T + 5_000 },
+      running: { revision: 'r1', at: T, proof: 'Confirmed' },
+    });
+  const waiting = lost(T + 29_000);
+  assert.deepEqual(
+    [waiting.kind, waiting.kind === 'awaited' && waiting.until],
+    ['awaited', T + 30_000],
+  );
+  assert.deepEqual(lost(T + 30_000), {
+    kind: 'failed',
+    failure: { reason: 'PodLost', message: 'pod-1 was asked and has been disconnected since' },
+  });
+});
+
+for (const proof of ['Booted', 'Adopted'] as const) {
+  test(`only restarts during the bake count for an app whose files were ${proof}`, () => {
+    const answerAfter = (filesAt: number, startedAt: readonly number[]) =>
+      answerAt(T + 9_000, {
+        running: { revision: 'r2', at: filesAt, proof },
+        ready: true,
+        startedAt,
+      }).kind;
+    const beforeBake = [T + 100, T + 200, T + 300, T + 400];
+    const inBake = [T + 3_000, T + 4_000, T + 5_000];
+    assert.equal(answerAfter(T, beforeBake), 'applied');
+    assert.equal(answerAfter(T, [...beforeBake, ...inBake]), 'failed');
+    assert.equal(answerAfter(T, inBake), 'applied', 'the first start is no restart');
+    assert.equal(
+      answerAfter(T + 2_000, [...inBake, T + 6_000]),
+      'applied',
+      'it joined the bake late',
+    );
+  });
+}
+
+test('an unready pod that applied during the bake gets the full timeout', () => {
+  const answer = answerAt(T + 10_000, {
+    running: { revision: 'r2', at: T + 2_000, proof: 'Confirmed' },
+  });
+  assert.deepEqual(
+    [answer.kind, answer.kind === 'awaited' && answer.until],
+    ['awaited', T + 27_000],
+  );
+});
+
+test('a replaced pod in a crash loop fails 30 s after its first crash', async () => {
+  const fleet = await aRestartingFleet(1);
+  const situation = fleet.situation();
+  const [pod] = situation.pods;
+  const revision = fleet.progress?.stable ?? '';
+  assert.ok(pod && fleet.progress);
+  const crashing = {
+    ...pod,
+    running: { revision, at: T, proof: 'Booted' },
+    startedAt: [T + 10_000, T + 35_000],
+  } as const;
+  const snapshot = viewOf(situation, fleet.progress);
+  const kinds = [39_000, 40_000].map(
+    (ms) => readAnswer({ ...snapshot, now: T + ms }, crashing, revision).kind,
+  );
+  assert.deepEqual(kinds, ['awaited', 'failed']);
+});
+
+test('the first starts of three containers are no crash loop, so a slow start is awaited', async () => {
+  const fleet = await aRestartingFleet(1, 'good 1', 'Deployment');
+  const [replaced] = fleet.situation().pods;
+  assert.ok(replaced && fleet.progress);
+  const { pin: _, ...pod } = replaced;
+  const view = viewOf({ ...fleet.situation(), now: T + 200_000 }, fleet.progress);
+  const booting = {
+    ...pod,
+    ready: false,
+    running: { revision: 'r2', at: T, proof: 'Booted' },
+    startedAt: [T, T + 1_000, T + 2_000],
+  } as const;
+  assert.equal(readAnswer(view, { ...booting, firstStarts: 3 }, 'r2').kind, 'awaited');
+  assert.equal(readAnswer(view, booting, 'r2').kind, 'failed');
+});

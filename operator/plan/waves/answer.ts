@@ -1,0 +1,178 @@
+/**
+ * Judges one pod in a rollout: it runs the revision well (`applied`), it is still `awaited`, or it
+ * has `failed`. This is called the pod's answer. A pod that is replaced is judged here, by its
+ * status. reload-answer.ts judges a pod that reloads in place.
+ */
+
+import type { Millis, Pin, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import type { PodAnswer, Snapshot } from '../state/index.ts';
+import {
+  awaitsPerson,
+  hasLostReadiness,
+  reloadsInPlace,
+  timeoutMs,
+  UNREADY_MS,
+} from '../pods/index.ts';
+import { canRestoreStable } from '../releases/index.ts';
+import { failedAnswer, readSidecarAnswer } from './reload-answer.ts';
+
+type ReplacedPod = TargetPod & { readonly pin: Pin };
+
+/**
+ * This many failed starts before the first Ready are allowed. Many apps restart until their proxy
+ * or database is available.
+ */
+const MAX_FAILED_STARTS = 3;
+
+/** If stable cannot be restored, a restart counts against a Ready pod only for this long. */
+const FORGET_RESTART_MS: Millis = 300_000;
+
+/** The time for a pod of a new template to pull its image. A registry may be down for a moment. */
+const IMAGE_TIMEOUT_MS: Millis = 90_000;
+
+export function readAnswer(snapshot: Snapshot, observed: TargetPod, revision: Revision): PodAnswer {
+  const pod = forgetOldRestarts(snapshot, observed);
+  const answer = isReplaced(pod)
+    ? judgeReplacedPod(snapshot, pod, revision)
+    : readSidecarAnswer(snapshot, pod, revision);
+
+  // Some apps, such as a sealed Vault, are unready until a person acts, whatever their revision.
+  const isOnlyUnready = answer.kind === 'failed' && answer.failure.reason === 'PodNotReady';
+  return isOnlyUnready && awaitsPerson(snapshot, pod)
+    ? awaitOutsideCause(answer.failure.message)
+    : answer;
+}
+
+function isReplaced(pod: TargetPod): pod is ReplacedPod {
+  return !reloadsInPlace(pod);
+}
+
+/** Drops a Ready pod's old restarts if there is no way back, so that the rollout can go on. */
+function forgetOldRestarts(snapshot: Snapshot, pod: TargetPod): TargetPod {
+  const isRecent = (at: Millis) => at > snapshot.now - FORGET_RESTART_MS;
+  const hasOldRestarts = !pod.startedAt.every(isRecent);
+  if (!hasOldRestarts || !pod.ready || canRestoreStable(snapshot)) return pod;
+  return { ...pod, startedAt: pod.startedAt.filter(isRecent) };
+}
+
+/**
+ * Reads the answer of a pod that is replaced. Only a problem that its config can have caused is a
+ * failure. Checks in this order: a container that cannot start, failed starts before the first
+ * Ready, restarts after it, and readiness.
+ */
+function judgeReplacedPod(snapshot: Snapshot, pod: ReplacedPod, revision: Revision): PodAnswer {
+  if (pod.running?.revision !== revision || pod.isBehind) {
+    return { kind: 'awaited', until: null, message: `${pod.name} is yet to be replaced` };
+  }
+  return (
+    judgeFirstStart(pod, revision) ??
+    judgeCrashes(snapshot, pod, revision) ??
+    judgeReadiness(snapshot, pod, revision)
+  );
+}
+
+/** Fails a pod that cannot start, or has tried too often. Otherwise null. */
+function judgeFirstStart(pod: ReplacedPod, revision: Revision): PodAnswer | null {
+  const { name, pin, ready } = pod;
+  const message = `${name} failed on ${revision}: ${sayTrouble(pin)}`;
+  // The pod refers to immutable objects, so a container that cannot start now will never start.
+  if (!ready && pin.trouble?.cause === 'config') return failedAnswer('PodNotReady', message);
+  const { failedStarts } = countExits(pod);
+  return failedStarts > MAX_FAILED_STARTS ? failedAnswer('PodRestarted', message) : null;
+}
+
+/** Null unless the pod has crashed more often than the policy allows since it was first Ready. */
+function judgeCrashes(
+  { policy, now }: Snapshot,
+  pod: ReplacedPod,
+  revision: Revision,
+): PodAnswer | null {
+  const { name, pin, unreadySince } = pod;
+  if (countExits(pod).crashes <= policy.restarts) return null;
+  // The failure is reported after a delay, because pods on stable may be about to restart too. The
+  // delay runs from the first crash over the limit: the third one, if the policy allows 2.
+  const firstOverLimit = restartsAfterReady(pod).toSorted((a, b) => a - b)[policy.restarts];
+  const crashedAt = firstOverLimit ?? unreadySince ?? 0;
+  const failure = failedAnswer(
+    'PodRestarted',
+    `${name} restarted on ${revision}: ${sayTrouble(pin)}`,
+  );
+  return awaitUntil(pod, now, crashedAt + UNREADY_MS, failure);
+}
+
+/** How often a container ended before the pod was first Ready (`failedStarts`), and afterwards. */
+function countExits(pod: ReplacedPod) {
+  // For a pod that is replaced, `startedAt` has only the restarts. Each one follows an exit.
+  const crashes = restartsAfterReady(pod).length;
+  const failedStarts = pod.startedAt.length - crashes;
+  // A container that has ended counts before the kubelet starts it again.
+  const awaitsRestart = !pod.ready && pod.pin.trouble?.cause === 'ended';
+  if (!awaitsRestart) return { failedStarts, crashes };
+  if (hasLostReadiness(pod)) return { failedStarts, crashes: crashes + 1 };
+  return { failedStarts: failedStarts + 1, crashes };
+}
+
+function restartsAfterReady({ pin, startedAt: restarts }: ReplacedPod): readonly Millis[] {
+  return restarts.filter((at) => pin.firstReadyAt !== null && at > pin.firstReadyAt);
+}
+
+/** A Ready pod has `applied`. An unready one is awaited, for a time that depends on the cause. */
+function judgeReadiness(
+  { policy, now }: Snapshot,
+  pod: ReplacedPod,
+  revision: Revision,
+): PodAnswer {
+  const { name, pin, ready, bornAt, unreadySince, startedAt: restarts } = pod;
+  const { trouble, begunAt, readyAt } = pin;
+  const failAt = (at: Millis, what: string) =>
+    awaitUntil(pod, now, at, failedAnswer('PodNotReady', `${name} ${what}`));
+  if (ready) return { kind: 'applied' };
+  // `ready` includes `minReadySeconds`, which end at `readyAt`.
+  if (readyAt !== null) {
+    const message = `${name} is Ready, and has to stay so for its minReadySeconds`;
+    return { kind: 'awaited', until: readyAt, message };
+  }
+  if (trouble?.cause === 'outside') {
+    // Config cannot cause `outside` trouble, but a new template can, such as with a wrong image.
+    const mayBeTheTemplate = pod.role === 'released' && !trouble.isUnschedulable;
+    if (mayBeTheTemplate)
+      return failAt(bornAt + IMAGE_TIMEOUT_MS, `does not start: ${trouble.message}`);
+    return awaitOutsideCause(`${name} is waiting: ${trouble.message}`);
+  }
+  if (begunAt === null) {
+    const stuck = awaitOutsideCause(`${name} is waiting: none of its containers has started`);
+    return awaitUntil(pod, now, bornAt + timeoutMs(policy), stuck);
+  }
+  if (hasLostReadiness(pod)) {
+    const stoppedAt = unreadySince ?? begunAt;
+    return failAt(stoppedAt + UNREADY_MS, `runs ${revision}, and is not Ready any more`);
+  }
+  // The pod has never been Ready. Its timeout runs from its latest start.
+  const deadline = Math.max(begunAt, ...restarts) + timeoutMs(policy, pin);
+  if (trouble !== null) return failAt(deadline, `failed on ${revision}: ${trouble.message}`);
+  return failAt(deadline, `runs ${revision}, and is not Ready`);
+}
+
+/** The pod is awaited until that time. Then its answer is `afterwards`. */
+function awaitUntil(
+  pod: ReplacedPod,
+  now: Millis,
+  until: Millis,
+  afterwards: PodAnswer,
+): PodAnswer {
+  if (now >= until) return afterwards;
+  const { name, pin, startedAt: restarts } = pod;
+  const isInTrouble = afterwards.kind === 'failed' && (pin.trouble !== null || restarts.length > 0);
+  if (isInTrouble) return { kind: 'awaited', until, message: `${name}: ${sayTrouble(pin)}` };
+  const state = hasLostReadiness(pod) ? 'is temporarily not Ready' : 'is starting';
+  return { kind: 'awaited', until, message: `${name} ${state}` };
+}
+
+function sayTrouble({ trouble }: Pin): string {
+  return trouble?.message ?? 'its container restarted';
+}
+
+/** The revision is not at fault, so the pod is awaited without a deadline. */
+function awaitOutsideCause(message: string): PodAnswer {
+  return { kind: 'awaited', until: null, message, isOutside: true };
+}

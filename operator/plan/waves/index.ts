@@ -1,0 +1,18 @@
+/** Which pods belong to the open wave, and how have they answered? */
+
+export { findUnhealthy } from './already-unhealthy.ts';
+export { readAnswer } from './answer.ts';
+export { freshPods } from './order.ts';
+export { allowedInRelease, countOldCanaries, countUnreleased, releasedPods } from './reach.ts';
+export { hasSlot, pickNext } from './reached-pods.ts';
+export { affordableBakeMs } from './time-budget.ts';
+export { createSnapshot, createView, withRollout, withState } from './view.ts';
+export {
+  ALL_AT_ONCE,
+  MIN_POD_AGE_MS,
+  nextWave,
+  openBakeMs,
+  reachesFurther,
+  wasJustCreatedInWave,
+  waveSize,
+} from './waves.ts';

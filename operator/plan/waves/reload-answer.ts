@@ -1,0 +1,144 @@
+/**
+ * Judges a pod that reloads in place, for answer.ts. The result is the pod's "answer": it has
+ * `applied` the revision, is still `awaited`, or has `failed`. The sidecar has to acknowledge the
+ * revision (the "ack") and stay connected. Then the app has to be Ready, without too many restarts.
+ */
+
+import type {
+  Failure,
+  Millis,
+  Revision,
+  Running,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import type { PodAnswer, Snapshot } from '../state/index.ts';
+import {
+  awaySince,
+  countRestarts,
+  isExhausted,
+  retryWaitsUntil,
+  timeoutMs,
+} from '../pods/index.ts';
+
+/**
+ * Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before
+ * or after the ack. So it explains an unready pod, but is not counted against a Ready one.
+ */
+const SECOND_MS: Millis = 1_000;
+
+/**
+ * A readiness probe may fail up to this long before a busy kubelet reports that the container
+ * ended.
+ */
+const KUBELET_LAG_MS: Millis = 10_000;
+
+/** The extra time for an app that starts on the revision, instead of reloading it. */
+const START_MS: Millis = 300_000;
+
+export function readSidecarAnswer(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  revision: Revision,
+): PodAnswer {
+  const { policy, leaderSince } = snapshot;
+  const { name, asked, refused, running } = pod;
+  if (isExhausted(snapshot, pod, revision))
+    return failedAnswer('PodRefused', `${name} refused ${revision}: ${refused?.message}`);
+  if (asked?.revision === revision) {
+    const message = `${name} did not answer within ${policy.timeoutMs / 1000}s`;
+    return failAfterTimeout(snapshot, asked.at, 'PodLost', message);
+  }
+
+  // A pod that is being asked for another revision may have left this one already.
+  const hasApplied = running !== null && running.revision === revision && asked === null;
+  const disconnectedAt = awaySince(pod, leaderSince);
+  if (disconnectedAt !== null) {
+    const lastSeen = hasApplied ? `applied ${revision},` : 'was asked';
+    const message = `${name} ${lastSeen} and has been disconnected since`;
+    return failAfterTimeout(snapshot, disconnectedAt, 'PodLost', message);
+  }
+  if (!hasApplied) {
+    const until = retryWaitsUntil(snapshot, pod);
+    return { kind: 'awaited', until, message: `${name} is yet to be asked` };
+  }
+  if (countBlamedRestarts(snapshot, pod, running) > policy.restarts)
+    return failedAnswer('PodRestarted', `${name} restarted after it applied ${revision}`);
+  return pod.ready ? { kind: 'applied' } : judgeUnreadyPod(snapshot, pod, running);
+}
+
+/**
+ * The pod has applied the revision, but is not Ready. It fails at once if it stopped being Ready in
+ * the bake. Otherwise, or if an allowed restart may explain it, the pod gets time to recover.
+ */
+function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): PodAnswer {
+  const { policy, now, rollout } = snapshot;
+  const { name, endedAt, unreadySince } = pod;
+  const { revision, at: appliedAt } = running;
+  // The restarts that are done, and the containers that are still waiting for theirs.
+  const restarts = [...restartsSince(pod, appliedAt - SECOND_MS), ...endedAt];
+  const isInAllowedRestart = restarts.length > 0 && restarts.length <= policy.restarts;
+  if (isInAllowedRestart) {
+    const message = `${name} restarted after it applied ${revision}, and has not been Ready since`;
+    return failAfterTimeout(snapshot, Math.max(...restarts), 'PodNotReady', message);
+  }
+
+  const notReady = `${name} applied ${revision}, and is not Ready`;
+  const kubeletDeadline = (unreadySince ?? 0) + KUBELET_LAG_MS;
+  const mayBeUnreportedRestart = restarts.length < policy.restarts && now < kubeletDeadline;
+  if (mayBeUnreportedRestart)
+    return { kind: 'awaited', until: kubeletDeadline, message: `${notReady} any more` };
+
+  // A bake begins only when the pods of the wave are Ready.
+  const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
+  if (wasReadyWhenBakeBegan) return failedAnswer('PodNotReady', `${notReady} any more`);
+
+  const extraMs = needsTimeToStart(snapshot, pod, running) ? START_MS : 0;
+  return failAfterTimeout(snapshot, appliedAt + extraMs, 'PodNotReady', notReady);
+}
+
+/** The policy's timeout is for a reload. A start may take much longer, unless the app crashes. */
+function needsTimeToStart({ workloads }: Snapshot, pod: TargetPod, running: Running): boolean {
+  // Only a release starts new pods as its canaries, and a release needs a workload.
+  const canRelease = workloads.length > 0;
+  const isInCrashLoop = countRestarts(pod) > 1;
+  return running.proof === 'Booted' && canRelease && !isInCrashLoop;
+}
+
+/** The pod is awaited until the policy's timeout has passed, and has failed afterwards. */
+function failAfterTimeout(
+  { policy, now }: Snapshot,
+  since: Millis,
+  reason: Failure['reason'],
+  message: string,
+): PodAnswer {
+  const until = since + timeoutMs(policy);
+  return now < until ? { kind: 'awaited', until, message } : failedAnswer(reason, message);
+}
+
+/**
+ * Counts the restarts that are blamed on the revision. After a reload, all of them are. For a pod
+ * that booted on it, only those in the bake are: many apps restart until their database is up.
+ */
+function countBlamedRestarts({ rollout }: Snapshot, pod: TargetPod, running: Running): number {
+  if (hasReloaded(pod)) return restartsSince(pod, running.at).length;
+  if (rollout.kind !== 'Baking') return 0;
+  const hasBootedInBake = running.at > rollout.since;
+  if (hasBootedInBake) return 0;
+  const startsInBake = pod.startedAt.filter((start) => start > rollout.since);
+  // If the node's clock is ahead, even a first start seems to be in the bake.
+  return Math.min(startsInBake.length, countRestarts(pod));
+}
+
+/** The times of the restarts after `since`. Empty for a pod that has not reloaded. */
+function restartsSince(pod: TargetPod, since: Millis): readonly Millis[] {
+  return hasReloaded(pod) ? pod.startedAt.filter((start) => start > since) : [];
+}
+
+/** `Booted` and `Adopted` mean that the app has had these files from its start. */
+function hasReloaded({ running }: TargetPod): boolean {
+  return running?.proof !== 'Booted' && running?.proof !== 'Adopted';
+}
+
+export function failedAnswer(reason: Failure['reason'], message: string): PodAnswer {
+  return { kind: 'failed', failure: { reason, message } };
+}

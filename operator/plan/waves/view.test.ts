@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import { aFleet, aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+import { loadState } from '../state/index.ts';
+import { MAX_MISSING } from '../pods/index.ts';
+import { viewOf } from '../steps/index.ts';
+import { createView } from './view.ts';
+
+test('placeholders for missing pods are capped, even if a Deployment wants millions', async () => {
+  const fleet = await aRestartingFleet(2);
+  fleet.workload = { ...fleet.workload, wanted: 2_000_000 };
+  const situation = fleet.situation();
+  const [owner] = situation.workloads;
+  assert.ok(owner);
+  const workloads = [owner, { ...owner, name: 'Deployment api' }];
+  assert.equal(
+    viewOf({ ...situation, workloads }, fleet.progress ?? INITIAL_PROGRESS).pods.length,
+    2 + MAX_MISSING,
+  );
+});
+
+test('the pod order is reused until the candidate or the pods change', () => {
+  const fleet = aFleet(20);
+  fleet.reconcile();
+  fleet.source = { kind: 'present', revision: 'r2' };
+  const { progress } = fleet.reconcile();
+  const situation = fleet.situation();
+  // `order` is the order in which waves pick pods. `createView` may reuse it from an earlier view.
+  const first = viewOf(situation, progress);
+  assert.equal(first.order.length, 20);
+  assert.equal(
+    createView(first.situation, loadState({ ...progress, bakeStartedAt: 1 }), first).order,
+    first.order,
+    'the order is not recomputed',
+  );
+  const other = { ...progress, candidate: 'r3' };
+  const next = createView(first.situation, loadState(other), first);
+  assert.notDeepEqual(next.order, first.order);
+  assert.deepEqual(next.order, viewOf(situation, other).order);
+  const half = { ...first.situation, pods: situation.pods.slice(0, 10) };
+  assert.equal(createView(half, loadState(progress), first).order.length, 10);
+});
