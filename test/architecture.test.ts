@@ -10,7 +10,7 @@ const LAYERS = [
   'crds',
   'lib/text',
   'lib/model',
-  'operator/plan',
+  ...subfolders('operator/plan', 'state pods releases holds waves move judge steps status'),
   ...subfolders(
     'lib',
     'process protocol limits kube pki http sources inject delivery gates preflight policy',
@@ -35,6 +35,23 @@ const IMPORTS = FILES.flatMap(importsOf);
 test('imports run one way between folders', () => {
   assertNone(({ file, target }) => FILES.includes(target) && layerOf(target) > layerOf(file));
   assertNone(({ file }) => layerOf(file) === -1);
+});
+
+test('a module of the planner is imported only through its entry file', () => {
+  assertNone(
+    ({ file, target }) =>
+      target.startsWith('operator/plan/') &&
+      dirname(target) !== dirname(file) &&
+      basename(target) !== 'index.ts',
+  );
+});
+
+test('each file of the planner is in a module whose entry file states its question', () => {
+  const folders = new Set(FILES.filter((file) => file.startsWith('operator/plan/')).map(dirname));
+  for (const folder of folders) {
+    assert.ok(LAYERS.includes(folder), `${folder} is not in LAYERS`);
+    assert.match(readFileSync(join(folder, 'index.ts'), 'utf8'), /^\/\*\*[^/]+\?/, folder);
+  }
 });
 
 test('programs share only crds/, lib/ and the planner', () => {
