@@ -28,7 +28,7 @@ import { readCreation } from './templates.ts';
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
 export type Workload = Pick<
   Owner,
-  'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck' | 'canRunTwice'
+  'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck' | 'canRunTwice' | 'isOrdered'
 > & {
   readonly namespace: string;
   /** The workload itself, as its pods name their owner. */
@@ -41,6 +41,8 @@ export type Workload = Pick<
   readonly controller?: string;
   /** Set if the controller leaves pods of older templates running (`OnDelete`, `partition`). It says which template a new pod gets. */
   readonly keepsPods?: KeepsPods;
+  /** Of a StatefulSet without `rollingUpdate`: the template from which it creates its low ordinals. */
+  readonly currentRevision?: string;
   /** Its update strategy is `OnDelete`: a person decides when a pod restarts. */
   readonly isOnDelete?: true;
   readonly hasWritableClaim?: true;
@@ -103,7 +105,7 @@ type WorkloadSpec = ApiFields<
   V1DeploymentSpec,
   'replicas' | 'progressDeadlineSeconds' | 'paused' | 'minReadySeconds'
 > &
-  ApiFields<V1StatefulSetSpec, 'ordinals'> & {
+  ApiFields<V1StatefulSetSpec, 'ordinals' | 'podManagementPolicy'> & {
     readonly selector?: Selector;
     readonly strategy?: RawStrategy;
     readonly updateStrategy?: RawStrategy;
@@ -137,6 +139,7 @@ export function stripWorkload(
     wanted,
     ...strategyLimits(kind, spec, wanted),
     firstOrdinal: spec?.ordinals?.start ?? 0,
+    ...(kind === 'StatefulSet' && readPodCreation(spec, status)),
     ...(keepsPods !== null && { keepsPods }),
     minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
     ...(metadata.annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
@@ -145,6 +148,19 @@ export function stripWorkload(
       spec?.selector && { matchLabels: boundLabels(spec.selector.matchLabels) }),
     ...readPace(metadata, spec),
     ...readControllerState(metadata, status),
+  };
+}
+
+/** How a StatefulSet creates pods. The API server defaults `rollingUpdate` only if `type` is absent. */
+function readPodCreation(
+  spec: RawWorkload['spec'],
+  { currentRevision }: RawWorkload['status'] = {},
+): Pick<Workload, 'isOrdered' | 'currentRevision'> {
+  const { type, rollingUpdate } = spec?.updateStrategy ?? {};
+  const hasOnlyType = type === 'RollingUpdate' && rollingUpdate === undefined;
+  return {
+    isOrdered: spec?.podManagementPolicy !== 'Parallel',
+    ...(hasOnlyType && currentRevision !== undefined && { currentRevision }),
   };
 }
 

@@ -212,6 +212,8 @@ export function observeOwners(
       unavailable,
       firstOrdinal,
       isPaused,
+      ...(workload?.isOrdered && { isOrdered: true }),
+      ...describeOldTemplate(workload?.currentRevision, newest, active),
       ...(workload === undefined && { isUnseen: true }),
       ...(createdAt !== undefined && { createdAt }),
       ...(workload?.canRunTwice && { canRunTwice: true }),
@@ -222,6 +224,16 @@ export function observeOwners(
       ...describeLosses(workload, pods),
     };
   });
+}
+
+/** Counts as Kubernetes does for `status.currentReplicas`. That field lags behind the pods that we see. */
+function describeOldTemplate(
+  name: string | undefined,
+  newest: Template | undefined,
+  active: readonly Pod[],
+): Pick<Owner, 'oldTemplate'> {
+  if (name === undefined || name === newest?.name) return {};
+  return { oldTemplate: { name, pods: active.filter((it) => templateOfPod(it) === name).length } };
 }
 
 /** A StatefulSet no longer wants the pod's ordinal, which is 2 for `web-2`. */

@@ -37,23 +37,46 @@ export function hasRoom({ cluster, pods }: Fleet): boolean {
  * unless our webhook refuses that.
  */
 async function runStatefulSet(fleet: Fleet): Promise<void> {
-  const { workload, controller, templates, last } = fleet;
+  const { workload, templates, last } = fleet;
+  const { firstOrdinal, wanted, keepsPods } = workload;
   const newest = hashOf(templates.at(-1) as Template);
-  const ordinalOf = ({ name }: Pod) => Number(name.slice('web-'.length));
-  for (const pod of fleet.pods)
-    if (ordinalOf(pod) >= workload.wanted) fleet.change(pod.uid, { terminating: true });
-  const own = fleet.pods.filter((pod) => ordinalOf(pod) < workload.wanted);
-  const limit = fleet.cluster.isOrdered
-    ? Math.min(workload.wanted, fleet.serving.length + 1)
-    : workload.wanted;
-  for (let i = own.length + controller.coming.length; i < limit && hasRoom(fleet); i++)
-    await makePod(fleet, newest);
+  const isWanted = (pod: Pod) => ordinalOf(pod) < firstOrdinal + wanted;
+  for (const pod of fleet.pods) if (!isWanted(pod)) fleet.change(pod.uid, { terminating: true });
+  const own = fleet.pods.filter(isWanted);
+  completeRollingUpdate(fleet, newest);
+  await createMissingOrdinals(fleet, newest);
   const [old] = own
-    .filter((pod) => pod.templateHash !== newest)
+    .filter((pod) => pod.templateHash !== newest && ordinalOf(pod) >= (keepsPods?.partition ?? 0))
     .toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
   const isHeld = fleet.isBounding && last?.deletions.get(old?.name ?? '') !== 'allowed';
   if (old !== undefined && !isHeld && fleet.serving.length >= workload.wanted)
     fleet.change(old.uid, { terminating: true });
+}
+
+const ordinalOf = ({ name }: Pod) => Number(name.slice(name.lastIndexOf('-') + 1));
+
+/** The newest template becomes the current one when all pods have it, and are Ready. */
+function completeRollingUpdate(fleet: Fleet, newest: string): void {
+  const { workload, pods, serving } = fleet;
+  if ((workload.currentRevision ?? newest) === newest) return;
+  const updated = serving.filter(({ templateHash }) => templateHash === newest);
+  if (updated.length === workload.wanted && pods.length === workload.wanted)
+    fleet.workload = { ...workload, currentRevision: newest };
+}
+
+/** Chooses each pod's template as Kubernetes does in `newVersionedStatefulSetPod`. */
+async function createMissingOrdinals(fleet: Fleet, newest: string): Promise<void> {
+  const { owner, firstOrdinal, wanted, isOrdered, keepsPods, currentRevision } = fleet.workload;
+  const pods = [...fleet.pods, ...fleet.controller.coming.map(({ pod }) => pod)];
+  const current = keepsPods?.currentRevision ?? currentRevision ?? newest;
+  const currentReplicas = pods.filter((it) => it.templateHash === current && !it.terminating);
+  const firstUpdated = keepsPods?.partition ?? firstOrdinal + currentReplicas.length;
+  for (let ordinal = firstOrdinal; ordinal < firstOrdinal + wanted && hasRoom(fleet); ordinal++) {
+    const name = `${owner.name}-${ordinal}`;
+    if (!pods.some((pod) => pod.name === name))
+      await makePod(fleet, ordinal < firstUpdated ? current : newest, name);
+    if (isOrdered && !fleet.serving.some((pod) => pod.name === name)) return;
+  }
 }
 
 /** A ReplicaSet deletes pods that are not Ready first, and then the youngest. */
@@ -157,15 +180,9 @@ function syncDeployment(fleet: Fleet): void {
  * Creates a pod of the template with the hash `spec`. Like the webhook, it pins the pod to the
  * revision that the operator's real slot code chooses.
  */
-async function makePod(fleet: Fleet, spec: string): Promise<void> {
+async function makePod(fleet: Fleet, spec: string, name?: string): Promise<void> {
   const { cluster, controller, workload, slots, secret, now } = fleet;
   const uid = `web-${++controller.made}`;
-  const taken = new Set(
-    [...fleet.pods, ...controller.coming.map(({ pod }) => pod)].map(({ name }) => name),
-  );
-  const ordinal = Array.from({ length: workload.wanted }, (_, i) => `web-${i}`).find(
-    (it) => !taken.has(it),
-  );
   const template = templateName(workload.owner, spec);
   // No reconcile runs while this pod is being made, so the webhook does not wait for one.
   const pin =
@@ -177,7 +194,7 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
   const pod: Pod = {
     uid,
-    name: workload.owner.kind === 'StatefulSet' ? (ordinal ?? uid) : uid,
+    name: name ?? uid,
     namespace: 'shop',
     labels: { app: 'web' },
     phase: 'Pending',

@@ -74,8 +74,6 @@ export class Cluster {
   /** How long a new pod takes to appear. */
   lateMs = 0;
   webhook: 'answers' | 'refuses' | 'unreachable' = 'answers';
-  /** A StatefulSet creates a pod only while all its other pods are Ready. */
-  isOrdered = false;
   /** A quota forbids new pods. */
   quota = false;
   /** False: no node takes a new pod. */

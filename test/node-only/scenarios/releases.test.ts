@@ -57,7 +57,7 @@ async function createFleet(
   if (given.has('can-run-twice')) fleet.workload = { ...fleet.workload, canRunTwice: true };
   if (given.has('Flagger')) fleet.workload = { ...fleet.workload, ownPace: 'Driven' };
   fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
-  fleet.cluster.isOrdered = given.has('ordered');
+  if (kind === 'StatefulSet') fleet.workload = { ...fleet.workload, ...statefulSetFields(given) };
   if (given.has('secret')) fleet.secret = 'first';
   fleet.isGenerated = given.has('label');
   if (given.has('fits'))
@@ -66,6 +66,18 @@ async function createFleet(
   fleet.reconcile();
   await fleet.runs(10);
   return fleet;
+}
+
+function statefulSetFields(given: ReadonlyMap<string, string>): Partial<Fleet['workload']> {
+  const firstOrdinal = Number(given.get('ordinals') ?? 0);
+  const partition = firstOrdinal + Number(given.get('partition'));
+  const keepsPods = { currentRevision: 'v1', updateRevision: null, partition };
+  return {
+    firstOrdinal,
+    isOrdered: given.has('ordered'),
+    ...(given.has('type-only') && { currentRevision: 'v1' }),
+    ...(given.has('partition') && { keepsPods }),
+  };
 }
 
 async function perform(
