@@ -1,14 +1,20 @@
 /**
- * Decides what the sidecar does when a step of a try has ended. The functions are pure.
- * A try is one attempt to apply an assignment: the revision that the operator wants this pod to run.
+ * Decides the next step of a try: when a step has ended (`advance`), and when the sidecar has
+ * restarted in a step (`resumeTry`). A try is one attempt to apply an assignment: the revision that
+ * the operator wants this pod to run. The functions are pure.
  *
- * A try that succeeds has these steps. Each `after…` function below handles the end of one.
- * 1. stage: create folders for the new files, which the app does not see yet.
- * 2. receive: get the missing files from the operator.
- * 3. precheck: check that the app can be reloaded.
- * 4. swap: switch the app's files to the new ones.
- * 5. fire: tell the app to reload, for example with a signal.
- * 6. verify: wait until the app shows that it has reloaded, if the policy asks for that.
+ * | Step     | Its work                               | After a restart in this step |
+ * | -------- | -------------------------------------- | ---------------------------- |
+ * | stage    | create folders that the app cannot see | forget the try               |
+ * | receive  | get missing files from the operator    | forget the try               |
+ * | precheck | check that the app can be reloaded     | forget the try               |
+ * | swap     | switch the app's files to the new ones | precheck and swap again      |
+ * | fire     | tell the app to reload                 | verify, and never fire again |
+ * | verify   | wait until the app shows the reload    | verify again                 |
+ *
+ * `enterStep` records a step before its work begins. So after a restart, the work of the recorded
+ * step may be done or not, and no later work has begun. A try reloads the app with its files at
+ * most once. To keep that true, never go from `fire` or `verify` to an earlier step.
  *
  * A try ends in one of three ways:
  * - `endAsApplied` reports success, with a proof: `Confirmed` (the app has reloaded), `Delivered` (it
@@ -26,15 +32,13 @@ import {
   stay,
   type SidecarState,
 } from '../state/work.ts';
-import { enterStep } from '../state/enter-step.ts';
+import { enterStep, isReloadedBySwap } from './enter-step.ts';
 import { markDraining, separateDraining } from './draining.ts';
-import { advanceBack, endLeaving, failTry, leaveTry } from './go-back.ts';
-import { endAsApplied, isReloadedBySwap } from './tries.ts';
+import { advanceBack, endLeaving, failTry, leaveTry, resumeBack } from './go-back.ts';
+import { endAsApplied, forgetTry, markUnsure } from './tries.ts';
 
 /** The app gets at least this long to reload after a slow precheck. */
 const MIN_TIMEOUT_MS = 1000;
-/** The journal remembers this many tries that have reloaded the app. */
-const MAX_FIRED_TRIES = 64;
 
 /** Handles the result of a step's work: enters the next step, or ends the try with an ack. */
 export function advance(
@@ -98,25 +102,20 @@ function afterPrecheck(
   processes: AppProcesses | null,
   now: number,
 ): Decision {
-  if (hasNewerAssignment(state)) return leaveTry(state, currentTry, { fired: false }, now);
+  if (hasNewerAssignment(state)) return leaveTry(state, currentTry, now);
 
   const { onDisk, since } = currentTry;
   const assign = shortenTimeout(currentTry.assign, now - since);
-  const appWatchesFiles = isReloadedBySwap(state.journal, assign);
-  const nextState = appWatchesFiles ? recordReload(state, assign) : state;
-  return enterStep(nextState, { step: 'swap', assign, onDisk, before: processes }, now);
+  return enterStep(state, { step: 'swap', assign, onDisk, before: processes }, now);
 }
 
 function afterSwap(state: SidecarState, currentTry: TryAt<'swap'>, now: number): Decision {
-  const { assign } = currentTry;
-  if (hasNewerAssignment(state)) {
-    const appWatchesFiles = isReloadedBySwap(state.journal, assign);
-    return leaveTry(state, currentTry, { fired: appWatchesFiles }, now);
-  }
+  if (hasNewerAssignment(state)) return leaveTry(state, currentTry, now);
 
-  const needsReload = mayAppHaveStarted(state) && !currentTry.absent;
+  const { absent: isAppDown } = currentTry;
+  const needsReload = mayAppHaveStarted(state) && !isAppDown;
   if (!needsReload) return endAsApplied(state, currentTry, 'Booted', now);
-  return enterStep(recordReload(state, assign), { ...currentTry, step: 'fire', since: now }, now);
+  return enterStep(state, { ...currentTry, step: 'fire', since: now }, now);
 }
 
 function afterFire(
@@ -125,15 +124,15 @@ function afterFire(
   result: WorkResult,
   now: number,
 ): Decision {
-  if (hasNewerAssignment(state)) return leaveTry(state, currentTry, { fired: true }, now);
+  if (hasNewerAssignment(state)) return leaveTry(state, currentTry, now);
 
-  const fired = result.kind === 'fired' ? result : null;
-  const firedAt = fired?.at ?? null;
+  const reload = result.kind === 'fired' ? result : null;
+  const firedAt = reload?.at ?? null;
   const needsVerify = currentTry.assign.handle.verify !== null;
   if (needsVerify)
     return enterStep(state, { ...currentTry, step: 'verify', firedAt, resumed: false }, now);
 
-  const proof = fired?.proved ? 'Confirmed' : 'Delivered';
+  const proof = reload?.proved ? 'Confirmed' : 'Delivered';
   return endAsApplied(state, currentTry, proof, now, { firedAt, tookMs: now - currentTry.since });
 }
 
@@ -162,6 +161,7 @@ function continueWithoutApp(state: SidecarState, currentTry: Try, now: number): 
   const { assign } = currentTry;
   if (currentTry.step === 'precheck') {
     const { onDisk } = currentTry;
+    // `absent` makes `afterSwap` end the try without a reload.
     return enterStep(state, { step: 'swap', assign, onDisk, before: null, absent: true }, now);
   }
   if (currentTry.step === 'fire') return endAsApplied(state, currentTry, 'Booted', now);
@@ -171,6 +171,53 @@ function continueWithoutApp(state: SidecarState, currentTry: Try, now: number): 
   // along. Any other app was still up in `fire`, so the reload may have crashed it.
   const appWatchesFiles = isReloadedBySwap(state.journal, assign);
   return appWatchesFiles ? endAsApplied(state, currentTry, 'Booted', now) : null;
+}
+
+/** Continues the try from the step in which the sidecar stopped: see the table above. */
+export function resumeTry(state: SidecarState, currentTry: Try, now: number): Decision {
+  switch (currentTry.step) {
+    case 'stage':
+    case 'receive':
+    case 'precheck':
+      return forgetTry(state);
+    case 'swap':
+      return resumeSwap(state, currentTry, now);
+    case 'fire':
+    case 'verify':
+      return resumeReload(state, currentTry, now);
+    case 'back':
+    case 'precheckBack':
+    case 'fireBack':
+    case 'verifyBack':
+    case 'leave':
+      return resumeBack(state, currentTry, now);
+  }
+}
+
+/** The app may have restarted while the sidecar was down, so its processes must be found again. */
+function resumeSwap(state: SidecarState, currentTry: TryAt<'swap'>, now: number): Decision {
+  if (!mayAppHaveStarted(state)) return enterStep(state, currentTry, now);
+  const { assign, onDisk } = currentTry;
+  // `swapped` makes `failTry` restore the last good files if this precheck fails.
+  const precheck = { step: 'precheck', assign, onDisk, swapped: true, since: now } as const;
+  return enterStep(markUnsure(state), precheck, now);
+}
+
+/**
+ * The app may have been reloaded or not, so the sidecar only verifies. Without `handle.verify` that
+ * always fails, unless the app watches its files: then the swap was the reload.
+ */
+function resumeReload(
+  state: SidecarState,
+  currentTry: TryAt<'fire' | 'verify'>,
+  now: number,
+): Decision {
+  const { assign } = currentTry;
+  const isComplete = assign.handle.verify === null && isReloadedBySwap(state.journal, assign);
+  if (isComplete) return endAsApplied(state, currentTry, 'Delivered', now);
+  // With `resumed`, the step checks the files first and gets a new timeout. If it fails, the
+  // refusal says that the outcome is unknown.
+  return enterStep(state, { ...currentTry, step: 'verify', firedAt: null, resumed: true }, now);
 }
 
 function hasNewerAssignment(state: SidecarState): boolean {
@@ -191,15 +238,4 @@ function foundProcesses(state: SidecarState, result: WorkResult): AppProcesses |
 function shortenTimeout(assign: Assign, precheckMs: number): Assign {
   if (precheckMs < MIN_TIMEOUT_MS) return assign;
   return { ...assign, timeoutMs: Math.max(MIN_TIMEOUT_MS, assign.timeoutMs - precheckMs) };
-}
-
-/** Records that this try reloads the app, so that the same try never reloads it twice. */
-function recordReload(state: SidecarState, { content, attempt }: Assign): SidecarState {
-  const { fired } = state.journal;
-  const tryId = `${content} ${attempt}`;
-  if (fired.includes(tryId)) return state;
-  return {
-    ...state,
-    journal: { ...state.journal, fired: [...fired, tryId].slice(-MAX_FIRED_TRIES) },
-  };
 }

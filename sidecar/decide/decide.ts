@@ -9,16 +9,10 @@
  * - `booted` means that the startup probe has passed, so the app may be running.
  */
 
-import { advance } from './advance.ts';
-import { describeLastGood, failTry, leaveTry } from './go-back.ts';
-import { ack, beginTry, endAsApplied, endAsRefused, isReloadedBySwap, isSameTry } from './tries.ts';
-import {
-  type DiskRevision,
-  isUntouched,
-  type Journal,
-  storedRevisions,
-  type TryAt,
-} from '../state/journal.ts';
+import { advance, resumeTry } from './advance.ts';
+import { failTry, leaveTry } from './go-back.ts';
+import { ack, beginTry, isSameTry } from './tries.ts';
+import { type DiskRevision, isUntouched, type Journal, storedRevisions } from '../state/journal.ts';
 import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
 import {
   type Decision,
@@ -27,7 +21,6 @@ import {
   type SidecarState,
   withEffects,
 } from '../state/work.ts';
-import { enterStep } from '../state/enter-step.ts';
 
 /** An input of `step`. */
 export type SidecarEvent =
@@ -102,7 +95,7 @@ function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
   }
   // The step `verify` changes nothing, so it can stop at any time. Other steps must end first.
   if (currentTry.step === 'verify')
-    return leaveTry({ ...withNewEpoch, next: assign }, currentTry, { fired: true }, now);
+    return leaveTry({ ...withNewEpoch, next: assign }, currentTry, now);
   return stay({ ...withNewEpoch, next: assign });
 }
 
@@ -164,81 +157,8 @@ function onUnwritable(
   );
 }
 
-/**
- * Continues the try that was running when the sidecar stopped, without reloading the app twice.
- * The step `fire` is saved before the app is told to reload. So a try that stopped in `swap` can
- * safely go on to reload. A try that stopped in `fire` may or may not have reloaded the app, and is
- * only verified. If that fails, the refusal says that the outcome is unknown. Without
- * `handle.verify` it always fails, unless the app watches its files.
- */
+/** Continues the try that was running when the sidecar stopped, without reloading the app twice. */
 export function resume(journal: Journal, now: number): Decision {
-  const { try: currentTry, good: lastGood } = journal;
   const state: SidecarState = { journal, next: null, ticket: 0 };
-  // While the sidecar was down, the app may have started with the files that must be replaced.
-  const unsureState: SidecarState = {
-    ...state,
-    journal: { ...journal, unsure: journal.unsure || journal.booted },
-  };
-  const idle: Decision = { state: { ...state, journal: { ...journal, try: null } }, effects: [] };
-  if (currentTry === null) return idle;
-  switch (currentTry.step) {
-    // These steps leave the app's files as they are, and the operator sends the assignment again.
-    case 'stage':
-    case 'receive':
-    case 'precheck':
-      return idle;
-    case 'swap':
-      // The app may have restarted with the old or the new files. Check it again, and complete the swap.
-      if (!journal.booted) return enterStep(state, currentTry, now);
-      return enterStep(
-        unsureState,
-        {
-          step: 'precheck',
-          assign: currentTry.assign,
-          onDisk: currentTry.onDisk,
-          swapped: true,
-          since: now,
-        },
-        now,
-      );
-    case 'fire':
-    case 'verify':
-      return resumeReload(state, currentTry, now);
-    case 'back':
-    case 'precheckBack':
-      if (lastGood === null)
-        return endAsRefused(state, currentTry, 'there was nothing to go back to', true, now);
-      return enterStep(
-        unsureState,
-        {
-          ...currentTry,
-          step: 'back',
-          fired: currentTry.step === 'precheckBack' || currentTry.fired,
-        },
-        now,
-      );
-    case 'fireBack':
-    case 'verifyBack': {
-      if (currentTry.assign.handle.verify !== null)
-        return enterStep(unsureState, { ...currentTry, step: 'verifyBack', since: now }, now);
-      const after = `the sidecar was restarted on the way back to ${describeLastGood(journal)}, so whether the app is back is unknown`;
-      return endAsRefused(state, currentTry, after, true, now);
-    }
-    case 'leave':
-      if (lastGood === null) return idle;
-      return enterStep(unsureState, currentTry, now);
-  }
-}
-
-/** The app may have been reloaded already, so the sidecar only verifies. */
-function resumeReload(
-  state: SidecarState,
-  currentTry: TryAt<'fire' | 'verify'>,
-  now: number,
-): Decision {
-  const { assign } = currentTry;
-  // The swap was done, and this policy has nothing to verify.
-  const isComplete = assign.handle.verify === null && isReloadedBySwap(state.journal, assign);
-  if (isComplete) return endAsApplied(state, currentTry, 'Delivered', now);
-  return enterStep(state, { ...currentTry, step: 'verify', firedAt: null, resumed: true }, now);
+  return journal.try === null ? stay(state) : resumeTry(state, journal.try, now);
 }

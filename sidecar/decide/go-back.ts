@@ -15,9 +15,9 @@ import {
   type StagedTry,
 } from '../state/journal.ts';
 import { type Decision, type SidecarState, withEffects } from '../state/work.ts';
-import { enterStep } from '../state/enter-step.ts';
+import { enterStep, isReloadedBySwap } from './enter-step.ts';
 import { markDraining } from './draining.ts';
-import { endAsRefused, isReloadedBySwap, startNext } from './tries.ts';
+import { endAsRefused, forgetTry, markUnsure, startNext } from './tries.ts';
 
 /** Handles a failed step. Before the swap it only refuses the assignment. After the swap it also restores the last good files. */
 export function failTry(
@@ -147,16 +147,41 @@ export function advanceBack(
   }
 }
 
-/**
- * A newer assignment came after the swap. Restores the last good files, and then starts the newer one.
- * `fired`: the app may have reloaded.
- */
-export function leaveTry(
+/** Continues on the way back after a restart of the sidecar. It never repeats `fireBack`. */
+export function resumeBack(
   state: SidecarState,
-  { assign }: Try,
-  { fired }: { readonly fired: boolean },
+  currentTry: TryAt<'back' | 'precheckBack' | 'fireBack' | 'verifyBack' | 'leave'>,
   now: number,
 ): Decision {
+  const hasLastGood = state.journal.good !== null;
+  switch (currentTry.step) {
+    case 'back':
+    case 'precheckBack': {
+      if (!hasLastGood)
+        return endAsRefused(state, currentTry, 'there was nothing to go back to', true, now);
+      const fired = currentTry.step === 'precheckBack' || currentTry.fired;
+      return enterStep(markUnsure(state), { ...currentTry, step: 'back', fired }, now);
+    }
+    case 'fireBack':
+    case 'verifyBack': {
+      if (currentTry.assign.handle.verify !== null)
+        return enterStep(markUnsure(state), { ...currentTry, step: 'verifyBack', since: now }, now);
+      const after = `the sidecar was restarted on the way back to ${describeLastGood(state.journal)}, so whether the app is back is unknown`;
+      return endAsRefused(state, currentTry, after, true, now);
+    }
+    case 'leave':
+      return hasLastGood ? enterStep(markUnsure(state), currentTry, now) : forgetTry(state);
+  }
+}
+
+/** A newer assignment came after the swap. Restores the last good files, and then starts the newer one. */
+export function leaveTry(
+  state: SidecarState,
+  { step, assign }: TryAt<'precheck' | 'swap' | 'fire' | 'verify'>,
+  now: number,
+): Decision {
+  const hasSwapReloaded = step === 'swap' && isReloadedBySwap(state.journal, assign);
+  const fired = hasSwapReloaded || step === 'fire' || step === 'verify';
   if (state.journal.good === null) return endLeaving(state, fired, now);
   return withEffects([{ do: 'abandon' }], enterStep(state, { step: 'leave', assign, fired }, now));
 }
@@ -169,6 +194,6 @@ export function endLeaving(state: SidecarState, fired: boolean, now: number): De
   );
 }
 
-export function describeLastGood({ good: lastGood }: Journal): string {
+function describeLastGood({ good: lastGood }: Journal): string {
   return lastGood?.revision ?? 'the files it booted on';
 }

@@ -14,7 +14,7 @@ import {
 } from '../state/journal.ts';
 import type { Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
 import { type Decision, stay, type SidecarState, withEffects, type Effect } from '../state/work.ts';
-import { enterStep } from '../state/enter-step.ts';
+import { enterStep, hasFired } from './enter-step.ts';
 import { runnerFor } from '../handles/index.ts';
 import { pickFields } from '../../lib/text/json.ts';
 
@@ -29,7 +29,7 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
   if (lastGood !== null && lastGood.content === assign.content && !unsure)
     return adopt(state, lastGood, assign, now);
   // This try has reloaded the app before, and must not reload it twice.
-  if (journal.fired.includes(`${assign.content} ${assign.attempt}`)) {
+  if (hasFired(journal, assign)) {
     const message = `attempt ${assign.attempt} of revision ${assign.revision} was already made, and is not what is running: send a new attempt`;
     return { state, effects: [ack(journal, assign, { kind: 'refused', message, agoMs: 0 })] };
   }
@@ -148,17 +148,20 @@ function endTry(state: SidecarState, ackEffect: Effect, now: number): Decision {
   );
 }
 
+/** Ends the try without an ack. The operator sends the assignment again. */
+export function forgetTry(state: SidecarState): Decision {
+  return stay({ ...state, journal: { ...state.journal, try: null } });
+}
+
+/** The sidecar was down while the files were changing, so a started app may have read either version. */
+export function markUnsure(state: SidecarState): SidecarState {
+  const { journal } = state;
+  return { ...state, journal: { ...journal, unsure: journal.unsure || journal.booted } };
+}
+
 /** Starts the assignment that arrived during the last try, if there is one. */
 export function startNext(state: SidecarState, now: number): Decision {
   return state.next === null ? stay(state) : beginTry({ ...state, next: null }, state.next, now);
-}
-
-/**
- * True if the app has started and watches its files. Then each swap is a reload, including the swap
- * back, so the journal must record the reload before the swap.
- */
-export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boolean {
-  return booted && runnerFor(handle).reloadsOnSwap === true;
 }
 
 /**

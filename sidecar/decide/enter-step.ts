@@ -1,7 +1,12 @@
 /**
- * Says which work each step of a try needs. A try is one attempt to bring the app to the assigned
- * revision: decide/advance.ts describes its steps, and work.ts the kinds of work. The work follows
- * from the journal (the persistent state) alone, so a restarted sidecar can resume it.
+ * The only way into a step of a try. advance.ts describes the steps.
+ *
+ * `enterStep` keeps the two rules that make a crash safe, so its callers cannot break them. The
+ * runtime saves the journal (the persistent state) before it starts the work.
+ * 1. The journal has the step before the step's work begins. The work follows from the journal
+ *    alone, so a restarted sidecar can resume it.
+ * 2. The journal lists the try in `fired` before any work that reloads the app with the new files.
+ *    A listed try never begins again: see `hasFired`.
  */
 
 import {
@@ -10,8 +15,13 @@ import {
   storedRevisions,
   type Try,
   type TryAt,
-} from './journal.ts';
-import type { Decision, SidecarState, Work } from './work.ts';
+} from '../state/journal.ts';
+import type { Decision, SidecarState, Work } from '../state/work.ts';
+import type { Assign } from '../../lib/protocol/protocol.ts';
+import { runnerFor } from '../handles/index.ts';
+
+/** The journal remembers this many tries that have reloaded the app. */
+const MAX_FIRED_TRIES = 64;
 
 /**
  * The timeout to reload and verify the last good files after a failure. It is short, because the
@@ -29,11 +39,45 @@ const NO_FILES: DiskRevision = { content: '', revision: null, files: [], folders
  */
 export function enterStep(state: SidecarState, currentTry: Try, now: number): Decision {
   const ticket = state.ticket + 1;
-  const journal = { ...state.journal, try: currentTry };
+  const journal = {
+    ...state.journal,
+    try: currentTry,
+    fired: listFired(state.journal, currentTry),
+  };
   return {
     state: { ...state, ticket, journal },
     effects: [{ do: 'work', ticket, work: workForStep(currentTry, journal, now) }],
   };
+}
+
+/** The tries that may have reloaded the app, once the work of this step has begun. */
+function listFired(journal: Journal, currentTry: Try): Journal['fired'] {
+  const { assign } = currentTry;
+  if (!reloadsApp(journal, currentTry) || hasFired(journal, assign)) return journal.fired;
+  return [...journal.fired, formatTryId(assign)].slice(-MAX_FIRED_TRIES);
+}
+
+function reloadsApp(journal: Journal, currentTry: Try): boolean {
+  if (currentTry.step !== 'swap') return currentTry.step === 'fire';
+  const { assign, absent: isAppDown } = currentTry;
+  return !isAppDown && isReloadedBySwap(journal, assign);
+}
+
+/** Whether a try of this assignment may have reloaded the app already. */
+export function hasFired({ fired }: Journal, assign: Assign): boolean {
+  return fired.includes(formatTryId(assign));
+}
+
+function formatTryId({ content, attempt }: Assign): string {
+  return `${content} ${attempt}`;
+}
+
+/**
+ * True if the app has started and watches its files. Then each swap is a reload, including the swap
+ * back, so the journal must record the reload before the swap.
+ */
+export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boolean {
+  return booted && runnerFor(handle).reloadsOnSwap === true;
 }
 
 function workForStep(currentTry: Try, journal: Journal, now: number): Work {
