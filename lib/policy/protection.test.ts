@@ -6,13 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import {
-  classOfNamespace,
-  generatedName,
-  type NamespaceState,
-  planGeneratedPolicies,
-  readProtectable,
-} from './protection.ts';
+import { type NamespaceState, planGeneratedPolicies } from './plan-generated-policies.ts';
+import { classOfNamespace, generatedName, readProtectable } from './protection.ts';
 
 const WEB = { kind: 'Deployment', name: 'web' } as const;
 
@@ -109,6 +104,14 @@ const CASES: readonly (readonly [
     'an annotation picks the class',
   ],
   [
+    {
+      bindingClass: 'strict',
+      workloads: [aWorkload({ annotations: { 'fleetreload.dev/class': 'slow' } })],
+    },
+    [{ className: 'strict' }],
+    'a binding class overrides the annotation',
+  ],
+  [
     { policies: [generated({ mode: 'Observe' })] },
     [LEAVE],
     'a policy leaves before it observes, because pinned pods would get no edits',
@@ -140,6 +143,7 @@ for (const [state, writes, why] of CASES)
   test(`generated policies: ${why}`, () => {
     const atRest = {
       className: 'default',
+      bindingClass: null,
       workloads: [aWorkload()],
       policies: [generated()],
       isObserving: () => false,

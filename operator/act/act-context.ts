@@ -22,7 +22,6 @@ export type ActContext = Pick<
   | 'templatesOf'
   | 'slots'
   | 'isLabelled'
-  | 'bindingClassIn'
   | 'webhookPods'
   | 'revisions'
   | 'log'

@@ -23,6 +23,8 @@ import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
 import { createSlots } from '../../webhook/slots/slots.ts';
 import { createPolicyGenerator } from '../../act/generate-policies.ts';
+import { countUnprotectedByNamespace } from '../../report/metrics/unprotected-workloads.ts';
+import { createDeferral } from './deferral.ts';
 import { sweepBounds } from '../../act/sweep-bounds.ts';
 import { createDetached } from '../../act/detached-queue.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
@@ -127,7 +129,9 @@ export function createLeadership(options: LeadershipOptions) {
     onError: (namespace, error) =>
       log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),
   });
-  const policyGenerator = createPolicyGenerator(watches.protection, context);
+  const protectionContext = { ...context, ...watches.protection };
+  const policyGenerator = createPolicyGenerator(protectionContext);
+  context.metrics.unprotected(() => countUnprotectedByNamespace(protectionContext));
   const revisionCollector = createCollector(context);
   const detachedPods = createDetached(context);
   const boundSweeper = sweepBounds(watches.templatesOf, context);
@@ -151,7 +155,7 @@ export function createLeadership(options: LeadershipOptions) {
     rematchPods: rematchQueue.add,
     /** Brings the generated policies of a namespace up to date. */
     generatePolicies: policyGenerator.add,
-    deferMs: policyGenerator.deferMs,
+    deferMs: createDeferral(policyGenerator, protectionContext),
     forgetPolicy,
     /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
     forgetPod: (pod: Pod) => {

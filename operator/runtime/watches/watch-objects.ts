@@ -380,7 +380,7 @@ function stripNamespace({ metadata }: { readonly metadata: Metadata }) {
     isLabelled: hasOptInLabel(metadata.labels),
     bindingClass: bindingClassOf(metadata),
     className,
-    isOptedOut: metadata.labels?.[PROTECT_LABEL] === 'false',
+    isUnprotectedOnPurpose: metadata.labels?.[PROTECT_LABEL] === 'false',
   };
 }
 

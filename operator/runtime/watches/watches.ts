@@ -4,7 +4,7 @@ import type { Source } from '../../../crds/source.ts';
 import { POLICIES } from '../../../lib/kube/client.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
-import type { Protection } from '../../act/generate-policies.ts';
+import type { Protection } from '../../observe/observe-protection.ts';
 import { partsOf } from '../../link/authenticate.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { Sees } from '../../observe/rights.ts';
@@ -46,9 +46,8 @@ export function createWatches(options: WatchOptions) {
     isLabelled: (name: string): boolean => namespaces.get(name)?.isLabelled ?? false,
     bindingClassIn: (name: string): string | null => namespaces.get(name)?.bindingClass ?? null,
     protection: {
-      classNameIn: (name) => namespaces.get(name)?.className ?? null,
-      isOptedOut: (name) => namespaces.get(name)?.isOptedOut ?? false,
-      classOf: classes.get,
+      classesIn: (name) => namespaces.get(name) ?? { className: null, bindingClass: null },
+      isUnprotectedOnPurpose: (name) => namespaces.get(name)?.isUnprotectedOnPurpose ?? false,
       workloadsIn: (namespace) =>
         [...workloads.values()].flatMap((cache) =>
           cache.list(namespace).map(({ protectable }) => protectable),

@@ -5,9 +5,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readProtectable } from '../../lib/policy/protection.ts';
-import { until } from '../../test/support/until.ts';
-import { createPolicyGenerator } from './generate-policies.ts';
+import { readProtectable } from '../../../lib/policy/protection.ts';
+import { until } from '../../../test/support/until.ts';
+import { createPolicyGenerator } from '../../act/generate-policies.ts';
+import { createDeferral } from './deferral.ts';
 
 const NOW = 1_000_000;
 const DEFAULTS = {
@@ -33,31 +34,28 @@ for (const [given, expected, why] of [
       metadata: { name: 'web', uid: 'u', resourceVersion: '1' },
     });
     const warn = t.mock.fn();
-    const protection = {
-      classNameIn: () => (isProtected ? 'default' : null),
+    const context = {
+      classesIn: () => ({ className: isProtected ? 'default' : null, bindingClass: null }),
       classOf: () => ({ mode }),
       workloadsIn: () => [{ ...web, namespace: 'shop', readsConfig: true, isOptedOut }],
-    };
-    const context = {
       kube: { create: () => Promise.reject(new Error('exceeded quota')) },
       policies: { list: () => [], get: () => undefined },
       pods: { list: () => [] },
       sees: { policiesSince: () => 0 },
       // Only a leader writes policies, and only the `isRefused` case needs a write, which fails.
       lead: { isLeading: () => isRefused },
-      metrics: { unprotected: () => {} },
       log: { warn },
-      bindingClassIn: () => null,
       shapeOf: () => undefined,
       workloadOf: () => ({ createdAt: NOW - ageMs }),
       now: () => NOW,
     };
-    const generator = createPolicyGenerator(protection as never, context as never);
+    const generator = createPolicyGenerator(context as never);
+    const deferMs = createDeferral(generator, context as never);
     t.after(() => generator.stop());
     if (isRefused) {
       await until('the write has failed', () => warn.mock.callCount() > 0);
       assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /exceeded quota/);
     }
-    assert.equal(generator.deferMs('shop', web.owner.key), expected);
-    assert.equal(generator.deferMs('shop', 'Deployment unknown'), 0);
+    assert.equal(deferMs('shop', web.owner.key), expected);
+    assert.equal(deferMs('shop', 'Deployment unknown'), 0);
   });

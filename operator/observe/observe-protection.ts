@@ -1,0 +1,90 @@
+/** Observes which workloads the label `fleetreload.dev/protect=true` protects, and with which class. */
+
+import { type DeliveryFields, toPolicyFields } from '../../lib/delivery/delivery-fields.ts';
+import { distinctOwners, type WorkloadId } from '../../lib/kube/workload-id.ts';
+import { inBatches } from '../../lib/limits/limiters.ts';
+import type { NamespaceState } from '../../lib/policy/plan-generated-policies.ts';
+import {
+  classOfWorkload,
+  generatedName,
+  type NamespaceClasses,
+  type Protectable,
+} from '../../lib/policy/protection.ts';
+import { policiesIn, policyIn } from '../../lib/policy/read-policy.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import type { ObserveContext } from './observe-context.ts';
+import { type DeliveryContext, isOnlyPinned, observeDeliveries } from './observe-deliveries.ts';
+import { isAlive } from './selected-pods.ts';
+
+/** The part of the watches that decides about generated policies. */
+export type Protection = {
+  readonly classesIn: (namespace: string) => NamespaceClasses;
+  /** The Namespace has the label with the value `false`. */
+  readonly isUnprotectedOnPurpose: (namespace: string) => boolean;
+  /** Without a namespace: the workloads of all namespaces. */
+  readonly workloadsIn: (
+    namespace?: string,
+  ) => readonly (Protectable & { readonly namespace: string })[];
+};
+
+export type ProtectionContext = Protection &
+  DeliveryContext &
+  Pick<ObserveContext, 'namespace' | 'policies' | 'pods' | 'sees' | 'now'>;
+
+/** Whether the label can have an effect in the namespace. */
+export function canProtect(namespace: string, context: ProtectionContext): boolean {
+  const isSkippedByWebhook = namespace === 'kube-system' || namespace === context.namespace;
+  return !isSkippedByWebhook && context.sees.policiesSince(namespace) !== null;
+}
+
+export function isObserving(className: string, { classOf }: ProtectionContext): boolean {
+  const found = classOf(className);
+  return !(found instanceof Problem) && found?.mode === 'Observe';
+}
+
+/** Collects the input of `planGeneratedPolicies`. */
+export async function observeProtection(
+  namespace: string,
+  context: ProtectionContext,
+): Promise<NamespaceState> {
+  const workloads = context.workloadsIn(namespace);
+  const fields = await chooseFields(namespace, workloads, context);
+  // Few runs ask for the pinned pods, so they are listed on demand.
+  let pinnedOwners: ReadonlyMap<string, WorkloadId> | undefined;
+  return {
+    ...context.classesIn(namespace),
+    workloads,
+    policies: policiesIn(context.policies.list(namespace)),
+    fieldsOf: ({ uid }) => fields.get(uid) ?? {},
+    isObserving: (className) => isObserving(className, context),
+    hasPinnedPods: ({ key }) => (pinnedOwners ??= findPinnedOwners(namespace, context)).has(key),
+  };
+}
+
+function findPinnedOwners(namespace: string, { pods }: ProtectionContext) {
+  const alive = pods.list(namespace).filter(isAlive);
+  return distinctOwners(alive.filter((pod) => pod.slot !== undefined || pod.managed));
+}
+
+/** The delivery fields of each protected workload's policy, by the workload's uid. */
+async function chooseFields(
+  namespace: string,
+  workloads: readonly Protectable[],
+  context: ProtectionContext,
+): Promise<ReadonlyMap<string, DeliveryFields>> {
+  const fields = new Map<string, DeliveryFields>();
+  const classes = context.classesIn(namespace);
+  if (classes.className === null) return fields;
+
+  const withPinnedPods = distinctOwners(context.pods.list(namespace).filter(isOnlyPinned));
+  for await (const workload of inBatches(workloads)) {
+    const className = classOfWorkload(workload, classes);
+    if (className === null) continue;
+    const { uid, ref, owner, shape } = workload;
+    const policy = policyIn(context.policies.get(`${namespace}/${generatedName(ref)}`));
+    const deliveries = await observeDeliveries({ namespace, owner, className, policy }, context);
+    if (deliveries !== null)
+      fields.set(uid, toPolicyFields(deliveries, shape, withPinnedPods.has(owner.key)));
+  }
+  return fields;
+}
