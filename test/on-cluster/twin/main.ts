@@ -5,15 +5,20 @@ import { setMaxListeners } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { TWIN } from '../../known-failures.ts';
 import { type Check, pickChecks } from './checks.ts';
+import { createTally, type Tally } from './judge/armed.ts';
+import type { Sample } from './judge/facts.ts';
 import { findObstacle, type Options, parseOptions } from './options.ts';
 import { type Context, type Outcome, UNPLAYED } from './play.ts';
 import { formatDetails, formatReplay, formatTable, judgeCheck, type Result } from './results.ts';
 import { type Job, playJobs } from './schedule.ts';
+import { countRefusals } from './stage/refusals.ts';
 import { createStage } from './stage/stage.ts';
 import { shrinkStory } from './story/shrink.ts';
 import { formatStory, type Story } from './story/story.ts';
 
 const PROGRESS_MS = 20_000;
+/** In a shorter run, chance decides how often a check is armed. */
+const MIN_STORIES_FOR_FLOORS = 120;
 
 try {
   const options = parseOptions(process.env);
@@ -52,14 +57,35 @@ async function run(checks: readonly Check[], options: Options): Promise<boolean>
   const hasDaemonSets = playable.some(({ story }) => story.shape.kind === 'DaemonSet');
   const context = { options, signal: abortOnSignal(), stage: await createStage({ hasDaemonSets }) };
   try {
-    const results = await playChecks(context, playable);
+    const tallies = { all: createTally(), seeds: createTally() };
+    const drawn = new Set(playable.filter((it) => !it.isRegression).map(({ story }) => story));
+    const onSamples = (samples: readonly Sample[], story: Story) => {
+      tallies.all.add(samples);
+      if (drawn.has(story)) tallies.seeds.add(samples);
+    };
+    const results = await playChecks({ ...context, onSamples }, playable);
     const failed = results.filter(({ verdict }) => verdict.kind === 'failed');
     await shrinkFailures(context, failed);
     console.log(`\n${formatTable(results, checks.length - results.length)}`);
-    return failed.length === 0 && !context.signal.aborted;
+    const unarmed = await reportArmed(context, tallies);
+    const hasFloors = results.length >= MIN_STORIES_FOR_FLOORS && results.length > drawn.size;
+    const belowFloor = hasFloors ? unarmed : [];
+    for (const line of belowFloor) console.log(`failed  below its floor: ${line}`);
+    return failed.length === 0 && belowFloor.length === 0 && !context.signal.aborted;
   } finally {
     await context.stage.close();
   }
+}
+
+/** Prints how often each check was armed. Returns the lines of those below their floor. */
+async function reportArmed({ stage }: Context, { all, seeds }: Record<'all' | 'seeds', Tally>) {
+  console.log(`\n${all.report().join('\n')}`);
+  console.log(`All stories: ${all.describeBadCommits()}`);
+  console.log(`Without the regressions: ${seeds.describeBadCommits()}`);
+  const refusals = [...(await countRefusals(stage.run))];
+  console.log(`Refused writes: ${refusals.map((it) => it.join(' ')).join(', ')}`);
+  const unused = refusals.filter(([, count]) => count === 0);
+  return [...all.belowFloor(), ...unused.map(([write]) => `refuse=${write} refused nothing`)];
 }
 
 /** After the first Ctrl-C, the stories stop and delete their namespaces. */

@@ -8,23 +8,33 @@ import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathOf, PODS } from '../../../lib/kube/client.ts';
 import type { Barrier } from './barrier.ts';
-import { hasArrived, judgeEnd, runsTemplate } from './judge/end.ts';
-import { noteAction, noteActionDone, noteOutage } from './judge/facts.ts';
+import { hasArrived, isRefusedForGood, judgeEnd, runsTemplate } from './judge/end.ts';
+import {
+  type Facts,
+  type Moment,
+  noteAction,
+  noteOutage,
+  noteRefusal,
+  noteStepDone,
+  type Sample,
+} from './judge/facts.ts';
 import { type Fault, judgeSamples } from './judge/rules.ts';
 import { describeView, type Twins, type View } from './judge/view.ts';
 import { hasRealPods, type Options } from './options.ts';
 import { type Recording, SAMPLE_MS, startRecording } from './recording.ts';
 import { causeOutage } from './stage/outages.ts';
-import { act, setUpSide, type Side, tearDownSide } from './stage/side.ts';
+import { act, refuseWrites, setUpSide, type Side, tearDownSide } from './stage/side.ts';
 import type { Stage } from './stage/stage.ts';
 import { beginHistory, type Commit, commitStep, isGood, listHeads } from './story/commits.ts';
-import { mustKeepItsPods } from './story/shape.ts';
+import { listWorkloads, mustKeepItsPods } from './story/shape.ts';
 import { type Action, formatStory, type Step, type Story } from './story/story.ts';
 
 export type Context = {
   readonly stage: Stage;
   readonly options: Options;
   readonly signal: AbortSignal;
+  /** Gets the samples of each workload whose story was played to its end. */
+  readonly onSamples?: (samples: readonly Sample[], story: Story) => void;
 };
 
 /** The story begins `delaySeconds` after all stories of the barrier are set up. */
@@ -35,12 +45,16 @@ export type Outcome = { readonly faults: readonly Fault[]; readonly traceFile: s
 /** The rule that a story breaks if it could not be played to its end. */
 export const UNPLAYED = 'unplayed';
 
-type Scene = Context & Cue & { readonly sides: readonly Side[]; readonly recording: Recording };
+/** Each workload has its own recording, and is judged by itself. */
+type Scene = Context &
+  Cue & { readonly sides: readonly Side[]; readonly recordings: readonly Recording[] };
 
 /** A steady state must outlast the 2 s for which the operator waits before it acts on a change. */
 const STEADY_SECONDS = 4;
 /** Longer than the backoff of a sham pod, after which a crashing twin may recover. */
 const STUCK_SECONDS = 40;
+/** A hold lasts this long without a successful reconcile. The operator counts real time. */
+const LEASE_MS = 600_000;
 
 export async function playStory(context: Context, story: Story, cue: Cue): Promise<Outcome> {
   const { stage, options, signal } = context;
@@ -52,84 +66,113 @@ export async function playStory(context: Context, story: Story, cue: Cue): Promi
     { ...both, namespace: name, isProtected: true },
     { ...both, namespace: `${name}-plain`, isProtected: false },
   ];
-  const viewTwins = () => ({ ours: stage.view(name), plain: stage.view(`${name}-plain`) });
-  const history = beginHistory(story);
-  let recording: Recording | undefined;
+  const workloads = listWorkloads(story.shape);
+  const viewTwins = (workload: string) => ({
+    ours: stage.view(name, workload),
+    plain: stage.view(`${name}-plain`, workload),
+    others: workloads.filter((it) => it !== workload).map((it) => stage.view(name, it)),
+  });
+  const viewAll = () => workloads.map(viewTwins);
+  let history = beginHistory(story);
+  let recordings: readonly Recording[] = [];
   try {
     signal.throwIfAborted();
     appendFileSync(traceFile, `${formatStory(story)}\n`);
     if (!isSham) for (const { image } of listHeads(story)) await stage.loadImage(image);
     await Promise.all(sides.map((side) => setUpSide(side, history[0])));
-    await waitForStart(context, viewTwins, history[0]);
+    await waitForStart(context, viewAll, history[0]);
     if (await deleteEarlyPods(stage, name, history[0]))
-      await waitForStart(context, viewTwins, history[0]);
+      await waitForStart(context, viewAll, history[0]);
     await cue.barrier.meet();
     await wait(context, cue.delaySeconds);
 
-    recording = startRecording(stage.clock, history, viewTwins, traceFile);
-    const scene = { ...context, ...cue, sides, recording };
-    for (const step of story.steps) await takeStep(scene, step);
+    recordings = workloads.map((it) => {
+      const prefix = workloads.length > 1 ? it.padEnd(7) : '';
+      return startRecording(stage.clock, history, () => viewTwins(it), traceFile, prefix);
+    });
+    const scene = { ...context, ...cue, sides, recordings };
+    for (const step of story.steps) {
+      history = commitStep(history, step);
+      for (const { state } of recordings) state.history = history;
+      await takeStep(scene, step, history[0]);
+    }
     await waitForEnd(scene);
-    return {
-      traceFile,
-      faults: [...judgeEnd(recording.now()), ...judgeSamples(recording.samples)],
-    };
+    for (const { samples } of recordings) context.onSamples?.(samples, story);
+    const faults = recordings.flatMap((it) => [...judgeEnd(it.now()), ...judgeSamples(it.samples)]);
+    return { traceFile, faults };
   } catch (error) {
     return { traceFile, faults: [{ rule: UNPLAYED, message: String(error) }] };
   } finally {
-    recording?.stop();
+    for (const { stop } of recordings) stop();
     cue.barrier.leave();
     if (!options.keep) await Promise.allSettled(sides.map((it) => tearDownSide(it, history[0])));
   }
 }
 
-async function takeStep(scene: Scene, step: Step): Promise<unknown> {
-  const { stage, recording, barrier } = scene;
-  const { state, trace } = recording;
+async function takeStep(scene: Scene, step: Step, git: Commit): Promise<unknown> {
+  const { stage, sides, recordings, barrier, signal } = scene;
   switch (step.kind) {
     case 'wait':
       return await wait(scene, step.seconds);
     case 'rest':
-      return await waitUntilSteady(scene, 70, () => isResting(recording.now().ours));
+      return await waitUntilSteady(scene, 70, () =>
+        recordings.every((it) => isResting(it.now().ours)),
+      );
+    case 'lease':
+      return await sleep(LEASE_MS, null, { signal });
+    case 'refusal':
+      trace(scene, `>>> ${step.text}`);
+      note(scene, (facts, { at }) => noteRefusal(facts, step.write, at));
+      return await Promise.all(sides.map((side) => refuseWrites(side, step.write)));
     case 'action':
-      trace(`>>> ${step.text}`);
-      state.history = commitStep(state.history, step);
-      return await actOnBoth(scene, step);
+      trace(scene, `>>> ${step.text}`);
+      return await actOnBoth(scene, step, git);
     case 'outage': {
-      trace(`>>> ${step.text}`);
+      trace(scene, `>>> ${step.text}`);
       // Treat the component as down (0 replicas) both while it stops and while it starts.
-      state.facts = noteOutage(state.facts, step.verb, '0');
+      note(scene, (facts) => noteOutage(facts, step.verb, '0'));
       await barrier.meet(() => causeOutage(stage.kube, step.verb, step.argument));
-      state.facts = noteOutage(state.facts, step.verb, step.argument);
-      return trace(`>>> ${step.text} is done`);
+      note(scene, (facts, { at }) => noteStepDone(noteOutage(facts, step.verb, step.argument), at));
+      return trace(scene, `>>> ${step.text} is done`);
     }
   }
 }
 
-async function actOnBoth({ sides, recording }: Scene, action: Action): Promise<void> {
-  const { state, trace } = recording;
-  state.facts = noteAction(state.facts, action, recording.now());
+async function actOnBoth(scene: Scene, action: Action, git: Commit): Promise<void> {
+  note(scene, (facts, moment) => noteAction(facts, action, moment));
   const actOn = async (side: Side) => {
-    const refusal = await act(side, action, state.history[0]);
-    if (refusal) trace(`refused in ${side.namespace}: ${refusal}`);
+    const refusal = await act(side, action, git);
+    if (refusal) trace(scene, `refused in ${side.namespace}: ${refusal}`);
   };
-  await Promise.all(sides.map(actOn));
-  state.facts = noteActionDone(state.facts, recording.seconds());
+  await Promise.all(scene.sides.map(actOn));
+  note(scene, (facts, { at }) => noteStepDone(facts, at));
+}
+
+/** Also takes a sample, so that even the shortest step has one. */
+function note({ recordings }: Scene, update: (facts: Facts, moment: Moment) => Facts): void {
+  for (const { state, now, takeSample } of recordings) {
+    state.facts = update(state.facts, now());
+    takeSample();
+  }
+}
+
+function trace({ recordings }: Scene, line: string): void {
+  recordings[0]?.trace(line);
 }
 
 function isResting({ replicas, policy }: View): boolean {
   return replicas === 0 || policy?.phase !== 'Progressing';
 }
 
-async function waitForStart(context: Context, viewTwins: () => Twins, git: Commit) {
+async function waitForStart(context: Context, viewAll: () => readonly Twins[], git: Commit) {
   if (!isGood(git)) return;
-  const isUp = () => {
-    const { ours, plain } = viewTwins();
+  const isUp = ({ ours, plain }: Twins) => {
     const isAdopted = (ours.policy !== null && isResting(ours)) || git.reads === 'nothing';
     return isAdopted && [ours, plain].every((it) => hasArrived(it, git) && it.isRolledOut);
   };
-  if (await waitUntilSteady(context, 180, isUp)) return;
-  throw new Error(`the twins did not start. We have ${describeView(viewTwins().ours)}`);
+  if (await waitUntilSteady(context, 180, () => viewAll().every(isUp))) return;
+  const views = viewAll().map(({ ours }) => describeView(ours));
+  throw new Error(`the twins did not start. We have ${views.join(' and ')}`);
 }
 
 /**
@@ -138,7 +181,9 @@ async function waitForStart(context: Context, viewTwins: () => Twins, git: Commi
  */
 async function deleteEarlyPods(stage: Stage, namespace: string, git: Commit): Promise<boolean> {
   if (mustKeepItsPods(git) || git.reads === 'nothing') return false;
-  const early = stage.view(namespace).pods.filter(({ isManaged }) => !isManaged);
+  const early = listWorkloads(git)
+    .flatMap((name) => stage.view(namespace, name).pods)
+    .filter(({ isManaged }) => !isManaged);
   for (const { name } of early) await stage.kube.remove(pathOf(PODS, { namespace, name }));
   return early.length > 0;
 }
@@ -146,22 +191,28 @@ async function deleteEarlyPods(stage: Stage, namespace: string, git: Commit): Pr
 /** Waits until the end is right, or until no pod has changed for too long. */
 async function waitForEnd(scene: Scene): Promise<void> {
   const { wedgeSeconds } = scene.options;
-  let last = { pods: '', at: 0 };
+  let last = { pods: '', at: scene.stage.clock.seconds() };
   await waitUntilSteady(scene, 3 * wedgeSeconds, () => {
-    const sample = scene.recording.now();
-    const { ours, plain, git, at } = sample;
-    const pods = [...ours.pods, ...plain.pods]
+    const samples = scene.recordings.map(({ now }) => now());
+    const at = scene.stage.clock.seconds();
+    const pods = samples
+      .flatMap(({ ours, plain }) => [...ours.pods, ...plain.pods])
       .map((it) => `${it.uid} ${it.isReady} ${it.isDetached}`)
       .join();
     if (pods !== last.pods) last = { pods, at };
     const quietSeconds = at - last.at;
     if (quietSeconds > wedgeSeconds) return true;
-
-    const areBothDone = [ours, plain].every((it) => runsTemplate(it, git) && it.isRolledOut);
-    const isOursDone = hasArrived(ours, git) && ours.isRolledOut;
-    const isFinal = isOursDone || (areBothDone && isResting(ours)) || quietSeconds > STUCK_SECONDS;
-    return isFinal && judgeEnd(sample).length === 0;
+    const isFinal = samples.every(isFinished) || quietSeconds > STUCK_SECONDS;
+    return isFinal && samples.flatMap(judgeEnd).length === 0;
   });
+}
+
+function isFinished(sample: Sample): boolean {
+  const { ours, plain, git } = sample;
+  const isRolledOut = (view: View) => runsTemplate(view, git) && view.isRolledOut;
+  if (hasArrived(ours, git) && ours.isRolledOut) return true;
+  if (isRefusedForGood(sample)) return isRolledOut(plain);
+  return isRolledOut(ours) && isRolledOut(plain) && isResting(ours);
 }
 
 /** False if `isDone` has not held for STEADY_SECONDS within the time. */

@@ -13,12 +13,13 @@ export const SAMPLE_MS = 250;
 
 export type Recording = ReturnType<typeof startRecording>;
 
-/** The caller, play.ts, updates the returned `state` at each step of the story. */
+/** Records one workload. The caller, play.ts, updates the returned `state` at each step of the story. */
 export function startRecording(
   clock: Clock,
   history: History,
   viewTwins: () => Twins,
   traceFile: string,
+  prefix: string,
 ) {
   const startedAt = clock.seconds();
   const seconds = () => clock.seconds() - startedAt;
@@ -27,7 +28,7 @@ export function startRecording(
   const lastLines = { ours: '', plain: '' };
 
   function trace(line: string): void {
-    appendFileSync(traceFile, `${seconds().toFixed(1).padStart(6)} ${line}\n`);
+    appendFileSync(traceFile, `${seconds().toFixed(1).padStart(6)} ${prefix}${line}\n`);
   }
 
   function now(): Sample {
@@ -48,5 +49,5 @@ export function startRecording(
 
   takeSample();
   const timer = setInterval(takeSample, SAMPLE_MS);
-  return { state, samples, seconds, now, trace, stop: () => clearInterval(timer) };
+  return { state, samples, seconds, now, trace, takeSample, stop: () => clearInterval(timer) };
 }

@@ -11,6 +11,10 @@ export type Regression = {
 };
 
 export const REGRESSIONS: Readonly<Record<string, Regression>> = {
+  // A hold ends ten minutes after the last successful reconcile. These long stories begin first.
+  'lease-of-deployment': { story: 'bake=30 : release+image 8 refuse=status lease' },
+  'lease-of-stateful-set': { story: 'kind=StatefulSet bake=30 : release+image 8 refuse=all lease' },
+
   // A Deployment that was scaled during a rollout still rolls out its next template.
   'scale-in-rollout': {
     story: 'replicas=2 strategy=surge0 policy=restart minReady=20 : image 14 scale=1 25 image',
@@ -109,11 +113,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=DaemonSet replicas=4 strategy=surge1 history=1 reads=env prune=0 : edit rest revert 8 delete=oldest bad-release 2 revert',
   },
-  // An edit still rolls out if the image that joined its rollout is reverted.
+  // An edit still rolls out if an image that came during its rollout is reverted.
   'revert-of-image-alone': { story: 'bake=30 : edit 6 bad-image 6 revert' },
   'revert-of-failed-image': { story: 'bake=30 : edit 6 bad-image rest revert' },
   'revert-of-passed-image': { story: 'bake=15 : edit 6 image rest revert' },
-  // A release is not taken for an undo when Kubernetes has deleted its stable ReplicaSet.
+  // An edit still rolls out when Kubernetes has deleted the stable ReplicaSet.
   'edit-after-lost-history': {
     story: 'replicas=1 strategy=both1 history=1 quota=1 bake=15 : rename+image 3 restart 7 edit',
   },
@@ -134,6 +138,56 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'only-pod-misses-its-pin': {
     story: 'kind=StatefulSet replicas=1 reads=env : webhook=0 3 release 30 webhook=2',
   },
+
+  // Detached pods do not pile up while we cannot delete them.
+  'deletes-refused': { story: 'replicas=12 strategy=surge1 : refuse=deletes 1 edit 40' },
+  // While reconciles fail, a hold blocks neither the next template nor a scale-down.
+  'template-without-status': {
+    story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 image',
+  },
+  'zero-without-status': {
+    story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 scale=0 25',
+  },
+  // A detached pod goes with the others, also while reconciles fail.
+  'detached-without-status': {
+    story: 'replicas=2 bad=crash : bad-edit 6 refuse=status 1 scale=0 25 revert',
+  },
+  // Bad config stays on one pod while a write is refused, and the fix arrives afterwards.
+  'status-refused': { story: ': refuse=status 1 bad-release+image 20 allow 8 release' },
+  'copies-refused': { story: ': refuse=copies 1 bad-edit 15 allow 8 edit' },
+  'patches-refused': { story: ': refuse=patches 1 bad-edit 15 allow 8 edit' },
+  'evictions-refused': { story: 'kind=StatefulSet : refuse=evictions 1 bad-edit 15 allow 8 edit' },
+  'sets-refused': { story: ': bad-release+image 4 refuse=sets 15 allow 8 release' },
+  'all-refused': { story: 'kind=DaemonSet : bad-release 4 refuse=all 15 allow 8 release' },
+
+  // A bad edit reaches one pod of two workloads, and good changes reach both.
+  'two-policies': { story: 'workloads=2 replicas=2 : bad-edit 20 edit rest release+image' },
+  'two-under-one-policy': {
+    story: 'workloads=2 replicas=2 policy=restart : bad-edit 20 edit rest release+image',
+  },
+  // A bad release reaches one pod of each workload, also if only one of them is then undone.
+  'release-of-two-policies': {
+    story: 'workloads=2 replicas=2 : bad-release+image 20 undo 8 revert',
+  },
+  'release-under-one-policy': {
+    story: 'workloads=2 replicas=2 policy=restart : bad-release+image 20 undo 8 revert',
+  },
+
+  // `kubectl rollout undo` brings back no config, and is not held.
+  'undo-keeps-config': { story: 'replicas=2 : release+image rest undo 15 apply' },
+  'undo-in-release': { story: 'bake=30 : release+image 8 undo 28 revert' },
+  // An edit waits until the Deployment is resumed.
+  'edit-in-pause': { story: 'replicas=2 : pause 1 edit 15 resume' },
+  // A refused change that is applied again gets a new canary.
+  'edit-again': { story: 'replicas=2 : bad-edit rest revert rest again 25 revert' },
+  'release-again': { story: 'replicas=2 : bad-release+image rest revert rest again 25 revert' },
+  // Without `rollingUpdate`, a StatefulSet creates its low ordinals from the old template.
+  'strategy-with-type-only': {
+    story: 'kind=StatefulSet strategy=typeOnly : release+picky-image rest bad-release 20 revert',
+  },
+  // A workload is protected again once it has recovered.
+  'edit-after-bad-start': { story: 'first=bad : 8 edit rest bad-edit 15 revert' },
+  'edit-after-new-label': { story: ': unlabel 15 label rest bad-edit 15 revert' },
 
   // One replica does not run twice through a bake.
   'one-replica-release': { story: 'replicas=1 bake=30 : release+image' },

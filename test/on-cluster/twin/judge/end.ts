@@ -19,8 +19,11 @@ export function judgeEnd(sample: Sample): readonly Fault[] {
   const add = (rule: string, message: string) =>
     faults.push({ rule, message: `${message}. We have ${describeView(ours)}` });
 
-  const isEditExcused = mustWaitWithEdit(sample) || isEditUndoneWithTemplate(sample);
-  if (!hasArrived(ours, git) && !endsLikeTwin(sample) && !isEditExcused) {
+  if (isRefusedForGood(sample)) {
+    if (!servesLikeTwin(sample)) add('wedge', `the twin has ${describeView(plain)}`);
+    return faults;
+  }
+  if (!hasArrived(ours, git) && !endsLikeTwin(sample) && !mustWaitWithEdit(sample)) {
     const wanted = `${git.replicas} of ${git.image}/${git.value}`;
     add('wedge', `Git wants ${wanted}, and the twin has ${describeView(plain)}`);
     return faults;
@@ -51,14 +54,38 @@ export function runsTemplate({ pods }: View, git: Commit): boolean {
 }
 
 /**
- * Whether we did as well as the twin, in a case where that is enough: after a gap in the
+ * Whether the end must be Git's commit. Doing as well as the twin is enough after a gap in the
  * protection, if the twin is stuck too, or with OnDelete, where a person has to delete the pods.
  */
+export function mustRunGit(sample: Sample): boolean {
+  const { plain, git, hadGap } = sample;
+  if (hadGap || isRefusedForGood(sample) || git.strategy === 'OnDelete') return false;
+  return !isStuck(plain, git);
+}
+
+export function isRefusedForGood({ refusal }: Sample): boolean {
+  return refusal?.until === Infinity;
+}
+
+function isStuck(view: View, git: Commit): boolean {
+  return !runsTemplate(view, git) || !view.isRolledOut;
+}
+
+/** Without our writes an edit cannot arrive. The template and the number of pods still must. */
+function servesLikeTwin({ ours, plain, git }: Sample): boolean {
+  if (isStuck(plain, git) || git.strategy === 'OnDelete')
+    return readyPods(ours).length >= Math.min(readyPods(plain).length, git.replicas);
+  const attached = ours.pods.filter(({ isDetached }) => !isDetached);
+  const serving = readyPods(ours).filter(({ image }) => image === git.image);
+  return attached.length <= git.replicas && serving.length >= git.replicas;
+}
+
+/** Whether we did as well as the twin, in a case where that is enough. */
 function endsLikeTwin(sample: Sample): boolean {
-  const { ours, plain, git, hadGap, wasAlwaysKept, isInstalled } = sample;
-  const isTwinStuck = !runsTemplate(plain, git) || !plain.isRolledOut;
+  if (mustRunGit(sample)) return false;
+  const { ours, plain, git, wasAlwaysKept, isInstalled } = sample;
+  const isTwinStuck = isStuck(plain, git);
   const waitsForPerson = git.strategy === 'OnDelete';
-  if (!hadGap && !isTwinStuck && !waitsForPerson) return false;
   if (ours.pods.some(({ isDetached }) => isDetached)) return false;
   if (!isTwinStuck && ours.pods.length > git.replicas) return false;
 
@@ -89,16 +116,6 @@ function mustWaitWithEdit({ ours, plain, git }: Sample): boolean {
   const keepsOnlyPod = git.replicas === 1 && (git.pdb === 'min1' || git.policy === 'generated');
   const mayPodStop = maxUnavailable(git) > 0 && !keepsOnlyPod;
   return (isQuotaFull || !canSurge) && !mayPodStop;
-}
-
-/**
- * A limitation in the project's README: reverting only the template of a release also undoes its
- * config edit. The status must then tell the user how to retry the edit.
- */
-function isEditUndoneWithTemplate({ ours, git, isEditPaired }: Sample): boolean {
-  const namesRetry = ours.policy?.message.includes('kubectl reload retry') === true;
-  const isHeldByUndo = ours.policy?.reason === 'Aborted' && namesRetry;
-  return isEditPaired && isHeldByUndo && runsTemplate(ours, git) && ours.pods.every(isGood);
 }
 
 function namesObstacle({ policy }: View): boolean {

@@ -1,42 +1,70 @@
 /**
  * Tracks what has happened so far in a `make suite NAME=twin` story, which applies the same steps to a
  * protected workload (`ours`) and to an unprotected twin (`plain`). rules.ts and end.ts use these
- * facts to decide which guarantees apply. For example, after a webhook outage we no longer promise
- * that bad config reaches only one pod.
+ * facts to decide which guarantees apply. For example, a webhook outage ends the promise that bad
+ * config reaches only one pod, until the workload has recovered.
  *
  * A "bare edit" changes the ConfigMap, but not the pod template.
  */
 
-import { type Commit, isBad, isGood, isMismatch } from '../story/commits.ts';
+import { type Commit, CONFIG_NAME, isBad, isGood } from '../story/commits.ts';
 import { mustKeepItsPods } from '../story/shape.ts';
-import type { Action, ActionVerb, OutageVerb } from '../story/story.ts';
-import { readyPods, type Twins } from './view.ts';
+import {
+  type Action,
+  type ActionVerb,
+  DEPLOYING,
+  hasChange,
+  type OutageVerb,
+  RECREATING,
+  takesPods,
+  type Write,
+} from '../story/story.ts';
+import { findFirstLimit, findLimit, hasNoPin, type Limit } from './limits.ts';
+import { readyPods, type Twins, type View } from './view.ts';
 
 /** `at` is in seconds since the first step. `git` is the user's latest commit. */
 export type Moment = Twins & { readonly at: number; readonly git: Commit };
 export type Sample = Moment & Facts;
 
 export type Facts = {
-  /** The story has met none of the documented limits of "bad config reaches one pod". */
-  readonly isOnePodPromised: boolean;
+  /** Why bad config may reach several pods. Null while the promise is armed. */
+  readonly limit: Limit | null;
+  /** Git had bad config while the promise was off. Going back to that config has no waves. */
+  readonly mayBadHaveBeenStable: boolean;
+  /** When the last step ended. Infinity during a step. */
+  readonly steppedAt: number;
+  /** The commit on which the workload was last at rest. */
+  readonly restedOn: Commit;
+  /** The images on which it has ever been at rest. */
+  readonly stableImages: ReadonlySet<string>;
+  /** The actions since it was at rest. */
+  readonly actions: readonly Action[];
+  /** One of these actions has changed the pod template. */
+  readonly hasNewTemplate: boolean;
+  /** Since the last action, a pod has had Git's config. */
+  readonly hadCanary: boolean;
+  /** How often the story has applied a bad commit again. */
+  readonly repeats: number;
+  /** The last refusal of our writes. `until` includes the operator's backoff after it. */
+  readonly refusal: {
+    readonly write: Write;
+    readonly since: number;
+    readonly until: number;
+  } | null;
+  readonly mostReplicas: number;
   /** Pods may have started without protection, so an edit need not reach them. */
   readonly hadGap: boolean;
   /** `mustKeepItsPods` has been true throughout, so no bare edit was allowed to replace a pod. */
   readonly wasAlwaysKept: boolean;
-  /**
-   * A template came just before the last edit, or before that edit had served on a pod. So the two
-   * may be one release.
-   */
-  readonly isEditPaired: boolean;
-  /** When the last restart or new image came. */
-  readonly templateAt: number;
   /** Git has had a bad commit, which an undo may bring back. */
   readonly hadBadCommit: boolean;
-  /** No `undo` or `pause` has made the cluster differ from Git. */
-  readonly followsGit: boolean;
+  /** An `undo` has made the template differ from Git. */
+  readonly isUndone: boolean;
   readonly isPaused: boolean;
   readonly isInstalled: boolean;
+  readonly isLabelled: boolean;
   readonly isOperatorAway: boolean;
+  readonly isWebhookAway: boolean;
   /** When the story itself last took pods away, or asked for more. Infinity while it does so. */
   readonly disturbedAt: number;
   /** All our pods have been Ready since then. */
@@ -57,36 +85,39 @@ export type Facts = {
   readonly imagesSinceZero: ReadonlySet<string> | null;
   /** The uids of the pods that must outlive the last bare edit. */
   readonly podsToKeep: readonly string[];
+  /** The uids of the pods of a Deployment that was paused at rest, and only deployed to since. */
+  readonly pausedPods: readonly string[];
   /** If the last action made the workload anew: the uids of the pods of the deleted one. */
   readonly podsOfDeleted: readonly string[] | null;
 };
 
-const RECREATING: readonly ActionVerb[] = ['replace', 'recreate'];
-const DISTURBING: readonly ActionVerb[] = [
-  ...RECREATING,
-  'scale',
-  'delete',
-  'evict',
-  'delete-old-sets',
-];
 /** The time until the controllers have acted on a step, and we have seen it. */
 const LAG_SECONDS = 3;
-/** The longest that a new template waits for an edit: see operator/plan/releases/pairing.ts. */
-const PAIR_SECONDS = 3;
+/** The longest wait before a failed reconcile is tried again: see lib/kube/queue.ts. */
+const MAX_BACKOFF_SECONDS = 60;
 
 export function beginFacts(git: Commit): Facts {
-  const hadGap = mustKeepItsPods(git) || git.reads === 'nothing';
   return {
-    isOnePodPromised: isGood(git) && canHaveWaves(git) && !hadGap,
-    hadGap,
+    limit: findFirstLimit(git),
+    mayBadHaveBeenStable: false,
+    steppedAt: -Infinity,
+    restedOn: git,
+    stableImages: new Set([git.image]),
+    actions: [],
+    hasNewTemplate: false,
+    hadCanary: false,
+    repeats: 0,
+    refusal: null,
+    mostReplicas: git.replicas,
+    hadGap: mustKeepItsPods(git) || git.reads === 'nothing',
     wasAlwaysKept: mustKeepItsPods(git),
-    isEditPaired: false,
-    templateAt: -Infinity,
     hadBadCommit: !isGood(git),
-    followsGit: true,
+    isUndone: false,
     isPaused: false,
     isInstalled: true,
+    isLabelled: true,
     isOperatorAway: false,
+    isWebhookAway: false,
     disturbedAt: -Infinity,
     wasFull: false,
     unevenRemovals: 0,
@@ -94,6 +125,7 @@ export function beginFacts(git: Commit): Facts {
     allUnevenRemovals: 0,
     podsPinnedEarly: [],
     podsToKeep: [],
+    pausedPods: [],
     podsOfDeleted: null,
   };
 }
@@ -103,24 +135,34 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
   const { verb, changes } = action;
   const { git, ours } = moment;
   const hadGap = facts.hadGap || verb === 'unlabel' || mustKeepItsPods(git);
-  const disturbs = DISTURBING.includes(verb) || git.replicas !== ours.replicas;
+  const disturbs = takesPods(action) || git.replicas !== ours.replicas;
   // An `apply` without changes may follow a release before our view of the pods shows it.
   const hasEdit = changes.length > 0 || facts.podsToKeep.length > 0;
   const isBareEdit = verb === 'apply' && hasEdit && changes.every(({ kind }) => kind === 'edit');
-  const isAtRest = facts.wasFull && facts.followsGit && ours.isRolledOut;
-  const mustKeepPods = mustKeepItsPods(git) && isBareEdit && isAtRest;
+  const isSettled = facts.wasFull && followsGit(facts) && ours.isRolledOut;
+  const mustKeepPods = mustKeepItsPods(git) && isBareEdit && isSettled;
   const uids = ours.pods.map(({ uid }) => uid);
   const unstarted = ours.pods.filter(({ value }) => value === '?').map(({ uid }) => uid);
+  const endsPause = verb === 'resume' || verb === 'orphan' || RECREATING.includes(verb);
+  const template = {
+    hasNewTemplate: facts.hasNewTemplate || bringsTemplate(action, facts.restedOn, git),
+    isUndone: verb === 'undo' || (facts.isUndone && !DEPLOYING.includes(verb)),
+  };
   return {
     ...facts,
-    isOnePodPromised: facts.isOnePodPromised && !hadGap && !hitsKnownLimit(facts, action, moment),
+    ...template,
+    limit: facts.limit ?? findLimit(action, { ...moment, ...facts, ...template }),
+    steppedAt: Infinity,
+    actions: [...facts.actions, action],
+    hadCanary: false,
+    repeats: facts.repeats + Number(hasChange(action, 'again')),
+    mostReplicas: Math.max(facts.mostReplicas, git.replicas),
     hadGap,
     wasAlwaysKept: facts.wasAlwaysKept && mustKeepItsPods(git),
-    isEditPaired: isEditPaired(facts, action, moment),
-    templateAt: bringsTemplate(action) ? moment.at : facts.templateAt,
     hadBadCommit: facts.hadBadCommit || !isGood(git),
-    followsGit: facts.followsGit && verb !== 'undo' && verb !== 'pause',
-    isPaused: verb === 'pause' || (facts.isPaused && verb !== 'resume'),
+    isPaused: verb === 'pause' || (facts.isPaused && !endsPause),
+    isLabelled: verb === 'label' || (facts.isLabelled && verb !== 'unlabel'),
+    pausedPods: listPausedPods(facts, action, uids),
     unevenRemovals: facts.unevenRemovals + countUnevenRemovals(verb, moment),
     allUnevenRemovals: facts.allUnevenRemovals + countUnevenRemovals(verb, moment),
     podsPinnedEarly: changes.length > 0 ? unstarted : facts.podsPinnedEarly,
@@ -130,48 +172,104 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
   };
 }
 
-export function noteActionDone(facts: Facts, at: number): Facts {
-  return { ...facts, disturbedAt: Math.min(facts.disturbedAt, at) };
+export function noteStepDone(facts: Facts, at: number): Facts {
+  return { ...facts, steppedAt: at, disturbedAt: Math.min(facts.disturbedAt, at) };
+}
+
+/** `write` is null when the refusal ends. */
+export function noteRefusal(facts: Facts, write: Write | null, at: number): Facts {
+  if (write !== null) return { ...facts, refusal: { write, since: at, until: Infinity } };
+  if (facts.refusal === null) return facts;
+  // The backoff doubles, so the last wait is about as long as all waits before it.
+  const backoff = Math.min(at - facts.refusal.since, MAX_BACKOFF_SECONDS);
+  return { ...facts, refusal: { ...facts.refusal, until: at + backoff } };
+}
+
+/** Whether one of these writes is being refused. */
+export function isRefused({ refusal }: Facts, ...writes: readonly Write[]): boolean {
+  return refusal !== null && (refusal.write === 'all' || writes.includes(refusal.write));
+}
+
+/** No `undo` or `pause` is making the cluster differ from Git. */
+export function followsGit({ isUndone, isPaused }: Facts): boolean {
+  return !isUndone && !isPaused;
+}
+
+/** Whether the last action was an undo that left the template naming Git's ConfigMap. */
+export function isAfterUndo({ actions, git }: Sample): boolean {
+  return actions.at(-1)?.verb === 'undo' && git.configName === CONFIG_NAME;
 }
 
 /** docs/concepts/when-something-dies.md says what an outage costs. */
 export function noteOutage(facts: Facts, verb: OutageVerb, argument: string): Facts {
+  const inOutage: Facts = { ...facts, limit: 'outage', hadGap: true };
   switch (verb) {
     case 'meet':
     case 'upgrade':
       return facts;
     case 'operator':
-      return { ...facts, isOnePodPromised: false, hadGap: true, isOperatorAway: argument === '0' };
+      return { ...inOutage, isOperatorAway: argument === '0' };
     case 'webhook':
-      return { ...facts, isOnePodPromised: false, hadGap: true };
+      return { ...inOutage, isWebhookAway: argument === '0' };
     case 'uninstall':
       return { ...noteOutage(facts, 'operator', '0'), isInstalled: false };
   }
 }
 
 export function noteMoment(facts: Facts, moment: Moment): Facts {
-  const { at, git, ours } = moment;
+  const { at, git, ours, others } = moment;
+  const pods = [ours, ...others].flatMap((view) => view.pods);
+  const hasBadConfig = [git, ...pods].some(({ value }) => isBad(value));
   const isFull = readyPods(ours).length >= git.replicas && at > facts.disturbedAt + LAG_SECONDS;
   return {
     ...facts,
     ...(isFull && { wasFull: true, unevenRemovals: 0 }),
     imagesSinceZero: noteImage(facts, moment),
+    hadCanary: facts.hadCanary || pods.some(({ value }) => value === git.value),
+    mayBadHaveBeenStable: facts.mayBadHaveBeenStable || (facts.limit !== null && hasBadConfig),
+    refusal: facts.refusal !== null && at < facts.refusal.until ? facts.refusal : null,
+    ...(isAtRest(facts, moment) && noteRest(facts, moment)),
   };
 }
 
-function isEditPaired(facts: Facts, action: Action, { at, git, ours }: Moment): boolean {
-  if (hasChange(action, 'release', 'rename')) return false;
-  if (hasChange(action, 'edit')) return at < facts.templateAt + PAIR_SECONDS;
-  const hasEditServed = readyPods(ours).some(({ value }) => value === git.value);
-  return facts.isEditPaired || (bringsTemplate(action) && !hasEditServed);
+/** All of Fleet Reload is running, and each workload serves a good commit with all its pods. */
+function isAtRest(facts: Facts, { at, git, ours, others }: Moment): boolean {
+  const isProtected = facts.isLabelled && !facts.isOperatorAway && !facts.isWebhookAway;
+  if (!isProtected || isRefused(facts, 'status') || !followsGit(facts)) return false;
+  if (at < facts.steppedAt + LAG_SECONDS || !isGood(git) || git.replicas === 0) return false;
+  return [ours, ...others].every((view) => servesCommit(view, git));
 }
 
-function bringsTemplate(action: Action): boolean {
-  return action.verb === 'restart' || hasChange(action, 'image', 'picky-image');
+function servesCommit({ pods, policy, isRolledOut }: View, git: Commit): boolean {
+  const isPolicyDone = policy?.phase === 'Healthy' || policy?.reason === 'PodsMayBeOlder';
+  if (!isPolicyDone || !isRolledOut || pods.length !== git.replicas) return false;
+  return pods.every((pod) => pod.isReady && pod.image === git.image && pod.value === git.value);
 }
 
-function hasChange({ changes }: Action, ...kinds: readonly string[]): boolean {
-  return changes.some(({ kind }) => kinds.includes(kind));
+/** The workload has recovered, so the checks are armed again. */
+function noteRest(facts: Facts, { git, ours }: Moment): Partial<Facts> {
+  const isManaged = !mustKeepItsPods(git) && ours.pods.every((pod) => pod.isManaged);
+  return {
+    limit: hasNoPin(git) ? 'reads live' : null,
+    hadGap: facts.hadGap && !isManaged,
+    restedOn: git,
+    stableImages: new Set([...facts.stableImages, git.image]),
+    actions: [],
+    hasNewTemplate: false,
+    allUnevenRemovals: 0,
+  };
+}
+
+function bringsTemplate(action: Action, before: Commit, git: Commit): boolean {
+  if (action.verb === 'restart' || action.verb === 'undo') return true;
+  const fields = ['image', 'checksum', 'configName', 'reads', 'extra'] as const;
+  return fields.some((field) => git[field] !== before[field]);
+}
+
+function listPausedPods(facts: Facts, action: Action, uids: readonly string[]): readonly string[] {
+  if (action.verb === 'pause' && facts.actions.length === 0) return uids;
+  // A rollback still runs during a pause.
+  return action.verb === 'apply' && !hasChange(action, 'revert') ? facts.pausedPods : [];
 }
 
 function countUnevenRemovals(verb: ActionVerb, { ours, plain }: Twins): number {
@@ -182,52 +280,10 @@ function countUnevenRemovals(verb: ActionVerb, { ours, plain }: Twins): number {
   return deletedSets.reduce((sum, { replicas }) => sum + replicas, 0);
 }
 
-function noteImage({ imagesSinceZero, followsGit }: Facts, { git, ours }: Moment) {
+function noteImage(facts: Facts, { git, ours }: Moment) {
   // A rollback or an undo rightly brings an older image back.
-  if (!isGood(git) || !followsGit) return null;
+  if (!isGood(git) || !followsGit(facts)) return null;
   const image = new Set([git.image]);
   const isAtZero = git.replicas === 0 && ours.pods.length === 0;
-  return isAtZero ? image : (imagesSinceZero?.union(image) ?? null);
-}
-
-/**
- * Whether the action runs into one of the limits in docs/guides/releases.md, so that bad config may
- * reach several pods. Examples are a workload's first template, and a mostly unhealthy workload.
- */
-function hitsKnownLimit(
-  { podsOfDeleted, hadBadCommit }: Facts,
-  { verb, changes }: Action,
-  moment: Moment,
-): boolean {
-  const { git, ours } = moment;
-  if (!canHaveWaves(git)) return true;
-  if (isBad(git.image) || isMismatch(git)) return true;
-  // An undo can bring a template that names bad config, whatever Git has.
-  if (verb === 'undo' && git.replicas === 0 && hadBadCommit) return true;
-  if (isGood(git)) return false;
-  if (RECREATING.includes(verb) || git.replicas === 0) return true;
-  if (isBoundToBadConfig(verb, moment)) return true;
-  // Just after a workload was created again, the pods of the deleted one may still be Ready.
-  const serving = readyPods(ours).filter(({ uid }) => !podsOfDeleted?.includes(uid));
-  const isMostlyUnhealthy = serving.length < git.replicas / 2;
-  return changes.length > 0 && isMostlyUnhealthy;
-}
-
-/**
- * Whether pods may have no alternative to the bad config. A new image never gets older config, so
- * they would need the old image. Kubernetes cannot start that for a StatefulSet or DaemonSet, or
- * once the old ReplicaSet has been deleted.
- */
-function isBoundToBadConfig(verb: ActionVerb, { git, ours }: Moment): boolean {
-  if (verb === 'delete-old-sets') return true;
-  const hasNewImage = ours.pods.some(({ image }) => image !== git.image);
-  if (!hasNewImage) return false;
-  if (git.kind === 'Deployment') return git.replicas === 1 && git.history === 0;
-  const makesNewPods = DISTURBING.includes(verb) || git.replicas > ours.pods.length;
-  return git.replicas === 1 || makesNewPods;
-}
-
-function canHaveWaves({ kind, strategy }: Commit): boolean {
-  const isSurgingDaemonSet = kind === 'DaemonSet' && strategy === 'surge1';
-  return strategy !== 'Recreate' && !isSurgingDaemonSet;
+  return isAtZero ? image : (facts.imagesSinceZero?.union(image) ?? null);
 }

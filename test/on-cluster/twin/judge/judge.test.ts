@@ -11,16 +11,19 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { beginHistory, commitStep } from '../story/commits.ts';
+import { beginHistory, type Commit, commitStep } from '../story/commits.ts';
 import { mustKeepItsPods } from '../story/shape.ts';
 import { parseStory } from '../story/story.ts';
+import { createTally } from './armed.ts';
 import { judgeEnd } from './end.ts';
 import {
   beginFacts,
+  type Moment,
   noteAction,
-  noteActionDone,
   noteMoment,
   noteOutage,
+  noteRefusal,
+  noteStepDone,
   type Sample,
 } from './facts.ts';
 import { judgeSamples } from './rules.ts';
@@ -42,9 +45,16 @@ function aView(text: string, replicas: number): View {
   return { pods, replicas, sets: [], setWrites: 0, isRolledOut: true, policy: null };
 }
 
+/** All pods serve the commit, and the policy is Healthy. */
+function aRecovery(git: Commit): Moment {
+  const view = aView(`${git.image}/${git.value} `.repeat(git.replicas), git.replicas);
+  return { at: 10, git, ours: { ...view, policy: HEALTHY }, plain: view, others: [] };
+}
+
 /**
  * Builds the sample after the story `text`. The initial pods serve during all its steps, and then
- * the two workloads have `pods`. `more` overrides fields of the protected side.
+ * the two workloads have `pods`. `more` overrides fields of the protected side. At a step `rest`,
+ * the workload has recovered.
  */
 function aSample(text: string, pods: string, more: Partial<View> = {}): Sample {
   const story = parseStory(text);
@@ -53,14 +63,15 @@ function aSample(text: string, pods: string, more: Partial<View> = {}): Sample {
   const atRest = () => {
     const [git] = history;
     const view = aView(firstPod.repeat(git.replicas), git.replicas);
-    return { at: 0, git, ours: view, plain: view };
+    return { at: 0, git, ours: view, plain: view, others: [] };
   };
   let facts = noteMoment(beginFacts(history[0]), atRest());
   for (const step of story.steps) {
     history = commitStep(history, step);
-    if (step.kind === 'action') facts = noteActionDone(noteAction(facts, step, atRest()), 0);
+    if (step.kind === 'action') facts = noteStepDone(noteAction(facts, step, atRest()), 0);
     if (step.kind === 'outage') facts = noteOutage(facts, step.verb, step.argument);
-    facts = noteMoment(facts, atRest());
+    if (step.kind === 'refusal') facts = noteRefusal(facts, step.write, 0);
+    facts = noteMoment(facts, step.kind === 'rest' ? aRecovery(history[0]) : atRest());
   }
   const [git] = history;
   const [ours = '', plain = ''] = pods.split('|');
@@ -68,6 +79,7 @@ function aSample(text: string, pods: string, more: Partial<View> = {}): Sample {
     ...facts,
     at: 0,
     git,
+    others: [],
     ours: { ...aView(ours, git.replicas), ...more },
     plain: aView(plain, git.replicas),
   };
@@ -96,6 +108,26 @@ for (const [story, pods, seconds, rule] of [
   [': bad-edit replace', 'v0/bad1 v0/bad1 |', 2, ''],
   [': unlabel bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
   [': webhook=0 bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': webhook=0 rest bad-edit', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': webhook=0 webhook=2 rest bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
+  [': unlabel label rest bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
+  [': bad-edit replace revert rest bad-edit', 'v0/bad3 v0/bad3 |', 2, 'blast'],
+  [': bad-edit replace revert rest again', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': bad-image revert bad-edit', 'v0/bad3 v0/bad3 |', 2, 'blast'],
+  ['strategy=Recreate : bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
+  ['strategy=Recreate : bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': refuse=all bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
+  [': refuse=all bad-edit', 'v0/bad1 |', 61, ''],
+  [': refuse=all bad-edit allow', 'v0/bad1 |', 61, 'rollback'],
+  [': refuse=deletes edit', 'v0/v0~ v0/v0~ |', 11, 'surge'],
+  [': refuse=status scale=0', 'v0/v0~ |', 16, 'zero'],
+  [': refuse=all scale=0', 'v0/v0~ |', 16, ''],
+  [': pause edit', 'v0/v1 |', 1, 'pause'],
+  [': pause edit resume', 'v0/v1 |', 1, ''],
+  [': release+image rest undo', 'v0/v0 | v0/v1', 2, 'undo'],
+  [': release+image undo', 'v1/v1 | v0/v1', 21, 'undo'],
+  [': bad-edit revert rest again', 'v0/v0 |', 21, 'repeat'],
+  [': bad-edit revert rest again revert rest again', 'v0/v0 |', 21, ''],
   [': bad-edit', 'v0/bad1 |', 61, 'rollback'],
   [': scale=0', 'v0/v0~ |', 16, 'zero'],
   [': scale=0 image scale=2', 'v0/v0 | v1/v0', 1, 'revival'],
@@ -121,6 +153,24 @@ test('Protected beside a pod that reads its ConfigMap directly breaks status', (
     'status',
   ));
 
+test('a bad edit on one pod of each of two workloads breaks blast', () => {
+  const sample = aSample('workloads=2 : bad-edit', 'v0/bad1 |');
+  assert.equal(brokenAfter(2, { ...sample, others: [aView('v0/v0', 3)] }), '');
+  assert.equal(brokenAfter(2, { ...sample, others: [aView('v0/bad1', 3)] }), 'blast');
+});
+
+test('an excused commit counts against the floor, unless pods were few or unhealthy', () => {
+  const tally = createTally();
+  for (const [story, pods] of [
+    ['replicas=2 : bad-edit', 'v0/v0 v0/v0'],
+    ['replicas=2 : unlabel bad-edit', 'v0/v0 v0/v0'],
+    ['replicas=2 : bad-edit', 'v0/v0 v0/v0!'],
+    ['replicas=1 : bad-edit', 'v0/v0'],
+  ] as const)
+    tally.add([aSample(':', pods), aSample(story, pods), aSample(story, pods)]);
+  assert.match(tally.belowFloor()[0] ?? '', /^one pod, at a bad commit.* 1 of 2 times/);
+});
+
 test('short breaches of a rule do not add up', () => {
   const [bad, good] = [aSample(': scale=0', 'v0/v0 |'), aSample(': scale=0', '|')];
   const samples = [bad, bad, good, bad, bad].map((it, index) => ({ ...it, at: index * 10 }));
@@ -138,6 +188,11 @@ for (const [story, rule] of [
 for (const [story, pods, rule] of [
   ['replicas=1 : edit', 'v0/v1 | v0/v0', ''],
   ['replicas=1 : edit', 'v0/v0 | v0/v0', 'wedge'],
+  ['replicas=1 : refuse=all edit', 'v0/v0 | v0/v0', ''],
+  ['replicas=1 : refuse=all edit allow', 'v0/v0 | v0/v0', 'wedge'],
+  ['replicas=1 : refuse=all image', 'v0/v0 | v1/v0', 'wedge'],
+  [': refuse=all scale=1', 'v0/v0 v0/v0 | v0/v0', 'wedge'],
+  ['replicas=1 : unlabel label rest edit', 'v0/v0* | v0/v0', 'wedge'],
   ['replicas=1 : edit uninstall', 'v0/v0 | v0/v0', ''],
   ['replicas=1 : edit uninstall', 'v0/v0~ | v0/v0', 'wedge'],
   ['replicas=1 claim=1 : edit', 'v0/v0* | v0/v0', ''],

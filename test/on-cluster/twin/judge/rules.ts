@@ -5,8 +5,9 @@
  */
 
 import { isBad, isGood, isMismatch } from '../story/commits.ts';
-import { maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
-import type { Sample } from './facts.ts';
+import { maxSurge, maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
+import { hasChange } from '../story/story.ts';
+import { followsGit, isAfterUndo, isRefused, type Sample } from './facts.ts';
 import { type PodView, readyPods, type View } from './view.ts';
 
 /** `rule` is a name as in `breaks` of test/known-failures.ts. */
@@ -17,81 +18,172 @@ type Rule = Fault & {
   readonly toleranceSeconds: number;
   /** Kubernetes itself waits for `minReadySeconds` here, so they add to the tolerance. */
   readonly addsMinReady?: true;
+  /** The samples that the rule is about. The default is all. */
+  readonly applies?: (sample: Sample) => boolean;
+  /** A documented limit switches the rule off. */
+  readonly isExcused?: (sample: Sample) => boolean;
+  /** In a whole run, at least this percentage of the rule's samples must have no excuse. */
+  readonly floor: number;
   readonly isBroken: (sample: Sample) => boolean;
 };
 
 /** These reasons say that the app may not have read the edit. */
 const DISCLAIMERS = ['ReadsLive', 'SidecarMissing', 'AwaitingNextStart', 'Delivered'];
 
-const RULES: readonly Rule[] = [
+export const RULES: readonly Rule[] = [
   {
     rule: 'capacity',
     message: 'fewer pods are Ready than in the twin, and than the strategy allows',
     toleranceSeconds: 12,
+    floor: 100,
     isBroken: isBelowStrategy,
   },
   {
     rule: 'capacity',
     message: 'fewer pods are Ready than in the twin',
     toleranceSeconds: 90,
+    floor: 100,
     isBroken: ({ ours, plain }) => countReady(ours) < Math.min(countReady(plain), ours.replicas),
   },
   {
     rule: 'capacity',
     message: 'more pods were taken away than the strategy allows',
     toleranceSeconds: 1,
-    isBroken: (sample) => sample.wasFull && isBelowStrategy(sample),
+    isExcused: ({ wasFull }) => !wasFull,
+    floor: 60,
+    isBroken: isBelowStrategy,
+  },
+  {
+    rule: 'surge',
+    message: 'more pods are detached than the strategy replaces at once',
+    toleranceSeconds: 10,
+    applies: ({ git }) => git.kind === 'Deployment',
+    floor: 100,
+    isBroken: hasTooManyDetached,
   },
   {
     rule: 'blast',
     message: 'several pods have bad config',
     toleranceSeconds: 1,
-    isBroken: ({ ours, isOnePodPromised }) => isOnePodPromised && countBad(ours.pods) > 1,
+    applies: hasBadConfig,
+    isExcused: ({ limit }) => limit !== null,
+    floor: 35,
+    isBroken: ({ ours }) => countBad(ours.pods) > 1,
+  },
+  {
+    rule: 'blast',
+    message: 'a bad edit is on pods of both workloads',
+    toleranceSeconds: 1,
+    applies: (sample) => sample.others.length > 0 && hasBadConfig(sample) && !sample.hasNewTemplate,
+    isExcused: ({ limit }) => limit !== null,
+    floor: 35,
+    isBroken: ({ ours, others, git }) =>
+      isBad(git.value) &&
+      [ours, ...others].every(({ pods }) => pods.some(({ value }) => value === git.value)),
   },
   {
     rule: 'rollback',
     message: 'a pod keeps serving bad config',
     toleranceSeconds: 60,
-    isBroken: ({ ours, isOnePodPromised }) => isOnePodPromised && countBad(readyPods(ours)) > 0,
+    applies: hasBadConfig,
+    isExcused: ({ limit, refusal }) => limit !== null || refusal !== null,
+    floor: 30,
+    isBroken: ({ ours }) => countBad(readyPods(ours)) > 0,
+  },
+  {
+    rule: 'repeat',
+    message: 'a refused change that is applied again gets no canary',
+    toleranceSeconds: 20,
+    applies: ({ actions, repeats }) =>
+      repeats === 1 && actions.length === 1 && actions.every((it) => hasChange(it, 'again')),
+    isExcused: (sample) => sample.limit !== null || mayBeBlocked(sample),
+    floor: 35,
+    isBroken: ({ hadCanary }) => !hadCanary,
+  },
+  {
+    rule: 'pause',
+    message: 'a pod of a paused Deployment was replaced',
+    toleranceSeconds: 0,
+    applies: ({ pausedPods }) => pausedPods.length > 0,
+    floor: 100,
+    isBroken: ({ ours, pausedPods }) =>
+      pausedPods.some((uid) => !ours.pods.some((pod) => pod.uid === uid && !pod.isDetached)),
+  },
+  {
+    rule: 'undo',
+    message: 'kubectl rollout undo brought back older config',
+    toleranceSeconds: 1,
+    applies: (sample) => isAfterUndo(sample) && sample.actions.length === 1,
+    floor: 100,
+    isBroken: ({ ours, git }) =>
+      ours.pods.some(({ value }) => value !== '?' && value !== git.value),
+  },
+  {
+    rule: 'undo',
+    message: 'kubectl rollout undo to a stable image is held',
+    toleranceSeconds: 20,
+    addsMinReady: true,
+    applies: isAfterUndo,
+    isExcused: mayBeBlocked,
+    floor: 35,
+    isBroken: ({ ours, plain, stableImages }) =>
+      plain.isRolledOut &&
+      images(plain.pods).isSubsetOf(stableImages) &&
+      !images(ours.pods).isSubsetOf(images(plain.pods)),
   },
   {
     rule: 'zero',
     message: 'pods run after a scale to zero',
     toleranceSeconds: 15,
-    isBroken: ({ ours, plain, git }) => git.replicas === 0 && ours.pods.length > plain.pods.length,
+    applies: ({ git }) => git.replicas === 0,
+    isExcused: cannotRemoveDetached,
+    floor: 70,
+    isBroken: ({ ours, plain }) => ours.pods.length > plain.pods.length,
   },
   {
     rule: 'revival',
     message: 'an old image runs after a scale from zero',
     toleranceSeconds: 0,
+    applies: ({ imagesSinceZero }) => imagesSinceZero !== null,
+    floor: 100,
     isBroken: ({ ours, plain, imagesSinceZero }) =>
-      imagesSinceZero !== null &&
-      !readyImages(ours).isSubsetOf(imagesSinceZero.union(images(plain.pods))),
+      !readyImages(ours).isSubsetOf(images(plain.pods).union(imagesSinceZero ?? new Set())),
   },
   {
     rule: 'inheritance',
     message: 'a new workload starts on the config of a deleted one',
     toleranceSeconds: 1,
+    applies: ({ podsOfDeleted, git }) => podsOfDeleted !== null && isGood(git),
+    isExcused: (sample) => isRefused(sample, 'status', 'copies') || sharesPolicy(sample),
+    floor: 60,
     isBroken: inheritsConfig,
   },
   {
     rule: 'overlap',
     message: 'the strategy Recreate runs two images',
     toleranceSeconds: 1,
-    isBroken: ({ ours, plain, git }) =>
-      git.strategy === 'Recreate' && readyImages(ours).size > Math.max(1, readyImages(plain).size),
+    applies: ({ git }) => git.strategy === 'Recreate',
+    floor: 100,
+    isBroken: ({ ours, plain }) => readyImages(ours).size > Math.max(1, readyImages(plain).size),
   },
   {
     rule: 'twice',
     message: 'one replica runs twice, and its twin does not',
     toleranceSeconds: 8,
     addsMinReady: true,
-    isBroken: runsTwice,
+    // An autoscaler shows that the app can run twice.
+    applies: ({ git }) => git.replicas === 1 && git.hpa === 0,
+    // A pause keeps any overlap in place.
+    isExcused: (sample) => sample.isPaused || cannotRemoveDetached(sample),
+    floor: 80,
+    isBroken: ({ ours, plain }) => countReady(ours) > Math.max(1, countReady(plain)),
   },
   {
     rule: 'restart',
     message: 'a bare edit stopped a pod that cannot be replaced without harm',
     toleranceSeconds: 0,
+    applies: ({ podsToKeep }) => podsToKeep.length > 0,
+    floor: 100,
     isBroken: ({ ours, podsToKeep }) =>
       podsToKeep.some((uid) => !ours.pods.some((pod) => pod.uid === uid)),
   },
@@ -99,29 +191,33 @@ const RULES: readonly Rule[] = [
     rule: 'mismatch',
     message: 'a new image stays on older config',
     toleranceSeconds: 20,
+    floor: 100,
     isBroken: ({ ours, plain }) => ours.pods.some(isMismatch) && !plain.pods.some(isMismatch),
   },
   {
     rule: 'status',
     message: 'the policy is Ready while a pod has other config',
     toleranceSeconds: 10,
-    isBroken: isWronglyReady,
+    applies: ({ ours }) => ours.policy?.isReady === true,
+    isExcused: (sample) => !followsGit(sample) || isStatusStale(sample) || hasDisclaimer(sample),
+    floor: 40,
+    isBroken: ({ ours, git }) => readyPods(ours).some(({ value }) => value !== git.value),
   },
   {
     rule: 'status',
     message: 'the policy says Protected while a pod reads its ConfigMap directly',
     toleranceSeconds: 10,
-    isBroken: ({ ours, git, isOperatorAway }) =>
-      !isOperatorAway &&
-      ours.policy?.isProtected === true &&
-      git.reads !== 'nothing' &&
-      ours.pods.some(({ isManaged }) => !isManaged),
+    applies: ({ ours, git }) => ours.policy?.isProtected === true && git.reads !== 'nothing',
+    isExcused: isStatusStale,
+    floor: 60,
+    isBroken: ({ ours }) => ours.pods.some(({ isManaged }) => !isManaged),
   },
 ];
 
 export function judgeSamples(samples: readonly Sample[]): readonly Fault[] {
-  return RULES.flatMap(({ rule, message, toleranceSeconds, addsMinReady, isBroken }) => {
-    const breach = findLongestBreach(samples, isBroken);
+  return RULES.flatMap(({ rule, message, toleranceSeconds, addsMinReady, ...tests }) => {
+    const isArmed = (it: Sample) => (tests.applies?.(it) ?? true) && !tests.isExcused?.(it);
+    const breach = findLongestBreach(samples, (it) => isArmed(it) && tests.isBroken(it));
     if (breach === null) return [];
     const { first, seconds } = breach;
     const allowed = toleranceSeconds + (addsMinReady ? first.git.minReady : 0);
@@ -151,28 +247,44 @@ function isBelowStrategy({ ours, plain, git, unevenRemovals }: Sample): boolean 
   return countReady(ours) + unevenRemovals < Math.min(countReady(plain), floor);
 }
 
-/**
- * Whether a workload of one replica has a second Ready pod that its twin lacks. That is allowed
- * with an autoscaler, which shows that the app can run twice, and during a pause, which keeps any
- * overlap in place.
- */
-function runsTwice({ ours, plain, git, isPaused }: Sample): boolean {
-  const mustRunOnce = git.replicas === 1 && git.hpa === 0 && !isPaused;
-  return mustRunOnce && countReady(ours) > Math.max(1, countReady(plain));
+function hasTooManyDetached({ ours, git, mostReplicas }: Sample): boolean {
+  const shape = { ...git, replicas: mostReplicas };
+  const detached = ours.pods.filter(({ isDetached }) => isDetached);
+  return detached.length > maxSurge(shape) + maxUnavailable(shape);
+}
+
+/** No controller deletes a detached pod, so it stays while we may not remove it. */
+function cannotRemoveDetached(sample: Sample): boolean {
+  const hasDetached = sample.ours.pods.some(({ isDetached }) => isDetached);
+  return hasDetached && isRefused(sample, 'deletes', 'evictions');
+}
+
+function hasBadConfig({ git, ours }: Sample): boolean {
+  return isBad(git.value) || countBad(ours.pods) > 0;
+}
+
+/** Whether the cluster or the workload may keep pods from being replaced. */
+function mayBeBlocked({ git, refusal, isPaused }: Sample): boolean {
+  return git.quota > 0 || git.strategy === 'OnDelete' || isPaused || refusal !== null;
+}
+
+function sharesPolicy({ git }: Sample): boolean {
+  return git.workloads > 1 && git.policy !== 'generated';
 }
 
 function inheritsConfig({ ours, git, podsOfDeleted }: Sample): boolean {
-  if (podsOfDeleted === null || !isGood(git)) return false;
-  const newPods = ours.pods.filter(({ uid }) => !podsOfDeleted.includes(uid));
+  const newPods = ours.pods.filter(({ uid }) => !podsOfDeleted?.includes(uid));
   return newPods.some(({ value }) => value !== '?' && value !== git.value);
 }
 
-function isWronglyReady({ ours, git, followsGit, isOperatorAway }: Sample): boolean {
-  if (!followsGit || isOperatorAway || !ours.policy?.isReady) return false;
+function isStatusStale(sample: Sample): boolean {
+  return sample.isOperatorAway || isRefused(sample, 'status');
+}
+
+function hasDisclaimer({ ours, git }: Sample): boolean {
   // An autoscaler takes its time to follow Git.
   const shape = { ...git, replicas: ours.replicas };
-  if (mustKeepItsPods(shape) && DISCLAIMERS.includes(ours.policy.reason ?? '')) return false;
-  return readyPods(ours).some(({ value }) => value !== git.value);
+  return mustKeepItsPods(shape) && DISCLAIMERS.includes(ours.policy?.reason ?? '');
 }
 
 function countReady(view: View): number {

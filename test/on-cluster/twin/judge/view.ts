@@ -46,7 +46,8 @@ export type View = {
   readonly policy: PolicyView | null;
 };
 
-export type Twins = { readonly ours: View; readonly plain: View };
+/** `others` are the other workloads of the protected namespace. */
+export type Twins = { readonly ours: View; readonly plain: View; readonly others: readonly View[] };
 
 export function readyPods({ pods }: View): readonly PodView[] {
   return pods.filter(({ isReady }) => isReady);

@@ -5,7 +5,7 @@
 
 import { API_VERSION } from '../../../../crds/kind.ts';
 import { type Commit, CONFIG_NAME } from '../story/commits.ts';
-import type { Shape } from '../story/shape.ts';
+import { FIRST_WORKLOAD, listWorkloads, type Shape } from '../story/shape.ts';
 import { type Manifest, manifest } from './api.ts';
 import { imageName } from './images.ts';
 
@@ -21,13 +21,14 @@ export type Placement = {
   readonly isSham: boolean;
 };
 
-const selector = { matchLabels: { app: 'web' } };
+const selectApp = (app: string) => ({ matchLabels: { app } });
 const rolling = (maxSurge: number | string, maxUnavailable: number) => ({
   type: 'RollingUpdate',
   rollingUpdate: { maxSurge, maxUnavailable },
 });
 const UPDATE_STRATEGIES = {
   default: { type: 'RollingUpdate' },
+  typeOnly: { type: 'RollingUpdate' },
   Parallel: { type: 'RollingUpdate' },
   surge0: rolling(0, 1),
   surge1: rolling(1, 0),
@@ -54,10 +55,11 @@ export function configMaps({ reads, configName, value, extra }: Commit): readonl
   return maps;
 }
 
-export function workload(git: Commit, placement: Placement): Manifest {
+export function workload(git: Commit, placement: Placement, name: string): Manifest {
+  const selector = selectApp(name);
   const labels = { ...selector.matchLabels, [RUN_LABEL]: placement.run };
   const annotations = { 'checksum/config': git.checksum };
-  return manifest('apps/v1', git.kind, 'web', {
+  return manifest('apps/v1', git.kind, name, {
     metadata: { labels },
     spec: {
       ...fieldsOfKind(git),
@@ -79,9 +81,11 @@ function fieldsOfKind(git: Commit): object {
       return { replicas, strategy };
     case 'StatefulSet': {
       const podManagementPolicy = git.strategy === 'Parallel' ? 'Parallel' : 'OrderedReady';
+      // Kubernetes fills in `rollingUpdate` only if `type` is missing, too.
+      const hasType = git.strategy === 'OnDelete' || git.strategy === 'typeOnly';
       return {
         replicas,
-        updateStrategy: git.strategy === 'OnDelete' ? strategy : undefined,
+        updateStrategy: hasType ? strategy : undefined,
         podManagementPolicy,
       };
     }
@@ -127,9 +131,11 @@ export function podSpec(git: Commit, { namespace, isSham }: Placement): object {
 export function surroundings(shape: Shape): readonly Manifest[] {
   const { pdb, quota, claim, hpa } = shape;
   const objects = [];
-  if (pdb !== 'none') {
-    const spec = { selector, ...BUDGETS[pdb] };
-    objects.push(manifest('policy/v1', 'PodDisruptionBudget', 'web', { spec }));
+  for (const name of listWorkloads(shape)) {
+    if (hpa > 0) objects.push(autoscaler(shape, name));
+    if (pdb === 'none') continue;
+    const spec = { selector: selectApp(name), ...BUDGETS[pdb] };
+    objects.push(manifest('policy/v1', 'PodDisruptionBudget', name, { spec }));
   }
   if (claim > 0) {
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
@@ -137,15 +143,18 @@ export function surroundings(shape: Shape): readonly Manifest[] {
   }
   if (quota > 0)
     objects.push(manifest('v1', 'ResourceQuota', 'web', { spec: { hard: { pods: quota } } }));
-  if (hpa > 0) objects.push(autoscaler(shape));
   return objects;
 }
 
 /** The cluster has no metrics, so the autoscaler only keeps the workload within its limits. */
-export function autoscaler({ kind, replicas }: Shape, maxReplicas = replicas + 4): Manifest {
-  const scaleTargetRef = { apiVersion: 'apps/v1', kind, name: 'web' };
+export function autoscaler(
+  { kind, replicas }: Shape,
+  name: string,
+  maxReplicas = replicas + 4,
+): Manifest {
+  const scaleTargetRef = { apiVersion: 'apps/v1', kind, name };
   const spec = { scaleTargetRef, minReplicas: Math.max(1, replicas), maxReplicas };
-  return manifest('autoscaling/v2', 'HorizontalPodAutoscaler', 'web', { spec });
+  return manifest('autoscaling/v2', 'HorizontalPodAutoscaler', name, { spec });
 }
 
 export function reloadClass(name: string, { bad, bake }: Shape): Manifest {
@@ -158,12 +167,18 @@ export function reloadClass(name: string, { bad, bake }: Shape): Manifest {
   return manifest(API_VERSION, 'ReloadClass', name, { spec });
 }
 
-export function writtenPolicy(className: string, { kind, policy }: Shape): Manifest {
+export function writtenPolicy(className: string, shape: Shape): Manifest {
+  const { kind, policy, workloads } = shape;
+  const matchExpressions = [{ key: 'app', operator: 'In', values: listWorkloads(shape) }];
+  const targets =
+    workloads > 1
+      ? { selector: { matchExpressions } }
+      : { workload: { kind, name: FIRST_WORKLOAD } };
   const reload = {
     sources: [{ configMap: { name: CONFIG_NAME } }],
     handle: { http: { port: PORT, path: '/cgi-bin/reload' } },
   };
   const delivery = policy === 'sidecar' ? reload : { handle: { restart: {} } };
-  const spec = { targets: { workload: { kind, name: 'web' } }, className, ...delivery };
+  const spec = { targets, className, ...delivery };
   return manifest(API_VERSION, 'ReloadPolicy', 'web', { spec });
 }

@@ -28,6 +28,7 @@ export type RawWorkload = KubeObject & {
 };
 
 export type RawPolicy = KubeObject & {
+  readonly spec: { readonly targets: { readonly workload?: { readonly name: string } } };
   readonly status?: {
     readonly phase?: string;
     readonly message?: string;

@@ -1,6 +1,8 @@
 /**
  * Sets up one side of a `make suite NAME=twin` story, and performs the user's actions there. A side is either
  * the protected namespace or its unprotected twin. `git` is the simulated commit to deploy.
+ *
+ * A deploy, a scale and a pause reach all workloads of the story. Other actions reach the first one.
  */
 
 import { pathOf, PODS } from '../../../../lib/kube/client.ts';
@@ -8,7 +10,8 @@ import { CLASS_ANNOTATION, PROTECT_LABEL } from '../../../../lib/kube/pod-marks.
 import { kubectl } from '../../../support/kubectl.ts';
 import { until } from '../../../support/until.ts';
 import type { Commit } from '../story/commits.ts';
-import type { Action } from '../story/story.ts';
+import { FIRST_WORKLOAD, listWorkloads } from '../story/shape.ts';
+import type { Action, Write } from '../story/story.ts';
 import { apply, isRefusal, manifest, pathTo } from './api.ts';
 import {
   autoscaler,
@@ -20,6 +23,7 @@ import {
   writtenPolicy,
 } from './manifests.ts';
 import { labelNodes, REAL_NODE } from './nodes.ts';
+import { REFUSE_LABEL } from './refusals.ts';
 import type { Stage } from './stage.ts';
 
 export type Side = Placement & {
@@ -72,24 +76,31 @@ export async function act(
       return await deploy(side, git);
     case 'restart':
     case 'undo':
+      return await runRollout(side, verb, `${git.kind}/${FIRST_WORKLOAD}`);
     case 'pause':
     case 'resume':
-      return await kubectl(['-n', side.namespace, 'rollout', verb, `${git.kind}/web`]).then(
-        () => {},
-        String,
-      );
+      return await runRollout(side, verb, git.kind, ...listWorkloads(git));
     case 'scale':
       return await (git.hpa > 0 ? autoscale(side, git) : setReplicas(side, git));
     case 'delete':
     case 'evict':
       return await removePod(side, verb, argument);
     case 'label':
-      return await setLabel(side, 'true');
+      return await setLabel(side, PROTECT_LABEL, 'true');
     case 'unlabel':
-      return await setLabel(side, null);
+      return await setLabel(side, PROTECT_LABEL, null);
     case 'delete-old-sets':
       return await deleteOldSets(side);
   }
+}
+
+/** Null allows all writes again. */
+export function refuseWrites(side: Side, write: Write | null): Promise<void> {
+  return setLabel(side, REFUSE_LABEL, write);
+}
+
+function runRollout({ namespace }: Side, ...args: readonly string[]): Promise<string | void> {
+  return kubectl(['-n', namespace, 'rollout', ...args]).then(() => {}, String);
 }
 
 /** In Helm's order: the config, the workload, and the removal of config that the commit lacks. */
@@ -99,28 +110,31 @@ async function deploy(side: Side, git: Commit, beforeWorkload?: () => Promise<vo
   for (const map of maps) await apply(kube, map, side.namespace);
   await beforeWorkload?.();
   if (git.kind === 'DaemonSet') await setReplicas(side, git);
-  await apply(kube, workload(git, side), side.namespace);
+  for (const name of listWorkloads(git))
+    await apply(kube, workload(git, side, name), side.namespace);
   const paths = new Set(maps.map((map) => pathTo(map, side.namespace)));
   if (git.prune > 0) for (const path of side.configPaths.difference(paths)) await kube.remove(path);
   side.configPaths = paths;
 }
 
-function workloadPath({ namespace }: Side, { kind }: Commit): string {
-  return pathTo(manifest('apps/v1', kind, 'web'), namespace);
+function workloadPaths({ namespace }: Side, git: Commit): readonly string[] {
+  return listWorkloads(git).map((name) => pathTo(manifest('apps/v1', git.kind, name), namespace));
 }
 
 async function deleteWorkload(side: Side, git: Commit, propagationPolicy: string) {
   const { kube, findWorkload } = side.stage;
-  await kube.remove(workloadPath(side, git), { propagationPolicy });
-  await until('the workload is gone', () => !findWorkload(side.namespace), TIMEOUT_MS);
+  for (const path of workloadPaths(side, git)) await kube.remove(path, { propagationPolicy });
+  const areGone = () => listWorkloads(git).every((name) => !findWorkload(side.namespace, name));
+  await until('the workloads are gone', areGone, TIMEOUT_MS);
 }
 
 async function setReplicas(side: Side, git: Commit): Promise<void> {
   const { kube, shamNodes } = side.stage;
   const { kind, replicas } = git;
   const nodes = side.isSham ? shamNodes : [REAL_NODE];
-  if (kind === 'DaemonSet') await labelNodes(kube, nodes, side.namespace, replicas);
-  else await kube.patch(`${workloadPath(side, git)}/scale`, { spec: { replicas } }, 'merge');
+  if (kind === 'DaemonSet') return await labelNodes(kube, nodes, side.namespace, replicas);
+  for (const path of workloadPaths(side, git))
+    await kube.patch(`${path}/scale`, { spec: { replicas } }, 'merge');
 }
 
 /**
@@ -129,11 +143,15 @@ async function setReplicas(side: Side, git: Commit): Promise<void> {
  */
 async function autoscale(side: Side, git: Commit): Promise<void> {
   const { namespace, stage } = side;
-  const replicas = () => stage.findWorkload(namespace)?.spec.replicas;
-  if (git.replicas > 0) await apply(stage.kube, autoscaler(git, git.replicas), namespace);
-  if (git.replicas === 0 || replicas() === 0) await setReplicas(side, git);
-  await until('the autoscaler has scaled', () => replicas() === git.replicas, TIMEOUT_MS);
-  await apply(stage.kube, autoscaler(git), namespace);
+  const names = listWorkloads(git);
+  const allHave = (replicas: number) =>
+    names.every((name) => stage.findWorkload(namespace, name)?.spec.replicas === replicas);
+  const setLimits = (max?: number) =>
+    Promise.all(names.map((name) => apply(stage.kube, autoscaler(git, name, max), namespace)));
+  if (git.replicas > 0) await setLimits(git.replicas);
+  if (git.replicas === 0 || allHave(0)) await setReplicas(side, git);
+  await until('the autoscaler has scaled', () => allHave(git.replicas), TIMEOUT_MS);
+  await setLimits();
 }
 
 async function removePod(
@@ -141,7 +159,7 @@ async function removePod(
   verb: string,
   which: string,
 ): Promise<string | void> {
-  const pod = stage.view(namespace).pods.at(which === 'newest' ? -1 : 0);
+  const pod = stage.view(namespace, FIRST_WORKLOAD).pods.at(which === 'newest' ? -1 : 0);
   if (pod === undefined) return 'there is no pod';
   const path = pathOf(PODS, { namespace, name: pod.name });
   try {
@@ -153,12 +171,16 @@ async function removePod(
   }
 }
 
-async function setLabel({ stage, namespace, isProtected }: Side, value: string | null) {
-  const body = { metadata: { labels: { [PROTECT_LABEL]: value } } };
+async function setLabel(
+  { stage, namespace, isProtected }: Side,
+  key: string,
+  value: string | null,
+) {
+  const body = { metadata: { labels: { [key]: value } } };
   if (isProtected) await stage.kube.patch(`/api/v1/namespaces/${namespace}`, body, 'merge');
 }
 
 async function deleteOldSets({ stage, namespace }: Side): Promise<void> {
-  for (const { name } of stage.view(namespace).sets.slice(0, -1))
+  for (const { name } of stage.view(namespace, FIRST_WORKLOAD).sets.slice(0, -1))
     await stage.kube.remove(pathTo(manifest('apps/v1', 'ReplicaSet', name), namespace));
 }

@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto';
 import type { Shape } from './shape.ts';
-import type { Change, Step, Story } from './story.ts';
+import { type Change, DEPLOYING, type Step, type Story } from './story.ts';
 
 /**
  * `value` is the config, and `image` is the image tag. Both are named after the commit that set
@@ -63,6 +63,8 @@ export function listHeads(story: Story): readonly Commit[] {
 function changedFields(history: History, change: Change): Partial<Commit> {
   const [head, ...older] = history;
   if (change.kind === 'revert') return { ...older.find(isGood), replicas: head.replicas };
+  if (change.kind === 'again')
+    return { ...history.find(({ value }) => isBad(value)), replicas: head.replicas };
   if (change.kind === 'setting') return change.setting;
   const version = `${change.isBad ? 'bad' : 'v'}${history.length}`;
   switch (change.kind) {
@@ -100,6 +102,6 @@ export function endsWell(story: Story): boolean {
   const { steps } = story;
   if (isOpen(steps, 'pause', 'resume')) return false;
   if (isOpen(steps, 'unlabel', 'label')) return false;
-  if (isOpen(steps, 'undo', 'apply', 'replace', 'recreate', 'orphan')) return false;
+  if (isOpen(steps, 'undo', ...DEPLOYING)) return false;
   return isGood(steps.reduce(commitStep, beginHistory(story))[0]);
 }

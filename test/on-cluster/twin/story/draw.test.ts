@@ -27,7 +27,8 @@ test('each drawn story can be played, and ends on good objects', () => {
 test('seeds draw the rare shapes and steps, too', () => {
   const text = drawMany().map(formatStory).join('\n');
   const words = 'DaemonSet OnDelete =sidecar =restart hpa= quota= claim= =real picky-image unlabel';
-  for (const word of words.split(' ')) assert.ok(text.includes(word), word);
+  const more = 'typeOnly workloads=2 again refuse=status refuse=deletes allow';
+  for (const word of `${words} ${more}`.split(' ')) assert.ok(text.includes(word), word);
 });
 
 test('seeds draw two outages, and the part always comes back', () => {

@@ -5,9 +5,17 @@
  */
 
 import { type Random, seeded } from '../../../node-only/simulation/random.ts';
-import { beginHistory, type Commit, commitStep, isBad, isGood, isOpen } from './commits.ts';
+import {
+  beginHistory,
+  type Commit,
+  commitStep,
+  isBad,
+  isGood,
+  isOpen,
+  listHeads,
+} from './commits.ts';
 import { findConflict, needsRealPods, type Shape, STRATEGIES, USUAL_SHAPE } from './shape.ts';
-import { parseStep, type Story } from './story.ts';
+import { parseStep, type Story, WRITES } from './story.ts';
 
 /** The wait after a step: none, some seconds, or until no rollout is under way. */
 const GAPS = ['', '1', '2', '3', '5', '8', '12', 'rest'];
@@ -16,14 +24,19 @@ export function drawStory(seed: number): Story {
   const random = seeded(seed);
   const length = 4 + random.below(5);
   const outageAt = random.chance(0.15) ? random.below(length) : null;
+  // One index more stands for a refusal that comes last, and never ends.
+  const refusalAt = outageAt === null && random.chance(0.25) ? random.below(length + 1) : null;
   let story: Story = { shape: drawShape(random), steps: [] };
   for (let index = 0; index < length; index++) {
     const step = drawStep(random, story);
-    const words = index === outageAt ? duringOutage(random, step) : [step];
-    story = append(story, ...words, random.pick(GAPS));
+    if (index === outageAt) story = append(story, ...duringOutage(random, step));
+    else if (index === refusalAt) story = append(story, ...duringRefusal(random, step));
+    else story = append(story, step);
+    story = append(story, random.pick(GAPS));
   }
   for (const step of listOwedSteps(story)) story = append(story, step, '3');
-  return append(story, drawLastStep(random, findHead(story)));
+  story = append(story, drawLastStep(random, findHead(story)));
+  return refusalAt === length ? append(story, ...drawLastingRefusal(random)) : story;
 }
 
 function append(story: Story, ...words: readonly string[]): Story {
@@ -47,6 +60,7 @@ function drawShape(random: Random): Shape {
   const shape: Shape = {
     ...USUAL_SHAPE,
     kind,
+    workloads: chance(0.2) ? 2 : 1,
     replicas,
     strategy: pick(['default', ...STRATEGIES[kind]]),
     policy: chance(0.65) ? 'generated' : pick(['restart', 'sidecar']),
@@ -65,7 +79,9 @@ function drawShape(random: Random): Shape {
   };
   // Kubernetes cannot count the pods that a DaemonSet should have, so this budget allows nothing.
   const hasUselessBudget = kind === 'DaemonSet' && shape.pdb === 'max1';
-  return hasUselessBudget || findConflict(shape) !== null ? drawShape(random) : shape;
+  // Twice as many real pods would slow down the other stories.
+  const isTooLarge = shape.workloads > 1 && needsRealPods(shape);
+  return hasUselessBudget || isTooLarge || findConflict(shape) !== null ? drawShape(random) : shape;
 }
 
 function drawStep({ pick, below }: Random, story: Story): string {
@@ -74,6 +90,8 @@ function drawStep({ pick, below }: Random, story: Story): string {
   const changes = [...commits, ...commits.map((it) => `bad-${it}`), 'release+picky-image'];
   const usual = ['image', 'restart', 'undo', 'revert', `scale=${1 + below(maxReplicas(shape))}`];
   const common = [...usual, ...usual, 'bad-image', 'scale=0'];
+  const hadBadConfig = listHeads(story).some(({ value }) => isBad(value));
+  if (hadBadConfig && isGood(findHead(story))) common.push('again', 'again');
   const pod = pick(['oldest', 'newest']);
   const rare = [`delete=${pod}`, `evict=${pod}`, 'recreate', 'replace'];
   if (shape.policy === 'generated') rare.push('unlabel');
@@ -91,6 +109,15 @@ function maxReplicas(shape: Shape): number {
 function duringOutage({ pick }: Random, step: string): readonly string[] {
   const part = pick(['operator', 'webhook']);
   return [`${part}=0`, '3', step, '30', `${part}=2`];
+}
+
+function duringRefusal({ pick }: Random, step: string): readonly string[] {
+  return [`refuse=${pick(WRITES)}`, '1', step, pick(['5', '12', '20']), 'allow'];
+}
+
+/** No new template follows, because its hold may rightly last ten minutes. */
+function drawLastingRefusal({ pick }: Random): readonly string[] {
+  return ['rest', 'edit', pick(['', '3', '5']), `refuse=${pick(WRITES)}`, '20'];
 }
 
 /** The steps that are still needed to reverse a pause, a removed label or a scale to zero. */

@@ -12,7 +12,7 @@ const oneOf = <const T extends string>(...words: [T, ...T[]]) =>
 
 export const STRATEGIES = {
   Deployment: ['default', 'surge0', 'surge1', 'both1', 'surgeAll', 'Recreate'],
-  StatefulSet: ['default', 'Parallel', 'OnDelete'],
+  StatefulSet: ['default', 'typeOnly', 'Parallel', 'OnDelete'],
   DaemonSet: ['default', 'surge1', 'OnDelete'],
 } as const;
 
@@ -20,8 +20,9 @@ export const STRATEGIES = {
 export type Shape = Readonly<z.output<typeof Shape>>;
 const Shape = z.strictObject({
   kind: oneOf('Deployment', 'StatefulSet', 'DaemonSet'),
+  workloads: count(1),
   replicas: count(3),
-  strategy: oneOf(...STRATEGIES.Deployment, 'Parallel', 'OnDelete'),
+  strategy: oneOf(...STRATEGIES.Deployment, 'typeOnly', 'Parallel', 'OnDelete'),
   policy: oneOf('generated', 'restart', 'sidecar'),
   history: count(10),
   minReady: count(0),
@@ -42,6 +43,14 @@ export const USUAL_SHAPE: Shape = Shape.parse({});
 
 /** The number of made-up nodes, and so the largest DaemonSet. */
 export const MAX_NODES = 4;
+
+const WORKLOAD_NAMES = ['web', 'worker'] as const;
+export const FIRST_WORKLOAD = WORKLOAD_NAMES[0];
+
+/** The names of the workloads. They are alike, and read the same ConfigMap. */
+export function listWorkloads({ workloads }: Shape): readonly string[] {
+  return WORKLOAD_NAMES.slice(0, workloads);
+}
 
 /** `replicas=2` gives `{ replicas: 2 }`. Throws for an unknown word or value. */
 export function parseSetting(word: string): Partial<Shape> {
@@ -68,11 +77,13 @@ export function needsShamPods({ kind, replicas, claim }: Shape): boolean {
 
 /** Why the shape cannot be played, or null. */
 export function findConflict(shape: Shape): string | null {
-  const { kind, strategy, replicas, hpa, policy, reads } = shape;
+  const { kind, strategy, replicas, hpa, policy, reads, workloads, quota } = shape;
   const strategies: readonly string[] = STRATEGIES[kind];
   if (!strategies.includes(strategy)) return `a ${kind} has no strategy ${strategy}`;
   if (kind === 'DaemonSet' && hpa > 0) return 'a DaemonSet has no autoscaler';
   if (kind === 'DaemonSet' && replicas > MAX_NODES) return `there are ${MAX_NODES} nodes`;
+  if (workloads !== 1 && workloads !== 2) return 'a story has one or two workloads';
+  if (workloads > 1 && quota > 0) return 'chance would decide which workload gets the quota';
   if (policy === 'sidecar' && reads !== 'volume') return 'the sidecar needs reads=volume';
   if (needsRealPods(shape) && needsShamPods(shape)) return 'real pods have one node and no claim';
   return null;
@@ -84,6 +95,13 @@ export function maxUnavailable({ kind, strategy, replicas }: Shape): number {
   if (kind !== 'Deployment') return 1;
   if (strategy === 'default') return Math.floor(replicas / 4);
   return strategy === 'surge0' || strategy === 'both1' ? 1 : 0;
+}
+
+/** How many pods the workload's own strategy may add. */
+export function maxSurge({ kind, strategy, replicas }: Shape): number {
+  if (strategy === 'surgeAll') return replicas;
+  if (kind === 'Deployment' && strategy === 'default') return Math.ceil(replicas / 4);
+  return strategy === 'surge1' || strategy === 'both1' ? 1 : 0;
 }
 
 /**

@@ -68,6 +68,8 @@ function listCuts(story: Story): readonly Cut[] {
   }
   // Drop outage steps together: `operator=0` without `operator=2` would leave the operator down.
   if (formatOutages(story)) cuts.push(dropSteps(steps.filter(({ kind }) => kind === 'outage')));
+  const refusals = steps.filter(({ kind }) => kind === 'refusal');
+  if (refusals.length > 0) cuts.push(dropSteps(refusals));
   return cuts;
 }
 

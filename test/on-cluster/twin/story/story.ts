@@ -11,6 +11,8 @@ export type Story = { readonly shape: Shape; readonly steps: readonly Step[] };
 export type Step = { readonly text: string } & (
   | { readonly kind: 'wait'; readonly seconds: number }
   | { readonly kind: 'rest' }
+  | { readonly kind: 'lease' }
+  | { readonly kind: 'refusal'; readonly write: Write | null }
   | { readonly kind: 'outage'; readonly verb: OutageVerb; readonly argument: string }
   | Action
 );
@@ -26,9 +28,22 @@ export type Action = {
 export type Change =
   | { readonly kind: (typeof CHANGES)[number]; readonly isBad: boolean }
   | { readonly kind: 'revert' }
+  | { readonly kind: 'again' }
   | { readonly kind: 'setting'; readonly setting: Partial<Shape> };
 
 const CHANGES = ['edit', 'release', 'rename', 'image', 'picky-image'] as const;
+
+/** The writes of Fleet Reload that `refuse=` can name. `allow` ends the refusal. */
+export type Write = (typeof WRITES)[number];
+export const WRITES = [
+  'status',
+  'copies',
+  'patches',
+  'evictions',
+  'deletes',
+  'sets',
+  'all',
+] as const;
 
 const NOTHING = /^$/;
 const NUMBER = /^\d+$/;
@@ -52,6 +67,10 @@ const ACTIONS = {
   label: NOTHING,
   'delete-old-sets': NOTHING,
 };
+
+export const RECREATING: readonly ActionVerb[] = ['replace', 'recreate'];
+/** These verbs write Git's template to the cluster. */
+export const DEPLOYING: readonly ActionVerb[] = [...RECREATING, 'orphan', 'apply'];
 
 export type OutageVerb = keyof typeof OUTAGES;
 const OUTAGES = {
@@ -78,7 +97,9 @@ export function formatStory({ shape, steps }: Story): string {
 
 export function parseStep(text: string): Step {
   if (/^\d+(\.\d+)?$/.test(text)) return { text, kind: 'wait', seconds: Number(text) };
-  if (text === 'rest') return { text, kind: 'rest' };
+  if (text === 'rest' || text === 'lease') return { text, kind: text };
+  const write = WRITES.find((it) => text === `refuse=${it}`) ?? null;
+  if (write !== null || text === 'allow') return { text, kind: 'refusal', write };
   const outage = parseVerb(OUTAGES, text);
   if (outage) return { text, kind: 'outage', ...outage };
 
@@ -95,10 +116,19 @@ function parseVerb<Verb extends string>(verbs: Record<Verb, RegExp>, word: strin
 }
 
 function parseChange(word: string): Change {
-  if (word === 'revert') return { kind: 'revert' };
+  if (word === 'revert' || word === 'again') return { kind: word };
   const kind = CHANGES.find((it) => word === it || word === `bad-${it}`);
   if (kind) return { kind, isBad: word !== kind };
   return { kind: 'setting', setting: parseSetting(word) };
+}
+
+export function hasChange({ changes }: Action, kind: Change['kind']): boolean {
+  return changes.some((it) => it.kind === kind);
+}
+
+/** Whether the action itself removes pods, or asks for more. */
+export function takesPods({ verb }: Action): boolean {
+  return [...RECREATING, 'scale', 'delete', 'evict', 'delete-old-sets'].includes(verb);
 }
 
 /** The steps that hit the whole cluster, such as `operator=0 operator=2`. Empty for most stories. */

@@ -1,0 +1,69 @@
+/**
+ * Counts how often the checks of `make suite NAME=twin` were armed, which means that no excuse
+ * switched them off. The rules are counted by samples, and the main promise by commits, too.
+ */
+
+import { createArmedChecks } from '../../../support/armed-checks.ts';
+import { isBad, isGood } from '../story/commits.ts';
+import { mustRunGit } from './end.ts';
+import type { Sample } from './facts.ts';
+import { RULES } from './rules.ts';
+import { readyPods } from './view.ts';
+
+const AT_COMMIT = 'one pod, at a bad commit to a healthy workload with several pods';
+const THROUGHOUT = 'one pod, from such a commit until the next config';
+const END = 'wedge, without an excuse for ending like the twin';
+
+export type Tally = ReturnType<typeof createTally>;
+
+export function createTally() {
+  const checks = createArmedChecks<string>({
+    [AT_COMMIT]: 80,
+    [THROUGHOUT]: 60,
+    [END]: 60,
+    ...Object.fromEntries(RULES.map((it) => [nameRule(it), it.floor])),
+  });
+  /** For each bad commit: `armed`, its limit, or why it is not counted. */
+  const badCommits: string[] = [];
+
+  function countBadCommit(first: Sample, later: readonly Sample[]): void {
+    const exclusion = whyNotCounted(first);
+    badCommits.push(exclusion ?? (first.limit === null ? 'armed' : `excused (${first.limit})`));
+    if (exclusion !== null) return;
+    const next = later.find(({ git, limit }) => git.value !== first.git.value || limit !== null);
+    checks.count(AT_COMMIT, first.limit === null);
+    checks.count(THROUGHOUT, first.limit === null && next?.git.value !== first.git.value);
+  }
+
+  /** `samples` are those of one workload, from the start of its story to the end. */
+  function add(samples: readonly Sample[]): void {
+    for (const [index, sample] of samples.entries()) {
+      const { value } = sample.git;
+      const isNew = index > 0 && value !== samples[index - 1]?.git.value;
+      if (isNew && isBad(value)) countBadCommit(sample, samples.slice(index + 1));
+      for (const rule of RULES.filter(({ applies }) => applies?.(sample) ?? true))
+        checks.count(nameRule(rule), !rule.isExcused?.(sample));
+    }
+    const last = samples.at(-1);
+    if (last) checks.count(END, mustRunGit(last));
+  }
+
+  function describeBadCommits(): string {
+    const groups = [...Map.groupBy(badCommits.toSorted(), (it) => it)];
+    const counts = groups.map(([name, { length }]) => `${length} ${name}`);
+    return [`${badCommits.length} bad commits`, ...counts].join(', ');
+  }
+
+  return { add, describeBadCommits, report: checks.report, belowFloor: checks.belowFloor };
+}
+
+function nameRule({ rule, message }: (typeof RULES)[number]): string {
+  return `${rule} (${message})`;
+}
+
+/** Only the pods decide this. A commit counts whatever the strategy, the label or an outage. */
+function whyNotCounted({ git, ours }: Sample): string | null {
+  if (git.replicas < 2) return 'to fewer than two pods';
+  const isHealthy = readyPods(ours).length >= git.replicas && ours.pods.every(isGood);
+  return isHealthy ? null : 'to an unhealthy workload';
+}

@@ -1,0 +1,82 @@
+/**
+ * The documented limits of the promise "bad config reaches one pod": see docs/guides/releases.md. A
+ * limit switches the promise off until the workload has recovered, which facts.ts decides.
+ */
+
+import { type Commit, CONFIG_NAME, isBad, isGood, isMismatch } from '../story/commits.ts';
+import { mustKeepItsPods } from '../story/shape.ts';
+import { type Action, hasChange, RECREATING, takesPods } from '../story/story.ts';
+import type { Sample } from './facts.ts';
+import { readyPods, type View } from './view.ts';
+
+export type Limit =
+  | 'outage'
+  | 'no label'
+  | 'reads live'
+  | 'no pods'
+  | 'unhealthy'
+  | 'strategy without waves'
+  | 'no old template'
+  | 'bad config was stable';
+
+/** The limit that a workload has from its start. */
+export function findFirstLimit(git: Commit): Limit | null {
+  if (!isGood(git)) return 'no pods';
+  return hasNoPin(git) ? 'reads live' : null;
+}
+
+/** `sample` has the action's commit, and the pods from before the action. */
+export function findLimit(action: Action, sample: Sample): Limit | null {
+  const { git, ours, hasNewTemplate } = sample;
+  if (action.verb === 'unlabel') return 'no label';
+  if (hasNoPin(git)) return 'reads live';
+  // An undo can bring a template that names a bad ConfigMap, whatever Git has.
+  const mayNameBadConfig = sample.isUndone && sample.hadBadCommit && git.configName !== CONFIG_NAME;
+  if (!isBad(git.value) && !mayNameBadConfig) return null;
+
+  const goesBack = mayNameBadConfig || hasChange(action, 'again');
+  if (goesBack && sample.mayBadHaveBeenStable) return 'bad config was stable';
+  if (RECREATING.includes(action.verb) || git.replicas === 0) return 'no pods';
+  if (hasNewTemplate && !canHaveWaves(git)) return 'strategy without waves';
+  if (isUnhealthy(action, sample)) return 'unhealthy';
+
+  const makesPods = takesPods(action) || git.replicas > ours.pods.length;
+  const isPodStarting = !sample.wasFull || readyPods(ours).length < git.replicas;
+  if (mustKeepItsPods(git) && (makesPods || isPodStarting)) return 'reads live';
+  return lacksOldTemplate(action, sample, makesPods) ? 'no old template' : null;
+}
+
+/** The workload has no config of ours to go back to. */
+export function hasNoPin(git: Commit): boolean {
+  return git.reads === 'nothing' || (mustKeepItsPods(git) && git.replicas === 1);
+}
+
+function canHaveWaves({ kind, strategy }: Commit): boolean {
+  const isSurgingDaemonSet = kind === 'DaemonSet' && strategy === 'surge1';
+  return strategy !== 'Recreate' && !isSurgingDaemonSet;
+}
+
+/** The image crashes on any config, or a change finds most pods of a workload down. */
+function isUnhealthy({ changes }: Action, sample: Sample): boolean {
+  const { git, ours, others, podsOfDeleted } = sample;
+  if ([git, ...ours.pods].some((it) => isBad(it.image) || isMismatch(it))) return true;
+  // Just after a workload was created again, the pods of the deleted one may still be Ready.
+  const areMostDown = (view: View) =>
+    readyPods(view).filter(({ uid }) => !podsOfDeleted?.includes(uid)).length < git.replicas / 2;
+  const ofPolicy = git.policy === 'generated' ? [ours] : [ours, ...others];
+  return changes.length > 0 && ofPolicy.some(areMostDown);
+}
+
+/**
+ * Whether pods may have no alternative to the bad config. A new image never gets older config, so
+ * they would need the old image. Kubernetes cannot start that for a StatefulSet or DaemonSet, or
+ * once the old ReplicaSet has been deleted.
+ */
+function lacksOldTemplate({ verb }: Action, sample: Sample, makesPods: boolean): boolean {
+  const { git, ours, hasNewTemplate } = sample;
+  if (verb === 'delete-old-sets') return hasNewTemplate;
+  const hasNewImage = ours.pods.some(({ image }) => image !== git.image);
+  if (!hasNewImage) return false;
+  if (git.kind === 'Deployment') return git.replicas === 1 && git.history === 0;
+  return git.replicas === 1 || makesPods;
+}
