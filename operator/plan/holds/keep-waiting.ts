@@ -9,7 +9,12 @@ import { earliest } from '../../../lib/model/words.ts';
 import type { ActiveView, StepResult } from '../state/index.ts';
 import { currentHold, queuedRevision } from './holds.ts';
 
-type WaitOptions = { readonly waitsFor?: readonly Reason[]; readonly until?: Millis | null };
+type WaitOptions = {
+  readonly waitsFor?: readonly Reason[];
+  readonly until?: Millis | null;
+  /** The deadline has passed. It keeps running, so that the next reconcile finds it missed, too. */
+  readonly isOverdue?: boolean;
+};
 
 /**
  * The rollout stays where it is. Its reasons name the hold, what it waits for, and the next
@@ -17,7 +22,7 @@ type WaitOptions = { readonly waitsFor?: readonly Reason[]; readonly until?: Mil
  */
 export function keepWaiting(
   view: ActiveView,
-  { waitsFor = [], until = null }: WaitOptions = {},
+  { waitsFor = [], until = null, isOverdue = false }: WaitOptions = {},
 ): StepResult {
   const hold = currentHold(view);
   const next = queuedRevision(view, hold);
@@ -26,7 +31,8 @@ export function keepWaiting(
   // is already stopped stays so until no hold is left. For example, a pause ends while a newer edit
   // is waiting 2 s for its template: the rollout stays Held during that wait.
   const staysHeld = view.rollout.pace === 'Held' && hold !== null;
-  const pace = isHeldBy(reasons) || staysHeld ? 'Held' : 'Moving';
+  const paceInTime = isHeldBy(reasons) || staysHeld ? 'Held' : 'Moving';
+  const pace = isOverdue ? 'Overdue' : paceInTime;
   return {
     state: { ...view.state, rollout: { ...view.rollout, pace }, reasons },
     wakeAt: earliest([hold?.until ?? null, until, next?.until ?? null]),
