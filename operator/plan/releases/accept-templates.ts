@@ -1,62 +1,82 @@
 /**
- * A template that needs no rollout "passes" at once, and becomes a part of the stable target. For
- * example, after `kubectl set image`, stable is the same config with the new image. The target with
- * the old image enters the history, so that `kubectl rollout undo` is recognized.
+ * Remembers the templates that need no rollout, which find-releases.ts gives the stage `passed`.
+ * For example, `kubectl set image` changes v1 to v2 while the config r1 is stable:
+ *
+ * | Field of the state | Before   | After               | So that                              |
+ * | ------------------ | -------- | ------------------- | ------------------------------------ |
+ * | `releases`         | empty    | v2 passed, with r1  | the next reconcile does not hold v2  |
+ * | `stable`           | r1 in v1 | r1 in v2            | a failed edit goes back to r1 in v2  |
+ * | `earlier`          | empty    | r1 in v1            | a return to v1 is never held         |
+ *
+ * The three fields do not depend on each other. A second call changes nothing.
  */
 
-import { isDeepStrictEqual } from 'node:util';
-import type { Revision } from '../../../lib/model/situation.ts';
+import type { ReleaseRecord, Revision } from '../../../lib/model/situation.ts';
 import {
   historyAfterAdvance,
   historyAfterReturn,
   inServingSpecs,
   isActive,
-  isSameTarget,
   liveRevision,
+  NO_ROLLOUT,
   pendingEdit,
+  type Release,
+  revisionsOfPresentSpecs,
   type Snapshot,
   type State,
-  targetOf,
 } from '../state/index.ts';
 import { isServing } from '../pods/index.ts';
-import { hasTwoTemplates } from './find-releases.ts';
-import { findJustPassed, refreshRecords } from './release-records.ts';
+import { MAX_RELEASES, toRecord } from './release-records.ts';
 
-/** Brings the records, the stable target and its history up to date. Null for no change. */
-export function acceptPassedTemplates(snapshot: Snapshot): State | null {
-  const { state } = snapshot;
-  if (state.stable === null) return null;
-  // A template that has just passed gets a record with `isPassed`. That record has the sources'
-  // revision, so that a later edit can be distinguished from one that came with the template.
-  const records = refreshRecords(snapshot, liveRevision(snapshot.source) ?? state.stable.revision);
-  const stable = followServingSpecs(snapshot);
-
-  const hasSameRecords = isDeepStrictEqual(new Set(records), new Set(state.releases));
-  if (hasSameRecords && stable?.specs === state.stable.specs) return null;
+export function acceptPassedTemplates(snapshot: Snapshot): State {
+  const { state, stable, source } = snapshot;
+  if (stable === null) return state;
+  const releases = snapshot.releases.slice(0, MAX_RELEASES);
+  const justPassed = releases.filter((release) => hasJustPassed(state, release));
+  const unchanged = releases.filter((release) => !justPassed.includes(release));
   return {
     ...state,
-    stable,
-    earlier: historyAfterPassing(snapshot, state.stable.revision),
-    releases: records,
+    // A workload that has no release any more loses its record.
+    releases: [
+      ...state.releases.filter((record) => unchanged.some((it) => it.owner.name === record.owner)),
+      ...justPassed.map((release) => recordAsPassed(release, liveRevision(source) ?? stable)),
+    ],
+    stable: followServingSpecs(snapshot),
+    earlier: historyAfterPassing(snapshot, stable, justPassed),
   };
 }
 
-/** Between rollouts, a pod spec that came without an edit becomes a part of the stable target. */
+/** The release has passed, and no record says so yet. */
+function hasJustPassed(state: State, { stage, owner, template }: Release): boolean {
+  const record = state.releases.find((it) => it.owner === owner.name);
+  const isRecorded = record?.template === template.name && record.isPassed;
+  return stage === 'passed' && !isRecorded;
+}
+
+/** The record keeps the sources' revision, so that a later edit can be recognized. */
+function recordAsPassed(release: Release, live: Revision): ReleaseRecord {
+  return { ...toRecord(release, live, NO_ROLLOUT), isPassed: true };
+}
+
+/** Stable with the pod specs that have passed. During a rollout, stable stays as it is. */
 export function followServingSpecs(snapshot: Snapshot): State['stable'] {
   const { stable, rollout } = snapshot.state;
   if (stable === null || isActive(rollout)) return stable;
-  // While an edit is waiting and no pod serves, the new spec may still belong to that edit.
+  // While an edit is waiting and no pod serves, the new spec may still need that edit.
   if (pendingEdit(snapshot) !== null && !snapshot.pods.some(isServing)) return stable;
   return { ...stable, ...inServingSpecs(snapshot, stable.revision) };
 }
 
-/** A new template adds the old target to the history. An undo removes the target that returns. */
-function historyAfterPassing(snapshot: Snapshot, stable: Revision): State['earlier'] {
-  // If v1 goes to v2 and back while v1 still serves, stable has not moved.
-  const moved = findJustPassed(snapshot).filter(hasTwoTemplates);
-  if (moved.length === 0) return snapshot.state.earlier;
-  const target = targetOf(snapshot, stable);
-  return snapshot.state.earlier.some((it) => isSameTarget(it, target))
+/** Going from v1 to v2 adds v1 to the history. Going back to v1 does not add v2. */
+function historyAfterPassing(
+  snapshot: Snapshot,
+  stable: Revision,
+  justPassed: readonly Release[],
+): State['earlier'] {
+  const withOtherSpec = justPassed.filter(({ from, template }) => from.spec !== template.spec);
+  if (withOtherSpec.length === 0) return snapshot.state.earlier;
+  const isReturn = revisionsOfPresentSpecs(snapshot).length > 0;
+  return isReturn
     ? historyAfterReturn(snapshot, stable)
-    : historyAfterAdvance(snapshot, stable, moved);
+    : historyAfterAdvance(snapshot, stable, withOtherSpec);
 }

@@ -2,8 +2,7 @@
  * Waves exist to protect pods that serve on stable. This file finds where there is nothing to
  * protect: a workload has no pods, or its pods were failing before the change.
  *
- * The parameter `pods` has the pods of one workload. `facts.pods` and `situation.pods` have those
- * of the whole policy.
+ * The parameter `pods` has the pods of one workload. `situation.pods` has those of the whole policy.
  */
 
 import type { Millis, NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
@@ -39,7 +38,7 @@ export function whyNothingToProtect(
 ): NoWaves | null {
   // The whole policy must be empty. A release without waves has no way back, and that must not
   // affect another workload of the policy that has pods.
-  const isEmpty = facts.pods.length === 0 && isEmptyDeployment(owner);
+  const isEmpty = facts.situation.pods.length === 0 && isEmptyDeployment(owner);
   if (isEmpty && !isEmptiedByRollout(facts, owner)) return 'NoPods';
   if (isStillInstalling(facts, owner, pods)) return 'NeverReady';
   return areMostFailing(facts, owner, pods) ? 'Unhealthy' : null;

@@ -19,7 +19,7 @@
  */
 
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { pendingEdit, type Release, type Snapshot } from '../state/index.ts';
+import { pendingEdit, type Release, type Facts } from '../state/index.ts';
 import {
   bootsFromSidecar,
   isFailing,
@@ -38,23 +38,23 @@ import { isUnbounded } from './find-releases.ts';
 /** Stands for any revision that is neither stable nor the candidate. */
 export const OTHER_REVISION = 'other';
 
-export function withReleaseRole(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
+export function withReleaseRole(facts: Facts, pod: TargetPod, release: Release): TargetPod {
   switch (release.stage) {
     case 'waiting':
-      return withWaitingRole(snapshot, pod, release);
+      return withWaitingRole(facts, pod, release);
     case 'open':
       return pod.template === release.template.name
-        ? withNewPodRole(snapshot, pod)
-        : withOldPodRole(snapshot, pod, release);
+        ? withNewPodRole(facts, pod)
+        : withOldPodRole(facts, pod, release);
     case 'passed':
-      return withPassedRole(snapshot, pod, release);
+      return withPassedRole(facts, pod, release);
   }
 }
 
-function withWaitingRole(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
+function withWaitingRole(facts: Facts, pod: TargetPod, release: Release): TargetPod {
   // The controller moves these pods at its own pace, so we do not hold the template back.
-  if (isUnbounded(release, snapshot.rollout)) return pod;
-  if (!release.driver.keepsOldTemplate) return blockIfSpecWouldChange(snapshot, pod, release);
+  if (isUnbounded(release, facts.rollout)) return pod;
+  if (!release.driver.keepsOldTemplate) return blockIfSpecWouldChange(facts, pod, release);
   if (pod.template === release.from.name) return pod;
   // All other ReplicaSets are being scaled down. Their pods are not on the stable target.
   return { ...countAs(pod, OTHER_REVISION), role: 'ignored' };
@@ -65,7 +65,7 @@ function withWaitingRole(snapshot: Snapshot, pod: TargetPod, release: Release): 
  * would therefore roll that template out without a wave.
  */
 function blockIfSpecWouldChange(
-  snapshot: Snapshot,
+  facts: Facts,
   pod: TargetPod,
   { template, from, isSameSpec }: Release,
 ): TargetPod {
@@ -74,18 +74,18 @@ function blockIfSpecWouldChange(
 
   // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
   const isFailedCanary =
-    pod.template !== from.name && !runsStable(pod, snapshot) && isFailing(pod, snapshot);
-  if (isFailedCanary && pendingEdit(snapshot) === null) return pod;
+    pod.template !== from.name && !runsStable(pod, facts) && isFailing(pod, facts);
+  if (isFailedCanary && pendingEdit(facts) === null) return pod;
 
   const blocked = `it would come back on ${template.name}, a template that has not passed`;
   return { ...pod, pin: { ...pod.pin, blocked } };
 }
 
 /** A pod of the new template is `released` if it has the candidate's content, or may have it. */
-function withNewPodRole(snapshot: Snapshot, pod: TargetPod): TargetPod {
-  const { candidate, rollout, now } = snapshot;
+function withNewPodRole(facts: Facts, pod: TargetPod): TargetPod {
+  const { candidate, rollout, now } = facts;
   const released: TargetPod = { ...countAs(pod, candidate), role: 'released' };
-  if (runsCandidate(pod, snapshot)) return released;
+  if (runsCandidate(pod, facts)) return released;
 
   // The pod's sidecar has not said which revision it has.
   const hasSilentSidecar = bootsFromSidecar(pod) && pod.pin?.on === null;
@@ -94,40 +94,36 @@ function withNewPodRole(snapshot: Snapshot, pod: TargetPod): TargetPod {
     pod.pin?.sidecar === 'starting' || isSince(pod.bornAt, rollout.startedAt ?? 0);
   if (hasSilentSidecar && startsInRollout) return released;
   // An older sidecar may have an earlier candidate. As `unreported`, it makes the wave wait.
-  if (hasSilentSidecar && now < reportsDeadline(snapshot))
+  if (hasSilentSidecar && now < reportsDeadline(facts))
     return { ...released, link: { kind: 'unreported' } };
 
   // The pod was created before its content came. move/release.ts replaces it.
-  return markBehind(snapshot, pod, 'ignored');
+  return markBehind(facts, pod, 'ignored');
 }
 
 /**
  * A pod of an old template belongs on stable. It is ignored if it cannot get there, because its
  * successor would have another template.
  */
-function withOldPodRole(
-  snapshot: Snapshot,
-  pod: TargetPod,
-  { driver, from, owner }: Release,
-): TargetPod {
-  if (mustRunAlone(owner) && mayAwaitItsSuccessor(snapshot, pod))
-    return markBehind(snapshot, pod, 'ignored');
+function withOldPodRole(facts: Facts, pod: TargetPod, { driver, from, owner }: Release): TargetPod {
+  if (mustRunAlone(owner) && mayAwaitItsSuccessor(facts, pod))
+    return markBehind(facts, pod, 'ignored');
 
   const canGetStable = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
-  return markBehind(snapshot, pod, canGetStable ? 'stable' : 'ignored');
+  return markBehind(facts, pod, canGetStable ? 'stable' : 'ignored');
 }
 
 /**
  * The single replica serves on a superseded edit, and the open wave is about to replace it. Sending
  * it to stable first would start a third pod, beside this one and its successor.
  */
-function mayAwaitItsSuccessor(snapshot: Snapshot, pod: TargetPod): boolean {
-  if (snapshot.rollout.kind === 'Pending' || reloadsInPlace(pod)) return false;
-  return isServing(pod) && isOnSuperseded(pod, snapshot);
+function mayAwaitItsSuccessor(facts: Facts, pod: TargetPod): boolean {
+  if (facts.rollout.kind === 'Pending' || reloadsInPlace(pod)) return false;
+  return isServing(pod) && isOnSuperseded(pod, facts);
 }
 
 /** Gives the pod its role, and notes that it lacks a part of the candidate (`isBehind`). */
-function markBehind({ stable }: Snapshot, pod: TargetPod, role: 'stable' | 'ignored'): TargetPod {
+function markBehind({ stable }: Facts, pod: TargetPod, role: 'stable' | 'ignored'): TargetPod {
   // A pin that fits both revisions counts as stable here.
   const counted = isPinnedTo(pod, stable) ? countAs(pod, stable) : pod;
   return { ...counted, role, isBehind: true };
@@ -137,17 +133,13 @@ function markBehind({ stable }: Snapshot, pod: TargetPod, role: 'stable' | 'igno
  * A pod with an old template and outdated config is ignored, because its controller is about to
  * remove it. Returning `pod` as it is leaves it without a role.
  */
-function withPassedRole(
-  snapshot: Snapshot,
-  pod: TargetPod,
-  { owner, template }: Release,
-): TargetPod {
-  const { candidate, stable } = snapshot;
+function withPassedRole(facts: Facts, pod: TargetPod, { owner, template }: Release): TargetPod {
+  const { candidate, stable } = facts;
   const revision = pod.running?.revision;
   const isOutdated = pod.template !== template.name && revision !== stable;
   if (!isOutdated) return pod;
   // But a StatefulSet waits for an unready pod, which may need stable to start or to recover.
-  const needsStable = pod.phase === 'booting' || isFailing(pod, snapshot);
+  const needsStable = pod.phase === 'booting' || isFailing(pod, facts);
   if (owner.kind === 'StatefulSet' && needsStable) return pod;
 
   // During a later rollout, the waves pick the pod as usual.

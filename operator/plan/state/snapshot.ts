@@ -1,10 +1,4 @@
-/**
- * The inputs and results of steps and drivers. view.ts builds the input in four layers:
- * 1. `PlanInput`: the observed situation, and the drivers.
- * 2. `Facts` adds the planner's state.
- * 3. `Snapshot` adds the releases, and the roles of the pods.
- * 4. `View` adds the pods of the open wave, and their answers.
- */
+/** The inputs and results of steps and drivers. waves/view.ts builds the inputs. */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type {
@@ -32,8 +26,10 @@ export type PlanInput = Omit<Situation, 'driver'> & {
 };
 
 /** The input with a state: the recorded one, or the result of earlier steps in this reconcile. */
-export type Facts = Omit<PlanInput, 'progress'> &
+export type Facts = Omit<PlanInput, 'progress' | 'pods'> &
   Pick<State, 'rollout' | 'quarantined'> & {
+    /** The planner's input as it was observed, with all pods and the written policy. */
+    readonly situation: PlanInput;
     readonly state: State;
     /** The content of the stable target. */
     readonly stable: Revision | null;
@@ -41,8 +37,9 @@ export type Facts = Omit<PlanInput, 'progress'> &
     readonly candidate: Revision | null;
   };
 
-/** Here `pods` has only the pods that take part in the rollout, each with its role. */
 export type Snapshot = Facts & {
+  /** The pods that take part in the rollout, each with its role. */
+  readonly pods: readonly TargetPod[];
   readonly releases: readonly Release[];
   /** The workloads whose pods the rollout replaces. */
   readonly owners: readonly Owner[];
@@ -53,8 +50,6 @@ export type Snapshot = Facts & {
  * is computed once, here.
  */
 export type View = Snapshot & {
-  /** The planner's input, with all pods and workloads, and with the policy's own waves. */
-  readonly situation: PlanInput;
   /** All started pods, in the order of the rollout. Empty without a candidate. */
   readonly order: readonly TargetPod[];
   /** The pods that the open wave reaches, in that order. */
@@ -74,7 +69,7 @@ export function hasCandidate<T extends Facts>(facts: T): facts is T & WithCandid
 /** The result of a step: the next state, and the time when it could change without an event. */
 export type StepResult = { readonly state: State; readonly wakeAt: Millis | null };
 
-/** A way to move pods to a target. drivers/ has three: reload, replace and scale. */
+/** A way to move pods to a target. move/ has three: reload, replace and scale. */
 export type Driver = {
   /** A pod gets the target by being replaced, so each move is a disruption. */
   readonly replacesPods: boolean;

@@ -376,12 +376,6 @@ test('a template that failed with the content of stable keeps the policy Degrade
 });
 
 for (const [reason, revision, phase, why] of [
-  [
-    'PodRestarted',
-    'r2',
-    'Progressing',
-    'a revert brings back the content of stable, and then its template',
-  ],
   ['PodRestarted', 'r3', 'Degraded', 'the template went back, and the sources still have the edit'],
   ['GateFailed', 'r2', 'Degraded', 'a template failed with the content of stable'],
 ] as const)

@@ -21,7 +21,7 @@ import {
   type Snapshot,
 } from '../state/index.ts';
 import { countReached, isSince } from '../pods/index.ts';
-import { readAnswer, withState } from '../waves/index.ts';
+import { readAnswer, createFacts } from '../waves/index.ts';
 import { NO_EXEMPTIONS } from '../move/index.ts';
 import { weighFailures } from '../judge/index.ts';
 
@@ -92,7 +92,7 @@ function imagineRollout(situation: PlanInput, edit: ObservedEdit): Snapshot {
     candidate: edit.revision,
     startedAt: edit.at,
   });
-  return { ...withState(situation, state), pods, releases: [], owners: situation.workloads };
+  return { ...createFacts(situation, state), pods, releases: [], owners: situation.workloads };
 }
 
 /** Says how the edit failed, and which wave would have stopped it. Empty if it has not failed. */

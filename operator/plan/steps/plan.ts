@@ -27,7 +27,7 @@ import {
   waitingReleases,
 } from '../releases/index.ts';
 import { currentStop } from '../holds/index.ts';
-import { createSnapshot, createView } from '../waves/index.ts';
+import { createSnapshot, createView, withState } from '../waves/index.ts';
 import {
   assignRevisions,
   findOnRefusedContent,
@@ -75,7 +75,7 @@ export function plan(situation: Situation): Plan {
   // The step changes the state. All that follows reads `view`, which has the state after the step.
   const before = createView(input, loadState(recorded));
   const { state, wakeAt, answer } = advance(before);
-  const view = createView(input, state, before);
+  const view = withState(before, state);
 
   const assignments = assignRevisions(view);
   // Every driver is asked, because a release may have another driver than the policy's content.
@@ -131,7 +131,7 @@ function withDrivers(situation: Situation): PlanInput {
  * step returns null if it does not apply. `answer` is the reply to a person's request.
  */
 function advance(view: View): StepResult & Pick<Plan, 'answer'> {
-  const { now, rollout, situation } = view;
+  const { now, rollout } = view;
   const left = completeLeave(view);
   if (left !== null) return { state: left, wakeAt: null, answer: null };
 
@@ -161,8 +161,7 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   if (next !== null && !mustAnswerFirst) return { state: next, wakeAt: now, answer };
 
   // Recording the templates that have passed is no step, so the pods are followed in any case.
-  const withTemplates = acceptPassedTemplates(view);
-  const current = withTemplates === null ? view : createView(situation, withTemplates, view);
+  const current = withState(view, acceptPassedTemplates(view));
   return { ...followPods(current), answer };
 }
 

@@ -6,7 +6,7 @@ export { freshPods } from './order.ts';
 export { allowedInRelease, countOldCanaries, countUnreleased, releasedPods } from './reach.ts';
 export { hasSlot, pickNext } from './reached-pods.ts';
 export { affordableBakeMs } from './time-budget.ts';
-export { createSnapshot, createView, withRollout, withState } from './view.ts';
+export { createFacts, createSnapshot, createView, withRollout, withState } from './view.ts';
 export {
   ALL_AT_ONCE,
   MIN_POD_AGE_MS,

@@ -15,25 +15,33 @@
  */
 
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { currentRestart, type Release, type Snapshot } from '../state/index.ts';
+import { currentRestart, type Release, type Facts } from '../state/index.ts';
 import { isPinnedTo } from '../pods/index.ts';
 import { OTHER_REVISION, withReleaseRole } from '../releases/index.ts';
 import { excuseUncuredPod, isUncured } from './uncured.ts';
 
-export function assignRoles(snapshot: Snapshot): readonly TargetPod[] {
-  const releaseByOwner = new Map(snapshot.releases.map((it) => [it.owner.name, it]));
-  return snapshot.pods.map((observed) => {
-    const release = releaseByOwner.get(observed.owner ?? '');
-    const pod = withPinnedRevision(snapshot, observed);
-    if (pod.isLost) return { ...pod, role: 'ignored' };
-    const withRole = release === undefined ? pod : withReleaseRole(snapshot, pod, release);
-    const marked = markIfBehind(snapshot, withRole, release);
-    return isUncured(snapshot, marked) ? excuseUncuredPod(snapshot, marked, release) : marked;
-  });
+export function assignRoles(facts: Facts, releases: readonly Release[]): readonly TargetPod[] {
+  const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
+  const findRelease = ({ owner }: TargetPod) => releaseByOwner.get(owner ?? '');
+  const pods = facts.situation.pods.map((pod) => assignRole(facts, pod, findRelease(pod)));
+  // Whether a pod fails on the candidate depends on its role, so uncured pods are found last.
+  const snapshot = { ...facts, releases, pods, owners: [] };
+  return pods.map((pod) =>
+    !pod.isLost && isUncured(snapshot, pod)
+      ? excuseUncuredPod(snapshot, pod, findRelease(pod))
+      : pod,
+  );
+}
+
+function assignRole(facts: Facts, observed: TargetPod, release: Release | undefined): TargetPod {
+  const pod = withPinnedRevision(facts, observed);
+  if (pod.isLost) return { ...pod, role: 'ignored' };
+  const withRole = release === undefined ? pod : withReleaseRole(facts, pod, release);
+  return markIfBehind(facts, withRole, release);
 }
 
 /** A pinned pod has no sidecar to report its revision, so `running` comes from its pin. */
-function withPinnedRevision({ candidate, stable }: Snapshot, pod: TargetPod): TargetPod {
+function withPinnedRevision({ candidate, stable }: Facts, pod: TargetPod): TargetPod {
   const { pin, bornAt } = pod;
   if (pin === undefined) return pod;
   // The proof `Booted` says that the app had the revision from its start, without a reload.
@@ -53,8 +61,8 @@ function withPinnedRevision({ candidate, stable }: Snapshot, pod: TargetPod): Ta
  * In a restart, or a release without an edit, the candidate has the same content as stable. By
  * content alone, every pod would look done. So `isBehind` marks the pods that are not done.
  */
-function markIfBehind(snapshot: Snapshot, pod: TargetPod, release: Release | undefined): TargetPod {
-  const { rollout, candidate, stable, isLeaving = false } = snapshot;
+function markIfBehind(facts: Facts, pod: TargetPod, release: Release | undefined): TargetPod {
+  const { rollout, candidate, stable, isLeaving = false } = facts;
   const restart = currentRestart(rollout);
   if (restart !== null) {
     // With `mode: Leave`, new pods are unmanaged on purpose. They still have to be judged.

@@ -5,7 +5,7 @@ import { aFleet, aRestartingFleet } from '../../../test/node-only/fleet/index.ts
 import { loadState } from '../state/index.ts';
 import { MAX_MISSING } from '../pods/index.ts';
 import { viewOf } from '../steps/index.ts';
-import { createView } from './view.ts';
+import { withState } from './view.ts';
 
 test('placeholders for missing pods are capped, even if a Deployment wants millions', async () => {
   const fleet = await aRestartingFleet(2);
@@ -20,24 +20,19 @@ test('placeholders for missing pods are capped, even if a Deployment wants milli
   );
 });
 
-test('the pod order is reused until the candidate or the pods change', () => {
+test('a view follows its state, and is built again only if more than the reasons changed', () => {
   const fleet = aFleet(20);
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   const { progress } = fleet.reconcile();
   const situation = fleet.situation();
-  // `order` is the order in which waves pick pods. `createView` may reuse it from an earlier view.
   const first = viewOf(situation, progress);
   assert.equal(first.order.length, 20);
-  assert.equal(
-    createView(first.situation, loadState({ ...progress, bakeStartedAt: 1 }), first).order,
-    first.order,
-    'the order is not recomputed',
-  );
+  assert.equal(withState(first, loadState({ ...progress, reasons: [] })).order, first.order);
+
   const other = { ...progress, candidate: 'r3' };
-  const next = createView(first.situation, loadState(other), first);
+  const next = withState(first, loadState(other));
   assert.notDeepEqual(next.order, first.order);
   assert.deepEqual(next.order, viewOf(situation, other).order);
-  const half = { ...first.situation, pods: situation.pods.slice(0, 10) };
-  assert.equal(createView(half, loadState(progress), first).order.length, 10);
+  assert.deepEqual(next.answers, viewOf(situation, other).answers);
 });

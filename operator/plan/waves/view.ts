@@ -1,5 +1,16 @@
-/** Builds the `View` of a state: its releases, the pods that take part, and the open wave. */
+/**
+ * Builds the `View` of a state. Each layer adds fields, and changes none of an earlier layer:
+ *
+ * | Layer      | Adds                                                                  |
+ * | ---------- | --------------------------------------------------------------------- |
+ * | `Facts`    | the state, and the `policy` that applies to its rollout               |
+ * | `Snapshot` | the `releases`, and the `pods` and `owners` that take part            |
+ * | `View`     | their `order`, the pods that the wave has `reached`, and `answers`    |
+ *
+ * `situation` always has the input as it was observed, with all pods and the written policy.
+ */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Policy } from '../../../lib/model/situation.ts';
 import {
   type ActiveRollout,
@@ -7,6 +18,7 @@ import {
   type Facts,
   isActive,
   type PlanInput,
+  type Rollout,
   type Snapshot,
   type State,
   type View,
@@ -18,44 +30,53 @@ import { selectParticipants } from './participants.ts';
 import { reachedPods } from './reached-pods.ts';
 import { ALL_AT_ONCE } from './waves.ts';
 
-/** `before` is an earlier view of the same reconcile. It saves sorting many pods again. */
-export function createView(situation: PlanInput, state: State, before?: View): View {
+export function createFacts(situation: PlanInput, state: State): Facts {
+  const { stable, rollout, quarantined } = state;
+  return {
+    ...situation,
+    situation,
+    state,
+    rollout,
+    quarantined,
+    stable: stable?.revision ?? null,
+    candidate: isActive(rollout) ? rollout.candidate.revision : null,
+    policy: policyForRollout(situation.policy, rollout),
+  };
+}
+
+export function createSnapshot(situation: PlanInput, state: State): Snapshot {
+  const facts = createFacts(situation, state);
+  const releases = findReleases(facts);
+  const { pods, owners } = selectParticipants(facts, releases);
+  return { ...facts, releases, pods, owners };
+}
+
+export function createView(situation: PlanInput, state: State): View {
   const snapshot = createSnapshot(situation, state);
   const { candidate } = snapshot;
-  if (candidate === null) return { ...snapshot, situation, order: [], reached: [], answers: [] };
+  if (candidate === null) return { ...snapshot, order: [], reached: [], answers: [] };
 
-  const order = before && hasSameOrder(snapshot, before) ? before.order : orderPods(snapshot);
+  const order = orderPods(snapshot);
   const reached = reachedPods(snapshot, order);
   const answers = reached.map((pod) => ({ pod, answer: readAnswer(snapshot, pod, candidate) }));
-  return { ...snapshot, situation, order, reached, answers };
+  return { ...snapshot, order, reached, answers };
 }
 
-/** Adds the releases. `selectParticipants` then narrows `pods`, and fills in `owners`. */
-export function createSnapshot(situation: PlanInput, state: State): Snapshot {
-  const facts = withState(situation, state);
-  const releases = findReleases(facts);
-  return selectParticipants({ ...facts, policy: effectivePolicy(facts), releases, owners: [] });
+/** The view of another state in the same reconcile. All its fields follow from that state. */
+export function withState(view: View, state: State): View {
+  // Most reconciles change only the reasons. No field follows from those, and sorting pods is slow.
+  const differsOnlyInReasons = isDeepStrictEqual({ ...view.state, reasons: state.reasons }, state);
+  return differsOnlyInReasons ? { ...view, state } : createView(view.situation, state);
 }
 
-export function withState(input: PlanInput, state: State): Facts {
-  const { stable, rollout, quarantined } = state;
-  const candidate = isActive(rollout) ? rollout.candidate.revision : null;
-  return { ...input, state, rollout, quarantined, stable: stable?.revision ?? null, candidate };
-}
-
-/** Changes the rollout within its wave. The pods' answers are not computed again. */
+/** Like `withState`, for a rollout that stays active. */
 export function withRollout(view: ActiveView, rollout: ActiveRollout): ActiveView {
-  return { ...view, rollout, state: { ...view.state, rollout } };
+  const next = withState(view, { ...view.state, rollout });
+  return { ...next, rollout, candidate: rollout.candidate.revision };
 }
 
 /** A rollout without waves runs as if its policy had one wave for all pods, and no gates. */
-function effectivePolicy({ policy, rollout }: Facts): Policy {
+function policyForRollout(written: Policy, rollout: Rollout): Policy {
   const goesAtOnce = isActive(rollout) && rollout.noWaves !== null;
-  return goesAtOnce ? { ...policy, waves: [ALL_AT_ONCE], gates: [] } : policy;
-}
-
-/** Whether `before.order` is still valid, because the pods and the rollout are the same. */
-function hasSameOrder({ pods, candidate, stable, rollout }: Snapshot, before: View): boolean {
-  const hasSameTargets = candidate === before.candidate && stable === before.stable;
-  return pods === before.pods && hasSameTargets && rollout.startedAt === before.rollout.startedAt;
+  return goesAtOnce ? { ...written, waves: [ALL_AT_ONCE], gates: [] } : written;
 }
