@@ -17,6 +17,7 @@ import {
   SECRETS,
 } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
+import { hasUsersSafeToEvict } from '../../lib/kube/pod-config.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
@@ -156,7 +157,7 @@ async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
     REPLICA_SETS,
   );
   return pods.map(({ metadata }) => {
-    const { name, namespace, uid, labels = {} } = metadata;
+    const { name, namespace, uid, labels = {}, ownerReferences = [] } = metadata;
     const hash = labels[TEMPLATE_HASH]?.slice(DETACHED_PREFIX.length) ?? '';
     // A ReplicaSet of an older template wants no pods, and would delete this one before its successor serves.
     const isWanted = replicaSets.some(
@@ -172,8 +173,8 @@ async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
     const restoredMetadata = {
       uid,
       labels: { [TEMPLATE_HASH]: hash },
-      ownerReferences: null,
-      annotations: { [SAFE_TO_EVICT]: null },
+      ownerReferences: ownerReferences.filter(({ controller }) => !controller),
+      ...(!hasUsersSafeToEvict(metadata) && { annotations: { [SAFE_TO_EVICT]: null } }),
     };
     return {
       description: 'pods that their ReplicaSet takes back',

@@ -97,9 +97,10 @@ export type List<T> = {
   readonly items: readonly T[];
 };
 
-const FIELD_MANAGER = 'fleet-reload';
+export const FIELD_MANAGER = 'fleet-reload';
 const PATCHES = {
   merge: 'application/merge-patch+json',
+  strategic: 'application/strategic-merge-patch+json',
   json: 'application/json-patch+json',
   apply: 'application/apply-patch+yaml',
 } as const;

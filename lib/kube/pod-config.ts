@@ -21,7 +21,7 @@ import {
   referencesIn,
   variablesIn,
 } from './pod-spec.ts';
-import type { Metadata } from './client.ts';
+import { FIELD_MANAGER, type Metadata } from './client.ts';
 
 export type PodConfig = FromAnnotations & {
   /** The ConfigMaps and Secrets that it refers to: `ConfigMap/web`. Absent where there are none. */
@@ -38,6 +38,8 @@ export type PodConfig = FromAnnotations & {
   readonly hasLiveVolumes?: true;
   /** How long its startup probes let an app take to start. Absent where it has none. */
   readonly startupMs?: number;
+  /** Somebody else set the annotation SAFE_TO_EVICT, so we leave it alone. */
+  readonly hasUsersSafeToEvict?: true;
 };
 
 type FromAnnotations = {
@@ -52,13 +54,11 @@ type FromAnnotations = {
   readonly unpinnable?: string;
   /** Why the webhook gave the pod no sidecar: a line `<policy>: <message>` for each policy. */
   readonly leftOut?: string;
-  /** The pod had the annotation SAFE_TO_EVICT when we first saw it. So its user set that, and we leave it alone. */
-  readonly hadSafeToEvict?: true;
 };
 
 /** `before` is the cached state of the same pod. A pod's references never change, so they are reused. */
 export function readPodConfig(
-  { annotations = {} }: Metadata,
+  metadata: Metadata,
   spec: Partial<PodSpec> = {},
   hasSidecar: boolean,
   before?: PodConfig,
@@ -74,16 +74,23 @@ export function readPodConfig(
     ...(optional.length > 0 && { optional }),
     ...(startupMs > 0 && { startupMs }),
     ...(variables.length > 0 && { variables }),
-    ...readAnnotations(annotations, before),
+    ...readAnnotations(metadata),
+    ...(hasUsersSafeToEvict(metadata) && { hasUsersSafeToEvict: true }),
     ...(isJob(spec) && { isJob: true }),
     ...(hasLiveVolumes(spec) && { hasLiveVolumes: true }),
   };
 }
 
-function readAnnotations(
-  annotations: NonNullable<Metadata['annotations']>,
-  before?: FromAnnotations,
-): FromAnnotations {
+/** The operator also sets this annotation, when it detaches a pod. `managedFields` says who did. */
+export function hasUsersSafeToEvict({ annotations, managedFields = [] }: Metadata): boolean {
+  if (annotations?.[SAFE_TO_EVICT] === undefined) return false;
+  return !managedFields.some(
+    ({ manager, fieldsV1 = {} }) =>
+      manager === FIELD_MANAGER && JSON.stringify(fieldsV1).includes(`"f:${SAFE_TO_EVICT}"`),
+  );
+}
+
+function readAnnotations({ annotations = {} }: Metadata): FromAnnotations {
   const slot = annotations[SLOT_ANNOTATION];
   const unpinnable = annotations[UNPINNABLE_ANNOTATION];
   const leftOut = annotations[LEFT_OUT_ANNOTATION];
@@ -91,15 +98,11 @@ function readAnnotations(
   // The leader's slots are short, so a long value is forged.
   const isPinned = slot !== undefined && slot.length <= MAX_NAME_LENGTH;
   const isUnpinnable = unpinnable !== undefined && !isPinned;
-  // Only the first state counts: the operator sets this annotation itself when it detaches a pod.
-  const hadSafeToEvict =
-    before === undefined ? annotations[SAFE_TO_EVICT] !== undefined : before.hadSafeToEvict;
   return {
     ...(isPinned && { slot }),
     ...(refusedGeneration > 0 && { refusedGeneration }),
     ...(isUnpinnable && { unpinnable: cut(unpinnable, MAX_REASON_LENGTH) }),
     ...(leftOut !== undefined && { leftOut: cut(leftOut, MAX_REASON_LENGTH) }),
-    ...(hadSafeToEvict && { hadSafeToEvict }),
   };
 }
 

@@ -15,6 +15,8 @@ export type PodOwner = {
   readonly isDetached?: true;
   /** The pod is detached and has no controller: its ReplicaSet has let go, and its Deployment does not own it yet. */
   readonly isOrphan?: true;
+  /** The orphan has owners that are not controllers. Other tools add such references. */
+  readonly hasOtherOwners?: true;
 };
 
 /** As a pod refers to it: `{ apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'web' }`. */
@@ -43,7 +45,14 @@ function ownerOfDetachedPod({
   const owner = deploymentBefore(`-${templateHash}-`, generateName);
   if (owner === null) return null;
   const isOrphan = controllerIn(ownerReferences) === undefined;
-  return { owner, templateHash, isDetached: true, ...(isOrphan && { isOrphan }) };
+  const hasOtherOwners = isOrphan && ownerReferences.length > 0;
+  return {
+    owner,
+    templateHash,
+    isDetached: true,
+    ...(isOrphan && { isOrphan }),
+    ...(hasOtherOwners && { hasOtherOwners }),
+  };
 }
 
 function ownerByController({ labels = {}, ownerReferences = [] }: Metadata): PodOwner {

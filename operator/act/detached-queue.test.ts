@@ -16,7 +16,7 @@ import type { Workload } from '../../lib/kube/workloads.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 
 const POD = '/api/v1/namespaces/shop/pods/old';
-const REATTACHED = `patch ${POD} {"metadata":{"uid":"old","labels":{"pod-template-hash":"5d9c7b"},"ownerReferences":null,"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":null}}}`;
+const REATTACHED = `patch ${POD} {"metadata":{"uid":"old","labels":{"pod-template-hash":"5d9c7b"},"ownerReferences":[{"$patch":"delete","uid":"d"}],"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":null}}}`;
 const DELETED = `remove ${POD}`;
 
 const restartPolicy = aPolicy({ handle: { restart: {} } });
@@ -69,6 +69,34 @@ test('a detached pod is reattached after its policy is deleted, without any pod 
   assert.deepEqual(writes, [REATTACHED]);
 });
 
+test('a detached pod is deleted at zero replicas, whatever its policy is doing', async () => {
+  const { state, writes, pass } = setUp();
+  state.policies = [restartPolicy];
+  state.workload = { ...state.workload, wanted: 0 } as Workload;
+  await pass(10_000);
+  assert.deepEqual(writes, [DELETED]);
+});
+
+test('a detached pod does not wait for a policy whose state is unreadable', async () => {
+  const { state, writes, pass } = setUp();
+  state.policies = [restartPolicy];
+  state.stateFault = 'a newer version wrote it';
+  await pass(10_000);
+  assert.deepEqual(writes, [REATTACHED]);
+});
+
+test('a detached pod waits 30 s for a policy whose reconciles keep failing', async () => {
+  const { state, writes, pass, now } = setUp();
+  state.policies = [restartPolicy];
+  state.successor = { ...state.successor, readySince: 1 };
+  state.failingSince.set(restartPolicy.metadata.uid, now());
+  await pass(10_000);
+  await pass(10_000);
+  assert.deepEqual(writes, []);
+  await pass(10_000);
+  assert.deepEqual(writes, [DELETED]);
+});
+
 test('if the Deployment has a newer template, a detached pod stays until a pod of that template is Ready', async () => {
   const { state, writes, pass } = setUp();
   state.successor = { ...state.successor, templateHash: '77aa' };
@@ -117,7 +145,9 @@ test('the Deployment becomes the controller of a detached pod only after the Rep
   const patch = [
     { op: 'test', path: '/metadata/uid', value: 'old' },
     { op: 'test', path: '/metadata/labels/pod-template-hash', value: 'detached-5d9c7b' },
-    { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
+    { op: 'test', path: '/metadata/ownerReferences', value: null },
+    { op: 'add', path: '/metadata/ownerReferences', value: [] },
+    { op: 'add', path: '/metadata/ownerReferences/-', value: deployment },
   ];
   assert.deepEqual(writes, [`patch ${POD} ${JSON.stringify(patch)}`]);
 });
@@ -146,6 +176,8 @@ function setUp() {
   const { isDetached: _, readySince: __, ...successor } = { ...old, uid: 'new', name: 'new' };
   const state = {
     policies: [] as readonly ReloadPolicy[],
+    stateFault: undefined as string | undefined,
+    failingSince: new Map<string, number>(),
     old,
     successor: successor as Pod,
     workload: { uid: 'd', wanted: 1, minReadyMs: 0 } as Workload | undefined,
@@ -171,12 +203,16 @@ function setUp() {
       remove: (path: string) => recordWrite(`remove ${path}`),
     },
     pods: { get: () => state.old, list: () => [state.old, state.successor] },
-    policies: { list: () => state.policies.map((policy) => ({ kind: 'policy', policy })) },
+    policies: {
+      list: () =>
+        state.policies.map((policy) => ({ kind: 'policy', policy, stateFault: state.stateFault })),
+    },
+    cache: { failingSince: state.failingSince },
     workloadOf: () => state.workload,
     lead: { isLeading: () => true },
     log: { info: () => {}, warn: () => {} },
     now: clock.time.now,
   };
   const { touch } = createDetached(context as unknown as DetachedContext, clock.time);
-  return { state, writes, pass: clock.pass, touch };
+  return { state, writes, pass: clock.pass, now: clock.time.now, touch };
 }

@@ -27,11 +27,17 @@ import {
  * Makes the Deployment itself the pod's controller. A pod without a controller would block
  * `kubectl drain`, and keep a cluster autoscaler from removing its node.
  */
-async function adopt(
-  { namespace, name, uid, owner, templateHash }: Pod,
+export async function adopt(
+  { namespace, name, uid, owner, templateHash, hasOtherOwners }: Pod,
   ownerUid: string,
   kube: RestartContext['kube'],
 ): Promise<void> {
+  const path = '/metadata/ownerReferences';
+  // Without owners, there is no list to append to.
+  const createList = [
+    { op: 'test', path, value: null },
+    { op: 'add', path, value: [] },
+  ];
   const patch = [
     { op: 'test', path: '/metadata/uid', value: uid },
     // The pod may have been given back to its ReplicaSet in the meantime.
@@ -40,22 +46,25 @@ async function adopt(
       path: `/metadata/labels/${TEMPLATE_HASH}`,
       value: `${DETACHED_PREFIX}${templateHash}`,
     },
-    { op: 'add', path: '/metadata/ownerReferences', value: [asController(owner, ownerUid)] },
+    ...(hasOtherOwners ? [] : createList),
+    { op: 'add', path: `${path}/-`, value: asController(owner, ownerUid) },
   ];
   await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
 }
 
 export type DetachedContext = Pick<
   ActContext,
-  'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'
+  'kube' | 'pods' | 'policies' | 'workloadOf' | 'cache' | 'lead' | 'log' | 'now'
 >;
 
 const POLL_MS = 10_000;
+/** A policy whose reconciles have failed for this long loses its detached pods to this queue. */
+export const TAKE_OVER_MS = 30_000;
 
 /**
  * Gives each detached pod a controller, and polls the pod until it is gone. Normally the reconcile
  * of its policy deletes or reattaches the pod. This queue does that instead if the policy was
- * deleted, has changed its handle or selector, or conflicts with an older policy.
+ * deleted, has changed its handle or selector, conflicts with an older policy, or cannot reconcile.
  */
 export function createDetached(context: DetachedContext, time?: Time) {
   const { pods, log, lead } = context;
@@ -107,12 +116,26 @@ function isActiveDetached(pod: Pod): boolean {
 }
 
 /** Whether a policy's reconcile will delete or reattach this detached pod. */
-function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
-  const all = policiesIn(policies.list(pod.namespace));
+function isReplacedByPolicy(pod: Pod, context: DetachedContext): boolean {
+  // No rollout needs a pod at zero replicas, so the pod does not wait for one.
+  if (pod.owner !== null && context.workloadOf(pod.namespace, pod.owner)?.wanted === 0)
+    return false;
+  const entries = context.policies.list(pod.namespace);
+  const readable = policiesIn(
+    entries.filter((it) => it.kind === 'policy' && it.stateFault === undefined),
+  );
+  const canReconcile = (policy: ReloadPolicy) =>
+    readable.includes(policy) && !keepsFailing(policy, context);
+  const all = policiesIn(entries);
   const isRestarting = (policy: ReloadPolicy) => isLeaving(policy) || hasReason(policy, 'Pinning');
-  if (all.some((policy) => isRestarting(policy) && selects(policy.spec.targets, pod))) return true;
+  const restarting = all.filter((it) => isRestarting(it) && selects(it.spec.targets, pod));
+  if (restarting.some(canReconcile)) return true;
   const policy = replacingPolicy(pod, all);
-  return policy !== null && !hasReason(policy, 'PolicyConflict');
+  return policy !== null && canReconcile(policy) && !hasReason(policy, 'PolicyConflict');
+}
+
+function keepsFailing({ metadata }: ReloadPolicy, { cache, now }: DetachedContext): boolean {
+  return now() >= (cache.failingSince.get(metadata.uid) ?? Infinity) + TAKE_OVER_MS;
 }
 
 /**

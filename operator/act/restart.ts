@@ -152,7 +152,7 @@ export async function deletePod(
  * the deletion of a pod with another owner, and create or delete no pods for at least five minutes.
  */
 export async function detachPod(
-  { namespace, name, uid, templateHash, hadSafeToEvict }: Pod,
+  { namespace, name, uid, templateHash, controllerUid, hasUsersSafeToEvict }: Pod,
   kube: RestartContext['kube'],
   controller: object | null = null,
 ): Promise<void> {
@@ -160,10 +160,10 @@ export async function detachPod(
   const metadata = {
     uid,
     labels,
-    ...(controller && { ownerReferences: [controller] }),
-    ...(!hadSafeToEvict && { annotations: { [SAFE_TO_EVICT]: 'true' } }),
+    ...(controller && { ownerReferences: [...dropOwners(controllerUid), controller] }),
+    ...(!hasUsersSafeToEvict && { annotations: { [SAFE_TO_EVICT]: 'true' } }),
   };
-  await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
+  await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'strategic');
 }
 
 /**
@@ -182,6 +182,11 @@ function guardAgainstAdoption(
   });
   const uid = mayBeAdopted && owner ? workloadOf(namespace, owner)?.uid : undefined;
   return uid === undefined ? null : asController(owner, uid);
+}
+
+/** The entries of a strategic merge patch that remove these owner references, and keep all others. */
+function dropOwners(...uids: readonly (string | undefined)[]): readonly object[] {
+  return [...new Set(uids)].flatMap((uid) => (uid === undefined ? [] : { $patch: 'delete', uid }));
 }
 
 export function asController(deployment: Pod['owner'], uid: string): object {
@@ -267,17 +272,19 @@ export async function tryTo(
 
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
 export async function returnToReplicaSet(
-  { namespace, name, uid, templateHash, hadSafeToEvict }: Pod,
-  { kube }: Pick<ActContext, 'kube'>,
+  { namespace, name, uid, owner, templateHash, controllerUid, hasUsersSafeToEvict }: Pod,
+  { kube, workloadOf }: Pick<ActContext, 'kube' | 'workloadOf'>,
 ): Promise<void> {
-  const annotations = !hadSafeToEvict && { annotations: { [SAFE_TO_EVICT]: null } };
+  // The cached pod may not show yet that its Deployment has become its controller.
+  const deploymentUid = owner === null ? undefined : workloadOf(namespace, owner)?.uid;
+  const annotations = !hasUsersSafeToEvict && { annotations: { [SAFE_TO_EVICT]: null } };
   const metadata = {
     uid,
     labels: { [TEMPLATE_HASH]: templateHash },
-    ownerReferences: null,
+    ownerReferences: dropOwners(controllerUid, deploymentUid),
     ...annotations,
   };
-  await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
+  await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'strategic');
 }
 
 /**

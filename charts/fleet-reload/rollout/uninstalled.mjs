@@ -95,12 +95,14 @@ function isSafeToReturn({ generateName }, sets) {
 }
 
 function returnPod(pod) {
+  const isOurAnnotation = pod.managedFields?.some(
+    (entry) => entry.manager === 'fleet-reload' && JSON.stringify(entry).includes(SAFE_TO_EVICT),
+  );
   const metadata = {
     uid: pod.uid,
     labels: { [TEMPLATE_HASH]: pod.labels[TEMPLATE_HASH].slice(DETACHED_PREFIX.length) },
-    // We only ever write "true". Another value is the user's own.
-    ...(pod.annotations?.[SAFE_TO_EVICT] === 'true' && { annotations: { [SAFE_TO_EVICT]: null } }),
-    ownerReferences: null,
+    ...(isOurAnnotation && { annotations: { [SAFE_TO_EVICT]: null } }),
+    ownerReferences: (pod.ownerReferences ?? []).filter(({ controller }) => !controller),
   };
   return patch(PODS, pod, { metadata });
 }

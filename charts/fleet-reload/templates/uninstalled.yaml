@@ -61,7 +61,8 @@ spec:
         variables.isPod || (!('fleetreload.dev/bound' in variables.labels[0]) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences)
       message: the uninstall Job can only remove the bound from a ReplicaSet
     - expression: >-
-        !variables.isPod || (!has(object.metadata.ownerReferences)
+        !variables.isPod || (object.metadata.?ownerReferences.orValue([])
+        == oldObject.metadata.?ownerReferences.orValue([]).filter(owner, !owner.?controller.orValue(false))
         && variables.labels[1][?'pod-template-hash'].orValue('') == 'detached-' + variables.labels[0][?'pod-template-hash'].orValue(''))
       message: the uninstall Job can only return a detached pod to its ReplicaSet
 ---
