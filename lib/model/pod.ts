@@ -81,6 +81,8 @@ export type DepartedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'
   readonly state: 'serving' | 'unready' | 'evicted';
   /** The known revisions that it may run. */
   readonly on: readonly Revision[];
+  /** Why the API server refused the last try to delete or reattach the detached pod. */
+  readonly unreplaced?: string;
 };
 
 /** The state of a pod that gets new config by being replaced. The webhook "pins" such a pod: it points the pod at immutable copies of its config. */

@@ -209,6 +209,7 @@ export function departedPods(
     if (state === null) return [];
     const running = runningOf(pod);
     const on = running === undefined ? revisionsAtCreation(pod, input) : [running];
+    const unreplaced = input.unreplaced.get(uid);
     return [
       {
         uid,
@@ -217,6 +218,7 @@ export function departedPods(
         template: templateOfPod(pod),
         state,
         on,
+        ...(unreplaced !== undefined && { unreplaced }),
         ...(slot === undefined && !pod.managed && { isUnpinned: true as const }),
       },
     ];

@@ -64,7 +64,18 @@ function decideForWorkload(snapshot: Snapshot, owner: Owner, pods: readonly Targ
     if (isFull && yieldsToNewTemplate(snapshot, owner, pods, uid)) return 'reattached';
     return position < inTheWayCount ? 'evicted' : 'kept';
   });
-  return { deleted, reattached, evicted };
+  const leftToSet = deleted.filter((uid) => needsSetToDelete(snapshot, owner, uid));
+  return { deleted, reattached: [...reattached, ...leftToSet], evicted };
+}
+
+/**
+ * Our delete was refused, and the pod's ReplicaSet wants no pods. That ReplicaSet deletes the pod if
+ * it gets it back. Otherwise the pod would outlive a scale to zero, or its template.
+ */
+function needsSetToDelete({ departed }: Snapshot, { templates }: Owner, uid: Uid): boolean {
+  const pod = departed.find((it) => it.uid === uid);
+  if (pod?.unreplaced === undefined) return false;
+  return templates.some(({ name, size }) => name === pod.template && size === 0);
 }
 
 /** A pod that serves nobody goes before one that does. Otherwise the oldest pod goes first. */

@@ -1,7 +1,7 @@
 /**
  * Counts how many serving pods of a workload may be replaced now:
  *
- * budget = maxSurge + maxUnavailable - pods that are missing or not Ready
+ * budget = maxSurge + maxUnavailable - pods that are missing or not Ready - pods beyond the replicas
  *
  * Both limits come from the workload's strategy, and the policy's `maxUnavailable` caps each of
  * them. For example, with a surge of 2, a `maxUnavailable` of 1 and one successor that is still
@@ -13,11 +13,11 @@
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../state/index.ts';
-import { allowedUnavailable, maxUnavailablePods } from '../pods/index.ts';
+import { allowedUnavailable, findSpare, maxUnavailablePods } from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
 import { allowedInRelease } from '../waves/index.ts';
 import { countTolerated } from './broken-pods.ts';
-import { countReadyBeyondSets } from './surplus.ts';
+import { countReadyBeyondSets, countSurplus } from './surplus.ts';
 
 /** `due` lists the serving pods that are waiting to be replaced. */
 export function replacementBudget(
@@ -42,7 +42,18 @@ export function replacementBudget(
 
   if (kind === 'StatefulSet') return downCount === 0 ? 1 : 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
-  return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - downCount);
+  const used = downCount + countUndeleted(snapshot, owner);
+  return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - used);
+}
+
+/**
+ * Counts the detached pods whose successors are Ready. They use the surge until they are gone,
+ * because the API server may refuse to delete them.
+ */
+function countUndeleted(snapshot: Snapshot, owner: Owner): number {
+  if (owner.detached.length === 0 || findSpare(snapshot, owner) !== undefined) return 0;
+  const pods = snapshot.pods.filter((pod) => pod.owner === owner.name);
+  return Math.max(0, Math.min(owner.detached.length, countSurplus(snapshot, owner, pods)));
 }
 
 /**

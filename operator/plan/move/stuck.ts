@@ -32,6 +32,7 @@ export function findObstacles(
       .filter(({ stuck }) => stuck !== null)
       .map(({ name, stuck }) => `${name} cannot create pods: ${stuck}`),
     ...next.flatMap(sayUnreplaceable),
+    ...sayUndeletable(snapshot, next),
     ...sayUnhealthyNeighbours(snapshot, toEvict),
     ...sayLostNodes(snapshot, toEvict),
   ];
@@ -50,6 +51,20 @@ function sayUnreplaceable({ name, pin }: TargetPod): readonly string[] {
   if (pin?.unreplaced != null) messages.push(`${name} cannot be replaced: ${pin.unreplaced}`);
   if (pin?.blocked != null) messages.push(`${name} is not replaced, since ${pin.blocked}`);
   return messages;
+}
+
+/** A detached pod that cannot be deleted uses the surge that the `next` pods need. */
+function sayUndeletable(
+  { owners, departed }: Snapshot,
+  next: readonly TargetPod[],
+): readonly string[] {
+  const isInTheWay = (uid: string) =>
+    owners.some(
+      ({ name, detached }) => detached.includes(uid) && next.some(({ owner }) => owner === name),
+    );
+  return departed
+    .filter(({ uid, unreplaced }) => unreplaced !== undefined && isInTheWay(uid))
+    .map(({ name, unreplaced }) => `${name} cannot be deleted: ${unreplaced}`);
 }
 
 /** A Ready pod is not evicted while another pod of its workload has failed. */

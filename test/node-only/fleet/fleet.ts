@@ -22,7 +22,8 @@ import {
   revisionOf,
   type SourceContent,
 } from '../../../lib/sources/content.ts';
-import { App, aTemplate, Cluster } from './settings.ts';
+import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
+import { isSameData } from './same-data.ts';
 import { renewalFirst } from '../../../operator/observe/renewal-first.ts';
 
 /** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
@@ -67,6 +68,12 @@ export class Fleet {
   isCaughtUp = false;
   isWebhookAway = false;
   slots = createSlots({ now: () => this.now });
+  /** Since when reconciles have failed, because the status cannot be written. */
+  failingSince: number | null = null;
+  /** By uid: the refusals of the last reconcile's writes to pods. */
+  refusedPods: ReadonlyMap<string, string> = new Map();
+  /** The revisions that have immutable copies. */
+  private readonly copied = new Set<Revision | null>([null]);
 
   source: Source = { kind: 'present', revision: 'r1' };
   edited: Burst | null = null;
@@ -161,8 +168,13 @@ export class Fleet {
     const { progress: before, message, pods } = this;
     this.noteEdit();
     const situation = this.situation();
-    const planned = plan(situation);
+    const planned = this.planAndKeep(situation);
     const { progress, answer } = planned;
+    if (this.cluster.refused.includes('status') && !isSameData(progress, before)) {
+      this.failingSince ??= this.now;
+      return { ...planned, news: [], restarts: null };
+    }
+    this.failingSince = null;
     this.last = planned;
     this.reconciledInputs = null;
     this.progress = progress;
@@ -177,6 +189,18 @@ export class Fleet {
     const news = dies || mayChangeDriver ? [] : this.driver.act(this, situation, planned);
     this.checkPlan(situation, planned, pods);
     return { ...planned, news, restarts: mayChangeDriver ? null : planned.restarts };
+  }
+
+  /** If the plan needs a copy that cannot be stored, the planner is told so and decides again. */
+  private planAndKeep(situation: Situation): Plan {
+    const planned = plan(situation);
+    const needed = [planned.progress.stable, planned.progress.candidate];
+    if (!this.cluster.refused.includes('copies')) for (const name of needed) this.copied.add(name);
+    if (needed.every((name) => this.copied.has(name))) return planned;
+    return plan({
+      ...situation,
+      source: { kind: 'held', reason: 'RevisionNotKept', message: REFUSAL },
+    });
   }
 
   /** Plays up to `seconds` seconds. Stops and returns true as soon as `isDone` does. */
@@ -195,6 +219,8 @@ export class Fleet {
     this.isCaughtUp = isCaughtUp;
     this.slots = createSlots({ now: () => this.now });
     this.measured = null;
+    this.failingSince = null;
+    this.refusedPods = new Map();
     this.reconciledInputs = null;
     for (const [name, pod] of this.scriptedPods)
       this.scriptedPods.set(name, {

@@ -3,4 +3,4 @@ export { measureGates, recordMeasurement } from './gate-results.ts';
 export { runControllers, runKubelet } from './kubernetes.ts';
 export { aRestartingFleet, createRestartingFleet } from './replaced-pods.ts';
 export { aFleet, apply, askedPods, change, join, refuse } from './scripted-pods.ts';
-export { aPolicy } from './settings.ts';
+export { aPolicy, WRITES } from './settings.ts';

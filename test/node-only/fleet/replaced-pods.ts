@@ -32,8 +32,11 @@ import { isReplacedNow } from '../../../operator/observe/startup-keys.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
-import { aPolicy, aWorkload, type WorkloadKind } from './settings.ts';
+import { aPolicy, aWorkload, REFUSAL, type WorkloadKind, type Write } from './settings.ts';
 import { isReleased } from '../../../operator/plan/releases/index.ts';
+import { TAKE_OVER_MS } from '../../../operator/act/detached-queue.ts';
+import { plan } from '../../../operator/plan/steps/index.ts';
+import { fateOfDetached } from '../../../operator/plan/move/index.ts';
 import { findUnwantedPods } from '../../../operator/observe/unwanted-pods.ts';
 
 const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
@@ -65,6 +68,7 @@ export async function aRestartingFleet(
 
 async function playSecond(fleet: Fleet): Promise<void> {
   reconcileIfDue(fleet);
+  runDetachedQueue(fleet);
   await runControllers(fleet);
   reconcileIfDue(fleet);
   runKubelet(fleet);
@@ -79,10 +83,32 @@ function reconcileIfDue(fleet: Fleet): void {
     fleet.reconciledInputs = inputs;
     return;
   }
-  const { news } = fleet.reconcile();
+  const { news, restarts } = fleet.reconcile();
   // `news` are the assignments that were sent. Their acks would start another reconcile, so the
   // inputs count as reconciled only if there were none.
   if (news.length === 0) fleet.reconciledInputs = inputs;
+  // The watch reports a delete within milliseconds, and the next pod is waiting for that.
+  const isDeleted = (uid: string) => fleet.pods.some((pod) => pod.uid === uid && pod.terminating);
+  if (restarts?.deleteDetached.some(isDeleted) && wouldDetach(fleet)) reconcileIfDue(fleet);
+}
+
+function wouldDetach(fleet: Fleet): boolean {
+  return plan(fleet.situation()).restarts?.replace.some(({ way }) => way === 'detach') === true;
+}
+
+/** As operator/act/detached-queue.ts does while reconciles are failing. */
+function runDetachedQueue(fleet: Fleet): void {
+  const { failingSince, now, workload } = fleet;
+  if (failingSince === null || (workload.wanted > 0 && now < failingSince + TAKE_OVER_MS)) return;
+  for (const { uid, templateHash } of fleet.pods.filter((it) => it.isDetached && !it.terminating)) {
+    const attached = fleet.pods.filter(isTargetPod).map((pod) => ({
+      isReady: (pod.readySince ?? Infinity) + workload.minReadyMs <= now,
+      hasSameTemplate: pod.templateHash === templateHash,
+    }));
+    const fate = fateOfDetached(workload.wanted, attached);
+    if (fate === 'delete' && admits(fleet, 'delete', uid)) removePod(fleet, 'end', uid);
+    if (fate === 'give back' && admits(fleet, 'patch', uid)) reattach(fleet, uid);
+  }
 }
 
 /** All that a situation is made of, except the time and the files of sidecars. */
@@ -96,6 +122,7 @@ function watchedInputs(fleet: Fleet): readonly unknown[] {
     [fleet.source, fleet.edited, fleet.bootable, ...fleet.expiries],
     [fleet.actions, fleet.requests, fleet.freeze, fleet.window],
     [cluster.quota, cluster.maxPods, cluster.minAvailable, ...cluster.unreplaced],
+    [cluster.refused, ...fleet.refusedPods.keys()],
   ];
 }
 
@@ -124,7 +151,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     }),
     newestTemplateOf: () => templates.at(-1)?.name,
     topologyOf: () => ({}),
-    unreplaced: cluster.unreplaced,
+    unreplaced: new Map([...cluster.unreplaced, ...fleet.refusedPods]),
     now: fleet.now,
   };
   const targetPods = pods.filter(isTargetPod);
@@ -207,13 +234,9 @@ function act(
     sets.every(({ size }) => size >= 0),
     'the API server refuses negative replicas',
   );
-  for (const { template, bound, size } of sets)
+  for (const { template, bound, size } of fleet.cluster.refused.includes('sets') ? [] : sets)
     writeSet(fleet, template, size, bound === null ? {} : { bound });
-  for (const { uid, way } of restarts?.replace ?? [])
-    if (!fleet.cluster.unreplaced.has(uid)) removePod(fleet, way, uid);
-  for (const uid of restarts?.deleteDetached ?? []) removePod(fleet, 'end', uid);
-  for (const uid of restarts?.evictDetached ?? []) removePod(fleet, 'end', uid);
-  for (const uid of restarts?.reattach ?? []) reattach(fleet, uid);
+  if (restarts !== null) writePods(fleet, restarts);
   if (!fleet.hasRestartOn) return [];
   const news = forSidecars.filter(
     ({ uid, revision }) => fleet.files.get(uid)?.revision !== revision,
@@ -224,6 +247,25 @@ function act(
     fleet.files.set(uid, { revision, at: fleet.now, proof: hasBegun ? 'Confirmed' : 'Booted' });
   }
   return news;
+}
+
+function writePods(fleet: Fleet, restarts: Restarts): void {
+  const { replace, deleteDetached, evictDetached } = restarts;
+  fleet.refusedPods = new Map();
+  for (const { uid, way } of replace) {
+    const isAdmitted = admits(fleet, way === 'detach' ? 'patch' : way, uid);
+    if (isAdmitted && !fleet.cluster.unreplaced.has(uid)) removePod(fleet, way, uid);
+  }
+  for (const uid of deleteDetached) if (admits(fleet, 'delete', uid)) removePod(fleet, 'end', uid);
+  for (const uid of evictDetached) if (admits(fleet, 'evict', uid)) removePod(fleet, 'end', uid);
+  for (const uid of restarts.reattach) if (admits(fleet, 'patch', uid)) reattach(fleet, uid);
+}
+
+/** Whether the API server admits a write to the pod. The operator remembers a refusal. */
+function admits(fleet: Fleet, write: Write, uid: string): boolean {
+  if (!fleet.cluster.refused.includes(write)) return true;
+  fleet.refusedPods = new Map(fleet.refusedPods).set(uid, REFUSAL);
+  return false;
 }
 
 function reattach(fleet: Fleet, uid: string): void {

@@ -64,6 +64,11 @@ export function aTemplate(owner: WorkloadId, hash: string, number: number): Temp
   };
 }
 
+/** The operator's writes. `patch`, `delete` and `evict` are for pods, and `sets` is for ReplicaSets. */
+export const WRITES = ['status', 'copies', 'patch', 'delete', 'evict', 'sets'] as const;
+export type Write = (typeof WRITES)[number];
+export const REFUSAL = 'an admission policy denied the request';
+
 /** How Kubernetes behaves in `kubernetes.ts`. All is healthy until a test changes a field. */
 export class Cluster {
   /** How many pods the nodes can run, as with one pod to a node. */
@@ -84,6 +89,8 @@ export class Cluster {
   readonly lingering = new Set<string>();
   /** By uid: why an admission webhook refuses to let the pod go. */
   readonly unreplaced = new Map<string, string>();
+  /** The API server refuses these writes of the operator. Kubernetes' own controllers still work. */
+  refused: readonly Write[] = [];
   /** The PodDisruptionBudget's minAvailable, or null without a budget. */
   minAvailable: number | null = null;
   /** A quota allows so many pods. */

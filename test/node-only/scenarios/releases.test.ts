@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { codeOf } from '../../../lib/model/reasons.ts';
-import { aPolicy, createRestartingFleet, type Fleet } from '../fleet/index.ts';
+import { aPolicy, createRestartingFleet, type Fleet, WRITES } from '../fleet/index.ts';
 import { policyOf, requestOf, measurementOf } from './settings.ts';
 import { asLost } from '../../../lib/kube/pods.ts';
 
@@ -152,6 +152,9 @@ async function perform(
       return;
     case 'quota':
       fleet.cluster.maxPods = Number(rest);
+      return;
+    case 'refuse':
+      fleet.cluster.refused = WRITES.filter((write) => args.includes(write));
       return;
     case 'budget':
       fleet.cluster.minAvailable = Number(rest);
