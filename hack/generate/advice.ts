@@ -95,6 +95,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   NoPodReady:
     'Run `kubectl describe pod POD`. If pods are Ready, [their sidecars are not connected](#a-sidecar-is-not-connected).',
   Baking: 'Wait, or run `kubectl reload promote POLICY` to skip this bake and its gates.',
+  OnePodFailed:
+    'One pod among many has failed in the last bake, so the other pods are watched for longer. Read the log of that pod. Delete the pod if it only needs a restart, or run `kubectl reload abort` if the edit is at fault.',
   PodRestarting: 'The policy allows this restart. The pod fails if it does not become Ready again.',
   PodsNotReady: 'Repair these pods, and the rollout continues.',
   ReleaseInProgress: 'Wait. If this persists, run `kubectl describe` on the workload.',

@@ -8,21 +8,22 @@ import { baking, earliest, sayVerdict, sentence } from '../../../lib/model/words
 import { type ActiveView, bakingSince, isPromoted } from '../state/index.ts';
 import { affordableBakeMs, openBakeMs } from '../waves/index.ts';
 import type { Wait } from './await-pods.ts';
+import { extraBakeMs, findSingleFailure } from './single-failure.ts';
 
 export function judgeBake(
   view: ActiveView,
   gates: readonly GateVerdict[],
 ): Wait | { readonly kind: 'pass' } {
-  const { policy, now, rollout, candidate } = view;
+  const { policy, now, rollout } = view;
   // If the clock was ahead when the bake began, the bake does not get longer.
   const since = Math.min(bakingSince(rollout) ?? now, now);
   // The time budget of a release may shorten the bake.
-  const endsAt = since + Math.min(openBakeMs(view), affordableBakeMs(view));
+  const endsAt = since + Math.min(openBakeMs(view), affordableBakeMs(view)) + extraBakeMs(view);
   const wait = {
     kind: 'wait',
     stage: 'bake',
     bake: { kind: 'running', since },
-    reasons: [baking(candidate, rollout.wave, policy)],
+    reasons: [explainBake(view)],
   } as const;
   if (now < endsAt) return { ...wait, until: endsAt };
 
@@ -38,6 +39,13 @@ export function judgeBake(
   if (unmeasurable.length > 0)
     return { ...wait, until: null, reasons: sayUnmeasurable(unmeasurable) };
   return { ...wait, until: earliest(gates.map((gate) => gate.until ?? null)) };
+}
+
+function explainBake(view: ActiveView): Reason {
+  const { candidate, rollout, policy } = view;
+  const failed = findSingleFailure(view);
+  if (failed === null) return baking(candidate, rollout.wave, policy);
+  return { reason: 'OnePodFailed', revision: candidate, text: failed.name };
 }
 
 function sayUnmeasurable(gates: readonly GateVerdict[]): readonly Reason[] {

@@ -22,6 +22,7 @@ import { judgeEvictions } from './evicted.ts';
 import { type Evidence, weighFailures } from './evidence.ts';
 import { judgeBake } from './judge-bake.ts';
 import { judgeGates } from './measured-gates.ts';
+import { findSingleFailure } from './single-failure.ts';
 import { reasonOfFailedGates } from './suspected-edits.ts';
 
 /** Whether the rollout may go beyond the open wave. */
@@ -38,7 +39,8 @@ export function judgeWave(view: ActiveView): WaveVerdict {
 
   const evicted = judgeEvictions(view);
   if (evicted !== null) return { kind: 'fail', failure: evicted };
-  if (hasTooManyFailures(view)) return weighFailures(view, answers);
+  const havePodsFailed = hasTooManyFailures(view) && findSingleFailure(view) === null;
+  if (havePodsFailed) return weighFailures(view, answers);
 
   // In a release, the wave also waits for pods of the new template that it does not have yet.
   const lacksReleasePods = countUnreleased(view) > 0;
