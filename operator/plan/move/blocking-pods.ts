@@ -4,10 +4,17 @@
  * fix. This file finds such a pod, so that release.ts or replace.ts can delete it.
  */
 
-import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import type { Owner, TargetPod, Template } from '../../../lib/model/situation.ts';
 import type { View } from '../state/index.ts';
-import { byOwner, hasLostReadiness, isDown, isFailing, isServing } from '../pods/index.ts';
-import { isUnbounded } from '../releases/index.ts';
+import {
+  byOwner,
+  hasLostReadiness,
+  isDown,
+  isFailing,
+  isServing,
+  reloadsInPlace,
+} from '../pods/index.ts';
+import { hasTwoTemplates, isUnbounded } from '../releases/index.ts';
 
 /** Whether the StatefulSet is waiting at one of `pods`, and that pod is failing. */
 export function isBlockedByOneOf(view: View, owner: Owner, pods: readonly TargetPod[]): boolean {
@@ -38,10 +45,21 @@ export function abandonedPods(view: View): readonly TargetPod[] {
     if (pod === undefined) return [];
     const hasOldTemplate = pod.template !== undefined && pod.template !== template.name;
     if (!hasOldTemplate) return [];
+    // A template that passed on its own keeps Kubernetes' pace, so a slow start is not cut short.
+    const isLeftToController = stage === 'passed' && hasTwoTemplates(release);
+    if (isLeftToController && !hasBrokenTemplate(view, pod, template)) return [];
     // A pod that was Ready before gets its grace period first.
     const mayRecover = hasLostReadiness(pod) && !isDown(pod, view);
     return mayRecover ? [] : [pod];
   });
+}
+
+/** No pod of its template serves. The pod is in trouble, or is down while `newest` serves. */
+function hasBrokenTemplate(view: View, pod: TargetPod, newest: Template): boolean {
+  const serves = (name?: string) => view.pods.some((it) => it.template === name && isServing(it));
+  if (serves(pod.template)) return false;
+  const isInTrouble = reloadsInPlace(pod) ? isFailing(pod, view) : pod.pin?.trouble != null;
+  return isInTrouble || (isDown(pod, view) && serves(newest.name));
 }
 
 /**

@@ -13,6 +13,7 @@ import {
   type ActiveRollout,
   candidacyIn,
   causeOf,
+  isActive,
   type Release,
   type State,
   targetOf,
@@ -103,6 +104,8 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     actions: [],
     uncured: [],
     unhealthy: findUnhealthy(view),
+    // An urgent edit stays urgent if it begins again with a new template.
+    isUrgent: isActive(view.rollout) && view.rollout.isUrgent && view.candidate === revision,
     // Without replicas, a rollout passes at once. The exception is the last try of content that has
     // failed before, which has to be tested on a real pod.
     isAtZero: isScaledToZero(view) && !causeOf(start).isLastTry,
