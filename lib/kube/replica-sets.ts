@@ -18,7 +18,6 @@ export const BOUND_LABEL = 'fleetreload.dev/bound';
 export const SET_ANNOTATIONS = {
   revision: 'deployment.kubernetes.io/revision',
   /** The revisions that a ReplicaSet had before: its Deployment has gone back to it. */
-  history: 'deployment.kubernetes.io/revision-history',
   desired: 'deployment.kubernetes.io/desired-replicas',
   max: 'deployment.kubernetes.io/max-replicas',
 } as const;

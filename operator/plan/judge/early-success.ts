@@ -1,7 +1,8 @@
 /**
- * The next change arrives while the candidate already serves on all pods. The candidate then
- * becomes stable before its bake ends. Going back first would replace every pod, and start old
- * code, for nothing.
+ * A candidate succeeds before its bake ends if the next change arrives while all pods serve on it.
+ * Going back first would replace every pod, and start old code, for nothing.
+ *
+ * The callers ask only if a pod template is involved. An edit after an edit is simply superseded.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
@@ -10,18 +11,32 @@ import { hasUnknownFiles, isFailing, isPinnedTo, isServing, isYetToServe } from 
 import { recordsOfRollout } from '../releases/index.ts';
 import { judgeGates } from './measured-gates.ts';
 
-/** All pods have the candidate, and nothing has failed. Some may be starting, as after a drain. */
-export function servesOnAllPods(view: ActiveView): boolean {
+export function maySucceedEarly(view: ActiveView): boolean {
+  const { rollout, answers } = view;
+  if (rollout.kind === 'Pending' || currentRestart(rollout) !== null) return false;
+  const hasFailed =
+    rollout.failed !== null || answers.some(({ answer }) => answer.kind === 'failed');
+  return !hasFailed && isTestedEnough(view) && servesOnAllPods(view);
+}
+
+/**
+ * With one replica, an edit is on all pods after seconds. It must not become stable untested,
+ * because no working config might be left to go back to.
+ */
+function isTestedEnough(view: ActiveView): boolean {
+  const { rollout, state } = view;
+  const verdicts = judgeGates(view).map(({ kind }) => kind);
+  const needsNoFurtherWave = isInProvedLastWave(rollout) || rollout.noWaves !== null;
+  if (needsNoFurtherWave) return !verdicts.includes('fail');
+  // A new pod spec has never run on the old config, so that config is no safer.
+  const hasNewSpec = rollout.candidate.specs !== state.stable?.specs;
+  return hasNewSpec && verdicts.every((kind) => kind === 'pass');
+}
+
+/** All pods have the candidate's template and content. Some may be starting, as after a drain. */
+function servesOnAllPods(view: ActiveView): boolean {
   const { situation, candidate, rollout } = view;
   const { pods, workloads } = situation;
-  if (rollout.kind === 'Pending' || currentRestart(rollout) !== null) return false;
-  // Content that no wave has tested must not become the way back. A new pod spec has no other.
-  const isProved = isInProvedLastWave(rollout) || rollout.noWaves !== null;
-  if (!isProved && rollout.candidate.specs === view.state.stable?.specs) return false;
-  const gates = judgeGates(view).map(({ kind }) => kind);
-  if (rollout.failed !== null || gates.includes('fail')) return false;
-  if (!isProved && gates.some((kind) => kind !== 'pass')) return false;
-  if (view.answers.some(({ answer }) => answer.kind === 'failed')) return false;
   if (workloads.some(({ detached }) => detached.length > 0)) return false;
   // With no pod to look at, a running bake shows that the wave's pods had the candidate.
   if (pods.length === 0) return rollout.kind === 'Baking';

@@ -144,7 +144,7 @@ test('with one replica, an edit is refused if the new pod fails and the old one 
   assert.match(fleet.message, /1 of 1 pods on stable are healthy/);
 });
 
-test('with no pod left on stable, the edit is kept if a restart cures the unhealthy pods', async () => {
+test('with no pod left on stable, the second try succeeds if a restart cures the unhealthy pods', async () => {
   const fleet = await inTheLastBake();
   for (const { uid } of fleet.pods) fleet.app.stuck.add(uid);
   assert.ok(await fleet.runs(900, () => fleet.progress?.outcome === 'Succeeded'), timeline(fleet));
@@ -168,14 +168,13 @@ test('with no pod left on stable, the edit is rolled back if only a replacement 
   assert.ok(fewest >= 4, `only ${fewest} of 6 pods were left`);
 });
 
-test('with no pod left on stable, an outage replaces few pods, and the rollout waits for it to end', async () => {
+test('with no pod left on stable, an outage replaces few pods, and the edit is tried again after it', async () => {
   const fleet = await inTheLastBake();
   const before = deletions(fleet);
   fleet.app.dependency = false;
   await fleet.runs(100);
   assert.ok(deletions(fleet) - before <= 3, timeline(fleet));
-  assert.equal(fleet.progress?.phase, 'Degraded');
-  assert.match(fleet.message, /no pod is left on stable, so two pods are replaced/);
+  assert.equal(fleet.progress?.quarantined[0]?.reason, 'Undecided');
   fleet.app.dependency = true;
   assert.ok(await fleet.runs(900, () => fleet.progress?.outcome === 'Succeeded'), timeline(fleet));
 });

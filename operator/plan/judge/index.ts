@@ -3,7 +3,7 @@
 export { findAnotherTry, hasOtherTemplate, renewalRetryAt } from './another-try.ts';
 export type { Wait } from './await-pods.ts';
 export { planBaseline } from './before-and-after.ts';
-export { servesOnAllPods } from './early-success.ts';
+export { maySucceedEarly } from './early-success.ts';
 export { evictedCanaries } from './evicted.ts';
 export { stableRecoveredAt, weighFailures } from './evidence.ts';
 export { faultIn } from './gate-faults.ts';

@@ -29,7 +29,7 @@ const MAX_RECORDED_WAVE_SIZE = 3;
 export function recordCanaries(view: ActiveView): readonly Uid[] {
   const { rollout, reached } = view;
   const { canaries, failed } = rollout;
-  // After a failure, a person or a trial deletes pods on purpose. A restart risks no new content.
+  // After a failure, a person deletes pods on purpose. A restart risks no new content.
   const expectsDeletions = failed !== null || currentRestart(rollout) !== null;
   if (reached.length > MAX_RECORDED_WAVE_SIZE || expectsDeletions) return canaries;
   const current = reached.filter((pod) => runsCandidate(pod, view)).map(({ uid }) => uid);

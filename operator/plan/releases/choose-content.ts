@@ -125,7 +125,7 @@ function mustRollOutTogether(choice: ContentChoice): boolean {
   return !workloads.some(canMakeOldPods);
 }
 
-/** A young template is replacing older pods.  */
+/** A young template is replacing older pods. */
 function isJustReleased({ templates: [newest, ...older] }: Owner, now: Millis): boolean {
   if (newest === undefined) return false;
   return now < newest.since + NEW_TEMPLATE_MS && older.some(({ hasPods }) => hasPods);

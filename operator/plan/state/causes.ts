@@ -12,7 +12,7 @@ export type Cause = {
   readonly waitsForApproval: boolean;
   /** With `onNewRevision: Finish`, it waits for the end of the present rollout. */
   readonly waitsForFinish: boolean;
-  /** Pod templates that wait for a rollout join this one. */
+  /** Pod templates that wait for a rollout are a part of this one. */
   readonly takesTemplates: boolean;
   /** A new pod template began the rollout, and not a change of the sources or a request. */
   readonly isStartedByTemplate: boolean;
@@ -101,7 +101,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     isNamedByPerson: true,
     bypassesSources: true,
   },
-  /** The sources or a workload went back to an earlier stable target. */
+  /** The sources went back to an earlier stable target. */
   Rollback: { ...WITHOUT_WAITING, skipsWaves: 'always' },
   /**
    * `mode: Leave`: pods with a sidecar or a pin are replaced by pods that read the live objects.

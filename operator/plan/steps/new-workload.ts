@@ -58,7 +58,7 @@ export function findRefusal(
   // With `onFailure: Pause`, a candidate that failed is not in quarantine yet.
   const failure = revision === candidate ? failed : entry;
   if (!failure) return null;
-  // Content that is only suspected, or that `kubectl rollout undo` has left, was not refused.
+  // Content that is only suspected was not refused.
   if (isUnproved(failure.reason)) return null;
   return { specs: [...new Set([entry?.specs, lastSpecs])].filter((it) => it !== undefined) };
 }

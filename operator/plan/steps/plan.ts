@@ -43,7 +43,7 @@ import {
   planMeasurement,
   reconsiderFailure,
   renewalRetryAt,
-  servesOnAllPods,
+  maySucceedEarly,
 } from '../judge/index.ts';
 import { acknowledgeAction } from './actions.ts';
 import { awaitReturn } from './await-return.ts';
@@ -145,7 +145,7 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   const isOvertaken = waitingReleases(view).some(
     (it) => it.triedWith === null && !isUnbounded(it, rollout),
   );
-  if (hasCandidate(view) && !isAbortRequested && isOvertaken && servesOnAllPods(view))
+  if (hasCandidate(view) && !isAbortRequested && isOvertaken && maySucceedEarly(view))
     return { state: succeed(view), wakeAt: now, answer: null };
 
   const acknowledged = acknowledgeAction(view);

@@ -27,7 +27,7 @@ export const SlotQuestion = z.strictObject({
   controller: z.string().max(253).optional(),
   /** The pod's references, such as `ConfigMap/web`. */
   refersTo: z.array(z.string().max(264)).max(MAX_REFERENCES),
-  /** Whether this is a dry run, which takes no slot. It is unrelated to the planner's trial. */
+  /** Whether this is a dry run, which takes no slot. */
   isTrial: z.boolean(),
   /** The webhook is short of memory, so the leader must answer at once, from its last reconcile. */
   isHurried: z.boolean().optional(),
