@@ -89,6 +89,32 @@ async function perform(
   switch (action) {
     case 'run':
       return await run(fleet, Number(rest));
+    case 'quiet':
+      await run(fleet, Number(rest));
+      return;
+    case 'end':
+      return (await run(fleet, Number(rest))).slice(-1);
+    case 'gone': {
+      const began = fleet.now;
+      const isGone = () => fleet.pods.every((pod) => pod.templateHash !== rest || pod.terminating);
+      assert.ok(await fleet.runs(900, isGone), `${rest} still has pods: ${fleet.message}`);
+      return [`  ${(fleet.now - began) / 1000}s: ${describePods(fleet)}`];
+    }
+    case 'preflight':
+      fleet.source = { kind: 'held', reason: 'PreflightFailed', message: 'a key is missing' };
+      return;
+    case 'urgent':
+      assert.ok(fleet.source.kind === 'present');
+      fleet.source = { ...fleet.source, urgentMarks: [rest] };
+      return;
+    case 'inline':
+      fleet.templates = fleet.templates.map((it) =>
+        it === fleet.templates.at(-1) ? { ...it, inlineConfig: rest } : it,
+      );
+      return;
+    case 'stuck':
+      for (const { uid } of fleet.serving.slice(0, Number(rest))) fleet.app.stuck.add(uid);
+      return;
     case 'message':
       return [`  ${describeMessage(fleet)}`];
     case 'pods':
