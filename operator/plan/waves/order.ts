@@ -99,7 +99,15 @@ export function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
   if (pod.isBehind === true) return true;
   // A new pod that has never served has nothing to lose, and would block a workload without surge.
   const isStuckStarting = !reloadsInPlace(pod) && isYetToServe(pod);
-  return isStuckStarting && (isLate(pod, rollout) || blocksEveryFix(snapshot, pod));
+  if (!isStuckStarting) return false;
+  return isLate(pod, rollout) || hasNewestTemplate(snapshot, pod) || blocksEveryFix(snapshot, pod);
+}
+
+/** The pod's controller is rolling a template out, and waits for it. It may need the edit. */
+function hasNewestTemplate({ releases }: Snapshot, pod: TargetPod): boolean {
+  return releases.some(
+    ({ stage, template }) => stage === 'passed' && template.name === pod.template,
+  );
 }
 
 /**
