@@ -144,13 +144,13 @@ suite('releases', { concurrency: 2 }, () => {
   );
 
   bothWays(
-    'kubectl rollout undo brings back the config that the old template ran on',
+    'kubectl rollout undo brings back the template, and no config',
     { values: { checksum: false } },
     async (fleet) => {
       await fleet.upgrade({ version: 'v2', config: '2' });
       await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
       await fleet.kubectl('rollout', 'undo', 'deployment/web');
-      await fleet.comesTo(...all(2, 'v1 1'));
+      await fleet.comesTo(...all(2, 'v1 2'));
     },
   );
 });

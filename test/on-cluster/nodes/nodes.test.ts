@@ -244,18 +244,13 @@ test('the nodes of the webhook die: refused templates stay refused, and a fix go
   await Promise.all(pairs.map(({ ours }) => ours.comesTo('two')));
 });
 
-test('after a cold start, protection returns where a restart does no harm', async (t) => {
+test('after a cold start, the gap is reported, and no pod is restarted', async (t) => {
   await begin(t, 'workers');
   const pairs = await Promise.all([
     createPair('cold-a', { replicas: 2 }),
-    createPair('cold-b', { replicas: 2 }),
-    createPair('cold-never', { replicas: 2, classSpec: { repin: 'Never' } }),
     createPair('cold-alone', { replicas: 1 }),
   ]);
-  const [repinned, untouched] = [pairs.slice(0, 2), pairs.slice(2)];
-  // Let the policies age: an unpinned pod causes a restart only if it was created more than a
-  // minute after its policy. See FIRST_PODS_MS in operator/plan/repin.ts.
-  await stays('all are protected', () => pairs.every((it) => it.isProtected()), 25_000);
+  await until('all are protected', () => pairs.every((it) => it.isProtected()), WAIT_MS);
   await Promise.all(WORKERS.map(killNode));
   await until('no pod is Ready', () => !allPods.list().some(isReady), WAIT_MS);
   await kubectl(['delete', 'pods', '--all', '--all-namespaces', '--force']);
@@ -264,26 +259,19 @@ test('after a cold start, protection returns where a restart does no harm', asyn
   await until('the gap is reported', () => pairs.every((it) => !it.isProtected()), WAIT_MS);
   assert.ok(allPods.list(SYSTEM).every(({ spec }) => spec.priority > 0));
 
-  const before = untouched.map(({ ours }) => ours.uids());
-  const isDone = () => {
-    assert.ok(
-      repinned.some((it) => it.status()?.candidateRevision === undefined),
-      'both restart at once',
-    );
-    assert.ok(
-      repinned.every(({ ours, twin }) => ours.pods().length >= twin.pods().length),
-      'a pod is missing',
-    );
-    return repinned.every((it) => it.isProtected() && it.status()?.phase === 'Healthy');
-  };
-  await until('both workloads are protected', isDone, WAIT_MS);
+  const before = pairs.map(({ ours }) => ours.uids());
+  await until(
+    'all are Healthy',
+    () => pairs.every((it) => it.status()?.phase === 'Healthy'),
+    WAIT_MS,
+  );
   await stays(
-    'no other restart begins',
-    () => untouched.every((it) => it.status()?.phase === 'Healthy'),
+    'no restart begins',
+    () => pairs.every((it) => it.status()?.phase === 'Healthy'),
     20_000,
   );
   assert.deepEqual(
-    untouched.map(({ ours }) => ours.uids()),
+    pairs.map(({ ours }) => ours.uids()),
     before,
   );
 });
