@@ -28,6 +28,8 @@ export type Exemption = {
    * able to start with the new one.
    */
   readonly handle: string;
+  /** Of a `NotStarted` exemption: the revisions of stable and of the sources when it began. */
+  readonly revisions?: { readonly stable: string | null; readonly live: string | null } | undefined;
   readonly at: Millis;
   /**
    * - `Trying`: the cause of the failure is not known yet.

@@ -266,3 +266,15 @@ test('a workload that an earlier version exempted for a crash gets its pin back'
   const before = [{ ...exemption, verdict: 'Proved' } as const];
   assert.deepEqual(decide({ usesPins: true, pods: [aPod()], before }), [null, []]);
 });
+
+for (const [liveBefore, live, pods, verdict, why] of [
+  ['r1', 'r1', [unmanagedPod(ready())], 'Proved', 'both pods had the same config'],
+  ['r1', 'r2', [unmanagedPod(ready())], null, 'an edit may have cured the pod'],
+  ['r1', 'r2', [], null, 'after an edit, the next pod gets the sidecar again'],
+  ['r2', 'r2', [], 'Trying', 'an edit that was already waiting does not keep the workload down'],
+  ['r2', 'r2', [unmanagedPod(ready())], null, 'that waiting edit may have cured the pod'],
+] as const)
+  test(`is the sidecar blamed? ${why}`, () => {
+    const before = [{ ...exemption, revisions: { stable: 'r1', live: liveBefore } }];
+    assert.deepEqual(decide({ before, pods, live, now: AT + 60_000 }), [verdict, []]);
+  });

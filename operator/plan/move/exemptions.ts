@@ -20,7 +20,7 @@ import type {
   Starts,
 } from '../../../lib/model/starts.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { currentRestart, loadState } from '../state/index.ts';
+import { currentRestart, liveRevision, loadState } from '../state/index.ts';
 import {
   hasFailedToStart,
   hasStarted,
@@ -40,7 +40,7 @@ export const NO_EXEMPTIONS: ExemptionPlan = { exemptions: [], remove: [], wakeAt
 
 type ExemptionInput = Starts & Pick<Situation, 'source' | 'now'> & { readonly progress: Progress };
 
-type Symptom = Pick<Exemption, 'cause' | 'message'>;
+type Symptom = Pick<Exemption, 'cause' | 'message' | 'revisions'>;
 
 /** `progress` is the new progress that this reconcile is about to record. */
 export function planExemptions(
@@ -82,11 +82,33 @@ function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): E
   // Earlier versions of the operator exempted crashing pods from their pin. Such a record is
   // dropped.
   const isObsolete = usesPins && exemption?.cause === 'NotStarted';
-  if (exemption !== undefined && !isObsolete) return judgeExemption(exemption, workload, now);
+  if (exemption !== undefined && !isObsolete) {
+    const plan = judgeExemption(exemption, workload, now);
+    // The exemption is dropped, not `Cleared`, so that the sidecar can be suspected again.
+    return hasOtherConfig(exemption, plan, input)
+      ? { ...NO_EXEMPTIONS, wakeAt: now + WEBHOOK_LAG_MS }
+      : plan;
+  }
 
   const symptom = findRefusedPod(workload, input) ?? findCrashingPod(workload, input);
   if (symptom !== null) return begin('Trying', symptom);
   return { ...NO_EXEMPTIONS, wakeAt: nextSymptomAt(workload, now) };
+}
+
+/**
+ * The pod with the sidecar failed on stable, and the pod without it reads the live sources. The
+ * two say something about the sidecar only if they had the same config.
+ */
+function hasOtherConfig(
+  { verdict, revisions }: Exemption,
+  judged: ExemptionPlan,
+  { source }: ExemptionInput,
+): boolean {
+  if (verdict !== 'Trying' || revisions === undefined) return false;
+  const isEditedSince = source.kind !== 'unknown' && liveRevision(source) !== revisions.live;
+  // If an edit was already waiting, the pod is still tried, because the workload needs a pod.
+  const blamesSidecar = judged.exemptions.some((it) => it.verdict === 'Proved');
+  return isEditedSince || (blamesSidecar && revisions.live !== revisions.stable);
 }
 
 /** When a refusal or a missing image will have lasted long enough to count. */
@@ -143,7 +165,8 @@ function findCrashingPod({ pods }: StartingWorkload, input: ExemptionInput): Sym
   if (isFailedEditLive(input)) return null;
   const failed = managed.find(hasFailedToStart);
   if (failed === undefined) return null;
-  return { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
+  const revisions = { stable: progress.stable, live: liveRevision(input.source) };
+  return { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}`, revisions };
 }
 
 function isFailedEditLive({ source, progress }: ExemptionInput): boolean {
