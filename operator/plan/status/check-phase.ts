@@ -14,7 +14,7 @@
  * | 8 | any               |                                             | as proposed            |
  *
  * "All is well" means Healthy, or Paused only because no pod is managed. Each `check…` function
- * returns null if its row does not match.
+ * returns null if its row does not match. `checkServing` then checks a Healthy result of any row.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -25,7 +25,7 @@ import { liveRevision } from '../state/index.ts';
 import { isCutOff, startedPods } from '../pods/index.ts';
 import { failuresAtRest, mayUndo, whyInactive } from './failures-at-rest.ts';
 import { type Gap, GAP_EFFECTS } from './protection-gaps.ts';
-import type { Health } from './reported-health.ts';
+import type { Health, PodVitals } from './reported-health.ts';
 
 /** A phase, with the reason and the message of its conditions. */
 export type Summary = Pick<Verdict, 'phase' | 'findings' | 'message'> & { readonly reason: string };
@@ -47,6 +47,30 @@ export function checkPhase(
     checkGaps(progress, gaps) ??
     fromReasons(progress.phase, progress.reasons)
   );
+}
+
+/**
+ * A policy is not Healthy while pods are wanted and none is Ready. The phase is only Progressing,
+ * because a first start may take any time. A policy without a workload wants no pod: a tool may be
+ * waiting for the policy before it applies the workload.
+ */
+export function checkServing(
+  summary: Summary,
+  { pods, workloads }: Situation,
+  progress: Progress,
+  vitals: readonly PodVitals[],
+): Summary {
+  if (summary.phase !== 'Healthy' || codeOf(progress.reasons) === 'Left') return summary;
+  if (vitals.some(({ readySince }) => readySince !== undefined)) return summary;
+  const wantsPods = pods.length > 0 || workloads.some(({ wanted }) => wanted > 0);
+  if (!wantsPods) return summary;
+  const finding = { reason: 'NoPodServing', text: 'no pod is Ready' } as const;
+  return {
+    phase: 'Progressing',
+    reason: finding.reason,
+    findings: [finding, ...summary.findings],
+    message: `${finding.text}; ${summary.message}`,
+  };
 }
 
 /**

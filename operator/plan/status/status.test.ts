@@ -54,6 +54,7 @@ function judge(kinds: readonly PodKind[], { progress, input, situation }: Given 
       source: { kind: 'present', revision: 'r2' },
       measured: null,
       departed: [],
+      workloads: [],
       ...situation,
     } as unknown as Situation,
     {
@@ -161,7 +162,7 @@ for (const [kinds, given, summary, why] of [
   [
     ['crashing'],
     { input: { serving: [crashesAtStart] }, progress: { rollout: 0, outcome: null } },
-    'Healthy Ready=True UpToDate, Protected=True 1',
+    'Progressing Ready=False NoPodServing, Protected=True 1',
     'the first pod of an install may be waiting for its database',
   ],
   [
@@ -399,3 +400,28 @@ test('a policy is not Healthy between a renewal and the edit queued behind it', 
   const withEdit = { ...source, hidesEdit: 'untried' } as const;
   assert.equal(judge(['pinned'], { situation: { source: withEdit } }).phase, 'Progressing');
 });
+
+const starting = { uid: 'web-1', name: 'web-1', bornAt: 0, unreadySince: 0, containers: [] };
+const wanting = (wanted: number) => ({ workloads: [{ wanted }] }) as unknown as Situation;
+const nextStart = { reason: 'AwaitingNextStart', revision: 'r3', names: ['web-1'] } as const;
+
+for (const [kinds, given, phase, why] of [
+  [['pinned'], { input: { serving: [starting] } }, 'Progressing', 'its pod has never been Ready'],
+  [[], { situation: wanting(1) }, 'Progressing', 'its only pod is gone'],
+  [
+    [],
+    { situation: wanting(1), progress: { phase: 'Paused', reasons: [nextStart] } },
+    'Progressing',
+    'an edit is waiting for the next pod',
+  ],
+  [[], { situation: wanting(0) }, 'Healthy', 'its workload is scaled to zero'],
+  [[], {}, 'Healthy', 'its workload does not exist'],
+  [
+    [],
+    { situation: wanting(1), progress: { reasons: [{ reason: 'Left' }] } },
+    'Healthy',
+    'it has left',
+  ],
+] as const)
+  test(`a policy without a Ready pod is ${phase} if ${why}`, () =>
+    assert.equal(judge(kinds, given).phase, phase));

@@ -6,7 +6,7 @@
 import { HARMS } from '../../../lib/model/delivery.ts';
 import type { Progress, Situation } from '../../../lib/model/situation.ts';
 import type { Condition, Verdict } from '../../../lib/model/verdict.ts';
-import { checkPhase, type Summary } from './check-phase.ts';
+import { checkPhase, checkServing, type Summary } from './check-phase.ts';
 import { whyInactive } from './failures-at-rest.ts';
 import { sayInactive, sayProtection } from './protected-condition.ts';
 import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
@@ -26,7 +26,8 @@ export function judgeStatus(situation: Situation, progress: Progress, input: Sta
   // A "gap" is a weakness in the protection, such as a pod without a pin.
   const gaps = isInForce ? findGaps(situation, input) : [];
 
-  const ownSummary = checkPhase(situation, progress, health, gaps, input.lastRead);
+  const checked = checkPhase(situation, progress, health, gaps, input.lastRead);
+  const ownSummary = checkServing(checked, situation, progress, input.serving);
   const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
   const protection = isInForce ? sayProtection(gaps, input) : sayInactive(inactiveReasons);
   const conditions = [...conditionsOfPhase(summary), protection];
