@@ -5,14 +5,16 @@
  */
 
 import type { Owner, TargetPod, Template } from '../../../lib/model/situation.ts';
-import type { View } from '../state/index.ts';
+import type { Release, View } from '../state/index.ts';
 import {
   byOwner,
   hasLostReadiness,
   isDown,
   isFailing,
+  isPinnedTo,
   isServing,
   reloadsInPlace,
+  returnsOnOldTemplate,
 } from '../pods/index.ts';
 import { hasTwoTemplates, isUnbounded } from '../releases/index.ts';
 
@@ -44,7 +46,7 @@ export function abandonedPods(view: View): readonly TargetPod[] {
     const pod = findAwaitedPod(view, owner);
     if (pod === undefined) return [];
     const hasOldTemplate = pod.template !== undefined && pod.template !== template.name;
-    if (!hasOldTemplate) return [];
+    if (!hasOldTemplate || !gainsByReplacement(view, pod, release)) return [];
     // A template that passed on its own keeps Kubernetes' pace, so a slow start is not cut short.
     const isLeftToController = stage === 'passed' && hasTwoTemplates(release);
     if (isLeftToController && !hasBrokenTemplate(view, pod, template)) return [];
@@ -60,6 +62,18 @@ function hasBrokenTemplate(view: View, pod: TargetPod, newest: Template): boolea
   if (serves(pod.template)) return false;
   const isInTrouble = reloadsInPlace(pod) ? isFailing(pod, view) : pod.pin?.trouble != null;
   return isInTrouble || (isDown(pod, view) && serves(newest.name));
+}
+
+/**
+ * A successor of the old template is of use only if its StatefulSet is waiting for the pod, and
+ * the successor gets other content. A pod without a pin gets new content where it is.
+ */
+export function gainsByReplacement(view: View, pod: TargetPod, { owner, stage }: Release): boolean {
+  if (!returnsOnOldTemplate(pod, owner)) return true;
+  if (!owner.isOrdered || isServing(pod)) return false;
+  const hasOtherTemplate = pod.template !== owner.oldTemplate?.name;
+  const lacksCandidate = pod.pin?.isPinned === true && !isPinnedTo(pod, view.candidate);
+  return hasOtherTemplate || (stage === 'open' && lacksCandidate);
 }
 
 /**

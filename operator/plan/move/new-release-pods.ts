@@ -8,10 +8,12 @@
  *
  * A Deployment (`keepsOldTemplate`) creates only as many new pods as its bounds allow. A
  * StatefulSet or DaemonSet creates every pod from the new template, also after a drain.
+ * pods/old-template.ts describes the StatefulSets that do not.
  */
 
 import type { Restarts } from '../../../lib/model/situation.ts';
 import type { Release, View } from '../state/index.ts';
+import { mayGetContentFirst } from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
 import { currentHold } from '../holds/index.ts';
 import { allowedInRelease, releasedPods } from '../waves/index.ts';
@@ -21,7 +23,10 @@ export function startsOnByTemplate(view: View): Restarts['startsOn'] {
   const startsOn = new Map<string, 'candidate' | 'stable'>();
   for (const release of view.releases.filter(({ stage }) => stage === 'open'))
     for (const template of release.owner.templates) {
-      const getsCandidate = template === release.template && shouldPinToCandidate(view, release);
+      const getsCandidate =
+        template === release.template
+          ? shouldPinToCandidate(view, release)
+          : mayGetContentFirst(template.name, release.owner) && hasRoomInWave(view, release);
       startsOn.set(template.name, getsCandidate ? 'candidate' : 'stable');
     }
   return startsOn;
@@ -35,8 +40,13 @@ function shouldPinToCandidate(view: View, release: Release): boolean {
   // With `harm` we replace no serving pod. An only pod that started on stable would stay there.
   const isOnlyChance = view.harm !== undefined && release.owner.wanted <= 1;
   if (isOnlyChance && currentHold(view) === null) return true;
-  // All missing pods may be made before the next reconcile, so the wave needs room for each.
-  const coming = Math.max(1, release.owner.missing);
+  return hasRoomInWave(view, release);
+}
+
+function hasRoomInWave(view: View, release: Release): boolean {
+  const { isOrdered, missing } = release.owner;
+  // All missing pods may be made before the next reconcile, unless each waits for the one before.
+  const coming = isOrdered ? 1 : Math.max(1, missing);
   return releasedPods(view, release).length + coming <= allowedInRelease(view, release);
 }
 

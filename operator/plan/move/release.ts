@@ -14,7 +14,7 @@
 
 import type { Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import type { Release, View } from '../state/index.ts';
-import { byOwner, hasUnknownFiles, reportsDeadline } from '../pods/index.ts';
+import { byOwner, hasUnknownFiles, reportsDeadline, returnsOnOldTemplate } from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
 import { currentHold } from '../holds/index.ts';
 import {
@@ -24,7 +24,7 @@ import {
   releasedPods,
   wasJustCreatedInWave,
 } from '../waves/index.ts';
-import { abandonedPods, isBlockedByOneOf } from './blocking-pods.ts';
+import { abandonedPods, gainsByReplacement, isBlockedByOneOf } from './blocking-pods.ts';
 import { limitReleaseReplacements } from './limits.ts';
 
 /** The pods that go now: those that the limits allow, and the abandoned ones. */
@@ -56,8 +56,11 @@ function nextInRelease(
   const hasNewTemplate = (pod: TargetPod) => pod.template === template.name;
   // A successor that missed the candidate waits a minute, or pods would be replaced in a loop.
   const wasJustReplaced = (pod: TargetPod) =>
-    hasNewTemplate(pod) && wasJustCreatedInWave(view, pod);
-  const behind = pods.filter((pod) => pod.isBehind && !wasJustReplaced(pod));
+    (hasNewTemplate(pod) || returnsOnOldTemplate(pod, release.owner)) &&
+    wasJustCreatedInWave(view, pod);
+  const behind = pods.filter(
+    (pod) => pod.isBehind && !wasJustReplaced(pod) && gainsByReplacement(view, pod, release),
+  );
 
   const isMovedByController = driver.keepsOldTemplate || isUnbounded(release, view.rollout);
   if (!isMovedByController) return fillWave(view, release, behind);

@@ -13,7 +13,13 @@
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../state/index.ts';
-import { allowedUnavailable, findSpare, maxUnavailablePods } from '../pods/index.ts';
+import {
+  allowedUnavailable,
+  findSpare,
+  isDown,
+  maxUnavailablePods,
+  returnsOnOldTemplate,
+} from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
 import { allowedInRelease } from '../waves/index.ts';
 import { countTolerated } from './broken-pods.ts';
@@ -40,7 +46,8 @@ export function replacementBudget(
   // `stranded` counts the pods of a DaemonSet on lost nodes.
   const downCount = missing + stranded + unready.length + aboutToGo - tolerated;
 
-  if (kind === 'StatefulSet') return downCount === 0 ? 1 : 0;
+  if (kind === 'StatefulSet')
+    return downCount === countAwaitingTemplate(snapshot, owner, unready) ? 1 : 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
   const used = downCount + countUndeleted(snapshot, owner);
   return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - used);
@@ -54,6 +61,22 @@ function countUndeleted(snapshot: Snapshot, owner: Owner): number {
   if (owner.detached.length === 0 || findSpare(snapshot, owner) !== undefined) return 0;
   const pods = snapshot.pods.filter((pod) => pod.owner === owner.name);
   return Math.max(0, Math.min(owner.detached.length, countSurplus(snapshot, owner, pods)));
+}
+
+/**
+ * Counts the pods that are down, and can get the new template only after the higher ordinals. The
+ * controller of a Parallel StatefulSet does not wait for them either.
+ */
+function countAwaitingTemplate(
+  snapshot: Snapshot,
+  owner: Owner,
+  unready: readonly TargetPod[],
+): number {
+  const isReleasing = snapshot.releases.some(
+    (it) => it.owner.name === owner.name && it.stage === 'open',
+  );
+  if (owner.isOrdered || !isReleasing) return 0;
+  return unready.filter((pod) => returnsOnOldTemplate(pod, owner) && isDown(pod, snapshot)).length;
 }
 
 /**

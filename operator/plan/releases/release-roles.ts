@@ -12,7 +12,8 @@
  * | passed  | old template, outdated config | ignored    | ignored                            |
  *
  * The columns differ because a Deployment can still create pods of its old template
- * (`keepsOldTemplate`). The other two create each pod from the newest one.
+ * (`keepsOldTemplate`). The other two create each pod from the newest one, except as
+ * pods/old-template.ts describes.
  *
  * `released` pods are judged as canaries, `stable` pods are sent to stable, and `ignored` pods are
  * left alone. Without a role, the waves pick the pod, unless it is marked as `blocked`.
@@ -27,9 +28,12 @@ import {
   isPinnedTo,
   isServing,
   isSince,
+  isStarted,
+  mayGetContentFirst,
   mustRunAlone,
   reloadsInPlace,
   reportsDeadline,
+  returnsOnOldTemplate,
   runsCandidate,
   runsStable,
 } from '../pods/index.ts';
@@ -67,9 +71,10 @@ function withWaitingRole(facts: Facts, pod: TargetPod, release: Release): Target
 function blockIfSpecWouldChange(
   facts: Facts,
   pod: TargetPod,
-  { template, from, isSameSpec }: Release,
+  { template, from, isSameSpec, owner }: Release,
 ): TargetPod {
-  const keepsItsSpec = pod.template === template.name || isSameSpec;
+  const successor = returnsOnOldTemplate(pod, owner) ? owner.oldTemplate : template;
+  const keepsItsSpec = [template.name, successor?.name].includes(pod.template) || isSameSpec;
   if (pod.pin === undefined || keepsItsSpec) return pod;
 
   // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
@@ -105,12 +110,34 @@ function withNewPodRole(facts: Facts, pod: TargetPod): TargetPod {
  * A pod of an old template belongs on stable. It is ignored if it cannot get there, because its
  * successor would have another template.
  */
-function withOldPodRole(facts: Facts, pod: TargetPod, { driver, from, owner }: Release): TargetPod {
+function withOldPodRole(facts: Facts, pod: TargetPod, release: Release): TargetPod {
+  const { driver, from, owner } = release;
+  // The pod is a canary of the content, until its StatefulSet can give it the new template.
+  if (getsContentFirst(facts, pod, release))
+    return returnsOnOldTemplate(pod, owner)
+      ? { ...pod, role: 'released' }
+      : markBehind(facts, pod, 'ignored');
   if (mustRunAlone(owner) && mayAwaitItsSuccessor(facts, pod))
     return markBehind(facts, pod, 'ignored');
 
   const canGetStable = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
   return markBehind(facts, pod, canGetStable ? 'stable' : 'ignored');
+}
+
+/** The pod has got the candidate in its old template during this rollout, or reloads it now. */
+function getsContentFirst(facts: Facts, pod: TargetPod, release: Release): boolean {
+  const { rollout, candidate, stable, situation } = facts;
+  if (!mayGetContentFirst(pod.template, release.owner) || rollout.kind === 'Pending') return false;
+  if (candidate === stable || isPinnedTo(pod, stable)) return false;
+  if (runsCandidate(pod, facts)) return isSince(pod.running?.at ?? 0, rollout.startedAt ?? 0);
+
+  // A pod without a sidecar is replaced instead: see move/release.ts.
+  if (!reloadsInPlace(pod) || !isStarted(pod) || isServing(pod)) return false;
+  if (!returnsOnOldTemplate(pod, release.owner)) return false;
+  const earlier = situation.pods.filter(
+    (it) => it.owner === pod.owner && (it.ordinal ?? 0) < (pod.ordinal ?? 0),
+  );
+  return isUnbounded(release, rollout) || (isFailing(pod, facts) && earlier.every(isServing));
 }
 
 /**
