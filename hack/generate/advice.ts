@@ -156,6 +156,8 @@ export const ADVICE_ON_PODS: Readonly<
     'At least a tenth of the pods are crashing repeatedly or are no longer Ready. The operator does not act on this. During the first minute of new pods, the phase is `Progressing`. If the last edit is the cause, run `kubectl reload undo POLICY`.',
   NoPodServing:
     'The workloads want pods, but none is Ready. This is normal while the first pods are starting. If it lasts, run `kubectl describe` on a pod, or on the workload if it has none.',
+  UnknownStrategy:
+    'A workload has an update strategy that this version does not know, so its new templates are left to Kubernetes. Use `RollingUpdate` to get waves.',
   Outage:
     'Pods on stable are also failing a gate. Repair the app or its dependency, or correct the gate.',
   PodsMayBeOlder:

@@ -26,6 +26,7 @@ type Given = {
 const MOUNT = { name: 'config', mountPath: '/etc/app' };
 const SINGLE_POD = { wanted: 1, surge: 0 };
 const SUB_PATH = { volumeMounts: [{ ...MOUNT, subPath: 'app.conf' }] };
+const NEW_FIELD = { volumes: [{ name: 'config', configMap: { name: 'web', defaultUser: 7 } }] };
 const PASSWORD = { envFrom: [{ secretRef: { name: 'db' } }] };
 const TRAEFIK = {
   image: 'example.com:5000/traefik:3',
@@ -72,6 +73,9 @@ function choose({
  */
 const CASES: readonly (readonly [title: string, given: Given, deliveries: string])[] = [
   ['an ordinary app', {}, 'Restart'],
+  ['an unknown update strategy', { workload: { ownPace: 'UnknownStrategy' } }, 'Live'],
+  ['an unknown volume field, which a pin keeps', { pod: NEW_FIELD }, 'Restart'],
+  ['a file watcher with an unknown volume field', { app: TRAEFIK, pod: NEW_FIELD }, 'Live'],
   ['a program that watches its files', { app: TRAEFIK }, 'Watch'],
   [
     'a file watcher that watches another path',

@@ -36,7 +36,10 @@ import {
 import type { Category } from './source-category.ts';
 
 export type DeliveryInput = {
-  readonly workload: Pick<Workload, 'wanted' | 'surge' | 'isOnDelete' | 'hasWritableClaim'>;
+  readonly workload: Pick<
+    Workload,
+    'wanted' | 'surge' | 'isOnDelete' | 'hasWritableClaim' | 'ownPace'
+  >;
   readonly shape: ConfigShape;
   readonly profiles: readonly Profile[];
   /** By `ConfigMap/web`. A source without an entry counts as config. */
@@ -92,6 +95,8 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
   const category = facts.categories.get(use.source);
   if (category === 'ignored') return { delivery: 'Live', reason: 'NotConfig' };
   if (category === 'unseen') return { delivery: 'Live', reason: 'Unseen' };
+  if (facts.workload.ownPace === 'UnknownStrategy')
+    return { delivery: 'Live', reason: 'UnknownStrategy' };
 
   // The missing Secret may be a certificate that has yet to be issued. A pinned pod would refer to
   // a copy that never exists, so the kubelet could not add the files later.
@@ -164,6 +169,7 @@ function findObstacle(use: SourceUse, facts: Facts): DeliveryReason | null {
   const { shape, harm } = facts;
   if (isMissingSecret(use, facts)) return 'Missing';
   if (use.sharesVolume) return 'SidecarProjection';
+  if (use.hasUnknownField) return 'SidecarVolumeField';
   const needsHarmfulRestart = use.isVariable && harm !== null;
   return use.hasSubPath || needsHarmfulRestart ? 'SidecarReadOnce' : shape.sidecarObstacle;
 }

@@ -6,7 +6,7 @@
 
 import { posix } from 'node:path';
 import { SOURCES_MAX } from '../../crds/source.ts';
-import { shownBy } from '../inject/filled-volumes.ts';
+import { findUnknownField, shownBy } from '../inject/filled-volumes.ts';
 import { appsOf } from '../inject/identity.ts';
 import { DELIVERY_ANNOTATION, MAX_NAME_LENGTH, PROFILE_ANNOTATION } from '../kube/pod-marks.ts';
 import {
@@ -53,6 +53,8 @@ export type SourceUse = {
   readonly hasSubPath: boolean;
   /** The source is one of several entries in a projected volume. */
   readonly sharesVolume: boolean;
+  /** One of its volumes has a field that the sidecar would ignore. */
+  readonly hasUnknownField: boolean;
   /** The workload's annotations ask Stakater Reloader for a restart when the source changes. */
   readonly isRestartedByReloader: boolean;
 };
@@ -104,6 +106,8 @@ function readUses(
   const withSubPath = new Set(readOnceIn({ volumes, containers: withoutVariables }));
   const mixedVolumes = volumes.filter((volume) => shownBy(volume).length > 1);
   const inMixedVolumes = new Set(referencesIn({ volumes: mixedVolumes }));
+  const unknownVolumes = volumes.filter((volume) => findUnknownField(volume) !== undefined);
+  const inUnknownVolumes = new Set(referencesIn({ volumes: unknownVolumes }));
   const directories = listDirectories(volumes, apps);
   const isRestartedByReloader = readReloaderAnnotations(annotations);
 
@@ -117,6 +121,7 @@ function readUses(
     isVariable: inVariables.has(source),
     hasSubPath: withSubPath.has(source),
     sharesVolume: inMixedVolumes.has(source),
+    hasUnknownField: inUnknownVolumes.has(source),
     isRestartedByReloader: isRestartedByReloader(source),
   }));
 }

@@ -25,6 +25,16 @@ const REFUSED: readonly {
   readonly user?: string;
   readonly message: string;
 }[] = [
+  ...[
+    ['defaultUser', 'configMap: { name: web-config, defaultUser: 7 }'],
+    ['user', 'configMap: { name: web-config, items: [{ key: a, path: a, user: 7 }] }'],
+    ['outer', 'projected: { outer: 7, sources: [{ configMap: { name: web-config } }] }'],
+    ['inner', 'projected: { sources: [{ configMap: { name: web-config, inner: 7 } }] }'],
+  ].map(([field, source]) => ({
+    title: `a volume with the unknown field ${field}`,
+    spec: `volumes: [{ name: conf, ${source} }]`,
+    message: `volume conf has the field ${field}, which the sidecar does not know: let the policy restart the pods (handle.restart)`,
+  })),
   {
     title: 'a subPath mount with fileWatch',
     policy:

@@ -13,6 +13,7 @@ import {
   sourceIn,
   allFilledBy,
   alreadyFilled,
+  findUnknownField,
 } from './filled-volumes.ts';
 import { ownVolumes, filledVariable, type InjectionInput } from './sidecar-container.ts';
 import {
@@ -216,10 +217,17 @@ function checkVolumes({ pod, sources, found }: InjectionInput): string | null {
   if (volumes.length === 0 && found.kind !== 'injected')
     return `no volume of the pod contains a source of its policy (${sources.map(describeSource).join(', ')}): mount one, or exclude the pod from the policy`;
   for (const volume of volumes) {
-    const message = checkProjection(volume, sources) ?? checkVolumeKeys(volume, sources);
+    const message =
+      checkProjection(volume, sources) ?? checkFields(volume) ?? checkVolumeKeys(volume, sources);
     if (message !== null) return message;
   }
   return null;
+}
+
+function checkFields(volume: Volume): string | null {
+  const field = findUnknownField(volume);
+  if (field === undefined) return null;
+  return `volume ${volume.name} has the field ${field}, which the sidecar does not know: let the policy restart the pods (handle.restart)`;
 }
 
 /** `ConfigMap web-config` */

@@ -72,6 +72,20 @@ export function shownBy(volume: Volume): readonly (Shown | null)[] {
   });
 }
 
+/** The fields of a volume's source, and of its items, that the sidecar applies as the kubelet does. */
+const SOURCE_FIELDS = ['name', 'secretName', 'sources', 'items', 'optional', 'defaultMode'];
+const ITEM_FIELDS = ['key', 'path', 'mode'];
+
+/** A field that would be lost if the sidecar filled the volume. A pin keeps all fields. */
+export function findUnknownField({ configMap, secret, projected }: Volume): string | undefined {
+  const projections = (projected?.sources ?? []).map((it) => it.configMap ?? it.secret);
+  const sources = [configMap, secret, ...projections];
+  const items = sources.flatMap((it) => it?.items ?? []);
+  const findIn = (objects: readonly (object | undefined)[], known: readonly string[]) =>
+    objects.flatMap((it) => Object.keys(it ?? {})).find((field) => !known.includes(field));
+  return findIn([projected, ...sources], SOURCE_FIELDS) ?? findIn(items, ITEM_FIELDS);
+}
+
 export function sourceIn<Named extends Pick<Source, 'kind' | 'name'>>(
   sources: readonly Named[],
   mounted: { readonly kind: string; readonly name: string } | null,

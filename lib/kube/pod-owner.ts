@@ -59,6 +59,9 @@ function ownerByController({ labels = {}, ownerReferences = [] }: Metadata): Pod
   const controller = controllerIn(ownerReferences);
   if (controller === undefined) return NO_OWNER;
   const { apiVersion, kind, name } = controller;
+  // Other API groups have kinds of the same names, such as Kruise's StatefulSet.
+  if (apiVersion !== undefined && !apiVersion.startsWith('apps/'))
+    return { ...NO_OWNER, controller: { apiVersion, kind, name } };
 
   const replicaSetHash = labels[TEMPLATE_HASH];
   if (kind === 'ReplicaSet' && replicaSetHash !== undefined) {

@@ -62,8 +62,8 @@ export type Workload = Pick<
   readonly deadlineSeconds?: number;
   /** A Deployment's `spec.paused`. */
   readonly isPaused?: true;
-  /** The workload cannot go in waves: its strategy is Recreate, or Flagger or Kruise drives it. */
-  readonly ownPace?: 'Recreate' | 'Driven';
+  /** The workload cannot go in waves: its strategy is Recreate or unknown, or Flagger or Kruise drives it. */
+  readonly ownPace?: 'Recreate' | 'Driven' | 'UnknownStrategy';
   /**
    * A DaemonSet with `maxSurge`. The webhook normally slows a DaemonSet's release by denying pod
    * deletions. That does not work here, because new pods start before the old ones are deleted.
@@ -146,6 +146,7 @@ export function stripWorkload(
     ...readPodTemplate(kind, spec?.template),
     ...(kind === 'DaemonSet' &&
       spec?.selector && { matchLabels: boundLabels(spec.selector.matchLabels) }),
+    ...(!hasKnownStrategy(kind, spec) && { ownPace: 'UnknownStrategy' }),
     ...readPace(metadata, spec),
     ...readControllerState(metadata, status),
   };
@@ -175,6 +176,18 @@ function readPodTemplate(
     ...(kind === 'DaemonSet' && { nodes: nodeSelectors(podSpec as Placement) }),
     ...(hasSidecar && { hasSidecar }),
   };
+}
+
+/** The strategies whose controllers we can hold. A hold could stop any other one for good. */
+const KNOWN_STRATEGIES: Readonly<Record<WorkloadKind, readonly string[]>> = {
+  Deployment: ['RollingUpdate', 'Recreate'],
+  StatefulSet: ['RollingUpdate', 'OnDelete'],
+  DaemonSet: ['RollingUpdate', 'OnDelete'],
+};
+
+function hasKnownStrategy(kind: WorkloadKind, spec: RawWorkload['spec']): boolean {
+  const { type } = (kind === 'Deployment' ? spec?.strategy : spec?.updateStrategy) ?? {};
+  return !type || KNOWN_STRATEGIES[kind].includes(type);
 }
 
 /** The fields that say who decides when the workload's pods are replaced. */

@@ -34,10 +34,12 @@ export const DELIVERY_REASONS = {
   NotConfig: 'the source is a credential, a lock, or belongs to a controller',
   Unseen: 'the operator may not read Secrets',
   Missing: 'the Secret does not exist',
+  UnknownStrategy: 'Fleet Reload does not know its update strategy',
   SidecarHostPid: 'the sidecar cannot be added to a pod with hostPID',
   SidecarWindows: 'the sidecar does not run on Windows',
   SidecarDns: 'the sidecar cannot find the operator with this dnsPolicy',
   SidecarProjection: 'the sidecar cannot fill a projected volume that has other content, too',
+  SidecarVolumeField: 'the volume has a field that the sidecar does not know',
   SidecarReadOnce:
     'the source is also read by subPath or as a variable, which the sidecar cannot update',
 } as const;

@@ -24,6 +24,7 @@ export const FINDINGS = [
   'PinLeftOver',
   'NoPods',
   'InvalidDelivery',
+  'UnknownStrategy',
   'SidecarMissing',
   'Delivered',
 ] as const;

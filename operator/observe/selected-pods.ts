@@ -60,7 +60,15 @@ export function whyLeftOut(
   { policy, pods }: { readonly policy: ReloadPolicy; readonly pods: ReadonlyMap<string, Pod> },
 ): string | null {
   const pod = pods.get(uid);
-  return pin?.unpinnable ?? (pod === undefined ? null : whyWithoutSidecar(policy, pod));
+  const fromWebhook = pin?.unpinnable ?? (pod && whyWithoutSidecar(policy, pod));
+  // Only a pod that is replaced for an edit has a `pin`, and needs a controller that we know.
+  return fromWebhook ?? (pin && pod ? sayUnknownController(pod) : null);
+}
+
+function sayUnknownController({ owner, controller }: Pod): string | null {
+  if (owner !== null || controller === undefined) return null;
+  const name = firstLine(`${controller.kind} ${controller.name}`, MESSAGE_MAX);
+  return `the operator does not know whether ${name} recreates its pods`;
 }
 
 /** The pod has not ended, and is not terminating. */

@@ -39,7 +39,7 @@ export function countBlockedBy(view: View, pods: readonly TargetPod[]): number {
 export function abandonedPods(view: View): readonly TargetPod[] {
   return view.releases.flatMap((release) => {
     const { owner, template, stage } = release;
-    if (owner.kind !== 'StatefulSet') return [];
+    if (owner.kind !== 'StatefulSet' || owner.ownPace === 'UnknownStrategy') return [];
     // In a release with waves, release.ts replaces the old pods anyway.
     if (stage === 'waiting' || !isUnbounded(release, view.rollout)) return [];
 

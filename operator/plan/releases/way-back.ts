@@ -35,6 +35,7 @@ export const NO_WAVES = {
   NoPods: { goesBack: false, words: 'it had no pods' },
   Recreate: { goesBack: false, words: 'its strategy is Recreate' },
   NodeSurge: { goesBack: true, words: 'it is a DaemonSet with maxSurge' },
+  UnknownStrategy: { goesBack: false, words: 'Fleet Reload does not know its update strategy' },
   Driven: { goesBack: false, words: 'Flagger or Kruise drives it' },
   Unbounded: { goesBack: false, words: 'this policy leaves its templates to Kubernetes' },
 } as const satisfies Record<NoWaves, object>;

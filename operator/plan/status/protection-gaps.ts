@@ -31,6 +31,7 @@ export const GAP_EFFECTS = {
   NoPods: 'none',
   PodsUnpinned: 'none',
   InvalidDelivery: 'none',
+  UnknownStrategy: 'none',
 } as const;
 
 export type Gap = { readonly reason: keyof typeof GAP_EFFECTS; readonly text: string };
@@ -81,6 +82,7 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
   return [
     ...mistakes,
     ...findMissingSidecars(situation, input),
+    ...findUnknownStrategies(situation),
     ...findEmptySelector(pods, input),
     ...findUnmanagedPods(pods, input),
     ...findUnseenSecrets(input),
@@ -137,6 +139,15 @@ function sayHowToAddSidecar({ uid }: TargetPod, input: StatusInput): string {
   if (harm !== undefined)
     return `a restart could harm the workload, because ${HARMS[harm]}. Delete each pod when that is safe`;
   return input.awaitingSidecar?.has(uid) ? sayHowToPin(input) : 'their successors will get it';
+}
+
+function findUnknownStrategies({ workloads }: Situation): readonly Gap[] {
+  const names = workloads
+    .filter(({ ownPace }) => ownPace === 'UnknownStrategy')
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const text = `new templates have no waves, because Fleet Reload does not know the update strategy of ${firstThree(names)}`;
+  return [{ reason: 'UnknownStrategy', text }];
 }
 
 function findEmptySelector(pods: readonly TargetPod[], { jobs }: StatusInput): readonly Gap[] {

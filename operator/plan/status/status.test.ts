@@ -425,3 +425,20 @@ for (const [kinds, given, phase, why] of [
 ] as const)
   test(`a policy without a Ready pod is ${phase} if ${why}`, () =>
     assert.equal(judge(kinds, given).phase, phase));
+
+test('a workload with an unknown strategy is never held, and the condition Protected says so', async () => {
+  const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet');
+  fleet.workload = { ...fleet.workload, ownPace: 'UnknownStrategy' };
+  fleet.freeze = 'a holiday';
+  fleet.text = 'good 2';
+  fleet.release('v2');
+  fleet.reconcile();
+  assert.deepEqual([...(fleet.last?.deletions.values() ?? [])], ['allowed', 'allowed', 'allowed']);
+
+  const workloads = [{ name: 'StatefulSet web', ownPace: 'UnknownStrategy' }];
+  const { summary, protection } = judge(['pinned'], {
+    situation: { workloads } as unknown as Situation,
+  });
+  assert.match(summary, /^Healthy .* Protected=False/);
+  assert.match(protection, /does not know the update strategy of StatefulSet web/);
+});
