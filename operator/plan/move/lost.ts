@@ -41,7 +41,8 @@ export function deleteLostPods(snapshot: Snapshot): readonly Replacement[] {
  */
 function mayDeleteLostPods(owner: Owner, pods: readonly TargetPod[]): boolean {
   const { kind, ownPace, lostNodes = 0 } = owner;
-  const mayPodsOverlap = kind === 'Deployment' && ownPace !== 'Recreate' && !mustRunAlone(owner);
+  const isRollingUpdate = ownPace !== 'Recreate' && ownPace !== 'UnknownStrategy';
+  const mayPodsOverlap = kind === 'Deployment' && isRollingUpdate && !mustRunAlone(owner);
   return mayPodsOverlap && lostNodes < MANY_LOST_NODES && pods.some(({ ready }) => ready);
 }
 
