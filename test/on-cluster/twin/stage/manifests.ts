@@ -96,7 +96,10 @@ function fieldsOfKind(git: Commit): object {
 
 export function podSpec(git: Commit, { namespace, isSham }: Placement): object {
   const { reads, configName: name } = git;
-  const env: object[] = [{ name: 'BAD', value: git.bad }];
+  const env: object[] = [
+    { name: 'BAD', value: git.bad },
+    { name: 'START_SECONDS', value: `${git.start}` },
+  ];
   const volumes = [];
   if (reads === 'nothing') env.push({ name: 'VALUE', value: git.value });
   if (reads === 'env')
