@@ -32,12 +32,25 @@ export function capOtherSets(release: Release, pods: readonly TargetPod[], reach
     const available = countAvailable(pods, set);
     const cap =
       set === newestSet
-        ? Math.max(reach, Math.min(available, shortfall))
+        ? Math.max(reach, countKeptInNewest(release, pods, shortfall))
         : capOfOlderSet(release, set, pods, shortfall);
     capped.push({ set, bound: boundOf(release, set, cap), size: Math.min(sizeOf(set), cap) });
     shortfall -= Math.min(cap, available);
   }
   return { capped, dispensable: Math.max(0, -shortfall) };
+}
+
+/**
+ * Whatever the reach, the newest set keeps the pods that cover the shortfall. Until its rollout
+ * begins, pods that are still starting count, too. It has such pods if an edit holds it again.
+ */
+function countKeptInNewest(
+  { template, triedWith }: Release,
+  pods: readonly TargetPod[],
+  shortfall: number,
+): number {
+  const starting = triedWith === null ? findStarting(pods, template).length : 0;
+  return Math.min(countAvailable(pods, template) + starting, shortfall, sizeOf(template));
 }
 
 /**

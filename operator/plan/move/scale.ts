@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Millis, Owner, SetChange, TargetPod } from '../../../lib/model/situation.ts';
 import type { Driver, Release, View } from '../state/index.ts';
-import { byOwner, unpinnedSince } from '../pods/index.ts';
+import { byOwner, isServing, unpinnedSince } from '../pods/index.ts';
 import { hasTwoTemplates, isEmptyDeployment, isUnbounded } from '../releases/index.ts';
 import { sizeSetsInWave } from './set-sizes.ts';
 import { type Sized, sizeOf } from './stable-set.ts';
@@ -70,21 +70,25 @@ function wantedSets(view: View, owner: Owner): readonly Sized[] {
 
 /** Until when we write none of the release's ReplicaSets. Null if there is no such wait. */
 function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]): Millis | null {
-  const waits = [staysEmptyUntil(release), webhookInDoubtUntil(view, release, pods)];
+  const waits = [awaitsDecisionUntil(view, release), webhookInDoubtUntil(view, release, pods)];
   const ends = waits.filter((end) => end !== null);
   return ends.length === 0 ? null : Math.max(...ends);
 }
 
 /**
- * A Deployment without pods has a new template, which will pass in a moment. Until then we do not
- * raise the old set, because the new version may have migrated the app's data, and old code must
- * not start on that. The wait has a limit, so that a hold does not keep the app down.
+ * No pod serves, and we will decide about a new template in a moment. Until then a resize protects
+ * nothing. It would only swap pods that are starting for younger ones, or start old code on data
+ * that the new version has migrated. The wait has a limit, so that a hold does not keep the app down.
  */
-function staysEmptyUntil({ owner, template, triedWith }: Release): Millis | null {
+function awaitsDecisionUntil(
+  { situation }: View,
+  { owner, template, triedWith }: Release,
+): Millis | null {
   const isUntried = triedWith === null;
   const canGoInWaves = owner.ownPace === undefined;
-  const isAboutToPass = isUntried && canGoInWaves && isEmptyDeployment(owner);
-  return isAboutToPass ? template.since + DECISION_MS : null;
+  if (!isUntried || !canGoInWaves) return null;
+  const isAnyServing = owner.detachedReady > 0 || byOwner(situation.pods)(owner).some(isServing);
+  return isEmptyDeployment(owner) || !isAnyServing ? template.since + DECISION_MS : null;
 }
 
 /**
