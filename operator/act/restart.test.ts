@@ -7,11 +7,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Progress, Restarts } from '../../lib/model/situation.ts';
 import { createLeaderCache, type Context } from '../runtime/context.ts';
 import { restart } from './restart.ts';
 
+const AGENT = workloadId('DaemonSet', 'agent');
 const DENIED =
   'POST /api/v1/namespaces/shop/pods/web-1/eviction: 403 Forbidden: admission webhook "drain" denied the request';
 
@@ -63,8 +65,30 @@ test('a detached pod is deleted before the next pod is detached', async () => {
   assert.deepEqual(writes, [`remove ${pods}/web-2`, `patch ${pods}/web-1`]);
 });
 
+for (const [isLabelled, generation, isRemoved, title] of [
+  [false, 1, true, 'without the label, a pod of an unchanged DaemonSet is deleted'],
+  [false, 2, false, 'without the label, a pod stays if its DaemonSet has changed since the plan'],
+  [true, 1, true, 'if no template is held, a pod of an unchanged DaemonSet is evicted'],
+  [
+    true,
+    2,
+    false,
+    'if no template is held, a pod stays if its DaemonSet has changed since the plan',
+  ],
+] as const)
+  test(title, async () => {
+    const { evict, evicted, writes, cache } = aCluster({}, { isLabelled, generation });
+    assert.equal(await evict('agent-1'), isRemoved ? null : 1_000 + 5_000);
+    // Without the label, the eviction is only a dry run.
+    assert.equal((isLabelled ? evicted : writes).length, isRemoved ? 1 : 0);
+    assert.equal(cache.unreplaced.get('p')?.size, 0);
+  });
+
 /** `errors` fails the evictions of the named pods. `evict` returns the time to retry, or null. */
-function aCluster(errors: Readonly<Record<string, KubeError>>) {
+function aCluster(
+  errors: Readonly<Record<string, KubeError>>,
+  { isLabelled = true, generation = 1 } = {},
+) {
   const evicted: string[] = [];
   const writes: string[] = [];
   const cache = createLeaderCache(Date.now);
@@ -77,6 +101,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
         if (errors[name]) throw errors[name];
         evicted.push(name);
       },
+      list: async () => ({ items: [{ metadata: { generation } }] }),
       remove: async (path: string) => writes.push(`remove ${path}`),
       patch: async (path: string) => writes.push(`patch ${path}`),
     },
@@ -85,17 +110,25 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
     log: { info() {} },
     now: () => 1_000,
     cache,
-    isLabelled: () => true,
+    isLabelled: () => isLabelled,
     templatesOf: () => [],
   } as unknown as Context;
   const carryOut = (names: readonly string[], restarts: Partial<Restarts>) => {
-    const selected = names.map((name) => ({ uid: name, name, namespace: 'shop' }) as Pod);
+    const selected = names.map(
+      (name) =>
+        ({
+          uid: name,
+          name,
+          namespace: 'shop',
+          owner: name.startsWith('agent') ? AGENT : null,
+        }) as Pod,
+    );
     const observed = {
       policy: { metadata: { uid: 'p' } },
       contents: [],
       selected,
       references: null,
-      situation: { workloads: [] },
+      situation: { workloads: [{ name: AGENT.key, ownPace: 'Unbounded', generation: 1 }] },
       templates: [],
       succession: {},
     };

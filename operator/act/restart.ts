@@ -4,7 +4,7 @@
  */
 
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
-import { pathOf, PODS } from '../../lib/kube/client.ts';
+import { type KubeObject, pathIn, pathOf, PODS } from '../../lib/kube/client.ts';
 import type { CallOptions } from '../../lib/kube/transport.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
@@ -84,7 +84,7 @@ export async function restart(
   const { policy, selected } = observed;
   const refused = new Map<string, string>();
   let isDone = true;
-  for (const step of listSteps(restarts, context)) {
+  for (const step of listSteps(observed, restarts, context)) {
     const pod = selected.find(({ uid }) => uid === step.uid);
     if (!context.lead.isLeading()) return null;
     if (pod === undefined) continue;
@@ -104,12 +104,14 @@ export async function restart(
  * the second because the successor of the first is Ready.
  */
 function listSteps(
+  observed: Observed,
   { replace, deleteDetached, evictDetached, reattach }: Restarts,
   context: RestartContext,
 ) {
   const ways = {
     detach: (pod: Pod) => detachPod(pod, context.kube, guardAgainstAdoption(pod, context)),
-    evict: (pod: Pod) => evictOrDelete(pod, context),
+    evict: (pod: Pod) =>
+      evictOrDelete(pod, context, () => checkOwnerUnchanged(pod, observed, context.kube)),
     delete: (pod: Pod) => deletePod(pod, context.kube),
   };
   return [
@@ -199,11 +201,33 @@ export function asController(deployment: Pod['owner'], uid: string): object {
   };
 }
 
+/**
+ * Throws a Conflict if the pod's StatefulSet or DaemonSet has changed since the plan was made.
+ * Where the webhook holds no template, as after the label was removed, the controller may be
+ * deleting another pod already. Our watch would show that too late, so this asks the API server.
+ */
+async function checkOwnerUnchanged(
+  { namespace, owner }: Pod,
+  { situation }: Observed,
+  kube: RestartContext['kube'],
+): Promise<void> {
+  const planned = situation.workloads.find(({ name }) => name === owner?.key);
+  if (owner === null || planned?.ownPace !== 'Unbounded' || planned.generation === undefined)
+    return;
+  // The operator may list workloads, but not get them.
+  const resource = { apiVersion: 'apps/v1', plural: `${owner.kind.toLowerCase()}s` };
+  const { items } = await kube.list<KubeObject>(pathIn(resource, namespace), {
+    query: { fieldSelector: `metadata.name=${owner.name}` },
+  });
+  if (items[0]?.metadata.generation !== planned.generation)
+    throw new KubeError(`${owner.key} has just changed`, { status: 409, reason: 'Conflict' });
+}
+
 /** A PodDisruptionBudget counts a deleted pod well within this time. */
 const BUDGET_LAG_MS: Millis = 3_000;
 
 /**
- * Removes a pod, and respects its PodDisruptionBudgets.
+ * Removes a pod, and respects its PodDisruptionBudgets. The pod stays if `lastCheck` throws.
  * In a namespace that has lost our label, we may delete a pinned pod, but not evict it. There, a
  * dry-run eviction checks the budgets before the delete. A dry run reserves nothing, so the
  * namespace's next pod waits until the budgets have counted this one.
@@ -211,8 +235,12 @@ const BUDGET_LAG_MS: Millis = 3_000;
 export async function evictOrDelete(
   pod: Pod,
   { kube, isLabelled, cache, now }: Pick<RestartContext, 'kube' | 'isLabelled' | 'cache' | 'now'>,
+  lastCheck?: () => Promise<void>,
 ): Promise<void> {
-  if (isLabelled(pod.namespace)) return await evictPod(pod, kube);
+  if (isLabelled(pod.namespace)) {
+    await lastCheck?.();
+    return await evictPod(pod, kube);
+  }
   const { uncountedDeletes } = cache;
   if (uncountedDeletes.get(pod.namespace))
     throw new KubeError('the disruption budgets may not have counted the previous pod yet', {
@@ -223,6 +251,7 @@ export async function evictOrDelete(
   let pauseMs = 0;
   try {
     await evictPod(pod, kube, { query: { dryRun: 'All' } });
+    await lastCheck?.();
     pauseMs = BUDGET_LAG_MS;
     await deletePod(pod, kube);
   } finally {

@@ -215,6 +215,7 @@ export function observeOwners(
       ...(workload?.isOrdered && { isOrdered: true }),
       ...describeOldTemplate(workload?.currentRevision, newest, active),
       ...(workload === undefined && { isUnseen: true }),
+      ...(workload?.generation !== undefined && { generation: workload.generation }),
       ...(createdAt !== undefined && { createdAt }),
       ...(workload?.canRunTwice && { canRunTwice: true }),
       missing: Math.max(0, wanted - staying.length),
