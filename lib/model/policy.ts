@@ -30,6 +30,8 @@ export type Policy = {
   readonly onNewRevision: 'Supersede' | 'Finish';
   /** Which new pod templates go in waves: those that come with other content, all, or none. */
   readonly releases: 'WithConfig' | 'All' | 'None';
+  /** False if the pods read all their config live, or have none. Then no edit ever rolls out. */
+  readonly hasSources: boolean;
   /** The bakes for a new pod template are shortened, so that its rollout ends within this time. */
   readonly releaseBudgetMs?: Millis;
   /** The measured gates. The readiness gate is always on, and is not in this list. */

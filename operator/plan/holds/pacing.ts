@@ -75,13 +75,13 @@ function holdForQuiet(snapshot: Snapshot): Hold | null {
 
 /** An edit waits a moment for a template, and a template for an edit. */
 export function holdForPair(snapshot: Snapshot): Hold | null {
-  const { source, now, stable } = snapshot;
+  const { source, stable } = snapshot;
   // An edit that reaches only new pods touches no pod of the old template, so it need not wait.
   const templateUntil = isNextStart(snapshot) ? null : awaitsTemplateUntil(snapshot);
   if (templateUntil !== null) return holdUntil({ reason: 'AwaitingTemplate' }, templateUntil);
 
   const isUnedited = source.kind === 'present' && source.revision === stable;
-  const deadlines = waitingReleases(snapshot).flatMap((it) => awaitsEditUntil(it, now) ?? []);
+  const deadlines = waitingReleases(snapshot).flatMap((it) => awaitsEditUntil(it, snapshot) ?? []);
   if (!isUnedited || deadlines.length === 0) return null;
   return holdUntil({ reason: 'AwaitingEdit' }, Math.max(...deadlines));
 }

@@ -16,14 +16,15 @@ import type { View } from '../state/index.ts';
 import { isAwaitingEdit, isUnbounded } from '../releases/index.ts';
 
 /** Says which pods a StatefulSet or DaemonSet may delete. The webhook refuses the other deletes. */
-export function judgeDeletions({ unwanted = [], releases, rollout, now }: View): Plan['deletions'] {
+export function judgeDeletions(view: View): Plan['deletions'] {
+  const { unwanted = [], releases, rollout } = view;
   const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
   const judge = ({ owner, why }: UnwantedPod): Deletion => {
     if (why === 'misplaced') return 'surplus';
     const release = releaseByOwner.get(owner);
     const isHeldToWaves = release !== undefined && !isUnbounded(release, rollout);
     if (why === 'scaledDown' || !isHeldToWaves) return 'allowed';
-    const mayEditFollow = release.stage === 'waiting' && isAwaitingEdit(release, now);
+    const mayEditFollow = release.stage === 'waiting' && isAwaitingEdit(release, view);
     return mayEditFollow ? 'deciding' : 'refused';
   };
   return new Map(unwanted.map((pod) => [pod.name, judge(pod)]));

@@ -23,6 +23,7 @@ export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({
   onFailure: 'Rollback',
   onNewRevision: 'Supersede',
   releases: 'WithConfig',
+  hasSources: true,
   gates: [],
   ...changes,
 });

@@ -71,6 +71,8 @@ function parseSetting(policy: Policy, key: string, value: string): Partial<Polic
       return { onNewRevision: value as Policy['onNewRevision'] };
     case 'releases':
       return { releases: value as Policy['releases'] };
+    case 'sources':
+      return { hasSources: value !== 'none' };
     case 'paused':
       return { paused: value === 'true' };
     default:
