@@ -40,7 +40,7 @@ export async function sharedBench(cluster: BenchCluster): Promise<Findings> {
   await operator.settle();
   await createImageLoader()('v0');
   await createNamespace(cluster, RUN, {});
-  const listPods = await followApps(cluster, RUN, []);
+  const listPods = await followApps(cluster, RUN, [], () => performance.now() / 1000);
   const context = { ...cluster, listPods, leaderPid: pidOf(operator.leader(), 'operator') };
 
   const measured = new Map<string, readonly Figure[]>();

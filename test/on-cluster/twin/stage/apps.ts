@@ -23,6 +23,7 @@ export async function followApps(
   { kube, follow, signal }: Cluster,
   run: string,
   nodes: readonly string[],
+  seconds: () => number,
 ) {
   const [good, bad] = await Promise.all([
     startStandIn(kube, run, 'v0'),
@@ -49,7 +50,7 @@ export async function followApps(
     if (pod.metadata.deletionTimestamp) return await endShamPod(kube, pod);
     if (answers.has(pod.metadata.uid)) return;
     onConfigRead(pod, '?');
-    await runShamPod({ kube, standIns: { good, bad }, nodes, isAlive, onConfigRead }, pod);
+    await runShamPod({ kube, standIns: { good, bad }, nodes, seconds, isAlive, onConfigRead }, pod);
   }
 
   /**

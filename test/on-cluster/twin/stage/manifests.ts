@@ -98,7 +98,7 @@ export function podSpec(git: Commit, { namespace, isSham }: Placement): object {
   const { reads, configName: name } = git;
   const env: object[] = [
     { name: 'BAD', value: git.bad },
-    { name: 'START_SECONDS', value: `${git.start}` },
+    { name: 'SLOW_SECONDS', value: `${git.slow}` },
   ];
   const volumes = [];
   if (reads === 'nothing') env.push({ name: 'VALUE', value: git.value });

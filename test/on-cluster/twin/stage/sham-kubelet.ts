@@ -16,21 +16,26 @@ export type ShamContext = {
   /** The addresses of two real pods, which answer the HTTP gate for all sham pods. */
   readonly standIns: Readonly<Record<'good' | 'bad', string>>;
   readonly nodes: readonly string[];
+  /** Reads the clock of the stories. */
+  readonly seconds: () => number;
   readonly isAlive: (pod: RawPod) => boolean;
   readonly onConfigRead: (pod: RawPod, value: string) => void;
 };
 
+const START_MS = 2_000;
+const POLL_MS = 200;
 const MAX_BACKOFF_MS = 32_000;
 
 /** Resolves when the pod is Ready or gone. */
 export async function runShamPod(context: ShamContext, pod: RawPod): Promise<void> {
   const { kube, standIns } = context;
   await bindDaemonPod(context, pod);
-  const startMs = Number(findVariable(pod, 'START_SECONDS')?.value) * 1000;
+  const slowUntil = context.seconds() + Number(findVariable(pod, 'SLOW_SECONDS')?.value);
+  while (context.seconds() < slowUntil) await sleep(POLL_MS, null, { ref: false });
   let restartCount = 0;
   let lastState = {};
   for (;;) {
-    await sleep(Math.min(startMs * 2 ** restartCount, MAX_BACKOFF_MS), null, { ref: false });
+    await sleep(Math.min(START_MS * 2 ** restartCount, MAX_BACKOFF_MS), null, { ref: false });
     if (!context.isAlive(pod)) return;
     const config = await readConfig(kube, pod);
     if ('reason' in config) {

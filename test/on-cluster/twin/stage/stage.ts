@@ -44,7 +44,7 @@ export async function createStage({ hasDaemonSets }: { hasDaemonSets: boolean })
 
   const length = hasDaemonSets ? MAX_NODES : 0;
   const shamNodes = Array.from({ length }, (_, index) => `${run}-node-${index}`);
-  const listPods = await followApps(cluster, run, shamNodes);
+  const listPods = await followApps(cluster, run, shamNodes, () => clock.seconds());
   const removeNodes = await startShamNodes(kube, shamNodes);
 
   const followKind = (plural: string, onChange?: (object: RawWorkload) => void) =>
@@ -59,6 +59,7 @@ export async function createStage({ hasDaemonSets }: { hasDaemonSets: boolean })
   const policies = await follow<RawPolicy>(pathOf(POLICIES));
   const findWorkload = (namespace: string, name: string = FIRST_WORKLOAD) =>
     workloads.flatMap((it) => it.list(namespace)).find((it) => it.metadata.name === name);
+  const clock = startClock(probeController, cluster.signal);
   let count = 0;
 
   /**
@@ -76,7 +77,7 @@ export async function createStage({ hasDaemonSets }: { hasDaemonSets: boolean })
   return {
     run,
     kube,
-    clock: startClock(probeController, cluster.signal),
+    clock,
     shamNodes,
     nextName: () => `${run}-${++count}`,
     loadImage,

@@ -16,7 +16,7 @@ export const STRATEGIES = {
   DaemonSet: ['default', 'surge1', 'OnDelete'],
 } as const;
 
-/** ../README.md explains each word. `minReady`, `start` and `bake` are seconds, and `quota` counts pods. */
+/** ../README.md explains each word. `minReady`, `slow` and `bake` are seconds, and `quota` counts pods. */
 export type Shape = Readonly<z.output<typeof Shape>>;
 const Shape = z.strictObject({
   kind: oneOf('Deployment', 'StatefulSet', 'DaemonSet'),
@@ -26,7 +26,7 @@ const Shape = z.strictObject({
   policy: oneOf('generated', 'restart', 'sidecar'),
   history: count(10),
   minReady: count(0),
-  start: count(2),
+  slow: count(0),
   pdb: oneOf('none', 'min1', 'max1', 'max0'),
   hpa: count(0),
   quota: count(0),
@@ -72,9 +72,8 @@ export function needsRealPods({ policy, pods }: Shape): boolean {
 }
 
 /** The cluster has one real node, and no storage. Real pods start as fast as they can. */
-export function needsShamPods({ kind, replicas, claim, start }: Shape): boolean {
-  if (start !== USUAL_SHAPE.start) return true;
-  return claim > 0 || (kind === 'DaemonSet' && replicas > 1);
+export function needsShamPods({ kind, replicas, claim, slow }: Shape): boolean {
+  return slow > 0 || claim > 0 || (kind === 'DaemonSet' && replicas > 1);
 }
 
 /** Why the shape cannot be played, or null. */
@@ -88,7 +87,7 @@ export function findConflict(shape: Shape): string | null {
   if (workloads > 1 && quota > 0) return 'chance would decide which workload gets the quota';
   if (policy === 'sidecar' && reads !== 'volume') return 'the sidecar needs reads=volume';
   if (needsRealPods(shape) && needsShamPods(shape))
-    return 'real pods have one node, no claim and no start time';
+    return 'real pods have one node, no claim and no slow start';
   return null;
 }
 
