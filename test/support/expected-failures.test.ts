@@ -5,10 +5,7 @@ import { compareWithKnown } from './expected-failures.ts';
 /**
  * Stands in for test/known-failures.ts. `breaks` lists the rules that a check is known to break.
  */
-const KNOWN = [
-  { name: 'listed', breaks: ['I1', 'I14'], fault: 'two pods get the edit' },
-  { name: 'race', breaks: ['I1'], fault: 'two pods get the edit', isRace: true },
-] as const;
+const KNOWN = [{ name: 'listed', breaks: ['I1', 'I14'], fault: 'two pods get the edit' }] as const;
 
 // Each row: a check's name, the rules that it broke in this run, the verdict, and the test's title.
 for (const [name, broken, kind, title] of [
@@ -17,8 +14,6 @@ for (const [name, broken, kind, title] of [
   ['listed', ['I1'], 'known', 'a listed check may break its listed rules'],
   ['listed', ['I1', 'I2'], 'failed', 'a listed check may not break another rule'],
   ['listed', [], 'failed', 'a listed check that passes fails the run'],
-  ['race', [], 'passed', 'a listed race need not occur'],
-  ['race', ['I2'], 'failed', 'a listed race may not break another rule'],
 ] as const) {
   test(title, () => assert.equal(compareWithKnown(KNOWN, name, broken).kind, kind));
 }

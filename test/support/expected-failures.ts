@@ -21,7 +21,6 @@ export function compareWithKnown(
   }
   if (entry === undefined) return { kind: 'passed' };
   if (broken.length > 0) return { kind: 'known', message: entry.fault };
-  if (entry.isRace) return { kind: 'passed' };
   return {
     kind: 'failed',
     message: `"${name}" passes now. Delete its entry from test/known-failures.ts`,

@@ -34,10 +34,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=1 minReady=3 pdb=max1 quota=2 bad=crash bake=15 : bad-release+image 12 release+image 12 unlabel 3 rename+image 2 label apply',
   },
-  // Two ReplicaSets compete for the only pod that the quota allows: see known-failures.ts.
+  // The newest template gets the only pod that the quota allows: see known-failures.ts. The twin
+  // needs some luck for that, so there are copies.
   'two-restarts-in-quota': {
-    story:
-      'replicas=1 policy=sidecar pdb=min1 hpa=1 quota=1 prune=0 bake=15 : recreate restart restart 1 delete=newest 8 apply',
+    story: 'replicas=1 slow=10 quota=1 : delete=newest 2 restart 0.5 restart',
+    copies: 8,
   },
   // A crashing pod gets the fix at once.
   'fix-for-crash': {
@@ -204,7 +205,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   },
   // A superseded set and the stable set never lose their pods at the same time.
   'three-releases': { story: 'replicas=1 minReady=3 bake=15 : rename+image 5 release+image' },
-  // We evict no pod while the controller is beginning its own rolling update. A short race remains: see known-failures.ts.
+  // We evict no pod while the controller is beginning its own rolling update.
   'restart-while-leaving': {
     story: 'kind=DaemonSet reads=env : edit unlabel 1 restart 5 label rest apply',
     copies: 6,
@@ -244,15 +245,14 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=DaemonSet replicas=4 : bad-release+image rest operator=0 3 scale=1 30 operator=2 revert',
   },
-  // An only pod that reads its ConfigMap directly starts seconds after its twin. From seed 110364.
+  // An only pod that reads its ConfigMap directly waits for no edit, so it starts before the bad one. From seed 110364.
   'bad-edit-after-template': {
     story:
       'replicas=4 strategy=surge0 history=0 pdb=min1 : scale=1 8 pause 3 revert image 8 resume 3 bad-edit 12 edit',
   },
-  // Templates arrive faster than pods with a sidecar start. From seed 597059.
+  // Templates arrive faster than pods start. The pods that the twin keeps become Ready here, too.
   'releases-while-starting': {
-    story:
-      'replicas=4 strategy=both1 policy=sidecar : recreate restart rest release 8 image 1 delete=oldest',
+    story: 'replicas=4 strategy=both1 slow=40 : scale=0 3 scale=4 2 restart 25 image',
   },
   // The first pod of a replaced StatefulSet can wait seconds for its policy. From seed 597058.
   'release-after-replace': {
