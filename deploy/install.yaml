@@ -334,7 +334,7 @@ rules:
     resources: [replicasets]
     verbs: [list, patch]
   - apiGroups: [apps]
-    resources: [statefulsets, daemonsets]
+    resources: [deployments, statefulsets, daemonsets]
     verbs: [get]
   # Without a leader, a held DaemonSet must still leave a node whose labels have changed.
   - apiGroups: [""]
@@ -645,7 +645,7 @@ spec:
 ---
 # Source: fleet-reload/templates/webhook.yaml
 # Untrusted clients can reach the admission webhook, so it runs separately from the operator, with its own CPU and memory limits.
-# It does not write anything while the operator has a leader.
+# It writes only while the operator is down or failing.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

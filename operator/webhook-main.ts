@@ -6,6 +6,7 @@ import { injectEach } from '../lib/inject/inject.ts';
 import { createLeaderClient } from './webhook/slots/ask-slot.ts';
 import { createDeferrals } from './webhook/defer-pods.ts';
 import { createPolicyFinder } from './webhook/find-policies.ts';
+import { endBounds } from './webhook/end-bounds.ts';
 import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
 import type { SecretTexts } from '../lib/kube/secret-keys.ts';
@@ -91,7 +92,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
 
   const leaderHost = `${options.service}.${namespace}.svc`;
   const sidecarOptions = { image: options.sidecarImage, operator: `${leaderHost}:${LINK_PORT}` };
-  const { askSlot, askHold, askDefer } = createLeaderClient({
+  const { askSlot, askHold, askDefer, askFailing } = createLeaderClient({
     origin: `https://${leaderHost}:${SLOT_PORT}`,
     servername: leaderHost,
     access: () => access,
@@ -100,11 +101,19 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   const knownPolicies = (policyNamespace?: string) => policiesIn(policies.list(policyNamespace));
   const holding = createHolding({
     askHold,
+    askFailing,
     policies: knownPolicies,
+    kube,
+    now: Date.now,
+  });
+  const boundSweeper = endBounds({
+    askFailing,
+    policies: knownPolicies,
+    knowsPolicies: () => reflectors.missing().length === 0,
     scopes: options.namespaces ?? [null],
     kube,
     log,
-    now: clock.now,
+    now: Date.now,
   });
   const answerPod = createWebhook({
     inject: (pod, selecting) => injectEach(pod, selecting, sidecarOptions),
@@ -141,7 +150,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     await shutdownRequested;
     await webhook.close();
   }
-  await holding.stop();
+  await boundSweeper.stop();
   for (const server of servers) void server.close();
   await kube.close();
   log.info({}, 'the webhook ended');

@@ -121,8 +121,7 @@ export function isGenerated({ metadata }: Pick<ReloadPolicy, 'metadata'>): boole
 
 /** Whether the policy leaves all edits to Kubernetes, because a restart could harm its workload. */
 export function readsLive({ status }: ReloadPolicy): boolean {
-  const reason = status?.conditions?.find(({ type }) => type === 'Protected')?.reason;
-  return reason === 'ReadsLive';
+  return status?.memory?.readsLive === true;
 }
 
 /** Whether the policy leaves or only observes. New pods then get no sidecar and no pin from it. */

@@ -58,24 +58,6 @@ export function boundedSize(
   return Math.min(size, Math.max(bound.pods, sizeBefore));
 }
 
-/** Bounds lapse if the operator has not maintained them for this long. But see `staysHeld`. */
-export const UNATTENDED_MS = 600_000;
-
-/**
- * Whether a workload's bounds must stay even while the operator or the webhook is down. Without
- * them, Kubernetes would finish a rollout that has failed or is waiting for a person.
- */
-export function staysHeld(
-  { status }: ReloadPolicy,
-  sets: readonly { readonly bound?: Bound }[] = [],
-): boolean {
-  return (
-    sets.some(({ bound }) => bound?.role === 'refused') ||
-    status?.phase === 'Paused' ||
-    status?.phase === 'Degraded'
-  );
-}
-
 /** Removes the label. This write also makes the Deployment's controller look at its ReplicaSets again. */
 export async function removeBound(
   kube: Pick<Kube, 'patch'>,

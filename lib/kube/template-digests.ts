@@ -18,12 +18,11 @@ export function digestSpec(spec: object): string {
   return shortHash(text, 16);
 }
 
-/** Equal for a Deployment's template and for the ReplicaSet that was made from it, which has one label more. */
+/** Equal for a workload's template and for its ControllerRevision, or its ReplicaSet, which has one label more. */
 export function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
-  const text = JSON.stringify([
-    { ...metadata, labels: { ...metadata?.labels, [TEMPLATE_HASH]: undefined } },
-    spec,
-  ]);
+  const labels = { ...metadata?.labels, [TEMPLATE_HASH]: undefined };
+  const parts = [labels, metadata?.annotations, spec];
+  const text = JSON.stringify(parts, (_, value: unknown) => withSortedKeys(value));
   return shortHash(text, 16);
 }
 

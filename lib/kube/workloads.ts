@@ -307,6 +307,12 @@ function strategyLimits(
   }
 }
 
+/** A StatefulSet no longer wants the pod's ordinal, which is 2 for `web-2`. */
+export function isScaledAway(podName: string, firstOrdinal: number, wanted: number): boolean {
+  const index = Number(podName.slice(podName.lastIndexOf('-') + 1)) - firstOrdinal;
+  return index < 0 || index >= wanted;
+}
+
 function resolvePercent(
   value: IntOrPercent,
   total: number,

@@ -16,8 +16,9 @@ import { sayDifferentVerdicts } from '../observe/other-policies.ts';
 import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/policy-status.ts';
+import { renewHolds } from './renew-holds.ts';
 import type { ActContext } from './act-context.ts';
-import { judgeStatus, type StatusInput } from '../plan/status/index.ts';
+import { judgeStatus, whyAllLive, type StatusInput } from '../plan/status/index.ts';
 import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { FINDINGS } from '../../lib/model/verdict.ts';
@@ -50,10 +51,11 @@ const POD_SPECS_MAX = 50;
  */
 export async function record(
   observed: Observed,
-  { progress, assignments, gates, exempted, untriedSpecs = [] }: Plan,
+  planned: Plan,
   context: ActContext,
 ): Promise<Recorded | null> {
   const { policy, situation, contents, reading } = observed;
+  const { progress, assignments, gates } = planned;
   const before = policy.status;
   // The epoch is the Lease's count of leader changes. A higher epoch in the status means that a
   // newer leader wrote it, or that the Lease was recreated. Only the holder of the Lease can raise
@@ -72,7 +74,7 @@ export async function record(
   const facts: StatusFacts = {
     progress,
     ...observed.judged,
-    memory: buildMemory(observed, { progress, exempted, untriedSpecs }, context),
+    memory: buildMemory(observed, planned, input, context),
     revisions: activeRevisions.flatMap((name) => findRevision(name) ?? []),
     observed: observed.observedSources,
     deliveries: input.deliveries,
@@ -102,7 +104,8 @@ export async function record(
 /** Builds `status.memory`, except for the planner's progress. crds/memory.ts has the schema. */
 function buildMemory(
   observed: Observed,
-  { progress, exempted, untriedSpecs }: Pick<Plan, 'progress' | 'exempted' | 'untriedSpecs'>,
+  { progress, exempted, untriedSpecs, heldTemplates }: Plan,
+  input: StatusInput,
   context: ActContext,
 ): StatusFacts['memory'] {
   const { policy, situation, contents } = observed;
@@ -115,6 +118,8 @@ function buildMemory(
     names: observed.names,
     ...(situation.harm && { harm: situation.harm }),
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
+    ...(whyAllLive(input) !== null && { readsLive: true }),
+    holds: renewHolds(observed, heldTemplates, context.cache.unmoved.get(policy.metadata.uid)),
     restless: observed.restless.toSorted(),
     renewed: renewedSources(observed, progress),
     podSpecs: knownPodSpecs(observed).filter((spec) => !untriedSpecs?.includes(spec)),

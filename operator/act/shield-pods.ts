@@ -2,8 +2,7 @@
  * Shields the old pods of a StatefulSet or DaemonSet whose newest template has failed.
  * The shield is an annotation. The controller can delete an annotated pod only if our webhook
  * allows it, so the pod survives while the webhook is down. The annotation's value is the
- * workload's generation. It lets the webhook recognize a fix or a scaling without asking the
- * leader.
+ * workload's generation. After a later change, the webhook compares the template with the stored hold.
  */
 
 import { REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';

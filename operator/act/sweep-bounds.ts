@@ -7,9 +7,10 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy } from '../../lib/inject/claim.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
-import { removeBound, staysHeld, UNATTENDED_MS } from '../../lib/kube/replica-sets.ts';
+import { removeBound } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/templates.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
+import { findStoredHold } from '../../lib/policy/stored-holds.ts';
 import type { ActContext } from './act-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { writeShield } from './shield-pods.ts';
@@ -19,18 +20,19 @@ const MAX_PODS_PER_SWEEP = 10;
 
 type SweepContext = Pick<
   ActContext,
-  'kube' | 'pods' | 'policies' | 'isLabelled' | 'webhookPods' | 'cache' | 'lead' | 'log' | 'now'
+  'kube' | 'pods' | 'policies' | 'isLabelled' | 'webhookPods' | 'lead' | 'log' | 'now'
 >;
 
 /**
- * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, its reconciles keep failing, or the webhook is down.
- * It reads only the watches' caches.
+ * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, or the webhook is down.
+ * While the leader is down or failing, webhook/end-bounds.ts does that.
+ * This sweep reads only the watches' caches.
  */
 export function sweepBounds(
   allTemplates: () => readonly Template[],
   context: SweepContext,
 ): Pick<Queue, 'stop'> {
-  const { kube, policies, isLabelled, webhookPods, cache, lead, log, now } = context;
+  const { kube, policies, isLabelled, webhookPods, lead, log } = context;
   const queue = createQueue({
     workers: 1,
     work: async (key) => {
@@ -82,19 +84,11 @@ export function sweepBounds(
     }
   }
 
-  /**
-   * Whether a Deployment that has a policy keeps its bounds. If the webhook is down or the policy's
-   * reconciles keep failing, only a failed or paused rollout keeps them.
-   */
+  /** While the webhook is down, a Deployment whose rollout is moving loses its bounds. */
   function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
-    const failingSince = cache.failingSince.get(policy.metadata.uid) ?? Number.POSITIVE_INFINITY;
-    const isStatusCurrent = now() < failingSince + UNATTENDED_MS;
-    if (isStatusCurrent) return !webhookPods.areDown() || staysHeld(policy, sets);
-    // The status is old, so it says nothing about a template that came later. That template may be a fix.
-    const hasLaterTemplate = sets.some(
-      ({ bound, since }) => bound?.role === 'candidate' && since >= failingSince - RETRY_MS,
-    );
-    return staysHeld(policy, sets) && !hasLaterTemplate;
+    if (!webhookPods.areDown()) return true;
+    const isRefused = sets.some(({ bound }) => bound?.role === 'refused');
+    return isRefused || findStoredHold(policy, sets[0]?.owner?.key ?? '')?.expiresAt === null;
   }
 
   function warn(error: unknown): void {

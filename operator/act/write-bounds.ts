@@ -22,16 +22,16 @@ export const RETRY_MS: Millis = 2_000;
 
 /**
  * Writes the ReplicaSets in the order of the plan. A write that fails stops the later writes of its
- * own Deployment only. Returns when to try again, or null.
+ * own Deployment only. Returns the Deployments whose writes were stopped.
  */
 export async function writeSets(
   { templates, workloadOf }: Pick<Observed, 'templates' | 'workloadOf'>,
   sets: Plan['sets'],
-  { kube, lead, log, now }: Pick<ActContext, 'kube' | 'lead' | 'log' | 'now'>,
-): Promise<Millis | null> {
+  { kube, lead, log }: Pick<ActContext, 'kube' | 'lead' | 'log'>,
+): Promise<ReadonlySet<string>> {
   const stopped = new Set<string>();
   for (const change of sets) {
-    if (!lead.isLeading()) return null;
+    if (!lead.isLeading()) break;
     if (stopped.has(change.owner)) continue;
     const set = templates.find(
       ({ owner, name }) => owner?.key === change.owner && name === change.template,
@@ -63,7 +63,7 @@ export async function writeSets(
       stopped.add(change.owner);
     }
   }
-  return stopped.size === 0 ? null : now() + RETRY_MS;
+  return stopped;
 }
 
 /** The patch fails if the set is not as the planner saw it. A resourceVersion would also fail after each change of the set's status. */

@@ -8,7 +8,7 @@ import { boundingPolicy, alwaysReplacesPods, mayReplacePods } from '../../lib/in
 import { lacksPods } from '../../lib/kube/kube-events.ts';
 import { asLost, type Pod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
-import type { Workload } from '../../lib/kube/workloads.ts';
+import { isScaledAway, type Workload } from '../../lib/kube/workloads.ts';
 import { type Template, templateName } from '../../lib/kube/templates.ts';
 import {
   deliveriesOfPolicy,
@@ -235,12 +235,6 @@ function describeOldTemplate(
 ): Pick<Owner, 'oldTemplate'> {
   if (name === undefined || name === newest?.name) return {};
   return { oldTemplate: { name, pods: active.filter((it) => templateOfPod(it) === name).length } };
-}
-
-/** A StatefulSet no longer wants the pod's ordinal, which is 2 for `web-2`. */
-export function isScaledAway(podName: string, firstOrdinal: number, wanted: number): boolean {
-  const index = Number(podName.slice(podName.lastIndexOf('-') + 1)) - firstOrdinal;
-  return index < 0 || index >= wanted;
 }
 
 /** The fields that change if pods are on nodes that do not answer. */

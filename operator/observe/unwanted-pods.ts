@@ -3,7 +3,8 @@
 import { matchesNode } from '../../lib/kube/selector.ts';
 import type { ObserveContext } from './observe-context.ts';
 import type { UnwantedPod } from '../../lib/model/situation.ts';
-import { isScaledAway, newestTemplates, type Workloads } from './observe-workloads.ts';
+import { isScaledAway } from '../../lib/kube/workloads.ts';
+import { newestTemplates, type Workloads } from './observe-workloads.ts';
 import { isAlive } from './selected-pods.ts';
 import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
 import { templateName } from '../../lib/kube/templates.ts';

@@ -48,8 +48,12 @@ export function createLeaderCache(now: () => Millis) {
     writtenStables: new Map<string, string>(),
     /** Why the last write of `<source>-stable` was refused. */
     stableRefusals: new Map<string, string>(),
-    /** Since when each reconcile has failed before it could size ReplicaSets. */
+    /** Since when each reconcile has thrown an error. */
     failingSince: new Map<string, number>(),
+    /** Since when reconciles have begun, and none has got as far as sizing all ReplicaSets. */
+    unfinishedSince: new Map<string, number>(),
+    /** The held workloads for which the last plan could not be carried out. */
+    unmoved: new Map<string, ReadonlySet<string>>(),
     /** For each pod and attempt: the text about the app's log that is added to the refusal. */
     appLogs: new Map<string, ReadonlyMap<string, string>>(),
     /** For each pod's uid: why the API server refused the last try to replace the pod. */

@@ -20,8 +20,10 @@ import {
   transitionsOf,
 } from '../report/events.ts';
 import { publish } from '../act/publish.ts';
+import { nextRenewalAt } from '../act/renew-holds.ts';
 import { record } from '../act/record.ts';
-import { writeSets } from '../act/write-bounds.ts';
+import { policyIn } from '../../lib/policy/read-policy.ts';
+import { RETRY_MS, writeSets } from '../act/write-bounds.ts';
 import { removeFailed, restart } from '../act/restart.ts';
 import { editorOfRevision } from '../../lib/sources/read.ts';
 import { rolloutSpans, stageOf } from '../report/traces/spans.ts';
@@ -50,6 +52,7 @@ const CLEANUP_RETRY_MS: Millis = 2_000;
  */
 export async function reconcile(key: string, context: Context): Promise<Millis | null> {
   const entry = context.policies.get(key);
+  markUnfinished(key, context);
   if (entry?.kind === 'policy' && entry.stateFault !== undefined) {
     await holdUnreadable(entry.policy, entry.stateFault, context);
     return null;
@@ -104,7 +107,14 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   if (!isObserving && context.isLabelled(policy.metadata.namespace))
     await writeStableCopies(observed, planned.progress, context);
   await emitLeftOut(observed.policy, observed.selected, context);
-  return earliest([planned.wakeAt, requeueAt, tryAgainAt]);
+  const renewAt = nextRenewalAt(status, observed.situation.now);
+  return earliest([planned.wakeAt, requeueAt, tryAgainAt, renewAt]);
+}
+
+/** `act` removes the mark. If it stays, the webhook stops relying on the leader for this policy. */
+function markUnfinished(key: string, { policies, cache, now }: Context): void {
+  const uid = policyIn(policies.get(key))?.metadata.uid;
+  if (uid !== undefined && !cache.unfinishedSince.has(uid)) cache.unfinishedSince.set(uid, now());
 }
 
 function trace(
@@ -140,18 +150,40 @@ async function act(observed: Observed, planned: Plan, context: Context): Promise
   const mayChangeDriver = restartOn !== undefined || observed.isAddingSidecars;
   const hasNewRevision = progress.stable !== stable || progress.candidate !== candidate;
   if (mayChangeDriver && hasNewRevision) return null;
-  context.slots.hold(policy.metadata.uid, planned.deletions);
+  const { uid } = policy.metadata;
+  const { cache } = context;
+  context.slots.hold(uid, planned.deletions);
   // `restarts` is null only for a policy that observes. A policy with sidecars has it too.
-  if (restarts === null) return null;
+  if (restarts === null) {
+    cache.unfinishedSince.delete(uid);
+    return null;
+  }
+  // If one of the next steps throws, no hold is renewed.
+  cache.unmoved.set(uid, new Set(planned.heldTemplates?.map(({ owner }) => owner)));
   const tryAgainAt = await restart(observed, planned, restarts, context);
   // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.
-  const sizeAgainAt = await writeSets(observed, planned.sets, context);
-  // Tells act/sweep-bounds.ts that the bounds are being maintained, even if a later step fails.
-  context.cache.failingSince.delete(policy.metadata.uid);
+  const unsized = await writeSets(observed, planned.sets, context);
+  const sizeAgainAt = unsized.size === 0 ? null : context.now() + RETRY_MS;
+  cache.unmoved.set(uid, unsized.union(findUnreplacedOwners(observed, planned, context)));
+  if (unsized.size === 0) cache.unfinishedSince.delete(uid);
+  cache.failingSince.delete(uid);
   if (replacesAlways === undefined && situation.isLeaving !== true)
     await publish(observed, { progress, assignments: forSidecars }, context);
   const shieldAgainAt = await shieldPods(observed, planned.shielded, context);
   return earliest([tryAgainAt, sizeAgainAt, shieldAgainAt]);
+}
+
+/** The workloads that may not delete a pod, although our own delete of that pod was refused. */
+function findUnreplacedOwners(
+  { policy, selected }: Observed,
+  { deletions }: Plan,
+  { cache }: Context,
+): ReadonlySet<string> {
+  const unreplaced = cache.unreplaced.get(policy.metadata.uid);
+  const pods = selected.filter(
+    ({ uid, name }) => unreplaced?.has(uid) && deletions.get(name) === 'refused',
+  );
+  return new Set(pods.flatMap(({ owner }) => owner?.key ?? []));
 }
 
 /** Whether `mode: Leave` is complete: no pod has a sidecar or a pinned revision of the policy any more. */

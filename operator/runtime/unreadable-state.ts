@@ -58,10 +58,7 @@ function stableOffer(policy: ReloadPolicy): Offer {
   };
 }
 
-/**
- * The fields of the status that change. The phase is Degraded or Paused, because ReplicaSets keep
- * their bounds in these two phases: see `staysHeld`.
- */
+/** The fields of the status that change. */
 function describeFault(
   { metadata, status = {} }: ReloadPolicy,
   fault: string,

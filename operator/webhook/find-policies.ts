@@ -104,7 +104,7 @@ export function createPolicyFinder({
 
 /** Whether the policy still has the CRD's default status, `observedGeneration: 0`. */
 export function awaitsFirstReconcile({ status }: ReloadPolicy): boolean {
-  return status?.observedGeneration === 0 && status.phase === undefined;
+  return status?.observedGeneration === 0 && status.reasons === undefined;
 }
 
 function withLatestVersions(

@@ -1,43 +1,78 @@
-/**
- * The webhook may keep a StatefulSet or DaemonSet from deleting a pod (see hold-workloads.ts).
- * These reads show, without the leader, whether the workload or the pod's node has changed since.
- */
+/** Reads a held workload from the API server, so that the webhook can end a hold without the leader. */
 
 import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
 import { matchesNode } from '../../lib/kube/selector.ts';
+import { digestTemplate } from '../../lib/kube/template-digests.ts';
 import type { WorkloadId } from '../../lib/kube/workload-id.ts';
-import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
+import {
+  isScaledAway,
+  type RawWorkload,
+  stripWorkload,
+  type Workload,
+  WORKLOADS,
+} from '../../lib/kube/workloads.ts';
 
-export type PodOwner = { readonly namespace: string; readonly owner: WorkloadId };
 type Reader = Pick<Kube, 'get'>;
+type Owned = { readonly namespace: string; readonly owner: WorkloadId };
+type OwnedPod = Owned & {
+  readonly name: string;
+  readonly ownerUid: string | undefined;
+  readonly node: string | undefined;
+};
+
+/** `template` is the digest of the workload's pod template. `hasPods` is false for a DaemonSet. */
+type PresentOwner = Workload & { readonly template: string; readonly hasPods: boolean };
 
 /** A review has one second for these reads, so they must run in parallel. */
 const FULL_OBJECT = { timeoutMs: 750 };
 const METADATA_ONLY = { ...FULL_OBJECT, metadataOnly: true };
 
-/** The workload's `metadata.generation`. Undefined if it cannot be read in time. */
-export async function readGeneration(kube: Reader, pod: PodOwner): Promise<number | undefined> {
-  const workload = await kube.get<KubeObject>(workloadPath(pod), METADATA_ONLY).catch(() => null);
-  return workload?.metadata.generation;
-}
-
-/** Whether a DaemonSet no longer selects the pod's node. False if that cannot be read in time. */
-export async function isMisplaced(
+/** `gone`: the workload is deleted, or is being deleted. `unknown`: it could not be read in time. */
+export async function readOwner(
   kube: Reader,
-  pod: PodOwner & { readonly node: string | undefined },
-): Promise<boolean> {
-  if (pod.owner.kind !== 'DaemonSet' || pod.node === undefined) return false;
-  const [daemonSet, node] = await Promise.all([
-    kube.get<RawWorkload>(workloadPath(pod), FULL_OBJECT),
-    kube.get<KubeObject>(`/api/v1/nodes/${encodeURIComponent(pod.node)}`, METADATA_ONLY),
-  ]).catch(() => []);
-  if (!daemonSet || !node) return false;
-  const { nodes = [], misscheduled = 0 } = stripWorkload('DaemonSet', daemonSet);
-  const { name, labels = {} } = node.metadata;
-  const isSelected = nodes.some((selector) => matchesNode(selector, name, labels));
-  return !isSelected && misscheduled > 0;
+  { namespace, owner }: Owned,
+): Promise<PresentOwner | 'gone' | 'unknown'> {
+  const resource = WORKLOADS.find(({ kind }) => kind === owner.kind);
+  if (resource === undefined) return 'gone';
+  const path = pathOf(
+    { apiVersion: 'apps/v1', plural: resource.plural },
+    { namespace, name: owner.name },
+  );
+  const raw = await kube.get<RawWorkload>(path, FULL_OBJECT).catch(() => 'unknown' as const);
+  if (raw === 'unknown') return raw;
+  if (raw === null || raw.metadata.deletionTimestamp !== undefined) return 'gone';
+  return {
+    ...stripWorkload(resource.kind, raw),
+    template: digestTemplate(raw.spec?.template),
+    hasPods: (raw.status?.replicas ?? 0) > 0,
+  };
 }
 
-function workloadPath({ namespace, owner: { kind, name } }: PodOwner): string {
-  return pathOf({ apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` }, { namespace, name });
+/**
+ * Reads the StatefulSet or DaemonSet that would create the pod's successor. `none`: the pod goes
+ * for good, because its workload was deleted or scaled down, or no longer selects its node.
+ */
+export async function readReplacingOwner(
+  kube: Reader,
+  pod: OwnedPod,
+): Promise<PresentOwner | 'none' | 'unknown'> {
+  const [workload, node] = await Promise.all([readOwner(kube, pod), readNode(kube, pod)]);
+  if (workload === 'unknown') return workload;
+  if (workload === 'gone' || workload.uid !== pod.ownerUid) return 'none';
+  const isSurplus =
+    pod.owner.kind === 'StatefulSet'
+      ? isScaledAway(pod.name, workload.firstOrdinal, workload.wanted)
+      : node !== null && mustLeaveNode(workload, node);
+  return isSurplus ? 'none' : workload;
+}
+
+async function readNode(kube: Reader, { owner, node }: OwnedPod): Promise<KubeObject | null> {
+  if (owner.kind !== 'DaemonSet' || node === undefined) return null;
+  const path = `/api/v1/nodes/${encodeURIComponent(node)}`;
+  return await kube.get<KubeObject>(path, METADATA_ONLY).catch(() => null);
+}
+
+function mustLeaveNode({ nodes = [], misscheduled = 0 }: Workload, node: KubeObject): boolean {
+  const { name, labels = {} } = node.metadata;
+  return misscheduled > 0 && !nodes.some((selector) => matchesNode(selector, name, labels));
 }

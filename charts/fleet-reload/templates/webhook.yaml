@@ -11,11 +11,11 @@
     resources: [replicasets]
     verbs: [list, patch]
   - apiGroups: [apps]
-    resources: [statefulsets, daemonsets]
+    resources: [deployments, statefulsets, daemonsets]
     verbs: [get]
 {{- end }}
 # Untrusted clients can reach the admission webhook, so it runs separately from the operator, with its own CPU and memory limits.
-# It does not write anything while the operator has a leader.
+# It writes only while the operator is down or failing.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

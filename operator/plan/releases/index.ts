@@ -35,4 +35,4 @@ export {
   NO_WAVES,
   staysOnCandidateAfter,
 } from './way-back.ts';
-export { findUntriedSpecs, startWithoutLeader } from './without-leader.ts';
+export { findHeldTemplates, findUntriedSpecs, startWithoutLeader } from './without-leader.ts';

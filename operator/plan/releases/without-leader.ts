@@ -3,8 +3,10 @@
  * answers, operator/webhook/pinning.ts uses this file to decide from the policy's status alone.
  */
 
-import type { Progress } from '../../../lib/model/situation.ts';
+import { phaseOf } from '../../../lib/model/reasons.ts';
+import type { Plan, Progress } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../state/index.ts';
+import { isUnbounded } from './find-releases.ts';
 import { isReleased } from './release-records.ts';
 
 export type LastKnown = {
@@ -50,4 +52,23 @@ export function findUntriedSpecs({ releases }: Snapshot): readonly string[] {
     .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith === null)
     .filter(({ isSameSpec }) => !isSameSpec)
     .map(({ template }) => template.spec);
+}
+
+/**
+ * The templates that we hold back. If reconciles stop, Kubernetes finishes a moving rollout after a
+ * while. It must not finish one that has failed, or that waits for a person, a window or a freeze.
+ */
+export function findHeldTemplates(
+  { releases, rollout }: Snapshot,
+  { reasons }: Progress,
+): NonNullable<Plan['heldTemplates']> {
+  // `PodsWait` also reports that our own deletes are refused. The controller's may be allowed.
+  const phase = phaseOf(reasons.filter(({ reason }) => reason !== 'PodsWait'));
+  const isStopped = phase === 'Paused' || phase === 'Degraded';
+  return releases
+    .filter((release) => !isUnbounded(release, rollout))
+    .map(({ owner, template, stage, triedWith }) => {
+      const hasFailed = stage === 'waiting' && triedWith !== null;
+      return { owner: owner.name, template: template.name, isMoving: !isStopped && !hasFailed };
+    });
 }

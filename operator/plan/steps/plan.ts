@@ -20,6 +20,7 @@ import {
 import { cureProvedAt } from '../pods/index.ts';
 import {
   acceptPassedTemplates,
+  findHeldTemplates,
   findUntriedSpecs,
   isRenewal,
   isUnbounded,
@@ -102,6 +103,7 @@ export function plan(situation: Situation): Plan {
     measure: planMeasurement(view, assignments),
     baseline: planBaseline(view),
     gates,
+    heldTemplates: findHeldTemplates(view, progress),
     untriedSpecs: findUntriedSpecs(view),
     isRenewalStopped: isRenewal(view) && currentStop(view, CAUSES.Renewal) !== null,
     wakeAt: earliest([wakeAt, ...timers.filter((time) => time !== null && time > view.now)]),

@@ -31,6 +31,7 @@ import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
 import { policyWithUid, policiesIn, policyIn } from '../../../lib/policy/read-policy.ts';
+import { progressOf } from '../../../lib/policy/policy-status.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from '../../link/epochs.ts';
 import { createChangedPods, createLoop } from './loop.ts';
@@ -80,6 +81,8 @@ export function createLeadership(options: LeadershipOptions) {
   const checks = createChecks({ kube, onNews: enqueue, log });
   const slots = createSlots({
     now: Date.now,
+    failingSince: cache.failingSince,
+    unfinishedSince: cache.unfinishedSince,
     requestReconcile: (uid) => {
       const policy = policyWithUid(watches.policies.list(), uid);
       if (policy !== undefined) enqueue(keyOf(policy));
@@ -236,8 +239,9 @@ export function createLeadership(options: LeadershipOptions) {
 
   /** The policy is Healthy, and its status has seen its spec and its sources as they are. */
   function isIdle({ metadata: { namespace, generation }, status }: ReloadPolicy): boolean {
-    if (status?.phase !== 'Healthy' || status.observedGeneration !== generation) return false;
-    return (status.observedSources ?? []).every(
+    if (status?.observedGeneration !== generation || progressOf(status)?.phase !== 'Healthy')
+      return false;
+    return (status?.observedSources ?? []).every(
       (it) => (watches.versionOf(it.kind, namespace, it.name) ?? '') === it.resourceVersion,
     );
   }

@@ -1,8 +1,9 @@
 /**
- * The webhook asks the leader three questions.
+ * The webhook asks the leader four questions.
  * - A slot question: which revision does a new pod start with? A slot is the permission to start on the candidate.
  * - A hold question: must a StatefulSet or DaemonSet keep a pod that it wants to delete?
  * - A defer question: how much longer may the pods of a new workload wait for its policy?
+ * - Which policies is the leader failing to reconcile? Any answer also shows that there is a leader.
  */
 
 import { z } from 'zod';
@@ -59,10 +60,10 @@ export const SlotAnswer = z
   })
   .nullable();
 
-/** Asks whether the pod of that name must stay. With `pod: null`, it only tests that a leader answers. */
+/** Asks whether the pod of that name must stay. */
 export type HoldQuestion = z.output<typeof HoldQuestion>;
 export const HoldQuestion = SlotQuestion.pick({ policy: true, isHurried: true }).extend({
-  pod: z.string().max(253).nullable(),
+  pod: z.string().max(253),
 });
 const HoldAnswer = z.boolean();
 
@@ -74,10 +75,17 @@ export const DeferQuestion = z.strictObject({
 });
 const DeferAnswer = z.number();
 
+/** The uids of the policies. */
+const FailingAnswer = z.array(z.string()).transform((uids) => new Set(uids));
+
 /** The paths on the leader's slot port. */
 export const SLOT_PATH = '/slot';
 export const HOLD_PATH = '/hold';
 export const DEFER_PATH = '/defer';
+export const FAILING_PATH = '/failing';
+
+/** The leader is up, but gives no decision: the policy is failing, or its namespace asks too often. */
+export const UNDECIDED_STATUSES = [409, 429];
 
 export type LeaderClientOptions = {
   /** The leader's slot port, such as `https://fleet-reload.fleet-reload-system.svc:9443`. */
@@ -90,7 +98,7 @@ export type LeaderClientOptions = {
 };
 
 /**
- * Resolves to `away` if the leader does not answer in time or answers 429. It never rejects.
+ * Resolves to `away` if the leader does not answer in time or gives no decision. It never rejects.
  * With `isForRollout`, the call retries during a leader change: a pod that starts on stable in a rollout must be replaced again.
  */
 export type AskSlot = (
@@ -98,6 +106,7 @@ export type AskSlot = (
   isForRollout?: boolean,
 ) => Promise<SlotAnswer | 'away'>;
 export type AskDefer = (question: DeferQuestion) => Promise<number | 'away'>;
+export type AskFailing = () => Promise<ReadonlySet<string> | 'away'>;
 export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
 
 /** The most questions in flight. A question about a new template keeps its connection until the leader's next reconcile. */
@@ -129,10 +138,18 @@ type CallTiming = {
 type Pool = { readonly ca: string; readonly agent: Agent };
 
 /** The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which workloads are held. */
-export function createLeaderClient({ origin, servername, access, timeoutMs }: LeaderClientOptions) {
-  let pool: Pool | null = null;
-  let unreachableSince: number | null = null;
+export function createLeaderClient(options: LeaderClientOptions) {
+  const askLeader = connectToLeader(options);
+  // A flood of reviews must not make the leader look absent. So this question has its own
+  // connection, and all callers share one request.
+  const askApart = connectToLeader(options);
+  let failing: ReturnType<AskFailing> | null = null;
   return {
+    askFailing: () =>
+      (failing ??= askApart(
+        { path: FAILING_PATH, question: {}, schema: FailingAnswer },
+        { timeoutFactor: HOLD_TIMEOUT_FACTOR, mayWait: true },
+      ).finally(() => (failing = null))),
     askSlot: (question: SlotQuestion, isForRollout = false) =>
       askLeader(
         { path: SLOT_PATH, question, schema: SlotAnswer },
@@ -153,6 +170,12 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
         { timeoutFactor: SLOT_TIMEOUT_FACTOR, mayWait: false },
       ),
   };
+}
+
+function connectToLeader({ origin, servername, access, timeoutMs }: LeaderClientOptions) {
+  let pool: Pool | null = null;
+  let unreachableSince: number | null = null;
+  return askLeader;
 
   /** A call that waits for a new leader retries until its timeout. Any other call tries twice. */
   async function askLeader<T>(
@@ -176,7 +199,7 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
       );
       if (answer !== 'away') {
         unreachableSince = null;
-        return answer === 'busy' ? 'away' : answer;
+        return answer === 'undecided' ? 'away' : answer;
       }
       // Open connections stay with the old leader's pod. The Service routes new connections to the current leader.
       closePool(usedPool);
@@ -186,13 +209,13 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
     return 'away';
   }
 
-  /** Makes one request. `busy` means that the leader is up, but the policy's namespace is over its rate limit. */
+  /** Makes one request. */
   async function post<T>(
     { agent }: Pool,
     token: string,
     call: Call<T>,
     signal: AbortSignal,
-  ): Promise<T | 'away' | 'busy'> {
+  ): Promise<T | 'away' | 'undecided'> {
     const { path, question, schema } = call;
     const { statusCode, body } = await request(`${origin}${path}`, {
       method: 'POST',
@@ -202,7 +225,7 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
       signal,
     });
     const text = await body.text();
-    if (statusCode === 429) return 'busy';
+    if (UNDECIDED_STATUSES.includes(statusCode)) return 'undecided';
     return statusCode === 200 ? schema.parse(JSON.parse(text)) : 'away';
   }
 

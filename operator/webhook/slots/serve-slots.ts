@@ -7,10 +7,12 @@ import { createServer as createTlsServer } from 'node:tls';
 import {
   DEFER_PATH,
   DeferQuestion,
+  FAILING_PATH,
   HOLD_PATH,
   HoldQuestion,
   SLOT_PATH,
   SlotQuestion,
+  UNDECIDED_STATUSES,
 } from './ask-slot.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
@@ -72,7 +74,7 @@ const TIMEOUTS = {
   keepAliveTimeout: 60_000,
 };
 
-const PATHS = [SLOT_PATH, HOLD_PATH, DEFER_PATH];
+const PATHS = [SLOT_PATH, HOLD_PATH, DEFER_PATH, FAILING_PATH];
 
 /** Serves the leader's side of the PATHS. Only the webhook may call them. */
 export async function serveSlots({
@@ -135,28 +137,25 @@ export async function serveSlots({
     // The webhook connects again, and the Service routes the new connection to the leader.
     if (leaderSlots === null) return { status: 503, body: 'this replica is not the leader' };
     const json = parseJson((await readAtMost(request, MAX_BYTES))?.toString('utf8') ?? '');
+    if (request.url === FAILING_PATH)
+      return { status: 200, body: JSON.stringify(leaderSlots.listFailing()) };
     if (request.url === DEFER_PATH) return answerDefer(json);
     if (request.url === HOLD_PATH) {
       const question = HoldQuestion.safeParse(json).data;
       if (question === undefined)
         return { status: 400, body: 'the body is not a valid hold question' };
       const { policy, pod } = question;
-      return await withinLimits(
-        question,
-        async (isHurried) => pod !== null && (await leaderSlots.keeps(policy, pod, isHurried)),
-      );
+      return await withinLimits(question, (isHurried) => leaderSlots.keeps(policy, pod, isHurried));
     }
     const question = SlotQuestion.safeParse(json).data;
     if (question === undefined)
       return { status: 400, body: 'the body is not a valid slot question' };
     const { policy, ...slotRequest } = question;
-    return await withinLimits(question, (isHurried) =>
-      leaderSlots.take(policy, {
-        ...slotRequest,
-        isHurried,
-        isGivenUp: () => request.socket.destroyed,
-      }),
-    );
+    return await withinLimits(question, async (isHurried) => {
+      const isGivenUp = () => request.socket.destroyed;
+      const grant = await leaderSlots.take(policy, { ...slotRequest, isHurried, isGivenUp });
+      return leaderSlots.isUndecided(policy, slotRequest) ? 'undecided' : grant;
+    });
   }
 
   function answerDefer(json: unknown): HttpReply {
@@ -186,19 +185,22 @@ export async function serveSlots({
     if (!mayAsk(namespace)) return { status: 429, body: 'too many requests from this namespace' };
     const reservation = waiting.reserve(namespace);
     try {
-      return { status: 200, body: JSON.stringify(await decide(isHurried || !reservation.fits(1))) };
+      const decision = await decide(isHurried || !reservation.fits(1));
+      if (decision === 'undecided')
+        return { status: 409, body: 'the reconciles of this policy are failing' };
+      return { status: 200, body: JSON.stringify(decision) };
     } finally {
       reservation.release();
     }
   }
 
-  /** Sends the reply. The connection stays open after a 429 too, because questions of other namespaces share it. */
+  /** Sends the reply. The connection stays open without a decision too, because questions of other namespaces share it. */
   function respond(
     { socket }: IncomingMessage,
     response: ServerResponse,
     { status, body }: HttpReply,
   ): void {
-    const keepsConnection = status === 200 || status === 429;
+    const keepsConnection = status === 200 || UNDECIDED_STATUSES.includes(status);
     if (keepsConnection) listener.completeHandshake(socket);
     const type = status === 200 ? 'application/json' : 'text/plain';
     response

@@ -14,6 +14,7 @@ import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import type { SlotAnswer, SlotQuestion } from './ask-slot.ts';
 import { revisionOfNewPod } from '../../plan/move/index.ts';
 import type { Deletion } from '../../../lib/model/situation.ts';
+import { OUTAGE_AFTER_MS } from '../../../lib/policy/stored-holds.ts';
 
 /** The revisions that new pods of a policy may start with. Each reconcile replaces the offer. */
 export type Offer = {
@@ -86,8 +87,6 @@ const FIRST_STABLE_MS = 800;
 const NEW_TEMPLATE_MS = 3_000;
 /** A controller can act on a change before our watches have it. They almost always have it after this time. */
 const WATCH_LAG_MS = 250;
-/** A delete is refused for at most this time while no reconcile answers. */
-const LATE_RECONCILE_MS = 30_000;
 /** How long a question about a delete waits for the reconcile's decision. */
 const DECISION_MS = 2_250;
 /** The limit for each policy. A later reconcile finds further references in the pods themselves. */
@@ -97,12 +96,17 @@ export type SlotsOptions = {
   readonly now: () => number;
   /** Queues a reconcile of the policy. Returns false if there is no such policy. */
   readonly requestReconcile?: (policyUid: string) => boolean;
+  /** By policy uid. `createLeaderCache` describes both. */
+  readonly failingSince?: ReadonlyMap<string, number>;
+  readonly unfinishedSince?: ReadonlyMap<string, number>;
   readonly newSlot?: () => string;
 };
 
 export function createSlots({
   now,
   requestReconcile = () => true,
+  failingSince = new Map(),
+  unfinishedSince = new Map(),
   newSlot = randomUUID,
 }: SlotsOptions) {
   const stateByPolicy = new Map<string, PolicySlots>();
@@ -111,6 +115,8 @@ export function createSlots({
     stateByPolicy.set(uid, state);
     return state;
   };
+  /** The last reconcile failed before it had acted, so the offer and the deletions may be outdated. */
+  const hasFailed = (uid: string) => failingSince.has(uid) && unfinishedSince.has(uid);
 
   return {
     offer: (uid: string, offer: Offer): void => {
@@ -141,7 +147,11 @@ export function createSlots({
       for (const wake of state.waiters) wake();
     },
     /** Whether the pod's controller must keep it. It waits up to 2.5 s for a decision, because a controller backs off for minutes after refusals. */
-    keeps: async (uid: string, pod: string, isHurried: boolean = false): Promise<boolean> => {
+    keeps: async (
+      uid: string,
+      pod: string,
+      isHurried: boolean = false,
+    ): Promise<boolean | 'undecided'> => {
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return false;
       const state = stateOf(uid);
       const deletion = () => state.deletions.get(pod);
@@ -155,15 +165,18 @@ export function createSlots({
           DECISION_MS,
         );
       }
-      // If no reconcile has answered yet, the delete is refused, and the controller tries again.
-      // This ends after LATE_RECONCILE_MS, so that failing reconciles do not block the controller
-      // forever.
-      const awaitsLateReconcile =
-        deletion() !== 'allowed' &&
-        state.deleteAskedAt !== null &&
-        now() < state.deleteAskedAt + LATE_RECONCILE_MS;
-      return awaitsLateReconcile || deletion() === 'refused' || deletion() === 'deciding';
+      const isOverdue = now() >= (state.deleteAskedAt ?? Infinity) + OUTAGE_AFTER_MS;
+      if (hasFailed(uid) || isOverdue) return 'undecided';
+      // While the reconcile is merely late, the delete is refused, and the controller tries again.
+      const awaitsReconcile = deletion() !== 'allowed' && state.deleteAskedAt !== null;
+      return awaitsReconcile || deletion() === 'refused' || deletion() === 'deciding';
     },
+    /** Reconciles are failing, and none has seen the pod's template. That template may need newer content than the offer has. */
+    isUndecided: (uid: string, request: SlotRequest): boolean =>
+      hasFailed(uid) && !knowsPod(stateByPolicy.get(uid)?.offer ?? null, request),
+    /** The uids of the policies whose plans have not been carried out for a while. */
+    listFailing: (): readonly string[] =>
+      [...unfinishedSince].flatMap(([uid, since]) => (now() >= since + OUTAGE_AFTER_MS ? uid : [])),
     /** The references of pods that are being created. The next reconcile examines them as possible sources. */
     expected: (uid: string): ReadonlySet<string> => stateByPolicy.get(uid)?.expected ?? new Set(),
     /** Drops a deleted policy. Calls of `take` that are waiting for it resolve to null. */

@@ -77,6 +77,8 @@ story(
     await staysHeld(fixed);
     await fixed.upgrade({ version: 'v3', config: '1' });
     await fixed.comesTo(...all(2, 'v3 1'));
+    await staysHeld(scaled);
+    await scaled.comesTo(...all(2, 'v1 1'));
     await scaled.scale(0);
     await scaled.comesTo();
     await scaled.scale(2);
@@ -85,7 +87,7 @@ story(
 );
 
 story(
-  'without a leader, a StatefulSet that is awaiting approval keeps its pods, and still scales down',
+  'without a leader, a StatefulSet that is awaiting approval keeps its pods, and a scale-down does not end that',
   async ({ namespace, cluster }) => {
     const fleet = await createReleasedFleet(
       'restart',
@@ -98,8 +100,10 @@ story(
     await stop('fleet-reload');
     await fleet.kubectl('label', 'pod', 'web-0', 'example.com/touched=true');
     await stays('no pod is started', () => fleet.started() === 4, 8_000);
-    await fleet.kubectl('scale', 'statefulset/web', '--replicas=1');
-    await until('one pod is left', () => fleet.pods().length === 1, 120_000);
+    await fleet.kubectl('scale', 'statefulset/web', '--replicas=2');
+    await until('two pods are left', () => fleet.pods().length === 2, 120_000);
+    await staysHeld(fleet, 'statefulset/web');
+    assert.equal(fleet.started(), 4);
   },
 );
 

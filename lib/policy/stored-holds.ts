@@ -1,0 +1,36 @@
+/**
+ * Each reconcile stores which pod templates the policy holds back. The webhook goes by that list
+ * while the leader is down or failing. See docs/design/decisions/0100-a-hold-is-a-lease.md.
+ */
+
+import type { Memory } from '../../crds/memory.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Millis } from '../model/situation.ts';
+
+export type StoredHold = NonNullable<Memory['holds']>[number];
+
+/** The hold of a moving rollout ends this long after a reconcile has renewed it. */
+export const HOLD_LEASE_MS: Millis = 600_000;
+
+/** A leader change or a failed reconcile is normal. After this time, it counts as an outage. */
+export const OUTAGE_AFTER_MS: Millis = 30_000;
+
+/** `workload` is a key such as `Deployment web`. */
+export function findStoredHold(policy: ReloadPolicy, workload: string): StoredHold | undefined {
+  const hold = policy.status?.memory?.holds?.find((it) => it.workload === workload);
+  // A person can pause the policy while no reconcile is able to record that.
+  return hold && policy.spec.paused ? { ...hold, expiresAt: null } : hold;
+}
+
+export function hasExpired(hold: StoredHold | undefined, now: Millis): boolean {
+  return now >= (hold?.expiresAt ?? Infinity);
+}
+
+/** `template` is the digest of the workload's present pod template. */
+export function holdsTemplate(
+  hold: StoredHold | undefined,
+  template: string,
+  now: Millis,
+): boolean {
+  return hold?.template === template && !hasExpired(hold, now);
+}

@@ -1,0 +1,139 @@
+/**
+ * Removes the bounds that the leader cannot remove, because it is down or failing. To ignore a bound
+ * is not enough: a Deployment's controller writes again only after some change.
+ *
+ * These are the webhook's only writes. Anybody can send an admission review, so they follow from a
+ * timer, and from what the API server says.
+ */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { boundingPolicy } from '../../lib/inject/claim.ts';
+import { type Kube, type KubeObject, pathIn } from '../../lib/kube/client.ts';
+import { controllerIn } from '../../lib/kube/pod-marks.ts';
+import { createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
+import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
+import {
+  findStoredHold,
+  hasExpired,
+  holdsTemplate,
+  OUTAGE_AFTER_MS,
+} from '../../lib/policy/stored-holds.ts';
+import type { Log } from '../../lib/process/process.ts';
+import { readOwner } from './read-owner.ts';
+import type { AskFailing } from './slots/ask-slot.ts';
+
+type EndBoundsOptions = {
+  readonly askFailing: AskFailing;
+  /** Without a namespace, it returns all policies. */
+  readonly policies: (namespace?: string) => readonly ReloadPolicy[];
+  /** False until the first list of policies has arrived. */
+  readonly knowsPolicies: () => boolean;
+  /** The namespaces that the webhook serves. Null stands for all. */
+  readonly scopes: readonly (string | null)[];
+  readonly kube: Pick<Kube, 'get' | 'list' | 'patch'>;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+  readonly now: () => number;
+  readonly time?: Time;
+};
+
+/** Whether the leader cannot be relied on for a policy. Null stands for sets without a policy. */
+type IsFailing = (policy: ReloadPolicy | null) => boolean;
+
+const POLL_MS = 5_000;
+const LIST_TIMEOUT_MS = 10_000;
+
+export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
+  const { askFailing, policies, knowsPolicies, scopes, kube, log, now, time } = options;
+  let leaderSeenAt = now();
+  const queue = createQueue({
+    workers: 1,
+    time,
+    work: async (key) => {
+      if (knowsPolicies()) await poll();
+      queue.addAfter(key, POLL_MS);
+    },
+    onError: (_, error) => warn(error),
+  });
+  queue.addAfter('bounds', POLL_MS);
+  return queue;
+
+  async function poll(): Promise<void> {
+    const failing = await askFailing();
+    if (failing !== 'away') leaderSeenAt = now();
+    if (now() >= leaderSeenAt + OUTAGE_AFTER_MS) {
+      // Thousands of sets may be at rest. Without a leader, their next review drops the floor.
+      const inRollout = `${BOUND_LABEL},${BOUND_LABEL}!=rest.0`;
+      for (const scope of scopes) await sweep(scope, inRollout, () => true).catch(warn);
+      return;
+    }
+    const isFailing: IsFailing = (policy) => {
+      if (policy === null) return false;
+      const isReported = failing !== 'away' && failing.has(policy.metadata.uid);
+      return isReported || (policy.status?.memory?.holds ?? []).some((it) => hasExpired(it, now()));
+    };
+    const namespaces = policies()
+      .filter(isFailing)
+      .map(({ metadata }) => metadata.namespace);
+    for (const namespace of new Set(namespaces))
+      await sweep(namespace, BOUND_LABEL, isFailing).catch(warn);
+  }
+
+  async function sweep(
+    scope: string | null,
+    labelSelector: string,
+    isFailing: IsFailing,
+  ): Promise<void> {
+    const { items } = await kube.list<KubeObject>(pathIn(REPLICA_SETS, scope), {
+      timeoutMs: LIST_TIMEOUT_MS,
+      metadataOnly: true,
+      query: { labelSelector },
+    });
+    const byDeployment = Map.groupBy(
+      items.map(describeSet),
+      (set) => `${set.namespace}/${set.owner.key}`,
+    );
+    for (const sets of byDeployment.values()) {
+      if (await staysBounded(sets, isFailing)) continue;
+      for (const set of sets) {
+        const fields = { namespace: set.namespace, replicaSet: set.name };
+        log.info(fields, 'the operator is down or failing: the Deployment goes on without waves');
+        // A refusal for one set does not stop the others.
+        await removeBound(kube, set).catch(warn);
+      }
+    }
+  }
+
+  /** `sets` belong to one Deployment. */
+  async function staysBounded(
+    sets: readonly ReturnType<typeof describeSet>[],
+    isFailing: IsFailing,
+  ): Promise<boolean> {
+    const [first] = sets;
+    if (first === undefined) return true;
+    const known = policies(first.namespace);
+    const [policy = null] = sets.flatMap(
+      (set) => boundingPolicy(set, known, /* isLabelled */ true) ?? [],
+    );
+    if (!isFailing(policy)) return true;
+    const hold = policy === null ? undefined : findStoredHold(policy, first.owner.key);
+    if (hold === undefined) return false;
+    const deployment = await readOwner(kube, first);
+    if (deployment === 'unknown') return !hasExpired(hold, now());
+    if (deployment === 'gone') return false;
+    // After a scale from zero, only the leader could raise the stable set.
+    const isKeptDown = deployment.wanted > 0 && !deployment.hasPods;
+    return holdsTemplate(hold, deployment.template, now()) && !isKeptDown;
+  }
+
+  function warn(error: unknown): void {
+    log.warn({ message: String(error) }, 'the bound of a ReplicaSet could not be removed yet');
+  }
+}
+
+/** A ReplicaSet has the labels of its pods. */
+function describeSet({ metadata }: KubeObject) {
+  const { namespace = '', name, labels = {}, ownerReferences = [] } = metadata;
+  const owner = workloadId('Deployment', controllerIn(ownerReferences)?.name ?? '');
+  return { namespace, name, labels, owner };
+}
