@@ -7,7 +7,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { controllerIn, INJECT_LABEL } from '../kube/pod-marks.ts';
-import type { PodManifest } from '../kube/pod-spec.ts';
+import { type PodManifest, requiredItemsIn, variableSources } from '../kube/pod-spec.ts';
 import { findSource } from '../sources/content.ts';
 import { pinnedName, type SourceRef } from '../sources/revisions.ts';
 import { hasReason, hasRefusedEdit, takesNoPods } from './claim.ts';
@@ -23,11 +23,26 @@ export function pinCronJobPod(
 ): PodManifest | null {
   if (!belongsToCronJob(pod, now) || pod.metadata?.labels?.[INJECT_LABEL] === 'false') return null;
 
-  const stableSources = policies.filter(hasRefusedConfigOnlyEdit).flatMap(findStableSources);
+  const refusing = policies.filter(hasRefusedConfigOnlyEdit);
+  // A copy is immutable, so a pod that waits for a missing key would never start.
+  if (refusing.some((policy) => lacksNamedKey(policy, pod))) return null;
+  const stableSources = refusing.flatMap(findStableSources);
   return withRenamedSources(pod, (kind, name) => {
     const digest = findSource(stableSources, { kind, name })?.digest;
     return digest == null ? null : pinnedName(name, digest);
   });
+}
+
+/** Whether the pod names a key of a source that the stable copy is not known to have. */
+function lacksNamedKey(policy: ReloadPolicy, { spec }: PodManifest): boolean {
+  const variables = [...(spec.initContainers ?? []), ...spec.containers]
+    .flatMap((container) => [...variableSources(container)])
+    .flatMap(({ kind, name, key }) => (key === undefined ? [] : `${kind}/${name}/${key}`));
+  const known = new Set(policy.status?.memory?.stableKeys);
+  const unknown = [...variables, ...requiredItemsIn(spec)].filter((key) => !known.has(key));
+  return findStableSources(policy).some(({ kind, name }) =>
+    unknown.some((key) => key.startsWith(`${kind}/${name}/`)),
+  );
 }
 
 /** A CronJob ends the name of each Job with its scheduled time, in minutes since 1970. */

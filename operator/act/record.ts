@@ -44,6 +44,7 @@ const COUNTS_INTERVAL_MS: Millis = 10_000;
 const LISTED_MAX = 20;
 const EXEMPTIONS_MAX = 10;
 const POD_SPECS_MAX = 50;
+const STABLE_KEYS_MAX = 200;
 
 /**
  * Writes the plan's progress to the status, if it changed. Throws a KubeError if the spec or the status changed since it was read. The reconcile then ends, and
@@ -122,6 +123,7 @@ function buildMemory(
     holds: renewHolds(observed, heldTemplates, context.cache.unmoved.get(policy.metadata.uid)),
     restless: observed.restless.toSorted(),
     renewed: renewedSources(observed, progress),
+    stableKeys: listStableKeys(observed, progress),
     podSpecs: knownPodSpecs(observed).filter((spec) => !untriedSpecs?.includes(spec)),
     otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
     users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
@@ -311,4 +313,14 @@ function renewedSources(
 function knownPodSpecs({ policy, templates }: Observed): readonly string[] {
   const specs = alwaysReplacesPods(policy) ? [...new Set(templates.map(({ spec }) => spec))] : [];
   return specs.length <= POD_SPECS_MAX ? specs.toSorted() : [];
+}
+
+/** The webhook cannot read ConfigMaps, and needs their keys for lib/inject/cron-jobs.ts. */
+function listStableKeys({ reading, contents }: Observed, { stable }: Progress): readonly string[] {
+  if (reading.kind === 'present' && reading.revision.name === stable) return [];
+  const sources = contents.find(({ name }) => name === stable)?.sources ?? [];
+  return sources
+    .filter(({ kind }) => kind === 'ConfigMap')
+    .flatMap(({ kind, name, files }) => files.map(({ key }) => `${kind}/${name}/${key}`))
+    .slice(0, STABLE_KEYS_MAX);
 }

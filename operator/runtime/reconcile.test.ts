@@ -95,6 +95,16 @@ test('a recorded step has its Event, metric and span, though acting on it fails'
   assert.ok(spans.length > spansBefore);
 });
 
+test('while the sources differ from stable, the status lists the keys of stable', async () => {
+  const status = { stableRevision: r2.name, rollout: 3, revisions: [statusEntryOf(r2)] };
+  const spec = { ...REVERTED.spec, paused: true };
+  const sources = { read: async () => ({ kind: 'unknown', message: 'no answer' }) };
+  const { reconcileOnce, status: recorded } = setUp({ ...REVERTED, spec, status }, { sources });
+  await reconcileOnce();
+  const key = r2.sources[0]?.files[0]?.key;
+  assert.deepEqual(recorded()?.memory?.stableKeys, [`ConfigMap/web/${key}`]);
+});
+
 test('a policy deleted during a reconcile gets no metrics, which would never be removed', async () => {
   const { reconcileOnce, countedOutcomes, deletePolicy } = setUp();
   await reconcileOnce();

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { PodManifest } from '../kube/pod-spec.ts';
+import { pinCronJobPod } from './cron-jobs.ts';
+import { aPolicy } from './testing/shapes.ts';
+
+const MINUTE = 29_000_000;
+/** The edit r2 has added the key NEW, and was refused. */
+const POLICY = {
+  ...aPolicy({ handle: { restart: {} } }),
+  status: {
+    stableRevision: 'r1',
+    sourceRevision: 'r2',
+    quarantined: [{ revision: 'r2' }],
+    revisions: [
+      { name: 'r1', sources: [{ kind: 'ConfigMap', name: 'app', digest: '0123456789abcdef' }] },
+    ],
+    memory: { stableKeys: ['ConfigMap/app/OLD'] },
+  },
+} as unknown as ReloadPolicy;
+
+const withVariable = (key: string) => ({
+  containers: [
+    { name: 'report', env: [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'app', key } } }] },
+  ],
+});
+const withFile = (key: string) => ({
+  containers: [{ name: 'report', volumeMounts: [{ name: 'config', mountPath: '/config' }] }],
+  volumes: [{ name: 'config', configMap: { name: 'app', items: [{ key, path: 'a' }] } }],
+});
+
+for (const [spec, isPinned, why] of [
+  [withVariable('OLD'), true, 'starts on stable if that has the key of its variable'],
+  [withFile('OLD'), true, 'starts on stable if that has the key of its file'],
+  [withVariable('NEW'), false, 'reads the edit if stable lacks the key of its variable'],
+  [withFile('NEW'), false, 'reads the edit if stable lacks the key of its file'],
+] as const)
+  test(`after a refusal, a CronJob ${why}`, () => {
+    const ownerReferences = [{ kind: 'Job', name: `report-${MINUTE}`, controller: true }];
+    const pod = { metadata: { ownerReferences }, spec } as PodManifest;
+    assert.equal(pinCronJobPod(pod, [POLICY], MINUTE * 60_000) !== null, isPinned);
+  });
