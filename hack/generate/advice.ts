@@ -75,7 +75,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     "The policy's class is missing or wrong, or the policy differs from [a binding class](../guides/protect.md#make-a-class-binding). No edit rolls out. See `kubectl get reloadclasses`.",
   PolicyTooLarge: 'The spec or its selector exceeds [a limit](limits.md#size-limits). Shorten it.',
   StateUnreadable:
-    'A newer operator wrote the status, or someone edited it. Rollouts are halted, new pods start on stable, and a new pod template gets no waves. Install the newer version again. Or remove the memory: `kubectl patch rp POLICY --subresource=status --type=merge -p \'{"status":{"memory":null}}\'`. Stable and the quarantine are kept, but the operator forgets which pod templates have failed, so revert those first.',
+    'A newer operator wrote the status, or someone edited it. Rollouts are halted, new pods start on stable, and a new pod template gets no waves. After ten minutes, a release that was moving continues without waves. Install the newer version again. Or remove the memory: `kubectl patch rp POLICY --subresource=status --type=merge -p \'{"status":{"memory":null}}\'`. Stable and the quarantine are kept, but the operator forgets which pod templates have failed, so revert those first.',
   RevisionGone:
     'A copy of a revision was deleted or changed, so a rollback may fail. [Restore the copy](#a-copy-is-gone).',
   RevisionNotKept:
