@@ -146,6 +146,27 @@ test('a unit test is named after its source file: swap.test.ts, or swap.TOPIC.te
   assert.deepEqual(orphans, []);
 });
 
+/** These files write a policy's status, or report it. Other code that names a policy must read codes. */
+const SHOWS_STATUS = [
+  'lib/policy/policy-status.ts',
+  'lib/policy/protection.ts',
+  'operator/act/record.ts',
+  'operator/report/',
+  'operator/runtime/unreadable-state.ts',
+];
+
+test("no decision reads the phase, the conditions or the message of a policy's status", () => {
+  const field = String.raw`\b(phase|conditions|message)\b`;
+  const read = new RegExp(String.raw`status\??\.${field}|${field}[\w\s,=[\]]*} = [\w.]*status\b`);
+  const readers = FILES.filter((file) => /^(operator|lib)\//.test(file))
+    .filter((file) => !SHOWS_STATUS.some((it) => file.startsWith(it)))
+    .filter((file) => {
+      const text = readFileSync(file, 'utf8');
+      return /\bReloadPolicy|policy\.status/.test(text) && read.test(text);
+    });
+  assert.deepEqual(readers, []);
+});
+
 type Import = { readonly file: string; readonly target: string; readonly isType: boolean };
 
 function assertNone(isWrong: (it: Import) => boolean): void {

@@ -19,59 +19,27 @@ const POLICY = aPolicy({ handle: { restart: {} } });
 const MINUTE_MS = 60_000;
 const NOW = 60 * MINUTE_MS;
 
-// `failingMinutes` is how long reconciles have been failing. `ageMinutes` is the ReplicaSet's age.
-for (const { title, phase, failingMinutes, bound, ageMinutes, stays } of [
-  {
-    title: 'a bound stays while the reconciles succeed',
-    phase: 'Progressing',
-    failingMinutes: null,
-    bound: 'candidate.1',
-    ageMinutes: 30,
-    stays: true,
-  },
-  {
-    title: 'a bound stays while the reconciles have failed for less than ten minutes',
-    phase: 'Progressing',
-    failingMinutes: 9,
-    bound: 'candidate.1',
-    ageMinutes: 30,
-    stays: true,
-  },
-  {
-    title: 'a release is no longer held once reconciles have failed for ten minutes',
-    phase: 'Progressing',
-    failingMinutes: 11,
-    bound: 'candidate.1',
-    ageMinutes: 30,
-    stays: false,
-  },
-  {
-    title: 'a release that waits for a person stays held when the reconciles fail',
-    phase: 'Paused',
-    failingMinutes: 11,
-    bound: 'candidate.1',
-    ageMinutes: 30,
-    stays: true,
-  },
-  {
-    title: 'a refused template stays refused when the reconciles fail',
-    phase: 'Degraded',
-    failingMinutes: 11,
-    bound: 'refused.0',
-    ageMinutes: 30,
-    stays: true,
-  },
-  {
-    title: 'a template that no reconcile has seen does not wait for ever',
-    phase: 'Degraded',
-    failingMinutes: 11,
-    bound: 'candidate.0',
-    ageMinutes: 5,
-    stays: false,
-  },
+for (const [isWebhookDown, expiresAt, bound, stays, title] of [
+  [false, NOW + MINUTE_MS, 'candidate.1', true, 'a bound stays while the webhook is up'],
+  [
+    true,
+    NOW + MINUTE_MS,
+    'candidate.1',
+    false,
+    'without the webhook, a moving release loses its bound',
+  ],
+  [
+    true,
+    null,
+    'candidate.1',
+    true,
+    'without the webhook, a release that waits for a person keeps its bound',
+  ],
+  [true, null, 'refused.0', true, 'without the webhook, a refused template keeps its bound'],
 ] as const)
   test(title, async (t) => {
-    const policy = { ...POLICY, status: { stableRevision: 'a', phase } };
+    const holds = [{ workload: 'Deployment web', template: 'v2', expiresAt }];
+    const policy = { ...POLICY, status: { stableRevision: 'a', memory: { holds } } };
     const labels = POLICY.spec.targets.selector?.matchLabels;
     const set = {
       namespace: 'shop',
@@ -79,19 +47,13 @@ for (const { title, phase, failingMinutes, bound, ageMinutes, stays } of [
       owner: workloadId('Deployment', 'web'),
       labels,
       bound: parseBound(bound),
-      since: NOW - ageMinutes * MINUTE_MS,
     };
     const patched: string[] = [];
     const context = {
       kube: { patch: async (path: string) => void patched.push(path) },
       policies: { list: () => [{ kind: 'policy', policy }] },
       isLabelled: () => true,
-      webhookPods: { areDown: () => false },
-      cache: {
-        failingSince: new Map(
-          failingMinutes === null ? [] : [[POLICY.metadata.uid, NOW - failingMinutes * MINUTE_MS]],
-        ),
-      },
+      webhookPods: { areDown: () => isWebhookDown },
       lead: { isLeading: () => true },
       pods: { list: () => [] },
       log: { info: () => {} },
@@ -109,9 +71,9 @@ for (const { title, phase, failingMinutes, bound, ageMinutes, stays } of [
   });
 
 test('a refused write stops only the later writes of its own Deployment', async () => {
-  const { patches, retryAt } = await writeFloors(['a-refused', 'a-2', 'b-1']);
+  const { patches, stopped } = await writeFloors(['a-refused', 'a-2', 'b-1']);
   assert.deepEqual([...patches.keys()], ['b-1']);
-  assert.notEqual(retryAt, null);
+  assert.deepEqual([...stopped], ['Deployment a']);
 });
 
 test('a new bound on a full ReplicaSet also brings its desired-replicas up to date', async () => {
@@ -135,7 +97,7 @@ async function writeFloors(names: readonly string[]) {
     patches.set(path.split('/').at(-1) ?? '', JSON.stringify(body));
   };
   const log = { info: () => {}, warn: () => {} };
-  const retryAt = await writeSets(
+  const stopped = await writeSets(
     { templates, workloadOf: () => ({ wanted: 1, surge: 0 }) } as never,
     templates.map(({ name, owner }) => ({
       owner: owner.key,
@@ -145,5 +107,5 @@ async function writeFloors(names: readonly string[]) {
     })),
     { kube: { patch }, lead: { isLeading: () => true }, log, now: () => NOW } as never,
   );
-  return { patches, retryAt };
+  return { patches, stopped };
 }

@@ -11,6 +11,8 @@ import { ALL_RIGHTS, SEES_ALL } from '../observe/rights.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
+import { stripTemplate } from '../../lib/kube/templates.ts';
+import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
 import { createLoop } from './leader/loop.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
@@ -103,6 +105,88 @@ test('while the sources differ from stable, the status lists the keys of stable'
   await reconcileOnce();
   const key = r2.sources[0]?.files[0]?.key;
   assert.deepEqual(recorded()?.memory?.stableKeys, [`ConfigMap/web/${key}`]);
+});
+
+/** A Deployment with two Ready pods has a new template. `expiryAt` reconciles at that minute, and returns the minute at which the hold expires. */
+function aRelease(overrides: object = {}) {
+  const cluster = { now: NOW, refusesSets: false };
+  const [labels, owner] = [{ app: 'web' }, workloadId('Deployment', 'web')];
+  const templates = [1, 2].map((n) =>
+    stripTemplate({
+      metadata: {
+        name: `web-${n}`,
+        namespace: 'shop',
+        annotations: { [SET_ANNOTATIONS.revision]: `${n}` },
+        ownerReferences: [{ kind: 'Deployment', name: 'web', controller: true }],
+      },
+      spec: {
+        replicas: n === 1 ? 2 : 0,
+        template: { metadata: { labels }, spec: { containers: [{ name: 'web', image: `v${n}` }] } },
+      },
+    } as never),
+  );
+  const pod = {
+    namespace: 'shop',
+    labels,
+    owner,
+    templateHash: '1',
+    phase: 'Running',
+    containers: [],
+    refersTo: ['ConfigMap/web'],
+  };
+  const pods = ['a', 'b'].map((name) => ({
+    ...pod,
+    name,
+    uid: name,
+    bornAt: 0,
+    readySince: 0,
+    firstReadyAt: 0,
+  }));
+  const spec = { ...REVERTED.spec, handle: { restart: {} }, releases: 'All' };
+  const status = { stableRevision: r1.name, rollout: 0, revisions: [statusEntryOf(r1)] };
+  const policy = ReloadPolicy.parse({ ...REVERTED, spec, status });
+  const {
+    context,
+    reconcileOnce,
+    status: recorded,
+  } = setUp(policy, {
+    pods: { list: () => pods },
+    templatesOf: () => templates,
+    workloadOf: () => ({ owner, wanted: 2, surge: 1, unavailable: 0, minReadyMs: 0, stuck: null }),
+    now: () => cluster.now,
+    ...overrides,
+  });
+  const { patch } = context.kube;
+  Object.assign(context.policies, { list: () => [context.policies.get('shop/web')] });
+  Object.assign(context.kube, {
+    patch: async (path: string, body: object) => {
+      if (cluster.refusesSets && path.includes('/replicasets/'))
+        throw new KubeError('no', { status: 403, reason: 'Forbidden' });
+      return await patch(path, body, 'json');
+    },
+  });
+  const expiryAt = async (minute: number) => {
+    cluster.now = NOW + minute * 60_000;
+    await reconcileOnce();
+    await reconcileOnce();
+    const expiresAt = recorded()?.memory?.holds?.[0]?.expiresAt;
+    return expiresAt && (expiresAt - NOW) / 60_000;
+  };
+  return { cluster, expiryAt, isUnfinished: () => context.cache.unfinishedSince.has('u') };
+}
+
+test('only a reconcile whose writes succeed renews the hold of a moving rollout', async () => {
+  const { cluster, expiryAt, isUnfinished } = aRelease();
+  assert.deepEqual([await expiryAt(0), await expiryAt(0.5), await expiryAt(1)], [10, 10, 11]);
+  cluster.refusesSets = true;
+  assert.deepEqual([await expiryAt(1.5), await expiryAt(3), isUnfinished()], [11, 11, true]);
+  cluster.refusesSets = false;
+  assert.deepEqual([await expiryAt(4), isUnfinished()], [14, false]);
+});
+
+test('the hold of a frozen release does not expire', async () => {
+  const { expiryAt } = aRelease({ freezes: { get: () => 'a sale' } });
+  assert.equal(await expiryAt(0), null);
 });
 
 test('a policy deleted during a reconcile gets no metrics, which would never be removed', async () => {

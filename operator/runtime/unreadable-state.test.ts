@@ -10,7 +10,7 @@ import { MEMORY_VERSION } from '../../crds/memory.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
-import { staysHeld } from '../../lib/kube/replica-sets.ts';
+import { createLeaderCache } from './context.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { type PolicyEntry, readPolicy } from '../../lib/policy/read-policy.ts';
 import { createSlots } from '../webhook/slots/slots.ts';
@@ -42,6 +42,7 @@ function aLeader(status: ReloadPolicyStatus) {
     policies: { get: read },
     kube: { patch },
     slots,
+    cache: createLeaderCache(() => time),
     lead: { isLeading: () => true },
     log: { error() {} },
     now: () => (time += 1000),
@@ -56,7 +57,6 @@ test('the memory of a newer version is left alone, and the status says so once',
   assert.deepEqual(writes, [['phase', 'message', 'reasons', 'conditions']]);
   assert.match(policy.status.message ?? '', /a newer operator wrote it/);
   assert.deepEqual(progressOf(policy.status), { ...progressOf(NEWER), phase: 'Paused' });
-  assert.ok(staysHeld(policy), 'the bounds are not swept');
 });
 
 test('an unreadable memory does not hide that a rollout has failed', async () => {

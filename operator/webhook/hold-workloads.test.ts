@@ -13,12 +13,15 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
+import { digestTemplate } from '../../lib/kube/template-digests.ts';
+import { HOLD_LEASE_MS } from '../../lib/policy/stored-holds.ts';
+import { endBounds } from './end-bounds.ts';
 import { createHolding } from './hold-workloads.ts';
 import { REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 
 const POLICY = {
   ...aPolicy({ handle: { restart: {} } }),
-  status: { stableRevision: 'a', phase: 'Progressing' },
+  status: { stableRevision: 'a' },
 } as ReloadPolicy;
 const LABELS = POLICY.spec.targets.selector?.matchLabels ?? {};
 
@@ -40,12 +43,30 @@ function aSet(text: string) {
   };
 }
 
+const aTemplate = (image: string) => ({
+  spec: { nodeSelector: { pool: 'web' }, containers: [{ name: 'web', image }] },
+});
+
+/** The policy, whose last successful reconcile held the template v2 of the workload `web`. */
+function holdingV2(expiresAt: number | null, status: object = {}): ReloadPolicy[] {
+  const template = digestTemplate(aTemplate('v2'));
+  const holds = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) => ({
+    workload: `${kind} web`,
+    template,
+    expiresAt,
+  }));
+  return [{ ...POLICY, status: { ...POLICY.status, ...status, memory: { holds } } }];
+}
+
 function aWebhook(t: TestContext, sets: readonly string[] = []) {
   const cluster = {
-    /** The leader's answer to whether a pod must be kept, or `away` if there is no leader. */
-    leader: false as boolean | 'away',
-    policies: [POLICY],
-    generation: 1,
+    /** The leader's answer to whether a pod must be kept, unless it is down or its reconciles fail. */
+    leader: false as boolean | 'away' | 'failing',
+    policies: holdingV2(null),
+    /** Null if the workload is deleted. */
+    metadata: { generation: 1 } as object | null,
+    image: 'v2',
+    replicas: 4,
     nodePool: 'web',
     unbound: [] as string[],
   };
@@ -54,12 +75,17 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     get: async (path: string) =>
       path.includes('/nodes/')
         ? { metadata: { labels: { pool: cluster.nodePool } } }
-        : {
-            metadata: { generation: cluster.generation },
-            spec: { template: { spec: { nodeSelector: { pool: 'web' } } } },
-            status: { numberMisscheduled: 1 },
+        : cluster.metadata && {
+            metadata: cluster.metadata,
+            spec: { replicas: cluster.replicas, template: aTemplate(cluster.image) },
+            status: {
+              numberMisscheduled: 1,
+              replicas: sets.reduce((sum, it) => sum + aSet(it).spec.replicas, 0),
+            },
           },
-    list: async () => ({ items: sets.map(aSet) }),
+    list: async () => ({
+      items: sets.map(aSet).filter((it) => !cluster.unbound.includes(it.metadata.name)),
+    }),
     patch: async (path: string) => void cluster.unbound.push(path.split('/').at(-1) ?? ''),
   } as unknown as Kube;
   const time = {
@@ -68,16 +94,28 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     after: (ms: number, run: () => void) => clearTimeout.bind(null, setTimeout(run, ms)),
   };
   const log = { info: () => {}, warn: () => {} };
-  const holding = createHolding({
-    askHold: async () => cluster.leader,
+  const options = {
+    askHold: async () => (cluster.leader === 'failing' ? 'away' : cluster.leader),
+    askFailing: async () =>
+      cluster.leader === 'away'
+        ? cluster.leader
+        : new Set(cluster.leader === 'failing' ? [POLICY.metadata.uid] : []),
+    knowsPolicies: () => true,
     policies: () => cluster.policies,
     scopes: [null],
     kube,
     log,
     now: time.now,
     time,
-  });
-  t.after(holding.stop);
+  };
+  const holding = createHolding(options);
+  t.after(endBounds(options).stop);
+  const wait = async (seconds: number) => {
+    for (let left = seconds; left > 0; left -= 5) {
+      t.mock.timers.tick(5_000);
+      await new Promise(setImmediate);
+    }
+  };
   const review = async (
     resource: string,
     object: object | null,
@@ -88,7 +126,7 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     const { body } = await holding[entry](JSON.stringify({ request }));
     return JSON.parse(body).response;
   };
-  return { cluster, review };
+  return { cluster, review, wait };
 }
 
 // The controller changes a ReplicaSet from `before` (null if it is new) to `written`, and the
@@ -152,6 +190,7 @@ for (const [leader, before, written, stored, siblings, why] of [
     [],
     'a Deployment without surge keeps its pods until the leader has decided',
   ],
+  ['failing', null, '2 1', '2 1', [], 'while reconciles fail, nothing new is held'],
   ['away', null, '2 1', '2 1', [], 'without a leader, nothing new is held'],
   [
     'away',
@@ -192,63 +231,92 @@ for (const [leader, before, written, stored, siblings, why] of [
     );
   });
 
-for (const [sets, unbound, why] of [
-  [['1 3 stable.1', '2 1 candidate.1'], ['web-1', 'web-2'], 'a healthy rollout is no longer held'],
-  [['1 4 stable.0', '2 0 refused.0'], [], 'a refused template stays refused'],
+const IN_WAVE = ['1 3 stable.1', '2 1 candidate.1'];
+const REFUSED = ['1 4 stable.0', '2 0 refused.0'];
+const BOTH = ['web-1', 'web-2'];
+
+function aStatefulPod(name: string, status = 'True') {
+  const labels = { ...LABELS, 'controller-revision-hash': 'web-a' };
+  const ownerReferences = [{ kind: 'StatefulSet', name: 'web', controller: true }];
+  return {
+    metadata: { name, labels, ownerReferences },
+    status: { conditions: [{ type: 'Ready', status }] },
+  };
+}
+
+// A leader that restarts again and again answers, and has not failed for long.
+for (const leader of ['away', 'failing', true] as const)
+  test(`the hold of a moving rollout ends ten minutes after its last renewal (leader: ${leader})`, async (t) => {
+    const { cluster, review, wait } = aWebhook(t, IN_WAVE);
+    Object.assign(cluster, { leader, policies: holdingV2(HOLD_LEASE_MS) });
+    const mayDelete = async () => (await review('pods', null, aStatefulPod('web-0'))).allowed;
+    await wait(595);
+    assert.deepEqual([cluster.unbound, await mayDelete()], [[], false]);
+    await wait(5);
+    assert.deepEqual([cluster.unbound, await mayDelete()], [BOTH, true]);
+  });
+
+for (const leader of ['away', 'failing'] as const) {
+  test(`a lasting hold outlives an hour and a scale-down, but not its template (leader: ${leader})`, async (t) => {
+    const { cluster, review, wait } = aWebhook(t, REFUSED);
+    const mayDelete = async (pod: string) =>
+      (await review('pods', null, aStatefulPod(pod))).allowed;
+    Object.assign(cluster, { leader, replicas: 3, metadata: { generation: 2 } });
+    await wait(3_600);
+    assert.deepEqual(
+      [cluster.unbound, await mayDelete('web-2'), await mayDelete('web-3')],
+      [[], false, true],
+    );
+    cluster.image = 'v3';
+    await wait(5);
+    assert.deepEqual([cluster.unbound, await mayDelete('web-2')], [BOTH, true]);
+  });
+
+  test(`a forged review of a new ReplicaSet causes no write (leader: ${leader})`, async (t) => {
+    const { cluster, review, wait } = aWebhook(t, REFUSED);
+    cluster.leader = leader;
+    await review('replicasets', aSet('99 1'), null);
+    await wait(60);
+    assert.deepEqual(cluster.unbound, []);
+  });
+}
+
+const PAUSED = holdingV2(0).map((it) => ({ ...it, spec: { ...it.spec, paused: true } }));
+
+for (const [sets, change, unbound, why] of [
+  [IN_WAVE, { policies: [POLICY] }, BOTH, 'a template that no reconcile has recorded is not held'],
+  [['1 0 stable.0', '2 0 refused.0'], {}, BOTH, 'no bound keeps a Deployment at zero pods'],
+  [['1 0 stable.0', '2 0 refused.0'], { replicas: 0 }, [], 'a scale to zero ends no hold'],
+  [IN_WAVE, { policies: PAUSED }, [], 'a person can still pause the policy'],
 ] as const)
-  test(`after ten minutes without a leader, ${why}`, async (t) => {
-    const { cluster } = aWebhook(t, sets);
-    cluster.leader = 'away';
-    for (let seconds = 0; seconds < 600; seconds += 10) {
-      assert.deepEqual(cluster.unbound, []);
-      t.mock.timers.tick(10_000);
-      await new Promise(setImmediate);
-    }
+  test(`while reconciles fail, ${why}`, async (t) => {
+    const { cluster, wait } = aWebhook(t, sets);
+    Object.assign(cluster, { leader: 'failing' }, change);
+    await wait(5);
     assert.deepEqual(cluster.unbound, unbound);
   });
 
-test('a StatefulSet keeps a healthy pod if the leader says so, and without a leader until the StatefulSet changes', async (t) => {
-  const { cluster, review } = aWebhook(t);
-  const labels = { ...LABELS, 'controller-revision-hash': 'web-1' };
-  const metadata = {
-    name: 'web-0',
-    labels,
-    ownerReferences: [
-      { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', controller: true },
-    ],
-  };
-  const mayDelete = async (leader: boolean | 'away', status = 'True') => {
-    cluster.leader = leader;
-    return (
-      await review('pods', null, { metadata, status: { conditions: [{ type: 'Ready', status }] } })
-    ).allowed;
-  };
-  assert.deepEqual(
-    [await mayDelete('away'), await mayDelete(false), await mayDelete(true, 'False')],
-    [true, true, true],
-  );
-  assert.deepEqual([await mayDelete(true), await mayDelete('away')], [false, false]);
-  cluster.generation += 1;
-  assert.equal(await mayDelete('away'), true);
-});
+for (const [leader, pod, isAllowed, why] of [
+  [true, aStatefulPod('web-0'), false, 'keeps a Ready pod if the leader says so'],
+  [false, aStatefulPod('web-0'), true, 'deletes a Ready pod if the leader allows it'],
+  ['away', aStatefulPod('web-0'), true, 'is not held without a leader and a stored hold'],
+  [true, aStatefulPod('web-0', 'False'), true, 'may always delete a pod that is not Ready'],
+  [true, aStatefulPod('web-4'), true, 'scales down before the leader has seen the scale'],
+] as const)
+  test(`a StatefulSet ${why}`, async (t) => {
+    const { cluster, review } = aWebhook(t);
+    Object.assign(cluster, { leader, policies: [POLICY] });
+    assert.equal((await review('pods', null, pod)).allowed, isAllowed);
+  });
 
 test('while the leader cannot read the state, old holds stay and nothing new is held', async (t) => {
   const { cluster, review } = aWebhook(t);
-  const pod = {
-    metadata: {
-      name: 'web-0',
-      labels: { ...LABELS, 'controller-revision-hash': 'web-a' },
-      ownerReferences: [{ kind: 'StatefulSet', name: 'web', controller: true }],
-    },
-    status: { conditions: [{ type: 'Ready', status: 'True' }] },
-  };
-  const mayDelete = async () => (await review('pods', null, pod)).allowed;
-  const reasons = [{ reason: 'StateUnreadable' }];
-  cluster.policies = [{ ...POLICY, status: { ...POLICY.status, phase: 'Degraded', reasons } }];
+  const mayDelete = async () => (await review('pods', null, aStatefulPod('web-0'))).allowed;
+  cluster.policies = holdingV2(null, { reasons: [{ reason: 'StateUnreadable' }] });
   assert.equal(await mayDelete(), false);
   assert.ok((await review('replicasets', aSet('2 1 refused.0'), aSet('2 0 refused.0'))).patch);
 
-  cluster.generation += 1;
+  cluster.image = 'v3';
   assert.equal(await mayDelete(), true);
   assert.equal((await review('replicasets', aSet('3 1'), null)).patch, undefined);
 });
@@ -267,7 +335,19 @@ const DAEMON_POD = {
 
 for (const [change, isAllowed, why] of [
   [{}, false, 'is kept, even by a webhook that has just started'],
-  [{ generation: 2 }, true, 'may be deleted once the workload is updated'],
+  [{ metadata: { generation: 2 } }, false, 'is kept after a change that leaves the template alone'],
+  [{ metadata: { generation: 2 }, image: 'v3' }, true, 'may be deleted for the next template'],
+  [{ metadata: null }, true, 'may be deleted once its workload is gone'],
+  [
+    { metadata: { generation: 1, deletionTimestamp: 'now' } },
+    true,
+    'may be deleted with its workload',
+  ],
+  [
+    { metadata: { generation: 1, uid: 'other' } },
+    true,
+    'may be deleted if its workload was created again',
+  ],
   [{ nodePool: 'batch' }, true, 'may be deleted from a node that is no longer selected'],
   [{ policies: [] }, true, 'may be deleted once its policy is gone'],
 ] as const)

@@ -78,12 +78,12 @@ export function createHolding({ askHold, askFailing, policies, kube, now }: Hold
 
   /** Only a Ready pod of a StatefulSet or DaemonSet with a policy can be held. */
   function findHoldablePod({ namespace, oldObject }: Request) {
-    const { metadata, spec, status } = oldObject as unknown as RawPod;
+    const { metadata, spec, status: podStatus } = oldObject as unknown as RawPod;
     // The API server may review one delete twice. The pod is terminating by the second time.
     if (metadata.deletionTimestamp !== undefined) return null;
     const pod = identify(metadata);
     const { owner } = pod;
-    const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
+    const isReady = findTrueCondition('Ready', podStatus?.conditions) !== undefined;
     if (!isReady || owner === null || !ownsPodsDirectly(owner)) return null;
     const policy = boundingPolicy(pod, policies(namespace), /* isLabelled */ true);
     if (policy === null) return null;

@@ -97,19 +97,47 @@ test('the webhook is told whether a controller must keep a pod', async () => {
     ]),
   );
   const access = () => ({ ca: authority.cert, token: 'ours' });
-  const mustKeep = (pod: string | null, timeoutMs = NO_TIMEOUT_MS) => {
+  const mustKeep = (pod: string, timeoutMs = NO_TIMEOUT_MS) => {
     const origin = `https://127.0.0.1:${port}`;
     const { askHold } = createLeaderClient({ origin, servername: NAME, access, timeoutMs });
     return askHold({ policy: QUESTION.policy, pod, isHurried: true });
   };
-  assert.deepEqual(
-    [await mustKeep('web-a'), await mustKeep('web-b'), await mustKeep(null)],
-    [false, true, false],
-  );
+  assert.deepEqual([await mustKeep('web-a'), await mustKeep('web-b')], [false, true]);
   // A hold question that gets no answer is repeated until its timeout.
   assert.equal(await mustKeep('x'.repeat(254), 300), 'away');
   state.slots = null;
   assert.equal(await mustKeep('web-b', 300), 'away');
+});
+
+function aLeaderClient(port: number) {
+  const access = () => ({ ca: authority.cert, token: 'ours' });
+  return createLeaderClient({
+    origin: `https://127.0.0.1:${port}`,
+    servername: NAME,
+    access,
+    timeoutMs: NO_TIMEOUT_MS,
+  });
+}
+
+test('a leader whose reconciles fail does not repeat its last refusal, and names the policy after 30 s', async () => {
+  const { port, state } = await aReplica('r1');
+  const since = new Map([['web', 0]]);
+  let now = 0;
+  state.slots = createSlots({ now: () => now, failingSince: since, unfinishedSince: since });
+  state.slots.hold('web', new Map([['web-2', 'refused']]));
+  const { askHold, askSlot, askFailing } = aLeaderClient(port);
+  assert.equal(await askHold({ policy: 'web', pod: 'web-2', isHurried: true }), 'away');
+  assert.equal(await askSlot({ ...QUESTION, template: 'web-next', isHurried: true }), 'away');
+  assert.deepEqual(await askFailing(), new Set());
+  now = 30_000;
+  assert.deepEqual(await askFailing(), new Set(['web']));
+});
+
+test('a flood of questions does not make the leader look absent', async () => {
+  const { port } = await aReplica('r1', { ...machineClock, now: () => 0 });
+  const { askFailing } = aLeaderClient(port);
+  // The other questions have a burst of 2,000.
+  for (let i = 0; i < 2_100; i++) assert.notEqual(await askFailing(), 'away');
 });
 
 test('a request with a name longer than Kubernetes allows is rejected', async () => {

@@ -158,12 +158,12 @@ test('a delete is refused while the reconcile is late, but not for ever', async 
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const slots = createSlots({ now: () => Date.now() });
   slots.hold('web', new Map());
-  let isKept: boolean | undefined;
+  let isKept: unknown;
   void slots.keeps('web', 'web-0').then((answer) => (isKept = answer));
   for (; isKept === undefined; await setImmediate()) t.mock.timers.tick(100);
   assert.equal(isKept, true);
   t.mock.timers.tick(30_000);
-  assert.equal(await slots.keeps('web', 'web-0', true), false);
+  assert.equal(await slots.keeps('web', 'web-0', true), 'undecided');
 });
 
 test('a pod that a quota refused leaves its slot to the next pod', async () => {
