@@ -8,6 +8,7 @@
  */
 
 import assert from 'node:assert/strict';
+import { digestTemplate } from '../../../lib/kube/template-digests.ts';
 import type { Cluster } from '../../support/cluster.ts';
 import { isReady, type Pod } from '../../support/containers.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
@@ -171,6 +172,9 @@ story(
     await fleet.awaitsApproval();
     await staysHeld(fleet, 'daemonset/web');
     await comesTo('1', '1', '1', '2');
+    // Without a leader, the webhook recognizes the held template by this digest.
+    const template = await fleet.kubectl('get', 'daemonset/web', '-o', 'jsonpath={.spec.template}');
+    assert.equal(fleet.status().memory?.holds?.[0]?.template, digestTemplate(JSON.parse(template)));
     const old = fleet
       .pods()
       .find(({ metadata }) => metadata.labels?.['pod-template-generation'] === '1');

@@ -74,8 +74,9 @@ story(
     const fleet = await createReleasedFleet('restart', stage.namespace, {}, stage.cluster);
     const set = (await fleet.kubectl('get', 'replicasets', '-o', 'name')).trim();
     await refuseWrites(stage, fleet, 'replicasets', [set]);
-    await fleet.upgrade({ version: 'v2' }, { wait: false });
-    await fleet.comesTo(...all(2, 'v2 1'));
+    await fleet.kubectl('rollout', 'restart', 'deployment/web');
+    await until('both pods have a successor', () => fleet.started() === 4, 180_000);
+    await fleet.comesTo(...all(2, 'v1 1'));
   },
 );
 
