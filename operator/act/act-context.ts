@@ -46,6 +46,7 @@ type ActCache = {
   readonly uncountedDeletes: ReturnType<typeof createExpiring<boolean>>;
   readonly wrote: (policy: ReloadPolicy, at: Millis) => void;
   readonly wroteAt: (uid: string) => Millis | null;
+  readonly failingSince: ReadonlyMap<string, Millis>;
   readonly unmoved: ReadonlyMap<string, ReadonlySet<string>>;
   readonly unreplaced: Map<string, ReadonlyMap<string, string>>;
 };
