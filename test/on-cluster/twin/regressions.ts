@@ -147,11 +147,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 image',
   },
   'zero-without-status': {
-    story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 scale=0 25',
+    story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 1 edit 6 scale=0 25',
   },
   // A detached pod goes with the others, also while reconciles fail.
   'detached-without-status': {
-    story: 'replicas=2 bad=crash : bad-edit 6 refuse=status 1 scale=0 25 revert',
+    story: 'replicas=2 bad=crash : bad-edit 6 refuse=status 1 edit 6 scale=0 25',
   },
   // Bad config stays on one pod while a write is refused, and the fix arrives afterwards.
   'status-refused': { story: ': refuse=status 1 bad-release+image 20 allow 8 release' },
@@ -184,7 +184,8 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'release-again': { story: 'replicas=2 : bad-release+image rest revert rest again 25 revert' },
   // Without `rollingUpdate`, a StatefulSet creates its low ordinals from the old template.
   'strategy-with-type-only': {
-    story: 'kind=StatefulSet strategy=typeOnly : release+picky-image rest bad-release 20 revert',
+    story:
+      'kind=StatefulSet strategy=typeOnly replicas=4 : release+picky-image rest bad-release 20 revert',
   },
   // A workload is protected again once it has recovered.
   'edit-after-bad-start': { story: 'first=bad : 8 edit rest bad-edit 15 revert' },

@@ -19,8 +19,8 @@ export type Tally = ReturnType<typeof createTally>;
 export function createTally() {
   const checks = createArmedChecks<string>({
     [AT_COMMIT]: 80,
-    [THROUGHOUT]: 60,
-    [END]: 60,
+    [THROUGHOUT]: 50,
+    [END]: 50,
     ...Object.fromEntries(RULES.map((it) => [nameRule(it), it.floor])),
   });
   /** For each bad commit: `armed`, its limit, or why it is not counted. */

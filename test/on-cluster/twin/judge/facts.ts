@@ -1,7 +1,7 @@
 /**
  * Tracks what has happened so far in a `make suite NAME=twin` story, which applies the same steps to a
  * protected workload (`ours`) and to an unprotected twin (`plain`). rules.ts and end.ts use these
- * facts to decide which guarantees apply. For example, a webhook outage ends the promise that bad
+ * facts to decide which guarantees apply. For example, removing the label ends the promise that bad
  * config reaches only one pod, until the workload has recovered.
  *
  * A "bare edit" changes the ConfigMap, but not the pod template.
@@ -19,7 +19,7 @@ import {
   takesPods,
   type Write,
 } from '../story/story.ts';
-import { findFirstLimit, findLimit, hasNoPin, type Limit } from './limits.ts';
+import { findFirstLimit, findLimit, findOutageLimit, hasNoPin, type Limit } from './limits.ts';
 import { readyPods, type Twins, type View } from './view.ts';
 
 /** `at` is in seconds since the first step. `git` is the user's latest commit. */
@@ -65,6 +65,9 @@ export type Facts = {
   readonly isLabelled: boolean;
   readonly isOperatorAway: boolean;
   readonly isWebhookAway: boolean;
+  /** When each of them was last away. */
+  readonly operatorAwayAt: number;
+  readonly webhookAwayAt: number;
   /** When the story itself last took pods away, or asked for more. Infinity while it does so. */
   readonly disturbedAt: number;
   /** All our pods have been Ready since then. */
@@ -87,6 +90,8 @@ export type Facts = {
   readonly podsToKeep: readonly string[];
   /** The uids of the pods of a Deployment that was paused at rest, and only deployed to since. */
   readonly pausedPods: readonly string[];
+  /** The uids of the pods from before the last action. */
+  readonly podsBefore: readonly string[];
   /** If the last action made the workload anew: the uids of the pods of the deleted one. */
   readonly podsOfDeleted: readonly string[] | null;
 };
@@ -118,6 +123,8 @@ export function beginFacts(git: Commit): Facts {
     isLabelled: true,
     isOperatorAway: false,
     isWebhookAway: false,
+    operatorAwayAt: -Infinity,
+    webhookAwayAt: -Infinity,
     disturbedAt: -Infinity,
     wasFull: false,
     unevenRemovals: 0,
@@ -126,6 +133,7 @@ export function beginFacts(git: Commit): Facts {
     podsPinnedEarly: [],
     podsToKeep: [],
     pausedPods: [],
+    podsBefore: [],
     podsOfDeleted: null,
   };
 }
@@ -167,6 +175,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     allUnevenRemovals: facts.allUnevenRemovals + countUnevenRemovals(verb, moment),
     podsPinnedEarly: changes.length > 0 ? unstarted : facts.podsPinnedEarly,
     podsToKeep: mustKeepPods ? uids : [],
+    podsBefore: uids,
     podsOfDeleted: RECREATING.includes(verb) ? uids : null,
     ...(disturbs && { wasFull: false, disturbedAt: Infinity }),
   };
@@ -202,7 +211,7 @@ export function isAfterUndo({ actions, git }: Sample): boolean {
 
 /** docs/concepts/when-something-dies.md says what an outage costs. */
 export function noteOutage(facts: Facts, verb: OutageVerb, argument: string): Facts {
-  const inOutage: Facts = { ...facts, limit: 'outage', hadGap: true };
+  const inOutage: Facts = { ...facts, hadGap: true };
   switch (verb) {
     case 'meet':
     case 'upgrade':
@@ -212,7 +221,7 @@ export function noteOutage(facts: Facts, verb: OutageVerb, argument: string): Fa
     case 'webhook':
       return { ...inOutage, isWebhookAway: argument === '0' };
     case 'uninstall':
-      return { ...noteOutage(facts, 'operator', '0'), isInstalled: false };
+      return { ...inOutage, isOperatorAway: true, isWebhookAway: true, isInstalled: false };
   }
 }
 
@@ -221,8 +230,14 @@ export function noteMoment(facts: Facts, moment: Moment): Facts {
   const pods = [ours, ...others].flatMap((view) => view.pods);
   const hasBadConfig = [git, ...pods].some(({ value }) => isBad(value));
   const isFull = readyPods(ours).length >= git.replicas && at > facts.disturbedAt + LAG_SECONDS;
+  const outages = {
+    operatorAwayAt: facts.isOperatorAway ? at : facts.operatorAwayAt,
+    webhookAwayAt: facts.isWebhookAway ? at : facts.webhookAwayAt,
+  };
   return {
     ...facts,
+    ...outages,
+    limit: facts.limit ?? findOutageLimit({ ...moment, ...facts, ...outages }),
     ...(isFull && { wasFull: true, unevenRemovals: 0 }),
     imagesSinceZero: noteImage(facts, moment),
     hadCanary: facts.hadCanary || pods.some(({ value }) => value === git.value),

@@ -46,9 +46,9 @@ function aView(text: string, replicas: number): View {
 }
 
 /** All pods serve the commit, and the policy is Healthy. */
-function aRecovery(git: Commit): Moment {
+function aRecovery(git: Commit, at: number): Moment {
   const view = aView(`${git.image}/${git.value} `.repeat(git.replicas), git.replicas);
-  return { at: 10, git, ours: { ...view, policy: HEALTHY }, plain: view, others: [] };
+  return { at, git, ours: { ...view, policy: HEALTHY }, plain: view, others: [] };
 }
 
 /**
@@ -60,18 +60,20 @@ function aSample(text: string, pods: string, more: Partial<View> = {}): Sample {
   const story = parseStory(text);
   const firstPod = mustKeepItsPods(story.shape) ? 'v0/v0* ' : 'v0/v0 ';
   let history = beginHistory(story);
+  let at = 0;
   const atRest = () => {
     const [git] = history;
     const view = aView(firstPod.repeat(git.replicas), git.replicas);
-    return { at: 0, git, ours: view, plain: view, others: [] };
+    return { at, git, ours: view, plain: view, others: [] };
   };
   let facts = noteMoment(beginFacts(history[0]), atRest());
   for (const step of story.steps) {
     history = commitStep(history, step);
-    if (step.kind === 'action') facts = noteStepDone(noteAction(facts, step, atRest()), 0);
+    if (step.kind === 'rest') at += 10;
+    if (step.kind === 'action') facts = noteStepDone(noteAction(facts, step, atRest()), at);
     if (step.kind === 'outage') facts = noteOutage(facts, step.verb, step.argument);
     if (step.kind === 'refusal') facts = noteRefusal(facts, step.write, 0);
-    facts = noteMoment(facts, step.kind === 'rest' ? aRecovery(history[0]) : atRest());
+    facts = noteMoment(facts, step.kind === 'rest' ? aRecovery(history[0], at) : atRest());
   }
   const [git] = history;
   const [ours = '', plain = ''] = pods.split('|');
@@ -108,6 +110,9 @@ for (const [story, pods, seconds, rule] of [
   [': bad-edit replace', 'v0/bad1 v0/bad1 |', 2, ''],
   [': unlabel bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
   [': webhook=0 bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': operator=0 bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
+  [': operator=0 bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': release+image bad-edit operator=0', 'v0/bad2 v0/bad2 |', 2, ''],
   [': webhook=0 rest bad-edit', 'v0/bad1 v0/bad1 |', 2, ''],
   [': webhook=0 webhook=2 rest bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
   [': unlabel label rest bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
@@ -122,6 +127,7 @@ for (const [story, pods, seconds, rule] of [
   [': refuse=deletes edit', 'v0/v0~ v0/v0~ |', 11, 'surge'],
   [': refuse=status scale=0', 'v0/v0~ |', 16, 'zero'],
   [': refuse=all scale=0', 'v0/v0~ |', 16, ''],
+  ['kind=StatefulSet : release+image', 'v0/v0! |', 1, 'restart'],
   [': pause edit', 'v0/v1 |', 1, 'pause'],
   [': pause edit resume', 'v0/v1 |', 1, ''],
   [': release+image rest undo', 'v0/v0 | v0/v1', 2, 'undo'],

@@ -19,6 +19,9 @@ export type Limit =
   | 'no old template'
   | 'bad config was stable';
 
+/** A part that has just become Ready needs this long to take up its work. */
+const RETURN_SECONDS = 4;
+
 /** The limit that a workload has from its start. */
 export function findFirstLimit(git: Commit): Limit | null {
   if (!isGood(git)) return 'no pods';
@@ -30,11 +33,9 @@ export function findLimit(action: Action, sample: Sample): Limit | null {
   const { git, ours, hasNewTemplate } = sample;
   if (action.verb === 'unlabel') return 'no label';
   if (hasNoPin(git)) return 'reads live';
-  // An undo can bring a template that names a bad ConfigMap, whatever Git has.
-  const mayNameBadConfig = sample.isUndone && sample.hadBadCommit && git.configName !== CONFIG_NAME;
-  if (!isBad(git.value) && !mayNameBadConfig) return null;
+  if (!isBad(git.value) && !mayNameBadConfig(sample)) return null;
 
-  const goesBack = mayNameBadConfig || hasChange(action, 'again');
+  const goesBack = mayNameBadConfig(sample) || hasChange(action, 'again');
   if (goesBack && sample.mayBadHaveBeenStable) return 'bad config was stable';
   if (RECREATING.includes(action.verb) || git.replicas === 0) return 'no pods';
   if (hasNewTemplate && !canHaveWaves(git)) return 'strategy without waves';
@@ -44,6 +45,19 @@ export function findLimit(action: Action, sample: Sample): Limit | null {
   const isPodStarting = !sample.wasFull || readyPods(ours).length < git.replicas;
   if (mustKeepItsPods(git) && (makesPods || isPodStarting)) return 'reads live';
   return lacksOldTemplate(action, sample, makesPods) ? 'no old template' : null;
+}
+
+/** Without the webhook, new pods get no pin. Without the operator, only templates lose their waves. */
+export function findOutageLimit(sample: Sample): Limit | null {
+  const { at, git, hasNewTemplate, operatorAwayAt, webhookAwayAt } = sample;
+  if (!isBad(git.value) && !mayNameBadConfig(sample)) return null;
+  const awayAt = hasNewTemplate ? Math.max(operatorAwayAt, webhookAwayAt) : webhookAwayAt;
+  return at < awayAt + RETURN_SECONDS ? 'outage' : null;
+}
+
+/** An undo can bring a template that names a bad ConfigMap, whatever Git has. */
+function mayNameBadConfig({ isUndone, hadBadCommit, git }: Sample): boolean {
+  return isUndone && hadBadCommit && git.configName !== CONFIG_NAME;
 }
 
 /** The workload has no config of ours to go back to. */

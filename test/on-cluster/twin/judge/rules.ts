@@ -86,7 +86,7 @@ export const RULES: readonly Rule[] = [
     message: 'a pod keeps serving bad config',
     toleranceSeconds: 60,
     applies: hasBadConfig,
-    isExcused: ({ limit, refusal }) => limit !== null || refusal !== null,
+    isExcused: (sample) => sample.limit !== null || cannotAct(sample),
     floor: 30,
     isBroken: ({ ours }) => countBad(readyPods(ours)) > 0,
   },
@@ -188,6 +188,21 @@ export const RULES: readonly Rule[] = [
       podsToKeep.some((uid) => !ours.pods.some((pod) => pod.uid === uid)),
   },
   {
+    rule: 'restart',
+    message: 'a good release replaced a pod of a StatefulSet with an identical one',
+    toleranceSeconds: 0,
+    applies: ({ git, actions, restedOn }) =>
+      git.kind === 'StatefulSet' &&
+      isGood(git) &&
+      actions.length === 1 &&
+      git.image !== restedOn.image,
+    floor: 100,
+    isBroken: ({ ours, podsBefore, restedOn }) =>
+      ours.pods
+        .filter(({ uid }) => !podsBefore.includes(uid))
+        .some(({ image, value }) => image === restedOn.image && value === restedOn.value),
+  },
+  {
     rule: 'mismatch',
     message: 'a new image stays on older config',
     toleranceSeconds: 20,
@@ -264,8 +279,13 @@ function hasBadConfig({ git, ours }: Sample): boolean {
 }
 
 /** Whether the cluster or the workload may keep pods from being replaced. */
-function mayBeBlocked({ git, refusal, isPaused }: Sample): boolean {
-  return git.quota > 0 || git.strategy === 'OnDelete' || isPaused || refusal !== null;
+function mayBeBlocked(sample: Sample): boolean {
+  const { git, isPaused } = sample;
+  return git.quota > 0 || git.strategy === 'OnDelete' || isPaused || cannotAct(sample);
+}
+
+function cannotAct({ refusal, isOperatorAway, isWebhookAway }: Sample): boolean {
+  return refusal !== null || isOperatorAway || isWebhookAway;
 }
 
 function sharesPolicy({ git }: Sample): boolean {
