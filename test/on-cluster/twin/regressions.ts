@@ -144,17 +144,18 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'deletes-refused': { story: 'replicas=12 strategy=surge1 : refuse=deletes 1 edit 40' },
   // While reconciles fail, a hold blocks neither the next template nor a scale-down.
   'template-without-status': {
-    story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 image',
+    story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 picky-image',
   },
   'zero-without-status': {
     story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 1 edit 6 scale=0 25',
   },
+  'release-without-status': { story: 'replicas=2 : refuse=status 1 release+picky-image' },
   // A detached pod goes with the others, also while reconciles fail.
   'detached-without-status': {
     story: 'replicas=2 bad=crash : bad-edit 6 refuse=status 1 edit 6 scale=0 25',
   },
   // Bad config stays on one pod while a write is refused, and the fix arrives afterwards.
-  'status-refused': { story: ': refuse=status 1 bad-release+image 20 allow 8 release' },
+  'status-refused': { story: ': refuse=status 1 bad-edit 20 allow 8 edit' },
   'copies-refused': { story: ': refuse=copies 1 bad-edit 15 allow 8 edit' },
   'patches-refused': { story: ': refuse=patches 1 bad-edit 15 allow 8 edit' },
   'evictions-refused': { story: 'kind=StatefulSet : refuse=evictions 1 bad-edit 15 allow 8 edit' },

@@ -19,7 +19,14 @@ import {
   takesPods,
   type Write,
 } from '../story/story.ts';
-import { findFirstLimit, findLimit, findOutageLimit, hasNoPin, type Limit } from './limits.ts';
+import {
+  findFirstLimit,
+  findLimit,
+  findOutageLimit,
+  hasNoPin,
+  hasUnrecordedTemplate,
+  type Limit,
+} from './limits.ts';
 import { readyPods, type Twins, type View } from './view.ts';
 
 /** `at` is in seconds since the first step. `git` is the user's latest commit. */
@@ -151,6 +158,9 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
   const mustKeepPods = mustKeepItsPods(git) && isBareEdit && isSettled;
   const uids = ours.pods.map(({ uid }) => uid);
   const unstarted = ours.pods.filter(({ value }) => value === '?').map(({ uid }) => uid);
+  // Once the policy has left, chance decides on both sides whether a starting pod reads a bad edit.
+  const hasLeft = !facts.isLabelled && ours.policy === null;
+  const leftToChance = hasLeft && isBareEdit && isBad(git.value) ? unstarted.length : 0;
   const endsPause = verb === 'resume' || verb === 'orphan' || RECREATING.includes(verb);
   const template = {
     hasNewTemplate: facts.hasNewTemplate || bringsTemplate(action, facts.restedOn, git),
@@ -171,7 +181,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     isPaused: verb === 'pause' || (facts.isPaused && !endsPause),
     isLabelled: verb === 'label' || (facts.isLabelled && verb !== 'unlabel'),
     pausedPods: listPausedPods(facts, action, uids),
-    unevenRemovals: facts.unevenRemovals + countUnevenRemovals(verb, moment),
+    unevenRemovals: facts.unevenRemovals + countUnevenRemovals(verb, moment) + leftToChance,
     allUnevenRemovals: facts.allUnevenRemovals + countUnevenRemovals(verb, moment),
     podsPinnedEarly: changes.length > 0 ? unstarted : facts.podsPinnedEarly,
     podsToKeep: mustKeepPods ? uids : [],
@@ -238,6 +248,7 @@ export function noteMoment(facts: Facts, moment: Moment): Facts {
     ...facts,
     ...outages,
     limit: facts.limit ?? findOutageLimit({ ...moment, ...facts, ...outages }),
+    hadGap: facts.hadGap || hasUnrecordedTemplate(facts),
     ...(isFull && { wasFull: true, unevenRemovals: 0 }),
     imagesSinceZero: noteImage(facts, moment),
     hadCanary: facts.hadCanary || pods.some(({ value }) => value === git.value),

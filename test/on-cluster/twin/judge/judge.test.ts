@@ -124,6 +124,8 @@ for (const [story, pods, seconds, rule] of [
   [': refuse=all bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
   [': refuse=all bad-edit', 'v0/bad1 |', 61, ''],
   [': refuse=all bad-edit allow', 'v0/bad1 |', 61, 'rollback'],
+  [': refuse=status bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
+  [': refuse=copies bad-release', 'v0/bad1 v0/bad1 |', 2, 'blast'],
   [': refuse=deletes edit', 'v0/v0~ v0/v0~ |', 11, 'surge'],
   [': refuse=status scale=0', 'v0/v0~ |', 16, 'zero'],
   [': refuse=all scale=0', 'v0/v0~ |', 16, ''],

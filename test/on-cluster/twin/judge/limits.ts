@@ -6,11 +6,12 @@
 import { type Commit, CONFIG_NAME, isBad, isGood, isMismatch } from '../story/commits.ts';
 import { mustKeepItsPods } from '../story/shape.ts';
 import { type Action, hasChange, RECREATING, takesPods } from '../story/story.ts';
-import type { Sample } from './facts.ts';
+import type { Facts, Sample } from './facts.ts';
 import { readyPods, type View } from './view.ts';
 
 export type Limit =
   | 'outage'
+  | 'refused write'
   | 'no label'
   | 'reads live'
   | 'no pods'
@@ -19,6 +20,8 @@ export type Limit =
   | 'no old template'
   | 'bad config was stable';
 
+/** A new template waits this long for an edit, before its rollout is recorded. */
+const PAIR_SECONDS = 3;
 /** A part that has just become Ready needs this long to take up its work. */
 const RETURN_SECONDS = 4;
 
@@ -51,8 +54,15 @@ export function findLimit(action: Action, sample: Sample): Limit | null {
 export function findOutageLimit(sample: Sample): Limit | null {
   const { at, git, hasNewTemplate, operatorAwayAt, webhookAwayAt } = sample;
   if (!isBad(git.value) && !mayNameBadConfig(sample)) return null;
+  if (hasUnrecordedTemplate(sample)) return 'refused write';
   const awayAt = hasNewTemplate ? Math.max(operatorAwayAt, webhookAwayAt) : webhookAwayAt;
   return at < awayAt + RETURN_SECONDS ? 'outage' : null;
+}
+
+/** A template may have come while reconciles fail. The operator then counts as away. */
+export function hasUnrecordedTemplate({ refusal, hasNewTemplate, steppedAt }: Facts): boolean {
+  if (refusal === null || !['status', 'sets', 'all'].includes(refusal.write)) return false;
+  return hasNewTemplate && refusal.since < steppedAt + PAIR_SECONDS;
 }
 
 /** An undo can bring a template that names a bad ConfigMap, whatever Git has. */

@@ -173,8 +173,9 @@ export const RULES: readonly Rule[] = [
     addsMinReady: true,
     // An autoscaler shows that the app can run twice.
     applies: ({ git }) => git.replicas === 1 && git.hpa === 0,
-    // A pause keeps any overlap in place.
-    isExcused: (sample) => sample.isPaused || cannotRemoveDetached(sample),
+    // A pause keeps any overlap in place. So does a refusal of the write that would end it.
+    isExcused: (sample) =>
+      sample.isPaused || cannotRemoveDetached(sample) || isRefused(sample, 'status', 'sets'),
     floor: 80,
     isBroken: ({ ours, plain }) => countReady(ours) > Math.max(1, countReady(plain)),
   },
