@@ -107,6 +107,14 @@ test('if the Deployment has a newer template, a detached pod stays until a pod o
   assert.deepEqual(writes, [DELETED]);
 });
 
+test('a detached pod whose delete is refused goes back to its ReplicaSet', async () => {
+  const { state, writes, pass } = setUp();
+  state.successor = { ...state.successor, readySince: 1 };
+  state.writeError = new KubeError('denied', { status: 403, reason: 'Forbidden' });
+  await pass(10_000);
+  assert.deepEqual(writes, [DELETED, REATTACHED]);
+});
+
 test('a failed delete of a detached pod is retried', async () => {
   const { state, writes, pass } = setUp();
   state.successor = { ...state.successor, readySince: 1 };
@@ -208,6 +216,7 @@ function setUp() {
         state.policies.map((policy) => ({ kind: 'policy', policy, stateFault: state.stateFault })),
     },
     cache: { failingSince: state.failingSince },
+    templatesOf: () => [{ name: 'web-5d9c7b' }],
     workloadOf: () => state.workload,
     lead: { isLeading: () => true },
     log: { info: () => {}, warn: () => {} },

@@ -12,6 +12,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
+import { templateOfPod } from '../observe/observe-workloads.ts';
 import { isTargetPod, isAlive } from '../observe/selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { fateOfDetached } from '../plan/move/index.ts';
@@ -54,7 +55,7 @@ export async function adopt(
 
 export type DetachedContext = Pick<
   ActContext,
-  'kube' | 'pods' | 'policies' | 'workloadOf' | 'cache' | 'lead' | 'log' | 'now'
+  'kube' | 'pods' | 'policies' | 'workloadOf' | 'templatesOf' | 'cache' | 'lead' | 'log' | 'now'
 >;
 
 const POLL_MS = 10_000;
@@ -100,9 +101,16 @@ async function settleDetached(pod: Pod, context: DetachedContext): Promise<void>
   if (isReplacedByPolicy(pod, context)) return;
   const action = await nextAction(pod, context);
   if (action === 'wait') return;
-  const run = () =>
-    action === 'delete' ? deletePod(pod, context.kube) : returnToReplicaSet(pod, context);
-  await tryTo(action, pod, run, context);
+  if (action === 'delete') {
+    const deleted = await tryTo(action, pod, () => deletePod(pod, context.kube), context);
+    // If only our deletes are refused, the ReplicaSet can still delete its surplus pod.
+    if (deleted.kind !== 'refused' || !hasReplicaSet(pod, context)) return;
+  }
+  await tryTo('give back', pod, () => returnToReplicaSet(pod, context), context);
+}
+
+function hasReplicaSet(pod: Pod, { templatesOf }: DetachedContext): boolean {
+  return templatesOf(pod.namespace).some(({ name }) => name === templateOfPod(pod));
 }
 
 /** The uid of the Deployment that is yet to become the pod's controller. */
