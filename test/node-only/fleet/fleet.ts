@@ -45,7 +45,7 @@ const DIGEST_KEY = Buffer.alloc(32, 7);
 
 /** One policy and its pods in memory, around the real planner. Time passes only when a test says so. */
 export class Fleet {
-  readonly driver: Driver;
+  driver: Driver;
   now = 1_000_000;
 
   policy: Policy;

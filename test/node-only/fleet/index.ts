@@ -4,3 +4,4 @@ export { runControllers, runKubelet } from './kubernetes.ts';
 export { aRestartingFleet, createRestartingFleet } from './replaced-pods.ts';
 export { aFleet, apply, askedPods, change, join, refuse } from './scripted-pods.ts';
 export { aPolicy, WRITES } from './settings.ts';
+export { addSecondWorkload, type Policies } from './second-workload.ts';

@@ -182,12 +182,12 @@ function syncDeployment(fleet: Fleet): void {
  */
 async function makePod(fleet: Fleet, spec: string, name?: string): Promise<void> {
   const { cluster, controller, workload, slots, secret, now } = fleet;
-  const uid = `web-${++controller.made}`;
+  const uid = `${workload.owner.name}-${++controller.made}`;
   const template = templateName(workload.owner, spec);
   // No reconcile runs while this pod is being made, so the webhook does not wait for one.
   const pin =
     cluster.webhook === 'answers' && !fleet.onlyReloads
-      ? await slots.take('web', { template, isHurried: true })
+      ? ((await slots.take('web', { template, isHurried: true })) ?? pinFromStatus(fleet, uid))
       : null;
   fleet.startedWith.set(uid, fleet.contents.get(pin?.revision ?? '')?.secret ?? secret);
   if (pin !== null && !fleet.hasRestartOn)
@@ -218,6 +218,13 @@ async function makePod(fleet: Fleet, spec: string, name?: string): Promise<void>
   };
   if (cluster.lateMs > 0) controller.coming.push({ pod, at: now + cluster.lateMs });
   else fleet.pods = [...fleet.pods, pod];
+}
+
+/** If no reconcile of this leader has succeeded, the webhook takes stable from the status. */
+function pinFromStatus({ failingSince, contents, progress }: Fleet, slot: string) {
+  const stable = contents.get(progress?.stable ?? '');
+  if (failingSince === null || stable === undefined) return null;
+  return { revision: stable.name, sources: stable.sources, slot };
 }
 
 /** Containers start. They end or become Ready, depending on the config that they read. */

@@ -75,7 +75,7 @@ async function playSecond(fleet: Fleet): Promise<void> {
 }
 
 /** As the operator does: only after a change, or when the last plan's timer is due. */
-function reconcileIfDue(fleet: Fleet): void {
+export function reconcileIfDue(fleet: Fleet): void {
   const inputs = watchedInputs(fleet);
   const isTimerDue = fleet.now >= (fleet.last?.wakeAt ?? Number.POSITIVE_INFINITY);
   if (!isTimerDue && isSameData(inputs, fleet.reconciledInputs)) {
@@ -96,10 +96,10 @@ function wouldDetach(fleet: Fleet): boolean {
   return plan(fleet.situation()).restarts?.replace.some(({ way }) => way === 'detach') === true;
 }
 
-/** As operator/act/detached-queue.ts does while reconciles are failing. */
-function runDetachedQueue(fleet: Fleet): void {
+/** As operator/act/detached-queue.ts does at zero replicas, and while reconciles are failing. */
+export function runDetachedQueue(fleet: Fleet): void {
   const { failingSince, now, workload } = fleet;
-  if (failingSince === null || (workload.wanted > 0 && now < failingSince + TAKE_OVER_MS)) return;
+  if (workload.wanted > 0 && now < (failingSince ?? Infinity) + TAKE_OVER_MS) return;
   for (const { uid, templateHash } of fleet.pods.filter((it) => it.isDetached && !it.terminating)) {
     const attached = fleet.pods.filter(isTargetPod).map((pod) => ({
       isReady: (pod.readySince ?? Infinity) + workload.minReadyMs <= now,
@@ -107,7 +107,7 @@ function runDetachedQueue(fleet: Fleet): void {
     }));
     const fate = fateOfDetached(workload.wanted, attached);
     if (fate === 'delete' && admits(fleet, 'delete', uid)) removePod(fleet, 'end', uid);
-    if (fate === 'give back' && admits(fleet, 'patch', uid)) reattach(fleet, uid);
+    else if (fate !== 'wait' && admits(fleet, 'patch', uid)) reattach(fleet, uid);
   }
 }
 
@@ -278,12 +278,14 @@ function reattach(fleet: Fleet, uid: string): void {
 }
 
 function removePod(fleet: Fleet, way: string, uid: string): void {
+  // The pod may belong to the policy's other workload.
+  if (!fleet.pods.some((pod) => pod.uid === uid)) return;
   fleet.log(`${way} ${uid}`);
   fleet.change(uid, way === 'detach' ? { isDetached: true } : { terminating: true });
 }
 
-function offerSlots(
-  { slots, contents, templates, pods }: Fleet,
+export function offerSlots(
+  { slots, contents, templates, pods }: Pick<Fleet, 'slots' | 'contents' | 'templates' | 'pods'>,
   snapshot: Situation & Pick<Plan, 'progress'>,
   { slots: freeSlots, startsOn }: Restarts,
 ): void {

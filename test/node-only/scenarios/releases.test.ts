@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { codeOf } from '../../../lib/model/reasons.ts';
-import { aPolicy, createRestartingFleet, type Fleet, WRITES } from '../fleet/index.ts';
+import {
+  addSecondWorkload,
+  aPolicy,
+  createRestartingFleet,
+  type Fleet,
+  WRITES,
+} from '../fleet/index.ts';
 import { policyOf, requestOf, measurementOf } from './settings.ts';
 import { asLost } from '../../../lib/kube/pods.ts';
 
@@ -22,6 +28,7 @@ for (const file of readdirSync(here)) {
 /** Plays the actions of a script, and returns the script with their actual output. */
 async function retell(script: string): Promise<string> {
   let fleet = createRestartingFleet(0);
+  let api: Fleet | undefined;
   const transcript: string[] = [];
   for (const line of script.split('\n').filter((it) => !it.startsWith('  '))) {
     transcript.push(line);
@@ -29,6 +36,10 @@ async function retell(script: string): Promise<string> {
     if (mark !== '>') continue;
     if (action === 'Deployment' || action === 'StatefulSet')
       fleet = await createFleet(action, args);
+    else if (action === 'beside') api = await createApi(fleet, args);
+    else if (action === 'run') transcript.push(...(await run(fleet, Number(args[0]), api)));
+    else if (action === 'api' && api)
+      transcript.push(...((await perform(api, args[0] ?? '', args.slice(1))) ?? []));
     else transcript.push(...((await perform(fleet, action ?? '', args)) ?? []));
   }
   return transcript.join('\n');
@@ -80,6 +91,19 @@ function statefulSetFields(given: ReadonlyMap<string, string>): Partial<Fleet['w
   };
 }
 
+/** Such as `beside Deployment 3 own-policy`. */
+async function createApi(web: Fleet, [kind, replicas, setting]: readonly string[]): Promise<Fleet> {
+  assert.ok(kind === 'Deployment' || kind === 'StatefulSet');
+  const api = addSecondWorkload(
+    web,
+    kind,
+    Number(replicas),
+    setting === 'own-policy' ? 'two policies' : 'one policy',
+  );
+  await web.runs(10);
+  return api;
+}
+
 async function perform(
   fleet: Fleet,
   action: string,
@@ -87,8 +111,6 @@ async function perform(
 ): Promise<readonly string[] | undefined> {
   const rest = args.join(' ');
   switch (action) {
-    case 'run':
-      return await run(fleet, Number(rest));
     case 'quiet':
       await run(fleet, Number(rest));
       return;
@@ -283,20 +305,25 @@ async function perform(
 }
 
 /** Lets time pass, and returns a line for each second in which the state changed. */
-async function run(fleet: Fleet, seconds: number): Promise<readonly string[]> {
+async function run(fleet: Fleet, seconds: number, api?: Fleet): Promise<readonly string[]> {
   const lines: string[] = [];
   let last = '';
   const began = fleet.now;
   fleet.check = () => {
-    const { progress } = fleet;
-    const outcome =
-      progress?.candidate === null && progress.outcome !== null ? `, ${progress.outcome}` : '';
-    const state = `${progress?.phase} (${codeOf(progress?.reasons ?? [])}${outcome}): ${describePods(fleet)}`;
+    const describeApi = api?.progress === fleet.progress ? describePods : describeState;
+    const state = describeState(fleet) + (api ? ` | ${describeApi(api)}` : '');
     if (state !== last) lines.push(`  ${(fleet.now - began) / 1000}s ${state}`);
     last = state;
   };
   await fleet.runs(seconds);
   return lines;
+}
+
+function describeState(fleet: Fleet): string {
+  const { progress } = fleet;
+  const outcome =
+    progress?.candidate === null && progress.outcome !== null ? `, ${progress.outcome}` : '';
+  return `${progress?.phase} (${codeOf(progress?.reasons ?? [])}${outcome}): ${describePods(fleet)}`;
 }
 
 /** The status message, with each revision's name replaced by its config text. */

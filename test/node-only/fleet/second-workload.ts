@@ -1,0 +1,131 @@
+/**
+ * Adds the workload `api` beside the workload `web` of a fleet. Both read the same sources.
+ * `web.runs` then plays both, and `web.text` edits the config of both.
+ */
+
+import type { Revision, Situation } from '../../../lib/model/situation.ts';
+import { workloadId } from '../../../lib/kube/workload-id.ts';
+import { whoseTurn } from '../../../operator/plan/holds/index.ts';
+import { Fleet } from './fleet.ts';
+import { runControllers, runKubelet } from './kubernetes.ts';
+import { offerSlots, reconcileIfDue, runDetachedQueue } from './replaced-pods.ts';
+import { isSameData } from './same-data.ts';
+import { aTemplate, aWorkload, type WorkloadKind } from './settings.ts';
+
+export type Policies = 'one policy' | 'two policies';
+
+/** Returns the fleet of `api`, which has no pods yet. Its first template is `a1`. */
+export function addSecondWorkload(
+  web: Fleet,
+  kind: WorkloadKind,
+  replicas: number,
+  policies: Policies,
+): Fleet {
+  const owner = workloadId(kind, 'api');
+  const api = new Fleet(web.driver, web.policy, { ...aWorkload(kind, replicas), owner });
+  api.templates = [aTemplate(owner, 'a1', 1)];
+  api.app.startsInMs = web.app.startsInMs;
+  return policies === 'one policy' ? sharePolicy(web, api) : shareSource(web, api);
+}
+
+function sharePolicy(web: Fleet, { workload, templates, pods, controller, app }: Fleet): Fleet {
+  // All other fields belong to the policy or the cluster, so `api` reads them from `web`.
+  const api: Fleet = Object.assign(Object.create(web), {
+    workload,
+    templates,
+    pods,
+    controller,
+    app,
+  });
+  const { observe, act } = web.driver;
+  const reconcile = watch(web, () => [api.pods, api.templates, api.workload]);
+  web.driver = {
+    observe: () => {
+      const [first, second] = [observe(web), observe(api)];
+      return {
+        ...first,
+        pods: [...first.pods, ...second.pods],
+        departed: [...first.departed, ...second.departed],
+        workloads: [...first.workloads, ...second.workloads],
+        kept: [...new Set([...first.kept, ...second.kept])],
+      };
+    },
+    act: (_, situation, plan) => {
+      const news = [web, api].flatMap((fleet) => act(fleet, situation, plan));
+      const both = {
+        slots: web.slots,
+        contents: web.contents,
+        pods: [...web.pods, ...api.pods],
+        templates: [...web.templates, ...api.templates],
+      };
+      if (plan.restarts !== null)
+        offerSlots(both, { ...situation, progress: plan.progress }, plan.restarts);
+      return news;
+    },
+    playSecond: () => playBoth([web, api], reconcile),
+  };
+  return api;
+}
+
+function shareSource(web: Fleet, api: Fleet): Fleet {
+  Object.assign(api, {
+    cluster: web.cluster,
+    logEntries: web.logEntries,
+    log: (what: string) => web.log(`api: ${what}`),
+  });
+  Object.defineProperty(api, 'now', { get: () => web.now });
+  const { driver } = web;
+  const observeBeside = (other: Fleet) => (fleet: Fleet) => ({
+    ...driver.observe(fleet),
+    turn: findTurn(fleet, other),
+  });
+  const reconcileWeb = watch(web, () => api.progress);
+  const reconcileApi = watch(api, () => web.progress);
+  const reconcile = () => {
+    if (api.text !== web.text) api.text = web.text;
+    reconcileWeb();
+    reconcileApi();
+  };
+  api.driver = { ...driver, observe: observeBeside(web) };
+  web.driver = {
+    ...driver,
+    observe: observeBeside(api),
+    playSecond: () => playBoth([web, api], reconcile),
+  };
+  return api;
+}
+
+/** As `waitForTurn` does. These reconciles never overlap, so no policy has to claim its turn. */
+function findTurn(
+  { source, progress: own, now }: Fleet,
+  { progress, workload, pods }: Fleet,
+): Situation['turn'] {
+  if (source.kind !== 'present' || progress === null) return null;
+  if (own?.stable == null || own.stable === source.revision) return null;
+  const containsEdit = (revision: Revision | null) => revision === source.revision;
+  const { name } = workload.owner;
+  return whoseTurn(
+    [{ name, progress, hasPods: pods.length > 0, hasClaimed: false, containsEdit }],
+    now,
+  );
+}
+
+/** Returns a `reconcileIfDue` that also reconciles after a change of `read()`. */
+function watch(fleet: Fleet, read: () => unknown): () => void {
+  let before: unknown;
+  return () => {
+    if (!isSameData(read(), before)) fleet.reconciledInputs = null;
+    before = read();
+    reconcileIfDue(fleet);
+  };
+}
+
+async function playBoth(fleets: readonly Fleet[], reconcile: () => void): Promise<void> {
+  reconcile();
+  for (const fleet of fleets) {
+    runDetachedQueue(fleet);
+    await runControllers(fleet);
+  }
+  reconcile();
+  for (const fleet of fleets) runKubelet(fleet);
+}
