@@ -10,6 +10,7 @@ import { viewOf } from '../../../operator/plan/steps/index.ts';
 import { judgeGates } from '../../../operator/plan/judge/index.ts';
 import type { Fleet } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
+import { armed, NO_OLD_CODE } from './release-floors.ts';
 
 /** Returns a check to run after each simulated second. */
 export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
@@ -35,12 +36,9 @@ export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
     if (isComplete && !isUnproved(progress)) allowedSpecs = new Set();
     if (hasUnfinishedFailure(progress)) allowedSpecs = null;
     allowedSpecs?.add(newest);
+    armed.count(NO_OLD_CODE, allowedSpecs !== null);
     const revived = pods.filter((pod) => allowedSpecs?.has(specOf(pod)) === false);
-    promise(
-      revived.length === 0,
-      'old code starts after a complete release only for a rollback',
-      revived.map(({ name }) => name).join(', '),
-    );
+    promise(revived.length === 0, NO_OLD_CODE, revived.map(({ name }) => name).join(', '));
   };
 }
 

@@ -10,6 +10,7 @@ import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Fleet } from '../fleet/index.ts';
 import { isPromoted, isStableBroken } from './broken-stable.ts';
 import type { AssertPromise } from './fleet-report.ts';
+import { armed, ENOUGH_SERVE, ONE_POD, WITHIN_WAVE } from './release-floors.ts';
 import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
 import { allowedUnavailable, countReached } from '../../../operator/plan/pods/index.ts';
 
@@ -51,7 +52,8 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     const skipsWaves = maySkipWaves && noWaves != null;
     for (const pod of changed) {
       const text = fleet.textOf(pod);
-      if (text === stable || (text === candidate && skipsWaves) || forced.includes(pod)) continue;
+      if (text === stable) continue;
+      const isExempt = (text === candidate && skipsWaves) || forced.includes(pod);
       const withText = fleet.pods.filter(
         (it) => fleet.textOf(it) === text && !it.terminating && !forced.includes(it),
       );
@@ -69,15 +71,16 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
         (it) => !countsOwnTemplateOnly || it.templateHash === pod.templateHash,
       ).length;
       // The last wave reaches all pods, including those of a surge.
-      if (text === candidate && progress?.waves.at(-1)?.upTo !== '100%')
-        promise(count <= reach, 'no pod gets the candidate beyond the open wave (I1)', text);
+      const isLimited = text === candidate && progress?.waves.at(-1)?.upTo !== '100%';
+      if (isLimited && armed.count(WITHIN_WAVE, !isExempt))
+        promise(count <= reach, WITHIN_WAVE, text);
       const refusing = predecessorHadText ? count : withText.length;
       // A promotion overrides a failure, so more pods may reload bad config. That does not apply to
       // new pods: a second pod is replaced only after the first one is Ready (I15).
       const isOrderedByPerson =
         text === candidate && (goesBack || (isPromoted(fleet) && !booted.includes(pod)));
-      if (text.startsWith('bad') && !isOrderedByPerson)
-        promise(refusing <= 1, 'a revision that every pod refuses reaches only one pod (I1)', text);
+      if (text.startsWith('bad') && armed.count(ONE_POD, !isExempt && !isOrderedByPerson))
+        promise(refusing <= 1, ONE_POD, text);
     }
   };
 }
@@ -131,7 +134,9 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
     // `checkReloads` covers crashes on the candidate. Other crashes are exempt only after a user's
     // action: a promotion can make bad config stable, and going back is never held (I18).
     const exempt = isPromoted(fleet) || isTakenBack(fleet) ? crashed : onCandidate;
-    const taken = lost.filter((pod) => !fleet.drained.has(pod.uid) && !exempt.includes(pod));
+    const taken = lost.filter(
+      (pod) => !fleet.drained.has(pod.uid) && armed.count(ENOUGH_SERVE, !exempt.includes(pod)),
+    );
     // A failed reload takes one pod down, even if the strategy allows no unavailable pod.
     const allowed = workload.unavailable + Number(fleet.onlyReloads);
     // A pod is deleted one second after its ReplicaSet is scaled down. If the workload is scaled up
@@ -140,7 +145,7 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
       Math.min(workload.wanted, wantedAtRemoval.get(uid) ?? Infinity);
     promise(
       taken.every((pod) => serving.length >= wantedFor(pod) - allowed),
-      'no Ready pod is taken while too few serve (I15)',
+      ENOUGH_SERVE,
       `taken: ${taken.map(({ name }) => name).join(', ')}`,
     );
     const shrinking = serving.filter((pod) => isInShrinkingSet(fleet, pod));

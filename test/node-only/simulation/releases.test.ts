@@ -15,7 +15,9 @@ import { type AssertPromise, promisesOf } from './fleet-report.ts';
 import { checkOldCode } from './old-code.ts';
 import { seeded } from './random.ts';
 import { checkAvailability, checkReach } from './release-promises.ts';
-import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
+import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
+import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
+import { armed, ROLLOUT_ENDS } from './release-floors.ts';
 
 /**
  * These seeds reach rare states.
@@ -100,6 +102,15 @@ test('releases keep every promise with actions and gate results', async (t) => {
     assertReached(reached, [...accepted, 'resumed', 'a gate passed', 'a gate failed']);
 });
 
+test('releases keep every promise while writes are refused', (t) =>
+  playSeeds(
+    t,
+    { ...stories('with refused writes'), seeds: chooseSeeds(Number(process.env['STORIES'] ?? 18)) },
+    (seed) => playStory(seed, null, true),
+  ));
+
+testFloors(armed, seeds);
+
 /**
  * The seed selects the workload: a StatefulSet, or a Deployment with or without a surge. Even seeds
  * use sidecars, and odd seeds use pins.
@@ -133,20 +144,30 @@ async function createFleet(seed: number, randomBelow: (below: number) => number)
 }
 
 /** `reached` collects the states that actions and gates have reached. Null plays without them. */
-async function playStory(seed: number, reached: Reached | null): Promise<void> {
+async function playStory(
+  seed: number,
+  reached: Reached | null,
+  refusesWrites = false,
+): Promise<void> {
   const { below: randomBelow } = seeded(seed);
   const fleet = await createFleet(seed, randomBelow);
   const assertPromise = promisesOf(fleet);
-  const checks = [checkReach, checkAvailability, checkBrokenStable, checkOldCode].map((it) =>
-    it(fleet, assertPromise),
-  );
+  const checks = [
+    checkReach,
+    checkAvailability,
+    checkBrokenStable,
+    checkOldCode,
+    checkDetachedPods,
+  ].map((it) => it(fleet, assertPromise));
   fleet.check = () => {
     for (const check of checks) check();
   };
   const actions =
     reached && playActionsAndGates(fleet, seeded(seed + 2_000_000), assertPromise, reached);
 
+  const endRefusals = refusesWrites ? playRefusedWrites(fleet, seed) : null;
   await playRandomEvents(fleet, randomBelow);
+  endRefusals?.();
 
   fleet.log('> rest');
   fleet.freeze = null;
@@ -228,10 +249,8 @@ async function checkRolloutEnds(fleet: Fleet, assertPromise: AssertPromise): Pro
     waitsForTemplate() ||
     keepsLastPods() ||
     restsOnBrokenStable();
-  assertPromise(
-    await fleet.runs(400, () => isOver(fleet) || waitsForFix()),
-    'every rollout ends, and the fleet is whole (I14, I16)',
-  );
+  assertPromise(await fleet.runs(400, () => isOver(fleet) || waitsForFix()), ROLLOUT_ENDS);
+  armed.count(ROLLOUT_ENDS, isOver(fleet));
 }
 
 /** Whatever happened before, a good release must reach all pods. */

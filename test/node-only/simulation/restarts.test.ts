@@ -12,7 +12,9 @@ import { assertReached, playActionsAndGates, type Reached } from './actions-and-
 import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
 import { type AssertPromise, promisesOf } from './fleet-report.ts';
 import { type Random, seeded } from './random.ts';
-import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
+import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
+import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
+import { createArmedChecks } from '../../support/armed-checks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { isTargetPod } from '../../../operator/observe/selected-pods.ts';
 import type { Progress, Situation } from '../../../lib/model/situation.ts';
@@ -103,6 +105,18 @@ const REGRESSIONS = [
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
 
+const ONE_POD = 'a revision that every pod refuses reaches only one pod (I1)';
+const ONE_RENEWED_POD = 'each broken renewal reaches only one pod';
+const ENOUGH_SERVE = 'enough pods serve (I1)';
+const FEW_TAKEN = 'the operator takes no more Ready pods than allowed (I15)';
+/** The checks that have an excuse, with their floors. */
+const armed = createArmedChecks({
+  [ONE_POD]: 80,
+  [ONE_RENEWED_POD]: 30,
+  [ENOUGH_SERVE]: 70,
+  [FEW_TAKEN]: 80,
+});
+
 for (const kind of KINDS)
   test(`pods of a ${kind} that restart in waves keep every promise`, (t) =>
     playSeeds(t, stories(`of a ${kind}`), (seed) => playStory(seed, kind, null)));
@@ -128,8 +142,22 @@ test('pods that restart in waves keep every promise with actions and gate result
   ]);
 });
 
+test('pods that restart in waves keep every promise while writes are refused', (t) =>
+  playSeeds(
+    t,
+    { ...stories('with refused writes'), seeds: chooseSeeds(Number(process.env['STORIES'] ?? 24)) },
+    (seed) => playStory(seed, KINDS[seed % KINDS.length] ?? 'Deployment', null, true),
+  ));
+
+testFloors(armed, seeds);
+
 /** `reached` collects the states that actions and gates have reached. Null plays without them. */
-async function playStory(seed: number, kind: Kind, reached: Reached | null): Promise<void> {
+async function playStory(
+  seed: number,
+  kind: Kind,
+  reached: Reached | null,
+  refusesWrites = false,
+): Promise<void> {
   const { below: randomBelow } = seeded(seed);
   // Separate generators, so that their draws do not change the stories of the regression seeds.
   const { below: takeoverBelow } = seeded(seed + 1_000_000);
@@ -140,13 +168,14 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
   const fleet = createRandomFleet(kind, waves, randomBelow);
   const assertPromise = promisesOf(fleet);
 
-  const faults: Faults = { isDisturbed: false, hasWebhookFailed: false };
-  installPodChecks(fleet, kind, faults, assertPromise);
+  const faults: Faults = { isDisturbed: false };
+  installPodChecks(fleet, faults, assertPromise);
   installPlanChecks(fleet, assertPromise);
 
   fleet.reconcile();
   await fleet.runs(5);
   const actions = reached && playActionsAndGates(fleet, actionRandom, assertPromise, reached);
+  const endRefusals = refusesWrites ? playRefusedWrites(fleet, seed) : null;
   fleet.app.startsInMs = 1_000 * randomBelow(9);
   let edits = 0;
   let isScaling = false;
@@ -200,17 +229,13 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
         fleet.cluster.lateMs = 0;
         break;
       case 'webhook':
-        faults.isDisturbed = true;
-        faults.hasWebhookFailed = true;
         fleet.cluster.webhook = fleet.cluster.webhook === 'answers' ? 'unreachable' : 'answers';
         break;
       case 'quota':
         fleet.cluster.quota = !fleet.cluster.quota;
-        faults.isDisturbed = true;
         break;
       case 'node':
         fleet.cluster.node = !fleet.cluster.node;
-        faults.isDisturbed = true;
         break;
       case 'dependency':
         faults.isDisturbed = true;
@@ -227,7 +252,6 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
         };
         break;
       case 'autoscaler':
-        faults.isDisturbed = true;
         isScaling = !isScaling;
         break;
       case 'freeze':
@@ -237,6 +261,7 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
         break;
     }
     for (let seconds = 1 + randomBelow(25); seconds > 0; seconds -= 5) {
+      faults.isDisturbed ||= isScaling;
       if (isScaling)
         fleet.workload = {
           ...fleet.workload,
@@ -246,6 +271,7 @@ async function playStory(seed: number, kind: Kind, reached: Reached | null): Pro
     }
   }
 
+  endRefusals?.();
   await checkRecovery(fleet, actions, actionRandom, assertPromise);
 }
 
@@ -280,28 +306,22 @@ function createRandomFleet(
   return fleet;
 }
 
-/** The faults that a story has had so far. Each one turns some checks off. */
 type Faults = {
-  /** Something other than the operator may have made pods unavailable. */
+  /** Something other than the operator has taken pods away, and the workload has not recovered. */
   isDisturbed: boolean;
-  hasWebhookFailed: boolean;
 };
 
 /** After each second, checks how far a revision has spread and how many pods are serving (I1). */
-function installPodChecks(
-  fleet: Fleet,
-  kind: Kind,
-  faults: Faults,
-  assertPromise: AssertPromise,
-): void {
-  let hasSkippedWaves = false;
-  /** Revisions that became stable at zero replicas. They go to all new pods, as without us. */
-  const unguarded = new Set<string | null>();
+function installPodChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPromise): void {
   const seen = new Set<string>();
-  let servedBefore = fleet.workload.wanted;
-  const checkStable = checkBrokenStable(fleet, assertPromise);
+  const checks = [
+    checkBrokenStable(fleet, assertPromise),
+    checkDetachedPods(fleet, assertPromise),
+    checkBadContent(fleet, faults, assertPromise),
+    checkEnoughServe(fleet, faults, assertPromise),
+  ];
   fleet.check = () => {
-    checkStable();
+    for (const check of checks) check();
     const { progress, pods, workload } = fleet;
     if (progress === null) return;
     const { candidate, stable } = progress;
@@ -317,44 +337,69 @@ function installPodChecks(
           (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
         'no pod gets the candidate beyond the open wave (I1)',
       );
-    if (workload.wanted === 0) unguarded.add(progress.stable);
-    const isRefused = (pod: Pod) =>
-      fleet.textOf(pod).startsWith('bad') || fleet.startedWith.get(pod.uid)?.includes('rubbish');
+  };
+}
+
+/** Judges each new pod that has bad content. A pod without a pin reads the sources itself, so it does not count. */
+function checkBadContent(fleet: Fleet, faults: Faults, assertPromise: AssertPromise): () => void {
+  /** Revisions and Secrets that go to all new pods, as without us. */
+  const unguarded = new Set<string | null | undefined>();
+  const unguard = (revision: string | null = null) =>
+    unguarded.add(revision).add(fleet.contents.get(revision ?? '')?.secret);
+  const judged = new Set<string>();
+  const counted = new Set<string>();
+  /** Each content counts once as armed, and once as excused, however many pods get it. */
+  const countOnce = (
+    rule: typeof ONE_POD | typeof ONE_RENEWED_POD,
+    content: string | null,
+    isArmed: boolean,
+  ) => {
+    if (!counted.has(`${content} ${isArmed}`)) armed.count(rule, isArmed);
+    counted.add(`${content} ${isArmed}`);
+  };
+  const secretOf = ({ uid }: Pod) => fleet.startedWith.get(uid) ?? '';
+  const hasBadSecret = (pod: Pod) => secretOf(pod).includes('rubbish');
+  return () => {
+    const { progress, pods, workload } = fleet;
+    // No pod can prove a revision at zero replicas, or if no pod has ever been Ready.
+    if (workload.wanted === 0) unguard(progress?.stable);
+    if (progress?.noWaves === 'NeverReady') unguard(progress.candidate);
     const bad = pods
-      .filter(isRefused)
-      .flatMap((pod) => fleet.revisionOf(pod) ?? [])
-      .filter((revision) => !unguarded.has(revision))
-      .map((revision) => fleet.countOn(revision));
-    // Without the webhook new pods have no pin, and read the edit itself.
-    // If no pod has ever been Ready, an edit goes to all at once.
-    hasSkippedWaves ||= progress.noWaves === 'NeverReady';
-    if (!faults.hasWebhookFailed && !hasSkippedWaves)
-      assertPromise(
-        Math.max(0, ...bad) <= 1,
-        'a revision that every pod refuses reaches only one pod (I1)',
-      );
-    const startedWith = fleet.pods.flatMap(({ uid, terminating }) =>
-      terminating ? [] : [fleet.startedWith.get(uid) ?? ''],
-    );
-    const byBadSecret = Object.groupBy(
-      startedWith.filter((secret) => secret.includes('rubbish')),
-      (secret) => secret,
-    );
-    if (!faults.isDisturbed) {
-      const max = Math.max(0, ...Object.values(byBadSecret).map((pods = []) => pods.length));
-      assertPromise(max <= 1, 'each broken renewal reaches only one pod');
-      const away =
-        kind === 'StatefulSet'
-          ? 1
-          : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
-      const serving = fleet.serving.length;
-      // A tighter limit cannot bring back the pods that are away already.
-      assertPromise(
-        serving >= Math.min(workload.wanted - away, servedBefore),
-        'enough pods serve (I1)',
-      );
-      servedBefore = serving;
+      .filter(({ slot, terminating }) => slot !== undefined && !terminating)
+      .filter((pod) => fleet.textOf(pod).startsWith('bad') || hasBadSecret(pod));
+    for (const pod of bad.filter(({ uid }) => !judged.has(uid))) {
+      judged.add(pod.uid);
+      const [revision = null, secret] = [fleet.revisionOf(pod), secretOf(pod)];
+      if (!unguarded.has(revision)) assertPromise(fleet.countOn(revision) <= 1, ONE_POD);
+      countOnce(ONE_POD, revision, !unguarded.has(revision));
+      if (!hasBadSecret(pod)) continue;
+      // A Secret is tried with an edit, and alone. While other pods are down, the first canary may stay.
+      const isArmed = !unguarded.has(secret) && !faults.isDisturbed;
+      if (isArmed)
+        assertPromise(bad.filter((it) => secretOf(it) === secret).length <= 1, ONE_RENEWED_POD);
+      countOnce(ONE_RENEWED_POD, secret, isArmed);
     }
+  };
+}
+
+function checkEnoughServe(fleet: Fleet, faults: Faults, assertPromise: AssertPromise): () => void {
+  let before = fleet.serving;
+  return () => {
+    const { pods, serving, workload, policy } = fleet;
+    const { owner, wanted } = workload;
+    // A pod without a pin reads a bad edit at once.
+    const hasReadBadEdit = (pod: Pod) =>
+      pod.slot === undefined &&
+      pod.readySince === undefined &&
+      before.some(({ uid }) => uid === pod.uid);
+    faults.isDisturbed ||= pods.some(hasReadBadEdit);
+    const away =
+      owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(policy.maxUnavailable, wanted);
+    // A tighter limit cannot bring back the pods that are away already.
+    if (before.length > 0 && armed.count(ENOUGH_SERVE, !faults.isDisturbed))
+      assertPromise(serving.length >= Math.min(wanted - away, before.length), ENOUGH_SERVE);
+    before = serving;
+    if (serving.length >= wanted) faults.isDisturbed = false;
   };
 }
 
@@ -378,14 +423,14 @@ function installPlanChecks(fleet: Fleet, assertPromise: AssertPromise): void {
       ),
     );
     // A rollback ends a detached pod when its successor serves, even beside broken pods.
-    if (progress.candidate === null && lost === relieved) return;
+    if (!armed.count(FEW_TAKEN, progress.candidate !== null || lost !== relieved)) return;
     const away = countWithoutSuccessor(taken, fleet);
     const { wanted, owner } = fleet.workload;
     const max =
       owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
     assertPromise(
       away <= max || fleet.serving.length >= wanted - max,
-      'the operator takes no more Ready pods than allowed (I15)',
+      FEW_TAKEN,
       `it has taken ${away}`,
     );
   };

@@ -7,10 +7,11 @@
 
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
-import type { TestContext } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { SIMULATIONS } from '../../known-failures.ts';
+import type { ArmedChecks } from '../../support/armed-checks.ts';
 import { compareWithKnown } from '../../support/expected-failures.ts';
 
 const { SEED, FROM, FAILED_SEEDS } = process.env;
@@ -75,6 +76,17 @@ export async function playSeeds(
     }
   }
   if (!areSeedsFixed) t.diagnostic(`${seeds.length} seeds from ${seeds[0]} to ${seeds.at(-1)}`);
+}
+
+/** In fewer stories, a check may miss its floor by chance. */
+const MIN_SEEDS_FOR_FLOORS = 20;
+
+/** Registers a test that prints how often each check was armed. Call this after the other tests. */
+export function testFloors(armed: ArmedChecks<never>, seeds: readonly number[]): void {
+  test('each check was armed often enough', (t) => {
+    for (const line of armed.report()) t.diagnostic(line);
+    if (seeds.length >= MIN_SEEDS_FOR_FLOORS) assert.deepEqual(armed.belowFloor(), []);
+  });
 }
 
 function asBrokenPromise(error: unknown): BrokenPromise {

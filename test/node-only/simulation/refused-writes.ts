@@ -1,0 +1,66 @@
+/** Lets the API server refuse the operator's writes at random, and checks that pods do not pile up. */
+
+import { type Fleet, WRITES } from '../fleet/index.ts';
+import type { AssertPromise } from './fleet-report.ts';
+import { seeded } from './random.ts';
+
+/**
+ * A refusal lasts for about half a minute. In each third story, the first one lasts until the
+ * returned function ends all refusals.
+ */
+export function playRefusedWrites(fleet: Fleet, seed: number): () => void {
+  // A separate generator, so that the other events of a seed stay the same.
+  const random = seeded(seed + 3_000_000);
+  const isLasting = random.below(3) === 0;
+  const { check, cluster } = fleet;
+  let isOver = false;
+  fleet.check = () => {
+    check();
+    if (isOver || (isLasting && cluster.refused.length > 0) || !random.chance(0.03)) return;
+    cluster.refused = cluster.refused.length > 0 ? [] : WRITES.filter(() => random.chance(0.3));
+    fleet.log(`> refuse ${cluster.refused.join(' ') || 'nothing'}`);
+  };
+  return () => {
+    isOver = true;
+    cluster.refused = [];
+  };
+}
+
+/** The ReplicaSets are scaled, a delete is refused, and the pod goes back: a second for each. */
+const SECONDS_TO_ZERO = 3;
+
+/** Returns a check to run after each second. */
+export function checkDetachedPods(fleet: Fleet, promise: AssertPromise): () => void {
+  let before = new Set<string>();
+  let servedBefore = new Set<string>();
+  let inSetsBefore = 0;
+  let secondsAtZero = 0;
+  return () => {
+    const { pods, serving, workload, cluster } = fleet;
+    const { wanted, surge, unavailable, minReadyMs } = workload;
+    const detached = new Set(
+      pods.flatMap((it) => (it.isDetached && !it.terminating ? it.uid : [])),
+    );
+    const successors = detached.difference(before).size;
+    const stillServing = serving.filter(({ uid }) => servedBefore.has(uid)).length;
+    before = detached;
+    // A pod within its `minReadySeconds` may be replaced while its predecessor still serves.
+    const available = serving.filter(
+      ({ readySince = 0 }) => minReadyMs === 0 || readySince + minReadyMs <= fleet.now,
+    );
+    servedBefore = new Set(available.map(({ uid }) => uid));
+    // The canaries of a release have a surge of their own: see docs/concepts/known-limits.md.
+    const inSets = Math.max(wanted, inSetsBefore);
+    inSetsBefore = fleet.templates.reduce((sum, { size = 0 }) => sum + size, 0);
+    if (successors > 0)
+      promise(
+        stillServing + successors <= inSets + surge + unavailable,
+        'no pod is detached while too many serve',
+      );
+
+    const canEndPod = !cluster.refused.includes('delete') || !cluster.refused.includes('patch');
+    secondsAtZero = wanted === 0 && canEndPod ? secondsAtZero + 1 : 0;
+    if (secondsAtZero > SECONDS_TO_ZERO)
+      promise(detached.size === 0, 'no detached pod outlives zero replicas (I21)');
+  };
+}

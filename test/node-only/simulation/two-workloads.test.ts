@@ -1,0 +1,127 @@
+/**
+ * Plays random edits, releases and faults on the workloads `web` and `api`, which read the same
+ * ConfigMap. They have one policy, or one each. Even seeds also refuse the operator's writes.
+ */
+
+import { test } from 'node:test';
+import {
+  addSecondWorkload,
+  createRestartingFleet,
+  type Fleet,
+  type Policies,
+} from '../fleet/index.ts';
+import { promisesOf } from './fleet-report.ts';
+import { type Random, seeded } from './random.ts';
+import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
+import { checkAvailability } from './release-promises.ts';
+import { chooseSeeds, playSeeds } from './seeds.ts';
+
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 12));
+
+/** `bad` crashes both apps, and `only web` crashes `api`. */
+const TEXTS = ['good', 'good', 'good', 'bad', 'only web'] as const;
+const HAPPENINGS = [
+  'edit',
+  'edit',
+  'edit',
+  'release one',
+  'release both',
+  'template alone',
+  'drain',
+  'scale',
+  'leader',
+  'wait',
+] as const;
+
+for (const variant of ['one policy', 'two policies'] as const)
+  test(`two workloads under ${variant} keep every promise`, (t) =>
+    playSeeds(t, { simulation: 'two-workloads', variant: `under ${variant}`, seeds }, (seed) =>
+      playStory(seed, variant),
+    ));
+
+async function playStory(seed: number, policies: Policies): Promise<void> {
+  const random = seeded(seed);
+  const waves = ([1, '50%', '100%'] as const).map((upTo) => ({
+    upTo,
+    bakeMs: 8_000,
+    approval: false,
+    spread: null,
+  }));
+  const kind = random.pick(['Deployment', 'StatefulSet'] as const);
+  const web = createRestartingFleet(1 + random.below(5), 'good 0', kind, {
+    waves,
+    timeoutMs: 10_000,
+  });
+  web.app.startsInMs = 1_000 * random.below(4);
+  const api = addSecondWorkload(web, 'Deployment', 1 + random.below(5), policies);
+  if (random.chance(0.3)) api.workload = { ...api.workload, surge: 0, unavailable: 1 };
+  api.app.fits = (text) => !text.startsWith('only web');
+  await web.runs(20);
+
+  const both = [web, api];
+  const checks = both.flatMap((fleet) => [
+    checkAvailability(fleet, promisesOf(fleet)),
+    checkDetachedPods(fleet, promisesOf(fleet)),
+    () => checkBadConfig(fleet),
+  ]);
+  web.check = () => {
+    for (const check of checks) check();
+  };
+  const endRefusals = seed % 2 === 0 ? playRefusedWrites(web, seed) : null;
+  for (let step = 2; step < 12; step++) {
+    happen(web, api, policies, random, step);
+    await web.runs(1 + random.below(50));
+  }
+  endRefusals?.();
+
+  web.log('> a good edit');
+  web.text = 'good at last';
+  await web.runs(600, () => both.every(isUpToDate));
+  for (const fleet of both)
+    promisesOf(fleet)(
+      isUpToDate(fleet),
+      'a good edit reaches both workloads, and nothing stays held (I21)',
+    );
+}
+
+function happen(web: Fleet, api: Fleet, policies: Policies, random: Random, step: number): void {
+  const happening = random.pick(HAPPENINGS);
+  const one = random.pick([web, api]);
+  const release = (fleet: Fleet) => fleet.release(`${fleet === web ? 'v' : 'a'}${step}`);
+  if (happening === 'edit' || happening.startsWith('release'))
+    web.text = `${random.pick(TEXTS)} ${step}`;
+  if (happening === 'release one' || happening === 'template alone') release(one);
+  if (happening === 'release both') for (const fleet of [web, api]) release(fleet);
+  if (happening === 'drain') one.drain(one.pods[random.below(one.pods.length)]?.uid ?? '');
+  if (happening === 'scale') one.workload = { ...one.workload, wanted: 1 + random.below(5) };
+  if (happening === 'leader')
+    for (const fleet of policies === 'one policy' ? [web] : [web, api]) fleet.takeOver();
+  web.log(`> ${happening} ${step} (${one.workload.owner.name}, ${web.text})`);
+}
+
+function checkBadConfig(fleet: Fleet): void {
+  const { app, contents, progress, pods, workload, templates } = fleet;
+  const promise = promisesOf(fleet);
+  const isBad = (text = '') => text.startsWith('bad') || !app.fits(text, null);
+  promise(
+    !isBad(contents.get(progress?.stable ?? '')?.text),
+    'config that crashes a workload never becomes its stable',
+  );
+  // A StatefulSet may have to create pods on a new template: release-promises.ts has that rule.
+  if (workload.owner.kind === 'StatefulSet' && templates.length > 1) return;
+  const badTexts = pods.map((pod) => fleet.textOf(pod)).filter(isBad);
+  promise(
+    badTexts.every((text) => fleet.with(text) <= 1),
+    'config that crashes a workload reaches only one of its pods (I1)',
+  );
+}
+
+function isUpToDate(fleet: Fleet): boolean {
+  const { pods, serving, workload, templates, progress } = fleet;
+  const updated = serving.filter(
+    (pod) => fleet.textOf(pod) === 'good at last' && pod.templateHash === templates.at(-1)?.spec,
+  );
+  const isUnbound = templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest');
+  const hasAllPods = pods.length === workload.wanted && updated.length === workload.wanted;
+  return progress?.phase === 'Healthy' && hasAllPods && isUnbound;
+}
