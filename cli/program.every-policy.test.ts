@@ -120,7 +120,7 @@ const CASES: readonly (readonly [
     `retry ${CANDIDATE} --reason mended`,
     atRest,
     /^web-retry-6 was accepted/,
-    /^no policy of shop has \w+ in quarantine/,
+    /^no policy of shop has refused \w+/,
   ],
   [
     `retry ${CANDIDATE} --reason mended`,

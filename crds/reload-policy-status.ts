@@ -67,7 +67,7 @@ const Quarantined = z.object({
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe(
-      'The rollout in which the revision failed. To lift the quarantine, create a ReloadRequest that retries this rollout.',
+      'The rollout in which the revision failed. To try it again, create a ReloadRequest that retries this rollout.',
     ),
   specs: shortText
     .optional()
@@ -78,6 +78,12 @@ const Quarantined = z.object({
     .boolean()
     .optional()
     .describe('Whether this was the second attempt, after which there is no automatic retry.'),
+  withdrawn: z
+    .enum(['Sources', 'Template'])
+    .optional()
+    .describe(
+      'What has been reverted or replaced since the failure. If this is set, the change gets a new canary when it is applied again.',
+    ),
 });
 
 const SourceDelivery = z.object({
@@ -237,7 +243,9 @@ export const ReloadPolicyStatus = z.object({
     .array(Quarantined)
     .max(QUARANTINED_MAX)
     .optional()
-    .describe('Revisions that have failed and are being kept away from pods.'),
+    .describe(
+      'Revisions that have failed. Each is refused until it is retried, or withdrawn and applied again.',
+    ),
   pods: PodCounts.optional().describe('Pod counts, which can be up to 10 seconds old.'),
   deliveries: z
     .array(SourceDelivery)

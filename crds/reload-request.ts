@@ -23,7 +23,7 @@ export type ReloadRequestSpec = z.output<typeof Fields>;
 const Fields = z.object({
   policy: objectName('policy').describe('The name of the policy, in the same namespace.'),
   action: RequestAction.describe(
-    'The action to take. Approve allows a wave that requires approval to start. Promote starts waves without waiting for bakes, gates or approvals. Pause holds the rollout until Resume. Abort rolls it back and quarantines the edit. Retry lifts that quarantine. Undo rolls out an earlier revision. RevokeApproval and RevokePromotion only affect waves that have not started yet.',
+    'The action to take. Approve allows a wave that requires approval to start. Promote starts waves without waiting for bakes, gates or approvals. Pause holds the rollout until Resume. Abort rolls it back and refuses the edit. Retry tries a refused edit again. Undo rolls out an earlier revision. RevokeApproval and RevokePromotion only affect waves that have not started yet.',
   ),
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()

@@ -78,7 +78,7 @@ const pods = (total: number, managed: number, unready: readonly string[] = []) =
 for (const [overrides, expected, why] of [
   [
     { quarantineMessage: 'web-b refused it' },
-    'It would be skipped: it is in quarantine, web-b refused it.',
+    'It was refused before: web-b refused it. It gets a new canary only if the sources have had other content since.',
     'the revision is quarantined',
   ],
   [

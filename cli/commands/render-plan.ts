@@ -122,7 +122,8 @@ function describeHolds(
   return [
     olderPolicy !== null &&
       `It would send nothing: ${olderPolicy} is older and has some of these pods. Make their selectors exclude each other.`,
-    quarantineMessage !== null && `It would be skipped: it is in quarantine, ${quarantineMessage}.`,
+    quarantineMessage !== null &&
+      `It was refused before: ${quarantineMessage}. It gets a new canary only if the sources have had other content since.`,
     spec.paused && 'It would wait: the policy is paused.',
     freeze !== null && `It would wait: ${freeze}.`,
     Boolean(status?.candidateRevision) &&

@@ -156,7 +156,7 @@ export const abort = clusterCommand<WithReason>(
     usage: 'abort <name>',
     summary: 'Stop a rollout and roll it back',
     description:
-      'end the rollout: pods with the edit go back to the last good config, and the edit is in quarantine',
+      'end the rollout: pods with the edit go back to the last good config, and the edit is refused',
     example: "kubectl reload abort web --reason 'wrong cluster'",
     options: [REASON],
   },
@@ -215,7 +215,7 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
     usage: 'undo <name>',
     summary: 'Go back to an earlier revision',
     description:
-      'take back an edit. If the edit is still rolling out, undo is the same as abort, and needs no --now. Otherwise the pods go back to the previous stable revision, without bakes and gates. Your sources are not reverted: their content stays in quarantine until you edit them or run retry',
+      'take back an edit. If the edit is still rolling out, undo is the same as abort, and needs no --now. Otherwise the pods go back to the previous stable revision, without bakes and gates. Your sources are not reverted: their content stays refused until you edit them or run retry',
     example: "kubectl reload undo web --reason 'v7 takes the shop down'",
     options: [
       new Option(
@@ -322,7 +322,7 @@ export const retry = clusterCommand<RetryOptions>(
     usage: 'retry <name|revision>',
     summary: 'Try a failed edit again',
     description:
-      'take a revision out of quarantine: the one that you name, or the last one that failed in a workload. If the sources still have this content, it rolls out again',
+      'try a refused revision again, without any wait: the one that you name, or the last one that failed in a workload. If the sources still have this content, it rolls out again',
     example: "kubectl reload retry web --reason 'the disk is empty again'",
     options: [
       new Option(
@@ -331,7 +331,7 @@ export const retry = clusterCommand<RetryOptions>(
       ).makeOptionMandatory(),
       new Option(
         '--policy <name>',
-        'the policy; needed only if several policies have the revision in quarantine',
+        'the policy; needed only if several policies have refused the revision',
       ),
     ],
   },
@@ -339,7 +339,7 @@ export const retry = clusterCommand<RetryOptions>(
     // The argument names a policy or a workload. If neither matches, it is taken as a revision.
     const named = await resolvePolicy(cluster, typed);
     const revision = named === null ? typed : retryableRevisions(named.status).at(-1)?.revision;
-    if (revision === undefined) return refused(`${typed} has no revision in quarantine`);
+    if (revision === undefined) return refused(`${typed} has refused no revision`);
     const policyName = (typedPolicy ? await getPolicy(cluster, typedPolicy) : named)?.metadata.name;
     const failures = (await listPolicies(cluster)).flatMap((owner) => {
       const { name } = owner.metadata;
@@ -353,7 +353,7 @@ export const retry = clusterCommand<RetryOptions>(
     const reloadNames = failures.map(({ owner, rollout }) => `${owner.metadata.name}-${rollout}`);
     const [failure, another] = failures;
     if (failure === undefined)
-      return refused(`no policy of ${cluster.namespace} has ${revision} in quarantine`);
+      return refused(`no policy of ${cluster.namespace} has refused ${revision}`);
     if (another !== undefined)
       return refused(
         `${reloadNames.join(' and ')} both failed with ${revision}: choose one with --policy`,

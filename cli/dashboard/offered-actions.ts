@@ -147,7 +147,7 @@ function steeringButtons(
   };
   const abort: Button = {
     args: ['abort', name],
-    effect: `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is in quarantine: it is not rolled out again until you retry it.`,
+    effect: `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is refused until you retry it, or revert it and apply it again.`,
   };
   return [approve, pauseOrResume, promote, abort];
 }
@@ -164,8 +164,8 @@ function retryButton(
     effect:
       failed?.revision === candidate
         ? `The rollout of ${candidate} starts again at wave 1. It failed because: ${failed.message}`
-        : `${failed?.revision} leaves quarantine. If the sources still have it, it is rolled out again in waves. It failed because: ${failed?.message}`,
-    whyUnavailable: failed === undefined ? 'No revision is in quarantine.' : null,
+        : `${failed?.revision} is no longer refused. If the sources still have it, it is rolled out again in waves. It failed because: ${failed?.message}`,
+    whyUnavailable: failed === undefined ? 'No revision is refused.' : null,
     reason: 'required',
     target: { ...target, rollout: failed?.rollout ?? 0, revision: failed?.revision ?? '' },
   };

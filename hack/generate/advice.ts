@@ -28,7 +28,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   RefusedEditLive: 'Follow [FleetReloadRefusedEditLive](#fleetreloadrefusededitlive).',
   TemplateRefused:
     'A [release](../guides/releases.md) failed, and the old pods are still serving. `kubectl reload get NAME` shows the command that rolls it back. **Do not delete the policy first: Kubernetes would roll the template out.**',
-  InQuarantine: `The source still contains content that failed. ${FIX_OR_RETRY}`,
+  RevisionRefused: `The source still contains content that failed. ${FIX_OR_RETRY}`,
   NoStable:
     'The first config of this policy failed, so there is nothing to roll back to. Fix the source.',
 
@@ -75,7 +75,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     "The policy's class is missing or wrong, or the policy differs from [a binding class](../guides/protect.md#make-a-class-binding). No edit rolls out. See `kubectl get reloadclasses`.",
   PolicyTooLarge: 'The spec or its selector exceeds [a limit](limits.md#size-limits). Shorten it.',
   StateUnreadable:
-    'A newer operator wrote the status, or someone edited it. Rollouts are halted, new pods start on stable, and a new pod template gets no waves. After ten minutes, a release that was moving continues without waves. Install the newer version again. Or remove the memory: `kubectl patch rp POLICY --subresource=status --type=merge -p \'{"status":{"memory":null}}\'`. Stable and the quarantine are kept, but the operator forgets which pod templates have failed, so revert those first.',
+    'A newer operator wrote the status, or someone edited it. Rollouts are halted, new pods start on stable, and a new pod template gets no waves. After ten minutes, a release that was moving continues without waves. Install the newer version again. Or remove the memory: `kubectl patch rp POLICY --subresource=status --type=merge -p \'{"status":{"memory":null}}\'`. The stable and the refused revisions are kept, but the operator forgets which pod templates have failed, so revert those first.',
   RevisionGone:
     'A copy of a revision was deleted or changed, so a rollback may fail. [Restore the copy](#a-copy-is-gone).',
   RevisionNotKept:
@@ -84,7 +84,6 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'An older policy manages the same pods or volume, so this policy does nothing. Merge the two, or give each app its own volume.',
   HeldByUndo:
     'Someone undid this content. Revert it in the source, or [retry it](#an-edit-failed).',
-  AwaitingRetry: 'Retry only if the edit was not the cause of the failure.',
 
   AwaitingSources:
     "The policy is new. If this persists, read [the operator's log](#the-operator-logs-an-error).",
@@ -101,6 +100,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PodsNotReady: 'Repair these pods, and the rollout continues.',
   ReleaseInProgress: 'Wait. If this persists, run `kubectl describe` on the workload.',
   AwaitingStablePods: 'The second try starts automatically. Repair pods that are not Ready.',
+  AppliedAgain: 'Wait. See [refused changes](../concepts/rollback.md#refused-changes).',
+  RepeatWaits: 'Wait, or run `kubectl reload retry` if the cause is fixed.',
   PodsBehind:
     'These pods missed the rollout. They catch up when they are Ready and connected, and nothing holds the policy. Run `kubectl reload doctor POD`.',
   RevisionWaits: SEE_NEXT,

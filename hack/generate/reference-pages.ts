@@ -41,7 +41,7 @@ ${type.options.map((it) => row([inBackticks(it), extractMeaning(type.description
 |---|---|---|
 ${phases.map((it) => row([inBackticks(it), inBackticks(TRUE_IN[it]), extractMeaning(phase.description, it)])).join('')}
 \`kubectl wait rp/web --for=condition=Ready\` waits for all pods. A rollout's end is \`status.outcome\`, of the policy and of its Reload:
-${outcome.unwrap().options.map(inBackticks).join(', ')}. What each of them means: [rollback and quarantine](../concepts/rollback.md).
+${outcome.unwrap().options.map(inBackticks).join(', ')}. What each of them means: [rollback](../concepts/rollback.md).
 
 ## Reasons
 

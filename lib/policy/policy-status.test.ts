@@ -243,6 +243,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     failed: fc.option(plainRecord({ reason: failure, message: textUpTo(MESSAGE_MAX) })),
     forgiven: count,
     isCure: fc.boolean(),
+    repeats: fc.array(plainRecord({ revision, count })),
     isUrgent: fc.boolean(),
     noRoom: fc.option(fc.constant({ owner: 'Deployment web', until: 1000, message: 'full' })),
     usedMarks: fc.array(fc.stringMatching(/^[0-9a-f]{8}$/), { maxLength: 16 }),

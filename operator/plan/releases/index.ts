@@ -26,6 +26,7 @@ export {
   rollsOutWith,
   waitsForEdit,
 } from './renewals.ts';
+export { acceptRepeat, findRepeat, markWithdrawn } from './repeats.ts';
 export { countReady } from './stable-template.ts';
 export {
   canRestoreStable,

@@ -15,6 +15,7 @@ export {
   addToQuarantine,
   cutFailure,
   LISTED_MESSAGE_MAX,
+  MAX_QUARANTINED,
   MESSAGE_MAX,
   reasonOfFailure,
   recallFailure,

@@ -23,7 +23,7 @@ export const MESSAGE_MAX = 512;
 /** The shorter limit for a message in a list, such as the quarantine. */
 export const LISTED_MESSAGE_MAX = 180;
 
-const MAX_QUARANTINED = 20;
+export const MAX_QUARANTINED = 20;
 
 /** Puts the target last, in place of any entry for its revision. A full list drops its oldest. */
 export function addToQuarantine(

@@ -22,6 +22,7 @@ export type State = {
 } & Pick<
   Progress,
   | 'releases' // The workloads' new templates.
+  | 'repeats' // How often refused targets were applied again.
   | 'takenBack' // Changes that people have undone. An edit that brings one back needs an approval.
   | 'renewedAt' // When the last renewal began.
   | 'usedMarks' // The values of the annotation `urgent` that were used already.

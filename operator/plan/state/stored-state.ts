@@ -18,12 +18,13 @@ import {
 } from './rollout.ts';
 
 export function loadState(progress: Progress): State {
-  const { stable, stableSpecs, stableSince: since, earlier, quarantined } = progress;
+  const { stable, stableSpecs, stableSince: since, earlier, quarantined, repeats } = progress;
   const { releases, takenBack, renewedAt, usedMarks, request, refusal, edits, reasons } = progress;
   return {
     stable: stable === null ? null : { revision: stable, specs: stableSpecs ?? undefined, since },
     earlier,
     quarantined,
+    repeats,
     rollout: loadRollout(progress),
     releases,
     takenBack,

@@ -21,8 +21,8 @@ const MAX_TAKEN_BACK = 3;
 export function quarantineUndone(view: ActiveView, state: State): State {
   const { rollout } = view;
   const { undone, candidate, startedBy } = rollout;
-  if (undone === null || state.quarantined.some(({ revision }) => revision === undone))
-    return state;
+  const isRefused = state.quarantined.some((it) => it.revision === undone && !it.withdrawn);
+  if (undone === null || isRefused) return state;
   const failure = { reason: 'Undone', message: sayStart(startedBy) } as const;
   // The quarantine holds targets. The undone revision would roll out in the pod specs that the
   // workloads have now, which are those of the candidate.

@@ -21,7 +21,9 @@ import { cureProvedAt } from '../pods/index.ts';
 import {
   acceptPassedTemplates,
   findHeldTemplates,
+  findRepeat,
   findUntriedSpecs,
+  markWithdrawn,
   isRenewal,
   isUnbounded,
   pairingTimes,
@@ -75,7 +77,8 @@ export function plan(situation: Situation): Plan {
 
   // The step changes the state. All that follows reads `view`, which has the state after the step.
   const before = createView(input, loadState(recorded));
-  const { state, wakeAt, answer } = advance(before);
+  const { state: advanced, wakeAt, answer } = advance(before);
+  const state = markWithdrawn(before, advanced);
   const view = withState(before, state);
 
   const assignments = assignRevisions(view);
@@ -193,6 +196,7 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     // The next pod that started on refused content may be replaced.
     findOnRefusedContent(view)?.nextTestAt ?? null,
     renewalRetryAt(view),
+    findRepeat(view)?.dueAt ?? null,
     // An edit that may fix a failing stable is no longer held.
     interruptsRollbackAt(view),
     // The candidate has ended an outage for long enough to skip its bake.

@@ -26,7 +26,7 @@ function whyNoRetry(view: View, request: RevisionRequest): string | null {
   const { quarantined, rollout } = view;
   if (waitsForDecision(view, request)) return whyStopped(view);
   if (quarantined.some((it) => it.rollout === request.rollout)) return null;
-  return `nothing that failed in rollout ${request.rollout} is in quarantine; the present one is ${rollout.number}`;
+  return `nothing that failed in rollout ${request.rollout} is still refused; the present one is ${rollout.number}`;
 }
 
 /** `revision` is where the undo goes. `missing` says why its content is gone, if it is. */
@@ -45,7 +45,7 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
   const failed = quarantined.find((entry) => entry.revision === revision);
   if (failed !== undefined) {
     const advice = failed.rollout === NO_ROLLOUT ? '' : `. Retry rollout ${failed.rollout} instead`;
-    return `${revision} is in quarantine: ${failed.message}${advice}`;
+    return `${revision} was refused: ${failed.message}${advice}`;
   }
   // An undo to a recent stable target is accepted even if the policy is paused or frozen.
   return wasStable(view, revision) ? null : whyStopped(view);

@@ -7,6 +7,7 @@ import {
   endAs,
   historyAfterAdvance,
   historyAfterReturn,
+  isSameTarget,
   quarantineUndone,
   type State,
 } from '../state/index.ts';
@@ -22,6 +23,7 @@ export function succeed(view: ActiveView): State {
     stable: { ...rollout.candidate, since },
     earlier: historyAfterSuccess(view),
     quarantined: quarantineAfterSuccess(view),
+    repeats: state.repeats.filter((it) => !isSameTarget(it, rollout.candidate)),
     rollout: endAs(rollout, { kind: 'Idle', outcome: 'Succeeded' }),
     releases: markReleasesPassed(view),
     reasons: [{ reason: 'Succeeded', revision: candidate, text: sayChecked(view) }],

@@ -422,7 +422,7 @@ test('the record of a renewal gives the renewal as its reason, and only the verd
   const renewing: Progress = { ...rolling, candidate: 'r1', startedBy: { kind: 'Renewal' } };
   const reasons = [
     { reason: 'Succeeded', revision: 'r1', text: '2 pods stayed Ready for 30s' },
-    { reason: 'InQuarantine', revision: 'r2' },
+    { reason: 'RevisionRefused', revision: 'r2' },
   ] as const;
   await shop.pass(policy, idle, { progress: renewing });
   await shop.pass(policy, renewing, { progress: { ...done, stable: 'r1', reasons } });

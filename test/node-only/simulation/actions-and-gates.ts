@@ -178,9 +178,13 @@ export function playActionsAndGates(
     // `kubectl rollout undo` asks for the config that the template had, as a retry does. A new pod spec tries it again, too.
     if (after.startedBy?.kind === 'Rollback' || after.startedBy?.kind === 'Release')
       aborted.delete(after.candidate ?? '');
+    // An abort lasts only while the sources have the revision.
+    const { source } = situation;
+    for (const revision of aborted)
+      if (source.kind === 'present' && source.revision !== revision) aborted.delete(revision);
     promise(
       after.candidate === null || !aborted.has(after.candidate),
-      'an aborted revision does not roll out again without a retry',
+      'an aborted revision does not roll out again unless it is retried or applied again',
     );
     const step = describeStep(situation, before, after);
     checkApproval(situation, step);

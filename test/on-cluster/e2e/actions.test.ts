@@ -235,7 +235,7 @@ withTwoPods(
     const { rollout } = fleet.status();
     assert.equal(
       refused,
-      `nothing that failed in rollout ${first} is in quarantine; the present one is ${rollout}`,
+      `nothing that failed in rollout ${first} is still refused; the present one is ${rollout}`,
     );
     assert.equal(fleet.status().rollout, first + 1);
   },

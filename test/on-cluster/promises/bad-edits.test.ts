@@ -49,25 +49,31 @@ story(
 );
 
 story(
-  'quarantine refuses bad content that is applied again, with or without a good edit in between',
+  'bad content stays refused through a sync, gets one new canary after a revert, and then has to wait',
   async (fleet) => {
-    assert.equal((await fleet.rollOut(badPage('v3'))).status?.outcome, 'RolledBack');
-    const before = await fleet.waitForReloads({}, 2);
-    const rollouts = fleet.status().rollout;
-    for (const [content, phase] of [
-      [badPage('v3'), 'Degraded'],
-      [page('v1'), 'Healthy'],
-      [badPage('v3'), 'Degraded'],
-    ] as const) {
+    const sync = async (content: ReturnType<typeof page>, phase: string) => {
       const version = await fleet.edit(content, { 'example.com/commit': `${Math.random()}` });
       await fleet.until(
         `the edit is seen, and the policy is ${phase}`,
         (status) =>
           status.observedSources?.[0]?.resourceVersion === version && status.phase === phase,
       );
-    }
-    await fleet.assertNoReloadsSince(before);
-    assert.equal(fleet.status().rollout, rollouts);
+    };
+    assert.equal((await fleet.rollOut(badPage('v3'))).status?.outcome, 'RolledBack');
+    const afterFirst = await fleet.waitForReloads({}, 2);
+    const { rollout = 0 } = fleet.status();
+    await sync(badPage('v3'), 'Degraded');
+    await sync(page('v1'), 'Healthy');
+    await fleet.assertNoReloadsSince(afterFirst);
+    assert.equal(fleet.status().rollout, rollout);
+
+    assert.equal((await fleet.rollOut(badPage('v3'))).status?.outcome, 'RolledBack');
+    const afterRepeat = await fleet.waitForReloads({}, 4);
+    await sync(page('v1'), 'Healthy');
+    await sync(badPage('v3'), 'Degraded');
+    await fleet.assertNoReloadsSince(afterRepeat);
+    assert.equal(fleet.status().rollout, rollout + 1);
+    assert.ok(fleet.status().reasons?.some(({ reason }) => reason === 'RepeatWaits'));
   },
 );
 

@@ -9,11 +9,13 @@ const MAX_QUARANTINED = 20;
 
 /**
  * A quarantined revision is not newly assigned to any pod, and does not become the candidate. It
- * leaves quarantine only if a person retries it, if its failure did not prove it bad, or if the
- * list is full.
+ * leaves quarantine only if a person retries it, if its failure did not prove it bad, if the
+ * sources have left it and come back to it, or if the list is full.
  */
 export function quarantineLasts(judge: Judge): Partial<Hooks> {
   const { check } = judge;
+  /** The failures after which an operator has read other content in the sources. */
+  const left = new Set<string>();
   return {
     onAssignSend: (operator, pod, assign) => {
       const frame = frameOf(judge, operator, pod, assign);
@@ -31,6 +33,8 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
     onStatusWritten: ({ observed }, { status: before = {} }, { status: after = {} }) => {
       const hasRevision = (list: typeof before.quarantined, revision: string | undefined) =>
         list?.some((it) => it.revision === revision) ?? false;
+      for (const { revision, rollout } of after.quarantined ?? [])
+        if (revision !== (after.sourceRevision ?? revision)) left.add(`${revision} ${rollout}`);
       const removed = (before.quarantined ?? []).filter(
         ({ revision }) => !hasRevision(after.quarantined, revision),
       );
@@ -38,12 +42,13 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
         (request) => requestName(request) === rememberedIn(after).request,
       );
       const lifted = removed.filter(
-        ({ rollout, reason }) =>
+        ({ revision, rollout, reason }) =>
+          (revision === after.sourceRevision && left.has(`${revision} ${rollout}`)) ||
           isUnproved(reason ?? '') ||
           (retried?.spec.action === 'Retry' && retried.spec.rollout === rollout),
       );
       check(
-        'a revision leaves quarantine only if it is retried or unproved, or the list is full',
+        'a revision leaves quarantine only if it is retried, unproved or applied again, or the list is full',
         removed.length === lifted.length || after.quarantined?.length === MAX_QUARANTINED,
         () => JSON.stringify(removed),
       );
