@@ -42,6 +42,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AdoptedLive:
     'No action is needed. If new pods have the sidecar, check that a NetworkPolicy lets them reach the operator.',
   PolicyPaused: 'To continue, remove `spec.paused`.',
+  WorkloadPaused:
+    'No pod of a paused Deployment is replaced for an edit. To continue, run `kubectl rollout resume deployment/NAME`.',
   RolloutPaused: 'Check with the person who paused it, then run `kubectl reload resume POLICY`.',
   Frozen:
     "The namespace is frozen. To lift the freeze, run `kubectl reload unfreeze NAMESPACE`. A cluster-wide freeze is set on the operator's namespace.",

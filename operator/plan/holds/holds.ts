@@ -42,6 +42,7 @@ import {
   holdForPair,
   holdOfRenewal,
 } from './pacing.ts';
+import { holdByPausedWorkload, holdStartByPausedWorkload } from './paused-workloads.ts';
 
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
@@ -53,6 +54,7 @@ export function currentHold(snapshot: Snapshot): Hold | null {
     holdByFailure(snapshot) ??
     holdByUnpinnedPods(snapshot) ??
     currentStop(snapshot) ??
+    holdByPausedWorkload(snapshot) ??
     holdByNoRoom(snapshot) ??
     holdByNextRevision(snapshot) ??
     holdByNextTemplate(snapshot)
@@ -83,6 +85,7 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
     holdBySources(snapshot, cause) ??
     holdStartByUnpinnedPods(snapshot) ??
     currentStop(snapshot, cause) ??
+    holdStartByPausedWorkload(snapshot, cause) ??
     holdByEditRate(snapshot);
   if (hold !== null) return hold;
   // A renewal has its own limit. An edit waits for `minInterval`, and for its turn among policies.

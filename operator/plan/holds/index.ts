@@ -7,4 +7,5 @@ export { mayLeaveNow } from './leaving.ts';
 export { finishesFirst } from './next-revision.ts';
 export { currentNoRoom, keepsOnlyPod, noRoomTimes, recordNoRoom } from './no-room.ts';
 export { holdForPair } from './pacing.ts';
+export { sayPaused } from './paused-workloads.ts';
 export { type OtherPolicy, whoseTurn } from './turns.ts';

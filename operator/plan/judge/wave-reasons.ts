@@ -12,6 +12,7 @@ import {
   type View,
 } from '../state/index.ts';
 import { runsCandidate, sayNextStart } from '../pods/index.ts';
+import { sayPaused } from '../holds/index.ts';
 import {
   findObstacles,
   nextInReleases,
@@ -29,7 +30,10 @@ export type AwaitedPod = { readonly pod: TargetPod } & Extract<PodAnswer, { kind
 export function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
   const pods = awaited.map(({ pod }) => pod);
   const outside = sayOutsideCauses(view, awaited);
+  const releasing = view.releases.filter(({ stage }) => stage === 'open').map(({ owner }) => owner);
   return (
+    // Kubernetes creates no pods of the new template.
+    sayPaused(releasing.filter(({ isPaused }) => isPaused)) ??
     // Only a person may restart these pods.
     sayNextStart(view, pods) ??
     // The wave's pods cannot be replaced, for example because of a quota or a PodDisruptionBudget.
@@ -39,15 +43,12 @@ export function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): R
   );
 }
 
-/** Problems that the revision cannot have caused, such as a missing node or a paused workload. */
+/** Problems that the revision cannot have caused, such as a missing node. */
 function sayOutsideCauses(view: ActiveView, awaited: readonly AwaitedPod[]): readonly string[] {
   const ofPods = awaited.filter(({ isOutside }) => isOutside).map(({ message }) => message);
-  const paused = view.releases
-    .filter(({ stage, owner }) => stage === 'open' && owner.isPaused)
-    .map(({ owner }) => `${owner.name} is paused`);
   // Lost pods are named only if the wave is waiting for no other pod.
   const isOnlyLostLeft = awaited.length === 0 && nextInReleases(view).length === 0;
-  return [...ofPods, ...paused, ...(isOnlyLostLeft ? sayLostPods(view) : [])];
+  return [...ofPods, ...(isOnlyLostLeft ? sayLostPods(view) : [])];
 }
 
 /** The bake goes on. The reason names the pods that are restarting, if any. */

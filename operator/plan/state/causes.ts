@@ -10,6 +10,8 @@ import { areAllUnmanaged, type Snapshot } from './snapshot.ts';
 export type Cause = {
   readonly waitsForWindow: boolean;
   readonly waitsForApproval: boolean;
+  /** It replaces no pod of a paused Deployment. */
+  readonly waitsForResume: boolean;
   /** With `onNewRevision: Finish`, it waits for the end of the present rollout. */
   readonly waitsForFinish: boolean;
   /** Pod templates that wait for a rollout are a part of this one. */
@@ -56,6 +58,7 @@ export type Restart = {
 const USUAL: Cause = {
   waitsForWindow: true,
   waitsForApproval: true,
+  waitsForResume: true,
   waitsForFinish: true,
   takesTemplates: true,
   isStartedByTemplate: false,
@@ -82,7 +85,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** A workload has a new pod template. Its own controller is held to the waves. */
   Release: { ...USUAL, isStartedByTemplate: true },
   /** A machine renewed a source, such as a certificate: see renewals.ts. */
-  Renewal: { ...WITHOUT_WAITING, renews: true },
+  Renewal: { ...WITHOUT_WAITING, waitsForResume: false, renews: true },
   /**
    * The first try was inconclusive: pods on stable were unhealthy too, or the canary may only have
    * been warming up.
@@ -96,18 +99,20 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   Undo: {
     ...USUAL,
     waitsForWindow: false,
+    waitsForResume: false,
     takesTemplates: false,
     skipsWaves: 'ifStableBefore',
     isNamedByPerson: true,
     bypassesSources: true,
   },
   /** The sources went back to an earlier stable target. */
-  Rollback: { ...WITHOUT_WAITING, skipsWaves: 'always' },
+  Rollback: { ...WITHOUT_WAITING, waitsForResume: false, skipsWaves: 'always' },
   /**
    * `mode: Leave`: pods with a sidecar or a pin are replaced by pods that read the live objects.
    */
   Leave: {
     ...USUAL,
+    waitsForResume: false,
     takesTemplates: false,
     restart: {
       isWanted: ({ isLeaving = false }) => isLeaving,
@@ -120,6 +125,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** `mode: Pin`: pods that read the live objects are replaced by pods with a pin or a sidecar. */
   Pin: {
     ...USUAL,
+    waitsForResume: false,
     takesTemplates: false,
     restart: {
       // If the webhook leaves all pods out, a wave would wait for ever.

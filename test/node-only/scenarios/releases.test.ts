@@ -189,6 +189,11 @@ async function perform(
     case 'pause':
       fleet.workload = { ...fleet.workload, isPaused: true };
       return;
+    case 'resume': {
+      const { isPaused: _, ...resumed } = fleet.workload;
+      fleet.workload = resumed;
+      return;
+    }
     case 'nodes':
       fleet.cluster.node = rest !== 'full';
       return;
