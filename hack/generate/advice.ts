@@ -57,7 +57,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingDecision:
     'The rollout failed with `onFailure: Pause`, so its pods keep the edit. `abort` rolls back. **`promote` rolls the failed edit out to more pods.**',
   AwaitingGateFix:
-    'A gate cannot be measured. Correct the gate, or the Secret that the message names.',
+    'A gate cannot be measured. Correct the gate, or the Secret that the message names. `kubectl reload promote POLICY` skips the gate, and `abort` rolls back.',
   WebhookUnreachable: 'Repair the webhook. The rollout continues when a new pod gets a pin.',
   PodUnpinnable:
     'The webhook cannot pin a new pod, for the reason in the message. Often the pod reads keys that `spec.sources[].keys` leaves out. Fix that, and delete the pod.',

@@ -86,6 +86,12 @@ export type Gate =
       /** The query uses `{{control}}`, the pods on stable, so it needs at least one such pod. */
       readonly comparesControl: boolean;
     }
-  | { readonly kind: 'answers'; readonly name: string; readonly failures: number }
+  | {
+      readonly kind: 'answers';
+      readonly name: string;
+      readonly failures: number;
+      /** The app itself rejects the edit, so an outage cannot explain a failure. */
+      readonly isRejection?: true;
+    }
   | { readonly kind: 'errors'; readonly name: string; readonly dryRun: boolean }
   | { readonly kind: 'job'; readonly name: string };

@@ -244,6 +244,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     forgiven: count,
     isCure: fc.boolean(),
     repeats: fc.array(plainRecord({ revision, count })),
+    skippedGates: fc.array(revision),
     isUrgent: fc.boolean(),
     noRoom: fc.option(fc.constant({ owner: 'Deployment web', until: 1000, message: 'full' })),
     usedMarks: fc.array(fc.stringMatching(/^[0-9a-f]{8}$/), { maxLength: 16 }),

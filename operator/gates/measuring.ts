@@ -22,6 +22,7 @@ import { createLimiter } from '../../lib/limits/limiters.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
 import { type ErrorsEntry, errorsGate } from '../../lib/gates/errors/errors-gate.ts';
 import { createBaselineKeeper } from './baseline-keeper.ts';
+import { withStableMeasured } from './measure-stable.ts';
 
 type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod' | 'countersOf'> &
   Omit<MeasuringOptions, 'gatesOf'>;
@@ -71,7 +72,10 @@ export function createGates(options: GatesOptions) {
         const baselines = name === 'errors' ? keeper.get(uid) : undefined;
         const gate = baselines
           ? errorsGate(entry as ErrorsEntry, options.podOf, baselines)
-          : kind.measure(entry, contextOf(namespace));
+          : withStableMeasured(
+              () => kind.measure(entry, contextOf(namespace)),
+              () => options.clock.now(),
+            );
         return withLimit(gate, namespace);
       }),
   });

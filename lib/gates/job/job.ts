@@ -134,7 +134,8 @@ function outcomeOfError(error: unknown): Outcome {
 
 /** Returns a name such as `web-3-w1-gate`. It becomes a label of the Job's pod, so it has at most 63 characters. */
 function jobName({ policy, measure }: Bake): string {
-  return `${shortPolicyName(policy.metadata.name)}-${measure.rollout}-w${measure.wave + 1}-gate`;
+  const suffix = measure.isOnStable ? 'base' : 'gate';
+  return `${shortPolicyName(policy.metadata.name)}-${measure.rollout}-w${measure.wave + 1}-${suffix}`;
 }
 
 /** Compares the owner's uid: a deleted policy of the same name may have left Jobs. */

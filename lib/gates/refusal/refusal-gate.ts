@@ -26,7 +26,7 @@ const MAX_LOG_BYTES = 1024 * 1024;
 const TIMEOUT_MS = 5_000;
 
 export const refusal: GateRunner<RefusalSpec> = {
-  plan: () => ({ kind: 'answers', name: NAME, failures: 1 }),
+  plan: () => ({ kind: 'answers', name: NAME, failures: 1, isRejection: true }),
   measure: refusalGate,
 };
 

@@ -14,6 +14,7 @@ export { nextRecoveryDeadline } from './other-cause.ts';
 export { planMeasurement } from './plan-measurement.ts';
 export { reconsiderFailure, secondTryAt } from './second-try.ts';
 export { sayChecked } from './success-message.ts';
+export { findSkippedGates } from './urgent-gates.ts';
 export {
   judgeLostCanaries,
   outageDeadline,

@@ -13,11 +13,13 @@ import { judgeComparison } from './comparing-gates.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
 import { judgeFaults } from './gate-faults.ts';
 import { controlPods, isOnAllPods, measurementsOf } from './measurements.ts';
+import { allowForUrgency } from './urgent-gates.ts';
 
 /** Judges each gate in the current bake. Unknown is neither pass nor fail. */
 export function judgeGates(view: View): readonly GateVerdict[] {
   return view.policy.gates.map((gate) => {
-    const verdict = judgeGate(view, gate, measurementsOf(view, gate.name));
+    const usual = judgeGate(view, gate, measurementsOf(view, gate.name));
+    const verdict = allowForUrgency(view, gate, usual);
     // A dry run is shown, and never waited for.
     if (isDryRun(gate) && verdict.kind !== 'pass')
       return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}`, isUnjudged: true };

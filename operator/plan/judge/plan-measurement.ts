@@ -36,6 +36,7 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     candidate,
     canary: canaryPods(view).map(({ uid }) => uid),
     control: controlPods(view).filter((uid) => !leavingUids.has(uid)),
+    ...(rollout.isUrgent && stable !== null && { alsoOn: stable }),
     // The gates are told if a failure would be final, or would not be rolled back.
     ...(causeOf(rollout).isLastTry && { isLastTry: true }),
     ...(isReportOnly(view) && { isReportOnly: true }),

@@ -21,7 +21,12 @@ export function sayChecked(view: ActiveView): string {
   if (promoter !== null)
     return `${pods} became Ready; ${promoter} skipped the last bake and its gates`;
   if (rollout.isUrgent)
-    return `${pods} became Ready; bakes were skipped, since the edit was urgent`;
+    return [
+      `${pods} became Ready; bakes were skipped, since the edit was urgent`,
+      ...rollout.skippedGates.map(
+        (name) => `gate ${name} was skipped, since it failed on stable, too`,
+      ),
+    ].join('; ');
   if (rollout.isCure)
     return `${pods} became Ready; bakes were skipped, since pods on stable were failing`;
 

@@ -79,6 +79,7 @@ export type Candidacy = { readonly candidate: Target } & Pick<
   | 'unhealthy' // Pods that were failing before the rollout.
   | 'isCure' // No bakes, because stable is failing.
   | 'isUrgent' // No bakes, because a person said so.
+  | 'skippedGates' // Gates that do not hold an urgent edit.
   | 'isAtZero' // No replicas, so the waves pass at once.
   | 'noRoom' // The nodes are full, and the rollout tries again later.
 >;

@@ -98,7 +98,7 @@ function storeStage(rollout: Rollout): Partial<Progress> {
 /** Picks the fields that only an active rollout has, and that `Progress` stores unchanged. */
 export function candidacyIn(from: Omit<Candidacy, 'candidate'>): Omit<Candidacy, 'candidate'> {
   const { undone, pace, progressedAt, failed, forgiven } = from;
-  const { canaries, unhealthy, isCure, isUrgent, isAtZero, noRoom } = from;
+  const { canaries, unhealthy, isCure, isUrgent, skippedGates, isAtZero, noRoom } = from;
   return {
     undone,
     pace,
@@ -109,6 +109,7 @@ export function candidacyIn(from: Omit<Candidacy, 'candidate'>): Omit<Candidacy,
     unhealthy,
     isCure,
     isUrgent,
+    skippedGates,
     isAtZero,
     noRoom,
   };

@@ -50,6 +50,10 @@ export function retell(script: string): string {
         fleet.source = { kind: 'present', revision: name };
         fleet.noteEdit();
         return [];
+      case 'urgent':
+        fleet.source = { kind: 'present', revision: name, urgentMarks: [name] };
+        fleet.noteEdit();
+        return [];
       case 'renewal':
         fleet.source = { kind: 'present', revision: name, isRenewal: true };
         fleet.noteEdit();

@@ -110,6 +110,12 @@ export function gateOf([kind = '', name = 'job', ...settings]: readonly string[]
 
 /** Such as `values 0.1 0.2`, `answers pod-1 pod-2=500`, `job failed no such host`, `unknown no answer`, `mistake no such Secret`. */
 export function measurementOf(kind: string, words: readonly string[], at: number): Measurement {
+  const split = words.indexOf('stable:');
+  if (split >= 0) {
+    const [stableKind = '', ...stableWords] = words.slice(split + 1);
+    const onStable = measurementOf(stableKind, stableWords, at);
+    return { ...measurementOf(kind, words.slice(0, split), at), onStable };
+  }
   switch (kind) {
     case 'values':
       return { kind, at, values: words.map(Number) };
