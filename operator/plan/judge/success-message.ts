@@ -22,7 +22,7 @@ export function sayChecked(view: ActiveView): string {
     return `${pods} became Ready; ${promoter} skipped the last bake and its gates`;
   if (rollout.isUrgent)
     return [
-      `${pods} became Ready; bakes were skipped, since the edit was urgent`,
+      `${pods} got it; bakes were skipped, since the edit was urgent`,
       ...rollout.skippedGates.map(
         (name) => `gate ${name} was skipped, since it failed on stable, too`,
       ),

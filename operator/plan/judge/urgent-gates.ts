@@ -9,8 +9,10 @@
  * | are gone after the first wave  | asks a person. All pods have the edit, and they keep it  |
  */
 
+import { READINESS_GATE } from '../../../lib/model/progress.ts';
 import type { Gate, GateVerdict } from '../../../lib/model/situation.ts';
 import { type ActiveView, hasCandidate, type View } from '../state/index.ts';
+import { areAllPodsDown, startedPods, wasUnhealthyBefore } from '../pods/index.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
 import { faultIn } from './gate-faults.ts';
 import { isOnAllPods, measurementsOf } from './measurements.ts';
@@ -36,9 +38,18 @@ export function allowForUrgency(view: View, gate: Gate, verdict: GateVerdict): G
 export function findSkippedGates(view: ActiveView): readonly string[] {
   const { rollout, policy } = view;
   if (!rollout.isUrgent) return [];
-  return policy.gates
-    .filter((gate) => rollout.skippedGates.includes(gate.name) || failsOnBothSides(view, gate))
+  const failing = policy.gates
+    .filter((gate) => failsOnBothSides(view, gate))
     .map(({ name }) => name);
+  if (failsReadinessAnyway(view)) failing.push(READINESS_GATE);
+  return [...new Set([...rollout.skippedGates, ...failing])];
+}
+
+/** No pod was Ready before the edit. If pods are replaced, each new one must still get Ready. */
+function failsReadinessAnyway(view: ActiveView): boolean {
+  const { driver, pods, rollout } = view;
+  if (driver.replacesPods || !areAllPodsDown(view)) return false;
+  return startedPods(pods).every((pod) => wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
 }
 
 function failsOnBothSides(view: View, gate: Gate): boolean {

@@ -4,6 +4,7 @@
  * revision (the "ack") and stay connected. Then the app has to be Ready, without too many restarts.
  */
 
+import { READINESS_GATE } from '../../../lib/model/progress.ts';
 import type {
   Failure,
   Millis,
@@ -11,7 +12,7 @@ import type {
   Running,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import type { PodAnswer, Snapshot } from '../state/index.ts';
+import { isActive, type PodAnswer, type Snapshot } from '../state/index.ts';
 import {
   awaySince,
   countRestarts,
@@ -63,7 +64,14 @@ export function readSidecarAnswer(
   }
   if (countBlamedRestarts(snapshot, pod, running) > policy.restarts)
     return failedAnswer('PodRestarted', `${name} restarted after it applied ${revision}`);
-  return pod.ready ? { kind: 'applied' } : judgeUnreadyPod(snapshot, pod, running);
+  if (pod.ready || skipsReadiness(snapshot, pod)) return { kind: 'applied' };
+  return judgeUnreadyPod(snapshot, pod, running);
+}
+
+/** An urgent edit came while no pod was Ready, and the app has reloaded it and is running. */
+function skipsReadiness({ rollout }: Snapshot, pod: TargetPod): boolean {
+  const isSkipped = isActive(rollout) && rollout.skippedGates.includes(READINESS_GATE);
+  return isSkipped && hasReloaded(pod) && pod.endedAt.length === 0;
 }
 
 /**
