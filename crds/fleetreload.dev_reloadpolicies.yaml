@@ -2089,7 +2089,7 @@ spec:
                   type: boolean
                   default: false
                 revisionHistoryLimit:
-                  description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of quarantined revisions are kept in addition.
+                  description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of refused revisions are kept in addition.
                   type: integer
                   format: int32
                   minimum: 0
@@ -2450,7 +2450,7 @@ spec:
                         x-kubernetes-list-type: atomic
                   x-kubernetes-list-type: atomic
                 quarantined:
-                  description: Revisions that have failed and are being kept away from pods.
+                  description: Revisions that have failed. Each is refused until it is retried, or withdrawn and applied again.
                   type: array
                   maxItems: 20
                   items:
@@ -2481,7 +2481,7 @@ spec:
                         type: string
                         maxLength: 180
                       rollout:
-                        description: The rollout in which the revision failed. To lift the quarantine, create a ReloadRequest that retries this rollout.
+                        description: The rollout in which the revision failed. To try it again, create a ReloadRequest that retries this rollout.
                         type: integer
                         format: int32
                         minimum: 1
@@ -2493,6 +2493,12 @@ spec:
                       final:
                         description: Whether this was the second attempt, after which there is no automatic retry.
                         type: boolean
+                      withdrawn:
+                        description: What has been reverted or replaced since the failure. If this is set, the change gets a new canary when it is applied again.
+                        type: string
+                        enum:
+                          - Sources
+                          - Template
                   x-kubernetes-list-type: atomic
                 pods:
                   description: Pod counts, which can be up to 10 seconds old.

@@ -113,6 +113,7 @@ export function describeNoRollout({ metadata: { name }, status }: ReloadPolicy):
 const HOLD_REASONS: ReadonlySet<ReasonCode> = new Set([
   'PolicyPaused',
   'RolloutPaused',
+  'WorkloadPaused',
   'Frozen',
   'WindowClosed',
   'WindowInvalid',

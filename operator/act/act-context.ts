@@ -14,6 +14,7 @@ import type { Traces } from '../report/traces/traces.ts';
 export type ActContext = Pick<
   ObserveContext,
   | 'namespace'
+  | 'freezes'
   | 'sees'
   | 'policies'
   | 'pods'

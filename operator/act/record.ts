@@ -1,6 +1,7 @@
 /** Writes the result of a reconcile to the policy's status. The status is the operator's only memory, so this comes before any action. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { MESSAGE_MAX } from '../../crds/kind.ts';
 import { MEMORY_VERSION, readMemory } from '../../crds/memory.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -21,6 +22,7 @@ import type { ActContext } from './act-context.ts';
 import { judgeStatus, whyAllLive, type StatusInput } from '../plan/status/index.ts';
 import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import { type CommandArguments, withNextCommand } from '../../lib/model/next-command.ts';
 import { FINDINGS } from '../../lib/model/verdict.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
 
@@ -82,7 +84,12 @@ export async function record(
     pods: situation.pods,
     sourceRevision: reading.kind === 'present' ? reading.revision.name : lastReadRevision,
     departing: input.serving.length - situation.pods.length,
-    verdict,
+    verdict: withNextCommand(
+      verdict,
+      progress.reasons,
+      findCommandArguments(observed, progress, context),
+      MESSAGE_MAX,
+    ),
     assignments,
     gates,
     now: situation.now,
@@ -254,6 +261,22 @@ function collectStatusInput(observed: Observed, { sees, policies }: ActContext):
 /** The pod still serves, though it is detached or terminating. */
 function isDeparting(pod: Pod): boolean {
   return pod.readySince !== undefined && pod.isJob !== true && !isTargetPod(pod);
+}
+
+function findCommandArguments(
+  { policy, reading }: Observed,
+  { quarantined }: Progress,
+  context: ActContext,
+): CommandArguments {
+  const live = reading.kind === 'present' ? reading.revision.name : policy.status?.sourceRevision;
+  const isClusterFrozen = context.freezes.get(context.namespace) != null;
+  return {
+    policy: policy.metadata.name,
+    namespace: policy.metadata.namespace,
+    frozenNamespace: isClusterFrozen ? context.namespace : undefined,
+    refused: quarantined.find(({ revision, rollout }) => revision === live && rollout > 0)
+      ?.revision,
+  };
 }
 
 /** The fields whose changes are written at most once in COUNTS_INTERVAL_MS. */

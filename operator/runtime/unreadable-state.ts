@@ -11,6 +11,7 @@ import { hasReason } from '../../lib/inject/claim.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { REASONS_MAX } from '../../lib/policy/policy-status.ts';
 import { cut } from '../../lib/text/cut.ts';
+import { sayNextCommand } from '../../lib/model/next-command.ts';
 import { sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
@@ -65,7 +66,11 @@ function describeFault(
   now: Millis,
 ): ReloadPolicyStatus {
   const reason = { reason: REASON, text: cut(fault, MESSAGE_MAX) } as const;
-  const message = cut(sayReasons([reason]), MESSAGE_MAX);
+  const command = sayNextCommand([reason], {
+    policy: metadata.name,
+    namespace: metadata.namespace,
+  });
+  const message = cut(`${sayReasons([reason])}; ${command}`, MESSAGE_MAX);
   const isDegraded = status.phase === 'Degraded';
   const trueConditionType = isDegraded ? 'Stalled' : 'Reconciling';
   // The planner reads its earlier reasons again when the memory is readable.

@@ -73,7 +73,7 @@ spec:
                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                       message: policy must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                 action:
-                  description: The action to take. Approve allows a wave that requires approval to start. Promote starts waves without waiting for bakes, gates or approvals. Pause holds the rollout until Resume. Abort rolls it back and quarantines the edit. Retry lifts that quarantine. Undo rolls out an earlier revision. RevokeApproval and RevokePromotion only affect waves that have not started yet.
+                  description: The action to take. Approve allows a wave that requires approval to start. Promote starts waves without waiting for bakes, gates or approvals. Pause holds the rollout until Resume. Abort rolls it back and refuses the edit. Retry tries a refused edit again. Undo rolls out an earlier revision. RevokeApproval and RevokePromotion only affect waves that have not started yet.
                   type: string
                   enum:
                     - Approve

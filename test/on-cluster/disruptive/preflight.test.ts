@@ -38,7 +38,7 @@ withFleet(
     await fleet.edit('2');
     assert.match(
       await waitForHoldMessage(fleet),
-      /the operator may not create Jobs here: set jobGate: true in the values of its Helm release$/,
+      /the operator may not create Jobs here: set jobGate: true in the values of its Helm release; to check /,
     );
     await applyOperator(MAY_MAKE_JOBS);
     await assertRolledOut(fleet, '2');
@@ -54,7 +54,7 @@ withFleet(
     await fleet.edit('bad');
     assert.match(
       await waitForHoldMessage(fleet),
-      /^preflight blocked the edit: a trial start did not stay up for 10s: no such setting: bad bad bad$/,
+      /^preflight blocked the edit: a trial start did not stay up for 10s: no such setting: bad bad bad; to check the edit, /,
     );
     assert.deepEqual(await fleet.responses(), Array(REPLICAS).fill('1 1 1'));
     const made = [...fleet.seen().values()].filter(({ metadata }) => !before.has(metadata.uid));

@@ -91,7 +91,7 @@ story(
     await until('the younger one is Paused', () => fleet.status('web-too').phase === 'Paused');
     assert.match(
       fleet.status('web-too').message ?? '',
-      /^conflict: pod web-\S+ has ConfigMap web-config in a volume that belongs to the older policy web\. This policy rolls out nothing$/,
+      /^conflict: pod web-\S+ has ConfigMap web-config in a volume that belongs to the older policy web\. This policy rolls out nothing; for details, run kubectl get rp -n \S+$/,
     );
 
     await fleet.rollOut(page('v2'));

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { withNextCommand } from './next-command.ts';
+import { listReasons, phaseOf, type Reason, sayReasons } from './reasons.ts';
+import { FINDINGS, type Verdict } from './verdict.ts';
+
+const GIVEN = { policy: 'web', namespace: 'shop', refused: 'r2' };
+const FIELDS = {
+  revision: 'r2',
+  wave: 1,
+  waves: 2,
+  names: ['a'],
+  by: 'b',
+  at: 'c',
+  limit: '1',
+  text: 'd',
+};
+const FAILURE: Reason = { reason: 'GateFailed', revision: 'r2', text: 'x'.repeat(600) };
+
+function show(reasons: readonly Reason[], changes: Partial<Verdict> = {}): string {
+  const verdict = {
+    phase: phaseOf(reasons),
+    message: sayReasons(reasons),
+    findings: [],
+    conditions: [],
+    failing: [],
+    protectedCount: 0,
+    changesAt: null,
+    ...changes,
+  };
+  return withNextCommand(verdict, reasons, GIVEN, 512).message;
+}
+
+test('every Paused or Degraded status names a command, unless it only waits for a window', () => {
+  const withoutCommand = listReasons()
+    .filter(({ phase }) => phase === 'Paused' || phase === 'Degraded')
+    .map(({ code }) => code)
+    .filter((reason) => !/kubectl \w+ \w+/.test(show([{ ...FIELDS, reason } as Reason])));
+  assert.deepEqual(withoutCommand, ['WindowClosed']);
+});
+
+test('a status that a finding has stopped names a command', () => {
+  for (const reason of FINDINGS)
+    assert.match(show([], { phase: 'Paused', findings: [{ reason, text: '' }] }), /kubectl/);
+});
+
+test('a long message is cut before its command', () => {
+  assert.equal(show([FAILURE]).length, 512);
+  assert.match(show([FAILURE]), /…; .* retry r2 --policy web -n shop --reason TEXT$/);
+});
+
+test('a failure that waits for a decision names the rollback', () => {
+  assert.match(show([FAILURE, { reason: 'AwaitingDecision' }]), /reload abort web -n shop$/);
+});
+
+test('a paused Deployment names the command that resumes it', () => {
+  assert.equal(
+    show([{ reason: 'WorkloadPaused', names: ['Deployment web'] }]),
+    'Deployment web is paused; to continue, run kubectl rollout resume deployment web -n shop',
+  );
+});

@@ -1,0 +1,127 @@
+/**
+ * A status that waits for a person names the command to run. The table must have an entry for each
+ * reason of the phases Paused and Degraded.
+ */
+
+import { cut } from '../text/cut.ts';
+import type { Revision } from './policy.ts';
+import type { Reason, StoppedCode } from './reasons.ts';
+import type { Verdict } from './verdict.ts';
+
+/** The names that a command may need. */
+export type CommandArguments = {
+  readonly policy: string;
+  readonly namespace: string;
+  /** The operator's namespace, if the whole cluster is frozen. */
+  readonly frozenNamespace?: string | undefined;
+  /** The sources' revision, if it was refused in a rollout. */
+  readonly refused?: Revision | undefined;
+};
+
+/** `name` is the first of the reason's `names`. Null: the reason's own message has the command. */
+type Say = (given: CommandArguments & { readonly name: string }) => string | null;
+
+const IN_MESSAGE: Say = () => null;
+const DOCTOR = sayReload('to check the policy', 'doctor');
+const EDIT: Say = ({ policy, namespace }) =>
+  `to change the policy, run kubectl edit rp ${policy} -n ${namespace}`;
+const APPROVE = sayReload('to continue', 'approve');
+const RETRY: Say = (given) =>
+  given.refused === undefined
+    ? DOCTOR(given)
+    : `to try it again now, run kubectl reload retry ${given.refused} --policy ${given.policy} -n ${given.namespace} --reason TEXT`;
+
+/** Null for a wait that ends by itself. */
+const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
+  WindowClosed: null,
+  Unmanaged: IN_MESSAGE,
+  AwaitingNextStart: IN_MESSAGE,
+  NoWayBack: IN_MESSAGE,
+  AwaitingApproval: APPROVE,
+  BringsBackUndone: APPROVE,
+  AwaitingDecision: sayReload('to roll back', 'abort'),
+  AwaitingGateFix: sayReload('to skip the gates of this wave', 'promote'),
+  RolloutPaused: sayReload('to continue', 'resume'),
+  WorkloadPaused: ({ name, namespace }) =>
+    `to continue, run kubectl rollout resume ${name.toLowerCase()} -n ${namespace}`,
+  Frozen: ({ namespace, frozenNamespace = namespace }) =>
+    `to continue, run kubectl reload unfreeze ${frozenNamespace}`,
+  RefusedElsewhere: ({ name, namespace }) =>
+    `to try it again now, run kubectl reload retry ${name} -n ${namespace} --reason TEXT`,
+  BudgetExhausted: ({ name, namespace }) =>
+    `for details, run kubectl describe pdb ${name} -n ${namespace}`,
+  NoRoom: sayList('events'),
+  PodsWait: sayList('events'),
+  SourceMissing: sayList('configmaps,secrets'),
+  PolicyConflict: sayList('rp'),
+  RevisionsTooLarge: sayList('rp'),
+  PreflightFailed: sayReload('to check the edit', 'plan'),
+  PolicyPaused: EDIT,
+  PolicyTooLarge: EDIT,
+  SourceTooLarge: EDIT,
+  WindowInvalid: EDIT,
+  WebhookUnreachable: DOCTOR,
+  PodUnpinnable: DOCTOR,
+  RightMissing: DOCTOR,
+  ClassUnusable: DOCTOR,
+  StateUnreadable: DOCTOR,
+  RevisionGone: DOCTOR,
+  RevisionNotKept: DOCTOR,
+  PodsNotBack: DOCTOR,
+  RefusedEditLive: DOCTOR,
+  HeldByUndo: RETRY,
+  PodRefused: RETRY,
+  PodLost: RETRY,
+  PodRestarted: RETRY,
+  PodNotReady: RETRY,
+  GateFailed: RETRY,
+  WorseThanBefore: RETRY,
+  DeadlineExceeded: RETRY,
+  Aborted: RETRY,
+  Undone: RETRY,
+  TemplateRefused: RETRY,
+  RevisionRefused: RETRY,
+  NoStable: RETRY,
+};
+
+/** Adds the command to the message, and to the conditions that repeat the message. */
+export function withNextCommand(
+  verdict: Verdict,
+  reasons: readonly Reason[],
+  given: CommandArguments,
+  maxLength: number,
+): Verdict {
+  const { phase, findings, conditions } = verdict;
+  if (phase !== 'Paused' && phase !== 'Degraded') return verdict;
+  const hasBareFinding = findings.length > 0 && !verdict.message.includes('kubectl ');
+  const command =
+    sayNextCommand(reasons, given) ?? (hasBareFinding ? DOCTOR({ ...given, name: '' }) : null);
+  if (command === null) return verdict;
+  // A long message is cut, and the command stays whole.
+  const message = `${cut(verdict.message, maxLength - command.length - 2)}; ${command}`;
+  return {
+    ...verdict,
+    message,
+    conditions: conditions.map((it) => (it.message === verdict.message ? { ...it, message } : it)),
+  };
+}
+
+/** The command of the first reason that has one. A retry comes last, because a hold would block it. */
+export function sayNextCommand(reasons: readonly Reason[], given: CommandArguments): string | null {
+  const table: Readonly<Partial<Record<string, Say | null>>> = COMMANDS;
+  const entries = reasons.flatMap((it) => {
+    const say = table[it.reason];
+    return say ? { say, name: 'names' in it ? (it.names[0] ?? '') : '' } : [];
+  });
+  const first = entries.find(({ say }) => say !== RETRY) ?? entries[0];
+  return first?.say({ ...given, name: first.name }) ?? null;
+}
+
+function sayReload(purpose: string, verb: string): Say {
+  return ({ policy, namespace }) =>
+    `${purpose}, run kubectl reload ${verb} ${policy} -n ${namespace}`;
+}
+
+function sayList(resources: string): Say {
+  return ({ namespace }) => `for details, run kubectl get ${resources} -n ${namespace}`;
+}
