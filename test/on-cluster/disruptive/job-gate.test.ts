@@ -43,6 +43,18 @@ story(
   },
 );
 
+story('job: an urgent edit skips a smoke test only if stable fails it, too', async (fleet) => {
+  const editUrgently = async (content: string) => {
+    const rollout = (fleet.status().rollout ?? 0) + 1;
+    await fleet.edit(content, { 'fleetreload.dev/urgent': `incident ${rollout}` });
+    return (await fleet.ended(rollout)).status;
+  };
+  await gated(fleet, { job: smokeTest() });
+  assert.equal((await editUrgently(appConfig('v2', { health: 'stale' })))?.outcome, 'RolledBack');
+  await gated(fleet, { job: smokeTest('process.exit(1)') });
+  assert.match((await editUrgently(appConfig('v3')))?.message ?? '', /gate job was skipped/);
+});
+
 story('job: a new leader adopts the running Job and does not create another', async (fleet) => {
   await gated(fleet, { job: smokeTest('setTimeout(() => {}, 10000)') });
   const rollout = (fleet.status().rollout ?? 0) + 1;
