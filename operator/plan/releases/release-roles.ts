@@ -80,7 +80,9 @@ function blockIfSpecWouldChange(
   // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
   const isFailedCanary =
     pod.template !== from.name && !runsStable(pod, facts) && isFailing(pod, facts);
-  if (isFailedCanary && pendingEdit(facts) === null) return pod;
+  // During an undo, the sources still have the undone edit. That edit does not come next.
+  const hasNextEdit = ![null, facts.rollout.undone].includes(pendingEdit(facts));
+  if (isFailedCanary && !hasNextEdit) return pod;
 
   const blocked = `it would come back on ${template.name}, a template that has not passed`;
   return { ...pod, pin: { ...pod.pin, blocked } };
