@@ -191,7 +191,7 @@ function promisesOfRollback(facts: Facts, stable: string): Promises {
   return {
     'it was rolled back': facts.reload?.status?.outcome === 'RolledBack',
     'one pod was asked': facts.reached === 1,
-    'it is in quarantine': isQuarantined,
+    'it is refused': isQuarantined,
     ...commonPromises(facts, stable),
   };
 }
