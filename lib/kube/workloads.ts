@@ -18,7 +18,7 @@ import {
   SIDECAR_CONTAINER,
   RUN_TWICE_ANNOTATION,
 } from './pod-marks.ts';
-import { type PodTemplate, hasWritableClaim } from './pod-spec.ts';
+import { type PodSpec, type PodTemplate, hasWritableClaim } from './pod-spec.ts';
 import type { NodeSelector, Selector } from './selector.ts';
 import { type KubeObject, findTrueCondition, type Metadata, type Labels } from './client.ts';
 import { type WorkloadId, workloadId } from './workload-id.ts';
@@ -43,6 +43,8 @@ export type Workload = Pick<
   readonly keepsPods?: KeepsPods;
   /** Of a StatefulSet without `rollingUpdate`: the template from which it creates its low ordinals. */
   readonly currentRevision?: string;
+  /** Of such a StatefulSet: its pods have no grace period, so a deleted pod is gone at once. */
+  readonly endsPodsAtOnce?: true;
   /** Its update strategy is `OnDelete`: a person decides when a pod restarts. */
   readonly isOnDelete?: true;
   readonly hasWritableClaim?: true;
@@ -156,12 +158,14 @@ export function stripWorkload(
 function readPodCreation(
   spec: RawWorkload['spec'],
   { currentRevision }: RawWorkload['status'] = {},
-): Pick<Workload, 'isOrdered' | 'currentRevision'> {
+): Pick<Workload, 'isOrdered' | 'currentRevision' | 'endsPodsAtOnce'> {
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
   const hasOnlyType = type === 'RollingUpdate' && rollingUpdate === undefined;
+  const podSpec: Partial<PodSpec> = spec?.template?.spec ?? {};
   return {
     isOrdered: spec?.podManagementPolicy !== 'Parallel',
     ...(hasOnlyType && currentRevision !== undefined && { currentRevision }),
+    ...(hasOnlyType && podSpec.terminationGracePeriodSeconds === 0 && { endsPodsAtOnce: true }),
   };
 }
 
