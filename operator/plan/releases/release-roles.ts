@@ -73,9 +73,11 @@ function blockIfSpecWouldChange(
   pod: TargetPod,
   { template, from, isSameSpec, owner }: Release,
 ): TargetPod {
-  const successor = returnsOnOldTemplate(pod, owner) ? owner.oldTemplate : template;
-  const keepsItsSpec = [template.name, successor?.name].includes(pod.template) || isSameSpec;
+  const keepsItsSpec = pod.template === template.name || isSameSpec;
   if (pod.pin === undefined || keepsItsSpec) return pod;
+  // A canary of the old template can go back to stable if its successor has that template, too.
+  const isOldCanary = pod.template === owner.oldTemplate?.name && !runsStable(pod, facts);
+  if (isOldCanary && returnsOnOldTemplate(pod, owner)) return pod;
 
   // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
   const isFailedCanary =
