@@ -5,19 +5,23 @@ import type { AssertPromise } from './fleet-report.ts';
 import { seeded } from './random.ts';
 
 /**
- * A refusal lasts for about half a minute. In each third story, the first one lasts until the
- * returned function ends all refusals.
+ * Most refusals last for about half a minute. One may last until the returned function ends them
+ * all. In 24 seeds in a row, each write has that turn with each of the three kinds of workload.
  */
 export function playRefusedWrites(fleet: Fleet, seed: number): () => void {
   // A separate generator, so that the other events of a seed stay the same.
   const random = seeded(seed + 3_000_000);
-  const isLasting = random.below(3) === 0;
+  const lasting = WRITES[Math.floor(seed / 3) % 8];
+  let isOutage = false;
   const { check, cluster } = fleet;
   let isOver = false;
   fleet.check = () => {
     check();
-    if (isOver || (isLasting && cluster.refused.length > 0) || !random.chance(0.03)) return;
-    cluster.refused = cluster.refused.length > 0 ? [] : WRITES.filter(() => random.chance(0.3));
+    if (isOver || !random.chance(0.03)) return;
+    isOutage = !isOutage;
+    cluster.refused = WRITES.filter(
+      (write) => write === lasting || (isOutage && random.chance(0.3)),
+    );
     fleet.log(`> refuse ${cluster.refused.join(' ') || 'nothing'}`);
   };
   return () => {

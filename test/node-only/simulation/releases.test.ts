@@ -105,7 +105,7 @@ test('releases keep every promise with actions and gate results', async (t) => {
 test('releases keep every promise while writes are refused', (t) =>
   playSeeds(
     t,
-    { ...stories('with refused writes'), seeds: chooseSeeds(Number(process.env['STORIES'] ?? 18)) },
+    { ...stories('with refused writes'), seeds: chooseSeeds(Number(process.env['STORIES'] ?? 24)) },
     (seed) => playStory(seed, null, true),
   ));
 

@@ -56,6 +56,9 @@ const HAPPENINGS = [
   'wait',
 ] as const;
 
+/** Stories with refused writes leave these out: a rollout that they block writes very little. */
+const OBSTACLES = new Set(['webhook', 'quota', 'node', 'dependency', 'freeze']);
+
 const KINDS = ['Deployment', 'Deployment without a surge', 'StatefulSet'] as const;
 type Kind = (typeof KINDS)[number];
 
@@ -177,6 +180,7 @@ async function playStory(
   const actions = reached && playActionsAndGates(fleet, actionRandom, assertPromise, reached);
   const endRefusals = refusesWrites ? playRefusedWrites(fleet, seed) : null;
   fleet.app.startsInMs = 1_000 * randomBelow(9);
+  const happenings = HAPPENINGS.filter((it) => !refusesWrites || !OBSTACLES.has(it));
   let edits = 0;
   let isScaling = false;
   for (let step = 0; step < 25; step++) {
@@ -184,7 +188,7 @@ async function playStory(
     const isQuiet = actions !== null && actionRandom.chance(0.6);
     const happening = isQuiet
       ? actionRandom.pick(['edit', 'wait', 'wait'] as const)
-      : (HAPPENINGS[randomBelow(HAPPENINGS.length)] ?? 'wait');
+      : (happenings[randomBelow(happenings.length)] ?? 'wait');
     fleet.log(`> ${happening}`);
     switch (happening) {
       case 'edit':
