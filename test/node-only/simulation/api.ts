@@ -42,6 +42,8 @@ export type Api = {
   readonly changes: Readonly<Record<Table, Change[]>>;
   /** If false, every GET and LIST fails. */
   readable: boolean;
+  /** The operator's writes are refused if their description has this word, such as `configmaps`. */
+  denied: string;
   /** The latest resourceVersion. */
   version: number;
 };
@@ -71,7 +73,7 @@ export function createApi(): Api {
     namespaces: [],
     nodes: [],
   };
-  return { tables, changes, readable: true, version: 1 };
+  return { tables, changes, readable: true, denied: 'nothing', version: 1 };
 }
 
 export function put<T extends Table>(

@@ -31,9 +31,10 @@ type SettingGenerator = (random: Random) => string;
 /** Quiet stories get far into a rollout, and turbulent ones reach corner cases. */
 const DISTURBANCE_RATES = [0.01, 0.03, 0.1, 0.2];
 
-export function pickStoryOptions(random: Random): StoryOptions {
+export function pickStoryOptions(random: Random, refusesWrites: boolean): StoryOptions {
   const disturbanceRate = random.pick(DISTURBANCE_RATES);
   const disturbances = [...ALWAYS, ...SOMETIMES.filter(() => random.chance(0.35)).flat()];
+  if (refusesWrites) disturbances.push(deny, deny, deny);
   const settings = [...BASIC_SETTINGS, ...OPTIONAL_SETTINGS.filter(() => random.chance(0.3))];
   return { random, disturbanceRate, disturbances, settings };
 }
@@ -79,6 +80,8 @@ function pickDisturbance(
 
 const edit: LineGenerator = (_, random) =>
   `edit ${random.pick(['good', 'good', ...TEMPERS])}-${random.below(12)}`;
+const deny: LineGenerator = (_, random) =>
+  `deny ${random.pick(['record', 'configmaps', 'reloads', 'remove', 'nothing', 'nothing'])}`;
 const pickPod = (context: Context, random: Random) =>
   context.pods.size > 0 ? random.pick([...context.pods.keys()]) : 'pod-1';
 const pickOperator = (context: Context, random: Random) =>

@@ -79,6 +79,9 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
     case 'source':
       context.api.readable = subject === 'readable';
       return;
+    case 'deny':
+      context.api.denied = subject;
+      return;
     case 'say':
       return user.say(context, subject, words.slice(2));
     case 'request':
@@ -161,10 +164,12 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
     case 'pass':
       if (operator) reconcileOnce(context, operator);
       return await settle();
-    case 'answer':
+    case 'answer': {
       // The API server completes the operator's oldest pending write.
-      operator?.calls.shift()?.end(argument as Answer);
+      const call = operator?.calls.shift();
+      call?.end(call.description.includes(context.api.denied) ? 'denied' : (argument as Answer));
       return await settle();
+    }
     case 'measure': {
       const pending = operator?.pendingMeasurements.find(({ gate }) => gate === argument);
       if (pending) end(pending, words[3] as Finding);

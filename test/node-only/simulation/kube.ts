@@ -90,6 +90,7 @@ export function ask<T>(operator: Operator, description: string, run: () => T): P
   return new Promise((resolve, reject) => {
     const end = (how: Answer) => {
       try {
+        if (how === 'denied') throw apiError(`${description}: denied`, 403, 'Forbidden');
         const done = how === 'outage' ? null : run();
         if (how === 'ok') resolve(done as T);
         else

@@ -70,7 +70,7 @@ export type Call = { readonly description: string; readonly end: (how: Answer) =
 /**
  * How a write ends. `outage`: it is not applied. `lost`: it is applied, but the response is lost.
  */
-export type Answer = 'ok' | 'outage' | 'lost';
+export type Answer = 'ok' | 'outage' | 'lost' | 'denied';
 
 export const KEY = `${NAMESPACE}/${POLICY}`;
 const BACKOFF_MS = 1_000;

@@ -22,6 +22,7 @@ const POLLING_LINE = /^(pass|answer|show|measure) /;
  */
 export async function rest(context: Context): Promise<void> {
   context.api.readable = true;
+  context.api.denied = 'nothing';
   if (context.old !== null) await happen(context, 'crash old');
   if (context.leader === null) await happen(context, 'elect');
   context.promises.onSettleStart();

@@ -1,7 +1,8 @@
 import { test } from 'node:test';
 import { inspect } from 'node:util';
+import { armed } from './promises/floors.ts';
 import { Broken } from './promises/judge.ts';
-import { BrokenPromise, chooseSeeds, playSeeds } from './seeds.ts';
+import { BrokenPromise, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { shrink } from './shrink.ts';
 import { tell } from './story.ts';
 
@@ -16,11 +17,19 @@ export function simulate(isOurs: (seed: number) => boolean): void {
   if (seeds.length === 0) return;
   test('pods that reload keep every promise', (t) =>
     playSeeds(t, { simulation: 'reloads', variant: 'by sidecars', seeds }, play));
+  const fewSeeds = seeds.slice(0, Math.ceil(seeds.length / 8));
+  test('pods that reload keep every promise while writes are refused', (t) =>
+    playSeeds(
+      t,
+      { simulation: 'reloads', variant: 'with refused writes', seeds: fewSeeds },
+      (seed) => play(seed, true),
+    ));
+  testFloors(armed, seeds);
 }
 
 /** A failure has the shortest story that was found, and how that story ended. */
-async function play(seed: number): Promise<void> {
-  const story = await tell(seed, STEPS_PER_SEED);
+async function play(seed: number, refusesWrites = false): Promise<void> {
+  const story = await tell(seed, STEPS_PER_SEED, refusesWrites);
   if (story.failure === null) return;
   const { failure, lines, log } = await shrink(story, SHRINK_MS);
   const shortStory = [

@@ -23,8 +23,8 @@ export type Story = {
 };
 
 /** Plays random lines for `steps` steps, and then the epilogue. Stops at the first failure. */
-export async function tell(seed: number, steps: number): Promise<Story> {
-  const options = pickStoryOptions(seeded(seed));
+export async function tell(seed: number, steps: number, refusesWrites = false): Promise<Story> {
+  const options = pickStoryOptions(seeded(seed), refusesWrites);
   const context = createContext();
   const lines: string[] = [];
   const play = async (line: string) => {

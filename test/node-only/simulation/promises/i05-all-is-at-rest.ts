@@ -3,7 +3,9 @@ import { policyIn, sourceText } from '../api.ts';
 import { revisionFor } from '../content.ts';
 import type { Pod } from '../pod.ts';
 import { waitsForPerson } from './facts.ts';
+import { armed, EDIT_IS_ANSWERED, ON_A_TARGET, RUNS_ITS_FILES } from './floors.ts';
 import type { Hooks } from './hooks.ts';
+import { findHold } from './i10-holds-hold.ts';
 import type { Judge } from './judge.ts';
 
 /**
@@ -45,9 +47,11 @@ export function allIsAtRest({
       const isNext = (revision: string) => next?.some((it) => it.revision === revision) ?? false;
       const isInStatus = (revision: string) => known.includes(revision) || isNext(revision);
       const isAnswered =
-        text === null || isInStatus(revisionFor(text).name) || waitsForPerson(status);
+        text === null ||
+        !armed.count(EDIT_IS_ANSWERED, !waitsForPerson(status)) ||
+        isInStatus(revisionFor(text).name);
       check(
-        'the status accounts for the latest edit (I5)',
+        EDIT_IS_ANSWERED,
         isAnswered,
         () => `the source says ${text}; ${status.phase}: ${status.message}`,
       );
@@ -62,10 +66,22 @@ export function allIsAtRest({
     },
   };
 
-  function checkSettledPod(
-    pod: Pod,
-    { stableRevision, candidateRevision, phase, message }: ReloadPolicyStatus,
-  ): void {
+  /** A pod does not catch up during a hold, or without budget. Otherwise the status must name it. */
+  function mayLagBehind({ name }: Pod, status: ReloadPolicyStatus): boolean {
+    const { leader, api, pods } = contextOf();
+    const hasCandidate = status.candidateRevision !== undefined;
+    const isHeld = leader !== null && findHold(leader.observed, status, hasCandidate) !== null;
+    // A long list of pods is shortened with "; and 2 more".
+    const isNamed = new RegExp(`${name}|; and \\d+ more\\b`).test(status.message ?? '');
+    const isInactive = sourceText(api) === null || api.tables.policies.has('elder');
+    const mayLackBudget = [...pods.values()].some(
+      (it) => it.name !== name && it.app.startedAt !== null && it.app.unreadySince !== null,
+    );
+    return isHeld || isInactive || (hasCandidate && mayLackBudget) || isNamed;
+  }
+
+  function checkSettledPod(pod: Pod, status: ReloadPolicyStatus): void {
+    const { stableRevision, candidateRevision, phase, message } = status;
     const { name, uid, disk, app, sidecar } = pod;
     const journal = sidecar?.driver.state().journal;
     if (stableRevision === undefined || !journal) return;
@@ -75,18 +91,11 @@ export function allIsAtRest({
     const refuses = [journal.refused, report?.refused].some((it) =>
       wanted.includes(it?.content ?? ''),
     );
-    // A rollout, a pause or a failure takes precedence over lagging pods in the message. A long
-    // list of pods is shortened with "; and 2 more".
-    const isExplained =
-      candidateRevision !== undefined ||
-      phase === 'Paused' ||
-      phase === 'Degraded' ||
-      (message?.includes(name) ?? false) ||
-      /; and \d+ more\b/.test(message ?? '');
+    const isExcused = refuses || mayLagBehind(pod, status);
     check(
-      'every started pod is on candidate or on stable (I5)',
-      !hasOtherContent || refuses || isExplained,
-      () => `${name} has ${textOf(disk.inPlace)}`,
+      ON_A_TARGET,
+      !armed.count(ON_A_TARGET, !isExcused) || !hasOtherContent,
+      () => `${name} has ${textOf(disk.inPlace)}; ${phase}: ${message}`,
     );
     check(
       'a reason is stated (I5)',
@@ -100,8 +109,8 @@ export function allIsAtRest({
     );
     const isSure = app.alive && !journal.unsure && disk.inPlace !== null;
     check(
-      'the app runs its files (I5)',
-      !isSure || app.runs === textOf(disk.inPlace),
+      RUNS_ITS_FILES,
+      !armed.count(RUNS_ITS_FILES, isSure) || app.runs === textOf(disk.inPlace),
       () => `${name} runs ${app.runs}, and has ${textOf(disk.inPlace)}`,
     );
     // `elder` is an older policy that claims the same pods: see `rival` in user.ts.

@@ -52,7 +52,7 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
 /**
  * Describes the hold, or returns null. `isCandidate` is false for a pod catching up with stable.
  */
-function findHold(
+export function findHold(
   observed: Observed,
   status: ReloadPolicyStatus,
   isCandidate: boolean,

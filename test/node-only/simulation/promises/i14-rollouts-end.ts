@@ -2,6 +2,7 @@ import { millis } from '../../../../crds/duration.ts';
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import { policyIn } from '../api.ts';
 import { waitsForPerson } from './facts.ts';
+import { armed, ROLLOUT_ENDS } from './floors.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -74,8 +75,8 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
         hasReason('AwaitingFirstPod') ||
         hasNoManagedPod;
       check(
-        'every rollout ends, unless it waits and says so (I14)',
-        isOver || isWaiting,
+        ROLLOUT_ENDS,
+        !armed.count(ROLLOUT_ENDS, !isWaiting) || isOver,
         () => `${status.phase}: ${status.message}`,
       );
     },
