@@ -207,7 +207,7 @@ async function playStory(
         break;
       case 'applied again':
         // The policy is recreated. It loses its status, but the stable copy still exists.
-        fleet.bootable = fleet.progress?.stable ?? null;
+        fleet.bootable = fleet.progress?.stable ?? fleet.bootable;
         fleet.progress = null;
         fleet.takeOver();
         break;
