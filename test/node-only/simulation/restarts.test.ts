@@ -115,7 +115,7 @@ const FEW_TAKEN = 'the operator takes no more Ready pods than allowed (I15)';
 /** The checks that have an excuse, with their floors. */
 const armed = createArmedChecks({
   [ONE_POD]: 80,
-  [ONE_RENEWED_POD]: 30,
+  [ONE_RENEWED_POD]: 60,
   [ENOUGH_SERVE]: 70,
   [FEW_TAKEN]: 80,
 });
@@ -378,9 +378,10 @@ function checkBadContent(fleet: Fleet, faults: Faults, assertPromise: AssertProm
       countOnce(ONE_POD, revision, !unguarded.has(revision));
       if (!hasBadSecret(pod)) continue;
       // A Secret is tried with an edit, and alone. While other pods are down, the first canary may stay.
-      const isArmed = !unguarded.has(secret) && !faults.isDisturbed;
-      if (isArmed)
-        assertPromise(bad.filter((it) => secretOf(it) === secret).length <= 1, ONE_RENEWED_POD);
+      const withSecret = bad.filter((it) => secretOf(it) === secret);
+      const isSecondTarget = withSecret.some((it) => fleet.revisionOf(it) !== revision);
+      const isArmed = !unguarded.has(secret) && !(faults.isDisturbed && isSecondTarget);
+      if (isArmed) assertPromise(withSecret.length <= 1, ONE_RENEWED_POD);
       countOnce(ONE_RENEWED_POD, secret, isArmed);
     }
   };

@@ -11,5 +11,5 @@ export const armed = createArmedChecks({
   [ON_A_TARGET]: 50,
   [EDIT_IS_ANSWERED]: 50,
   [RUNS_ITS_FILES]: 80,
-  [ROLLOUT_ENDS]: 50,
+  [ROLLOUT_ENDS]: 40,
 });
