@@ -20,7 +20,7 @@
  */
 
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { pendingEdit, type Release, type Facts } from '../state/index.ts';
+import { isActive, pendingEdit, type Release, type Facts } from '../state/index.ts';
 import {
   bootsFromSidecar,
   isFailing,
@@ -83,7 +83,8 @@ function blockIfSpecWouldChange(
   const isFailedCanary =
     pod.template !== from.name && !runsStable(pod, facts) && isFailing(pod, facts);
   // During an undo, the sources still have the undone edit. That edit does not come next.
-  const hasNextEdit = ![null, facts.rollout.undone].includes(pendingEdit(facts));
+  const undone = isActive(facts.rollout) ? facts.rollout.undone : null;
+  const hasNextEdit = ![null, undone].includes(pendingEdit(facts));
   if (isFailedCanary && !hasNextEdit) return pod;
 
   const blocked = `it would come back on ${template.name}, a template that has not passed`;
