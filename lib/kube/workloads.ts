@@ -141,14 +141,14 @@ export function stripWorkload(
     wanted,
     ...strategyLimits(kind, spec, wanted),
     firstOrdinal: spec?.ordinals?.start ?? 0,
-    ...(kind === 'StatefulSet' && readPodCreation(spec, status)),
+    ...readPodCreation(kind, spec, status),
     ...(keepsPods !== null && { keepsPods }),
     minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
     ...(metadata.annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
     ...readPodTemplate(kind, spec?.template),
     ...(kind === 'DaemonSet' &&
       spec?.selector && { matchLabels: boundLabels(spec.selector.matchLabels) }),
-    ...(!hasKnownStrategy(kind, spec) && { ownPace: 'UnknownStrategy' }),
+    ...markUnknownStrategy(kind, spec),
     ...readPace(metadata, spec),
     ...readControllerState(metadata, status),
   };
@@ -156,9 +156,11 @@ export function stripWorkload(
 
 /** How a StatefulSet creates pods. The API server defaults `rollingUpdate` only if `type` is absent. */
 function readPodCreation(
+  kind: WorkloadKind,
   spec: RawWorkload['spec'],
   { currentRevision }: RawWorkload['status'] = {},
 ): Pick<Workload, 'isOrdered' | 'currentRevision' | 'endsPodsAtOnce'> {
+  if (kind !== 'StatefulSet') return {};
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
   const hasOnlyType = type === 'RollingUpdate' && rollingUpdate === undefined;
   const podSpec: Partial<PodSpec> = spec?.template?.spec ?? {};
@@ -189,9 +191,13 @@ const KNOWN_STRATEGIES: Readonly<Record<WorkloadKind, readonly string[]>> = {
   DaemonSet: ['RollingUpdate', 'OnDelete'],
 };
 
-function hasKnownStrategy(kind: WorkloadKind, spec: RawWorkload['spec']): boolean {
+function markUnknownStrategy(
+  kind: WorkloadKind,
+  spec: RawWorkload['spec'],
+): Pick<Workload, 'ownPace'> {
   const { type } = (kind === 'Deployment' ? spec?.strategy : spec?.updateStrategy) ?? {};
-  return !type || KNOWN_STRATEGIES[kind].includes(type);
+  const isKnown = !type || KNOWN_STRATEGIES[kind].includes(type);
+  return isKnown ? {} : { ownPace: 'UnknownStrategy' };
 }
 
 /** The fields that say who decides when the workload's pods are replaced. */

@@ -185,6 +185,8 @@ export function observeOwners(
       surgesOnNodes,
       isPaused,
       createdAt,
+      isOrdered,
+      currentRevision,
     } = workload ?? {};
     // A workload that leaves old pods running does not roll its templates out.
     const rollsOutTemplates = workload !== undefined && !keepsPods;
@@ -212,8 +214,8 @@ export function observeOwners(
       unavailable,
       firstOrdinal,
       isPaused,
-      ...(workload?.isOrdered && { isOrdered: true }),
-      ...describeOldTemplate(workload?.currentRevision, newest, active),
+      isOrdered,
+      ...describeOldTemplate(currentRevision, newest, active),
       ...(workload === undefined && { isUnseen: true }),
       ...(workload?.generation !== undefined && { generation: workload.generation }),
       ...(createdAt !== undefined && { createdAt }),
