@@ -5,7 +5,7 @@
 
 import { phaseOf } from '../../../lib/model/reasons.ts';
 import type { Plan, Progress } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../state/index.ts';
+import type { Snapshot, View } from '../state/index.ts';
 import { isUnbounded } from './find-releases.ts';
 import { isReleased } from './release-records.ts';
 
@@ -59,12 +59,13 @@ export function findUntriedSpecs({ releases }: Snapshot): readonly string[] {
  * while. It must not finish one that has failed, or that waits for a person, a window or a freeze.
  */
 export function findHeldTemplates(
-  { releases, rollout }: Snapshot,
+  { releases, rollout, answers }: View,
   { reasons }: Progress,
 ): NonNullable<Plan['heldTemplates']> {
   // `PodsWait` also reports that our own deletes are refused. The controller's may be allowed.
   const phase = phaseOf(reasons.filter(({ reason }) => reason !== 'PodsWait'));
-  const isStopped = phase === 'Paused' || phase === 'Degraded';
+  const hasFailedPod = answers.some(({ answer }) => answer.kind === 'failed');
+  const isStopped = phase === 'Paused' || phase === 'Degraded' || hasFailedPod;
   return releases
     .filter((release) => !isUnbounded(release, rollout))
     .map(({ owner, template, stage, triedWith }) => {
