@@ -34,8 +34,11 @@ async function inTheFirstBake(text = 'good 2'): Promise<Fleet> {
   return fleet;
 }
 
-async function inTheLastBake(size = 6): Promise<Fleet> {
-  const fleet = await aRestartingFleet(size, 'good 1', 'Deployment', { waves });
+async function inTheLastBake(
+  size = 6,
+  kind: 'Deployment' | 'StatefulSet' = 'Deployment',
+): Promise<Fleet> {
+  const fleet = await aRestartingFleet(size, 'good 1', kind, { waves });
   fleet.text = 'good 2';
   const isInLastBake = () =>
     fleet.with('good 2') === size &&
@@ -177,4 +180,25 @@ test('with no pod left on stable, an outage replaces few pods, and the edit is t
   assert.equal(fleet.progress?.quarantined[0]?.reason, 'Undecided');
   fleet.app.dependency = true;
   assert.ok(await fleet.runs(900, () => fleet.progress?.outcome === 'Succeeded'), timeline(fleet));
+});
+
+test('one pod of a StatefulSet that crashes in the last bake fails it', async () => {
+  const fleet = await inTheLastBake(6, 'StatefulSet');
+  // The fake app tells pods apart only by the Secret that they started with.
+  fleet.startedWith.set(fleet.pods.find(({ name }) => name === 'web-0')?.uid ?? '', 'primary');
+  fleet.app.fits = (_, secret) => secret !== 'primary';
+  assert.ok(await fleet.runs(300, () => fleet.progress?.outcome != null), timeline(fleet));
+  assert.equal(fleet.progress?.outcome, 'RolledBack');
+});
+
+test('the hold of a release does not expire while its canary fails in an outage', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves, onFailure: 'Pause' });
+  const isMoving = () => fleet.last?.heldTemplates?.map((it) => it.isMoving);
+  fleet.text = 'good 2';
+  fleet.release('v2');
+  await fleet.runs(20);
+  assert.deepEqual(isMoving(), [true]);
+  fleet.app.dependency = false;
+  await fleet.runs(60);
+  assert.deepEqual(isMoving(), [false], timeline(fleet));
 });

@@ -8,7 +8,7 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
-import type { ActiveView } from '../state/index.ts';
+import type { ActiveView, AnsweredPod } from '../state/index.ts';
 import { reloadsInPlace } from '../pods/index.ts';
 
 /** The pod's workload needs this many healthy pods on the candidate. */
@@ -20,10 +20,17 @@ export function findSingleFailure({ rollout, answers }: ActiveView): TargetPod |
   const [failed, another] = answers.filter(({ answer }) => answer.kind === 'failed');
   // Pods that reload go back without being replaced, so a rollback costs little there.
   if (failed === undefined || another !== undefined || reloadsInPlace(failed.pod)) return null;
+  // A StatefulSet's pods have different roles. An edit may crash only its primary.
+  const crashesInStatefulSet = failed.pod.ordinal !== undefined && hasExited(failed);
+  if (crashesInStatefulSet) return null;
   const healthy = answers.filter(
     ({ pod, answer }) => pod.owner === failed.pod.owner && answer.kind === 'applied',
   );
   return healthy.length >= MIN_HEALTHY_PODS ? failed.pod : null;
+}
+
+function hasExited({ answer }: AnsweredPod): boolean {
+  return answer.kind === 'failed' && answer.failure.reason === 'PodRestarted';
 }
 
 /**

@@ -67,7 +67,10 @@ export function followServingSpecs(snapshot: Snapshot): State['stable'] {
   return { ...stable, ...inServingSpecs(snapshot, stable.revision) };
 }
 
-/** Going from v1 to v2 adds v1 to the history. Going back to v1 does not add v2. */
+/**
+ * Going from v1 to v2 adds v1 to the history. Going back to v1 does not add v2. An entry covers all
+ * workloads of the policy: if two went to v2 together, it is a return only when both are back.
+ */
 function historyAfterPassing(
   snapshot: Snapshot,
   stable: Revision,
