@@ -20,6 +20,11 @@ export const APPS: readonly KnownFailure[] = [];
 /** Stories of `make suite NAME=twin`. */
 export const TWIN: readonly KnownFailure[] = [
   {
+    name: 'restart-during-delete',
+    breaks: ['capacity'],
+    fault: 'A DaemonSet without the label begins to roll while our delete of a pod is in flight.',
+  },
+  {
     name: 'two-restarts-in-quota',
     breaks: ['wedge'],
     fault:

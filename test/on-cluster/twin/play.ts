@@ -25,6 +25,7 @@ import { type Recording, SAMPLE_MS, startRecording } from './recording.ts';
 import { causeOutage } from './stage/outages.ts';
 import { act, refuseWrites, setUpSide, type Side, tearDownSide } from './stage/side.ts';
 import type { Stage } from './stage/stage.ts';
+import { stallRequest } from './stage/stall.ts';
 import { beginHistory, type Commit, commitStep, isGood, listHeads } from './story/commits.ts';
 import { listWorkloads, mustKeepItsPods } from './story/shape.ts';
 import { type Action, formatStory, type Step, type Story } from './story/story.ts';
@@ -124,6 +125,10 @@ async function takeStep(scene: Scene, step: Step, git: Commit): Promise<unknown>
       trace(scene, `>>> ${step.text}`);
       note(scene, (facts, { at }) => noteRefusal(facts, step.write, at));
       return await Promise.all(sides.map((side) => refuseWrites(side, step.write)));
+    case 'stall':
+      for (const { namespace } of sides.filter(({ isProtected }) => isProtected))
+        await stallRequest(stage.kube, namespace, step.request);
+      return trace(scene, `>>> ${step.text}`);
     case 'action':
       trace(scene, `>>> ${step.text}`);
       return await actOnBoth(scene, step, git);

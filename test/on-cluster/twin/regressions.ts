@@ -209,8 +209,16 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'three-releases': { story: 'replicas=1 minReady=3 bake=15 : rename+image 5 release+image' },
   // We evict no pod while the controller is beginning its own rolling update.
   'restart-while-leaving': {
-    story: 'kind=DaemonSet reads=env : edit unlabel 1 restart 5 label rest apply',
-    copies: 6,
+    story:
+      'kind=DaemonSet replicas=4 slow=8 reads=env : edit unlabel stall=eviction restart 20 label rest apply',
+    copies: 2,
+  },
+  // The same, but our delete is already on its way: see known-failures.ts. In one of four copies,
+  // the controller picks the same pod.
+  'restart-during-delete': {
+    story:
+      'kind=DaemonSet replicas=4 slow=8 reads=env : unlabel stall=delete restart 20 label rest apply',
+    copies: 5,
   },
   // The fix reaches the failed canary of a StatefulSet that waits to grow.
   'fix-while-growing': {

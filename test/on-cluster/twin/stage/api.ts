@@ -9,7 +9,12 @@ export type Manifest = {
   readonly metadata: Metadata & { readonly name: string };
 };
 
-type Body = { readonly metadata?: Metadata; readonly spec?: object; readonly data?: object };
+type Body = {
+  readonly metadata?: Metadata;
+  readonly spec?: object;
+  readonly data?: object;
+  readonly webhooks?: readonly object[];
+};
 
 export function manifest(
   apiVersion: string,

@@ -13,6 +13,7 @@ export type Step = { readonly text: string } & (
   | { readonly kind: 'rest' }
   | { readonly kind: 'lease' }
   | { readonly kind: 'refusal'; readonly write: Write | null }
+  | { readonly kind: 'stall'; readonly request: StalledRequest }
   | { readonly kind: 'outage'; readonly verb: OutageVerb; readonly argument: string }
   | Action
 );
@@ -44,6 +45,10 @@ export const WRITES = [
   'sets',
   'all',
 ] as const;
+
+/** The requests of the operator that `stall=` can name. */
+export type StalledRequest = (typeof STALLED_REQUESTS)[number];
+const STALLED_REQUESTS = ['delete', 'eviction'] as const;
 
 const NOTHING = /^$/;
 const NUMBER = /^\d+$/;
@@ -100,6 +105,8 @@ export function parseStep(text: string): Step {
   if (text === 'rest' || text === 'lease') return { text, kind: text };
   const write = WRITES.find((it) => text === `refuse=${it}`) ?? null;
   if (write !== null || text === 'allow') return { text, kind: 'refusal', write };
+  const request = STALLED_REQUESTS.find((it) => text === `stall=${it}`);
+  if (request) return { text, kind: 'stall', request };
   const outage = parseVerb(OUTAGES, text);
   if (outage) return { text, kind: 'outage', ...outage };
 
