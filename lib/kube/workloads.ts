@@ -18,7 +18,7 @@ import {
   SIDECAR_CONTAINER,
   RUN_TWICE_ANNOTATION,
 } from './pod-marks.ts';
-import { type PodSpec, type PodTemplate, hasWritableClaim } from './pod-spec.ts';
+import { type PodTemplate, hasWritableClaim } from './pod-spec.ts';
 import type { NodeSelector, Selector } from './selector.ts';
 import { type KubeObject, findTrueCondition, type Metadata, type Labels } from './client.ts';
 import { type WorkloadId, workloadId } from './workload-id.ts';
@@ -43,8 +43,6 @@ export type Workload = Pick<
   readonly keepsPods?: KeepsPods;
   /** Of a StatefulSet without `rollingUpdate`: the template from which it creates its low ordinals. */
   readonly currentRevision?: string;
-  /** Of such a StatefulSet: its pods have no grace period, so a deleted pod is gone at once. */
-  readonly endsPodsAtOnce?: true;
   /** Its update strategy is `OnDelete`: a person decides when a pod restarts. */
   readonly isOnDelete?: true;
   readonly hasWritableClaim?: true;
@@ -159,15 +157,13 @@ function readPodCreation(
   kind: WorkloadKind,
   spec: RawWorkload['spec'],
   { currentRevision }: RawWorkload['status'] = {},
-): Pick<Workload, 'isOrdered' | 'currentRevision' | 'endsPodsAtOnce'> {
+): Pick<Workload, 'isOrdered' | 'currentRevision'> {
   if (kind !== 'StatefulSet') return {};
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
   const hasOnlyType = type === 'RollingUpdate' && rollingUpdate === undefined;
-  const podSpec: Partial<PodSpec> = spec?.template?.spec ?? {};
   return {
     isOrdered: spec?.podManagementPolicy !== 'Parallel',
     ...(hasOnlyType && currentRevision !== undefined && { currentRevision }),
-    ...(hasOnlyType && podSpec.terminationGracePeriodSeconds === 0 && { endsPodsAtOnce: true }),
   };
 }
 

@@ -112,7 +112,7 @@ function listSteps(
     detach: (pod: Pod) => detachPod(pod, context.kube, guardAgainstAdoption(pod, context)),
     evict: (pod: Pod) =>
       evictOrDelete(pod, context, () => checkOwnerUnchanged(pod, observed, context.kube)),
-    delete: (pod: Pod) => deletePod(pod, context.kube, chooseGracePeriod(pod, context)),
+    delete: (pod: Pod) => deletePod(pod, context.kube),
   };
   return [
     ...deleteDetached.map((uid) => ({
@@ -138,20 +138,11 @@ function listSteps(
   ];
 }
 
-/**
- * A StatefulSet without `rollingUpdate` has to see the pod terminating. Otherwise its status still
- * counts that pod, and the successor gets the old template again.
- */
-function chooseGracePeriod({ namespace, owner }: Pod, { workloadOf }: RestartContext) {
-  return owner && workloadOf(namespace, owner)?.endsPodsAtOnce ? { gracePeriodSeconds: 1 } : {};
-}
-
 export async function deletePod(
   { namespace, name, uid }: Pod,
   kube: RestartContext['kube'],
-  options: { readonly gracePeriodSeconds?: number } = {},
 ): Promise<void> {
-  await kube.remove(pathOf(PODS, { namespace, name }), { ...options, preconditions: { uid } });
+  await kube.remove(pathOf(PODS, { namespace, name }), { preconditions: { uid } });
 }
 
 /**

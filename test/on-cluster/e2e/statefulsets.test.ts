@@ -23,12 +23,12 @@ const secretOf = (password: string) => ({
 });
 
 /** It mounts the Secret, and its `updateStrategy` has no `rollingUpdate`. */
-function statefulSetOf(name: string, replicas: number, { checksum = '1', app = {}, grace = 1 }) {
+function statefulSetOf(name: string, replicas: number, { checksum = '1', app = {} }) {
   const labels = { app: name };
   const volumeMounts = [{ name: 'login', mountPath: '/login' }];
   const spec = {
     ...workloadOf(name).spec.template.spec,
-    terminationGracePeriodSeconds: grace,
+    terminationGracePeriodSeconds: 1,
     containers: [{ ...containerOf(name), envFrom: [], volumeMounts, ...app }],
     volumes: [{ name: 'login', secret: { secretName: 'login' } }],
   };
@@ -109,16 +109,6 @@ suite('StatefulSets', { concurrency: 4 }, () => {
       );
     },
   );
-
-  story('a release reaches pods that have no grace period', async (stage) => {
-    const shop = await createShop(stage);
-    await shop.protect();
-    for (const checksum of ['1', '2']) {
-      await shop.apply(secretOf(checksum), statefulSetOf('web', 2, { checksum, grace: 0 }));
-      await waitForChecksum(shop, checksum, 2);
-    }
-    stage.t.diagnostic(`${shop.seen.size} pods in all`);
-  });
 
   story(
     'the sidecar is not blamed for a typo that is reverted while the pod ends',
