@@ -4,14 +4,17 @@ import { type Fleet, WRITES } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { seeded } from './random.ts';
 
+/** Refused deletes come most often, because only they can make pods pile up. */
+const LASTING = [...WRITES, 'delete', 'delete'] as const;
+
 /**
- * Most refusals last for about half a minute. One may last until the returned function ends them
+ * Most refusals last for about half a minute. One lasts until the returned function ends them
  * all. In 24 seeds in a row, each write has that turn with each of the three kinds of workload.
  */
 export function playRefusedWrites(fleet: Fleet, seed: number): () => void {
   // A separate generator, so that the other events of a seed stay the same.
   const random = seeded(seed + 3_000_000);
-  const lasting = WRITES[Math.floor(seed / 3) % 8];
+  const lasting = LASTING[Math.floor(seed / 3) % LASTING.length];
   let isOutage = false;
   const { check, cluster } = fleet;
   let isOver = false;
