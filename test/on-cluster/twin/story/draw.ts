@@ -112,7 +112,9 @@ function duringOutage({ pick }: Random, step: string): readonly string[] {
 }
 
 function duringRefusal({ pick }: Random, step: string): readonly string[] {
-  return [`refuse=${pick(WRITES)}`, '1', step, pick(['5', '12', '20']), 'allow'];
+  // Many steps need no write of ours. An edit needs most kinds.
+  const edit = pick(['', 'edit']);
+  return [`refuse=${pick(WRITES)}`, '1', edit, edit && '3', step, pick(['5', '12', '20']), 'allow'];
 }
 
 /** No new template follows, because its hold may rightly last ten minutes. */
