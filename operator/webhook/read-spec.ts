@@ -4,12 +4,14 @@
  * controller. The pod's own spec cannot be used, because admission has already changed it.
  */
 
+import { hash } from 'node:crypto';
 import { findByName, type Kube, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { controllerIn } from '../../lib/kube/pod-marks.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { REPLICA_SETS } from '../../lib/kube/replica-sets.ts';
 import type { RawWorkload } from '../../lib/kube/workloads.ts';
 import { digestSpec } from '../../lib/kube/template-digests.ts';
+import { templateOf } from '../../lib/kube/templates.ts';
 
 /** Resolves to the digest of the spec, or to null if it cannot be read in time. It never rejects. */
 export type ReadSpec = (namespace: string, pod: PodManifest) => Promise<string | null>;
@@ -18,9 +20,12 @@ export type ReadSpec = (namespace: string, pod: PodManifest) => Promise<string |
 const OPTIONS = { timeoutMs: 750 };
 /** Anybody can send a review, so the requests that reviews cause are limited. */
 const MAX_IN_FLIGHT = 8;
+const MAX_REMEMBERED = 1_000;
 
 export function createSpecReader(kube: Pick<Kube, 'get' | 'list'>): ReadSpec {
   const inFlight = new Map<string, Promise<string | null>>();
+  /** By template. If a later read is slow, that pod still gets the same config as the others. */
+  const remembered = new Map<string, string>();
   return async (namespace, pod) => {
     const controller = controllerIn(pod.metadata?.ownerReferences ?? []);
     if (controller === undefined) return null;
@@ -32,7 +37,13 @@ export function createSpecReader(kube: Pick<Kube, 'get' | 'list'>): ReadSpec {
         read.finally(() => inFlight.delete(key)),
       );
     }
-    return (await inFlight.get(key)) ?? null;
+    const digest = (await inFlight.get(key)) ?? null;
+    // A forged review can have names of any length, so only their hash is kept.
+    const template = hash('sha256', `${key}/${controller.uid}/${templateOf(pod.metadata ?? {})}`);
+    if (digest === null) return remembered.get(template) ?? null;
+    if (remembered.size >= MAX_REMEMBERED) remembered.clear();
+    remembered.set(template, digest);
+    return digest;
   };
 
   async function readDigest(namespace: string, kind: string, name: string): Promise<string | null> {
