@@ -11,12 +11,14 @@ import { createPolicyGenerator } from '../../act/generate-policies.ts';
 import { createDeferral } from './deferral.ts';
 
 const NOW = 1_000_000;
+const NEW_POLICY = { kind: 'policy', policy: { metadata: { uid: 'p' } } };
 const DEFAULTS = {
   ageMs: 5_000,
   isProtected: true,
   isOptedOut: false,
   mode: 'Enforce',
   isRefused: false,
+  failingMs: 0,
 };
 
 for (const [given, expected, why] of [
@@ -27,9 +29,14 @@ for (const [given, expected, why] of [
   [{ isOptedOut: true }, 0, 'the workload opts out'],
   [{ mode: 'Observe' }, 0, 'the class only observes'],
   [{ isRefused: true }, 0, 'the cluster refuses our policies'],
+  [{ failingMs: 500 }, 15_000, 'one failed reconcile may be a conflict'],
+  [{ failingMs: 3_000 }, 0, 'a policy cannot write its first status'],
 ] as const)
   test(`pods may wait ${expected} ms for their policy: ${why}`, async (t) => {
-    const { ageMs, isProtected, isOptedOut, mode, isRefused } = { ...DEFAULTS, ...given };
+    const { ageMs, isProtected, isOptedOut, mode, isRefused, failingMs } = {
+      ...DEFAULTS,
+      ...given,
+    };
     const web = readProtectable('Deployment', {
       metadata: { name: 'web', uid: 'u', resourceVersion: '1' },
     });
@@ -40,6 +47,7 @@ for (const [given, expected, why] of [
       workloadsIn: () => [{ ...web, namespace: 'shop', readsConfig: true, isOptedOut }],
       kube: { create: () => Promise.reject(new Error('exceeded quota')) },
       policies: { list: () => [], get: () => undefined },
+      cache: { failingSince: new Map([['p', NOW - failingMs]]) },
       pods: { list: () => [] },
       sees: { policiesSince: () => 0 },
       // Only a leader writes policies, and only the `isRefused` case needs a write, which fails.
@@ -50,7 +58,8 @@ for (const [given, expected, why] of [
       now: () => NOW,
     };
     const generator = createPolicyGenerator(context as never);
-    const deferMs = createDeferral(generator, context as never);
+    const policies = { list: () => [NEW_POLICY] };
+    const deferMs = createDeferral(generator, { ...context, policies } as never);
     t.after(() => generator.stop());
     if (isRefused) {
       await until('the write has failed', () => warn.mock.callCount() > 0);
