@@ -150,6 +150,8 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 1 edit 6 scale=0 25',
   },
   'release-without-status': { story: 'replicas=2 : refuse=status 1 release+picky-image' },
+  // The first pods of a workload do not wait for a policy that cannot reconcile.
+  'replaced-without-status': { story: ': refuse=status 1 replace 20 allow' },
   // A detached pod goes with the others, also while reconciles fail.
   'detached-without-status': {
     story: 'replicas=2 bad=crash : bad-edit 6 refuse=status 1 edit 6 scale=0 25',
@@ -166,6 +168,13 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'two-policies': { story: 'workloads=2 replicas=2 : bad-edit 20 edit rest release+image' },
   'two-under-one-policy': {
     story: 'workloads=2 replicas=2 policy=restart : bad-edit 20 edit rest release+image',
+  },
+  // A renamed ConfigMap has waves, too: see known-failures.ts.
+  'rename-of-two-policies': {
+    story: 'workloads=2 apart=4 replicas=2 prune=0 : bad-rename 15 revert',
+  },
+  'rename-under-one-policy': {
+    story: 'workloads=2 apart=4 replicas=2 policy=restart prune=0 : bad-rename 15 revert',
   },
   // A bad release reaches one pod of each workload, also if only one of them is then undone.
   'release-of-two-policies': {

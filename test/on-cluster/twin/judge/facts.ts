@@ -181,7 +181,11 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     isPaused: verb === 'pause' || (facts.isPaused && !endsPause),
     isLabelled: verb === 'label' || (facts.isLabelled && verb !== 'unlabel'),
     pausedPods: listPausedPods(facts, action, uids),
-    unevenRemovals: facts.unevenRemovals + countUnevenRemovals(verb, moment) + leftToChance,
+    unevenRemovals:
+      facts.unevenRemovals +
+      countUnevenRemovals(verb, moment) +
+      leftToChance +
+      Number(takesExtraPod(action, moment)),
     allUnevenRemovals: facts.allUnevenRemovals + countUnevenRemovals(verb, moment),
     podsPinnedEarly: changes.length > 0 ? unstarted : facts.podsPinnedEarly,
     podsToKeep: mustKeepPods ? uids : [],
@@ -296,6 +300,14 @@ function listPausedPods(facts: Facts, action: Action, uids: readonly string[]): 
   if (action.verb === 'pause' && facts.actions.length === 0) return uids;
   // A rollback still runs during a pause.
   return action.verb === 'apply' && !hasChange(action, 'revert') ? facts.pausedPods : [];
+}
+
+/** For a new template, a Parallel StatefulSet deletes its highest pod even while a lower one is down. */
+function takesExtraPod({ verb, changes }: Action, { git, ours, plain }: Moment): boolean {
+  const isTemplate =
+    verb === 'undo' || verb === 'restart' || changes.some(({ kind }) => kind !== 'edit');
+  const areBothShort = [ours, plain].every((view) => readyPods(view).length < git.replicas);
+  return git.strategy === 'Parallel' && isTemplate && areBothShort;
 }
 
 function countUnevenRemovals(verb: ActionVerb, { ours, plain }: Twins): number {

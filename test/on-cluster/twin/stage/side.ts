@@ -5,6 +5,7 @@
  * A deploy, a scale and a pause reach all workloads of the story. Other actions reach the first one.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathOf, PODS } from '../../../../lib/kube/client.ts';
 import { CLASS_ANNOTATION, PROTECT_LABEL } from '../../../../lib/kube/pod-marks.ts';
 import { kubectl } from '../../../support/kubectl.ts';
@@ -110,8 +111,10 @@ async function deploy(side: Side, git: Commit, beforeWorkload?: () => Promise<vo
   for (const map of maps) await apply(kube, map, side.namespace);
   await beforeWorkload?.();
   if (git.kind === 'DaemonSet') await setReplicas(side, git);
-  for (const name of listWorkloads(git))
+  for (const name of listWorkloads(git)) {
+    if (name !== FIRST_WORKLOAD) await sleep(git.apart * 1000 * side.stage.clock.slowdown());
     await apply(kube, workload(git, side, name), side.namespace);
+  }
   const paths = new Set(maps.map((map) => pathTo(map, side.namespace)));
   if (git.prune > 0) for (const path of side.configPaths.difference(paths)) await kube.remove(path);
   side.configPaths = paths;

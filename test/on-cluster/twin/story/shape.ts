@@ -21,6 +21,7 @@ export type Shape = Readonly<z.output<typeof Shape>>;
 const Shape = z.strictObject({
   kind: oneOf('Deployment', 'StatefulSet', 'DaemonSet'),
   workloads: count(1),
+  apart: count(0),
   replicas: count(3),
   strategy: oneOf(...STRATEGIES.Deployment, 'typeOnly', 'Parallel', 'OnDelete'),
   policy: oneOf('generated', 'restart', 'sidecar'),
