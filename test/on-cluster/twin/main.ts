@@ -5,7 +5,7 @@ import { setMaxListeners } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { TWIN } from '../../known-failures.ts';
 import { type Check, pickChecks } from './checks.ts';
-import { createTally, type Tally } from './judge/armed.ts';
+import { createTally, type ArmedTally } from './judge/armed.ts';
 import type { Sample } from './judge/facts.ts';
 import { findObstacle, type Options, parseOptions } from './options.ts';
 import { type Context, type Outcome, UNPLAYED } from './play.ts';
@@ -78,7 +78,10 @@ async function run(checks: readonly Check[], options: Options): Promise<boolean>
 }
 
 /** Prints how often each check was armed. Returns the lines of those below their floor. */
-async function reportArmed({ stage }: Context, { all, seeds }: Record<'all' | 'seeds', Tally>) {
+async function reportArmed(
+  { stage }: Context,
+  { all, seeds }: Record<'all' | 'seeds', ArmedTally>,
+) {
   console.log(`\n${all.report().join('\n')}`);
   console.log(`All stories: ${all.describeBadCommits()}`);
   console.log(`Without the regressions: ${seeds.describeBadCommits()}`);

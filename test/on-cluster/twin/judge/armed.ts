@@ -14,7 +14,7 @@ const AT_COMMIT = 'one pod, at a bad commit to a healthy workload with several p
 const THROUGHOUT = 'one pod, from such a commit until the next config';
 const END = 'wedge, without an excuse for ending like the twin';
 
-export type Tally = ReturnType<typeof createTally>;
+export type ArmedTally = ReturnType<typeof createTally>;
 
 export function createTally() {
   const checks = createArmedChecks<string>({

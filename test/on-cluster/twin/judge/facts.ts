@@ -17,7 +17,7 @@ import {
   type OutageVerb,
   RECREATING,
   takesPods,
-  type Write,
+  type RefusedWrite,
 } from '../story/story.ts';
 import {
   findFirstLimit,
@@ -25,7 +25,7 @@ import {
   findOutageLimit,
   hasNoPin,
   hasUnrecordedTemplate,
-  type Limit,
+  type OnePodLimit,
 } from './limits.ts';
 import { readyPods, type Twins, type View } from './view.ts';
 
@@ -35,7 +35,7 @@ export type Sample = Moment & Facts;
 
 export type Facts = {
   /** Why bad config may reach several pods. Null while the promise is armed. */
-  readonly limit: Limit | null;
+  readonly limit: OnePodLimit | null;
   /** Git had bad config while the promise was off. Going back to that config has no waves. */
   readonly mayBadHaveBeenStable: boolean;
   /** When the last step ended. Infinity during a step. */
@@ -54,7 +54,7 @@ export type Facts = {
   readonly repeats: number;
   /** The last refusal of our writes. `until` includes the operator's backoff after it. */
   readonly refusal: {
-    readonly write: Write;
+    readonly write: RefusedWrite;
     readonly since: number;
     readonly until: number;
   } | null;
@@ -200,7 +200,7 @@ export function noteStepDone(facts: Facts, at: number): Facts {
 }
 
 /** `write` is null when the refusal ends. */
-export function noteRefusal(facts: Facts, write: Write | null, at: number): Facts {
+export function noteRefusal(facts: Facts, write: RefusedWrite | null, at: number): Facts {
   if (write !== null) return { ...facts, refusal: { write, since: at, until: Infinity } };
   if (facts.refusal === null) return facts;
   // The backoff doubles, so the last wait is about as long as all waits before it.
@@ -209,7 +209,7 @@ export function noteRefusal(facts: Facts, write: Write | null, at: number): Fact
 }
 
 /** Whether one of these writes is being refused. */
-export function isRefused({ refusal }: Facts, ...writes: readonly Write[]): boolean {
+export function isRefused({ refusal }: Facts, ...writes: readonly RefusedWrite[]): boolean {
   return refusal !== null && (refusal.write === 'all' || writes.includes(refusal.write));
 }
 

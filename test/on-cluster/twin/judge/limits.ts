@@ -9,7 +9,7 @@ import { type Action, hasChange, RECREATING, takesPods } from '../story/story.ts
 import type { Facts, Sample } from './facts.ts';
 import { readyPods, type View } from './view.ts';
 
-export type Limit =
+export type OnePodLimit =
   | 'outage'
   | 'refused write'
   | 'no label'
@@ -26,13 +26,13 @@ const PAIR_SECONDS = 3;
 const RETURN_SECONDS = 4;
 
 /** The limit that a workload has from its start. */
-export function findFirstLimit(git: Commit): Limit | null {
+export function findFirstLimit(git: Commit): OnePodLimit | null {
   if (!isGood(git)) return 'no pods';
   return hasNoPin(git) ? 'reads live' : null;
 }
 
 /** `sample` has the action's commit, and the pods from before the action. */
-export function findLimit(action: Action, sample: Sample): Limit | null {
+export function findLimit(action: Action, sample: Sample): OnePodLimit | null {
   const { git, ours, hasNewTemplate } = sample;
   if (action.verb === 'unlabel') return 'no label';
   if (hasNoPin(git)) return 'reads live';
@@ -51,7 +51,7 @@ export function findLimit(action: Action, sample: Sample): Limit | null {
 }
 
 /** Without the webhook, new pods get no pin. Without the operator, only templates lose their waves. */
-export function findOutageLimit(sample: Sample): Limit | null {
+export function findOutageLimit(sample: Sample): OnePodLimit | null {
   const { at, git, hasNewTemplate, operatorAwayAt, webhookAwayAt } = sample;
   if (!isBad(git.value) && !mayNameBadConfig(sample)) return null;
   if (hasUnrecordedTemplate(sample)) return 'refused write';

@@ -6,14 +6,14 @@
 import type { Kube } from '../../../../lib/kube/client.ts';
 import { kubectl } from '../../../support/kubectl.ts';
 import { SYSTEM } from '../../../support/operator.ts';
-import { type Write, WRITES } from '../story/story.ts';
+import { type RefusedWrite, WRITES } from '../story/story.ts';
 import { apply, type Manifest, manifest, pathTo } from './api.ts';
 
-/** Its value is the `Write` that the namespace refuses. */
+/** Its value is the `RefusedWrite` that the namespace refuses. */
 export const REFUSE_LABEL = 'twin.test/refuse';
 
 const ADMISSION = 'admissionregistration.k8s.io/v1';
-const RULES: Readonly<Record<Write, readonly object[]>> = {
+const RULES: Readonly<Record<RefusedWrite, readonly object[]>> = {
   status: [match('UPDATE', 'reloadpolicies/status')],
   copies: [match('*', 'configmaps', 'secrets')],
   patches: [match('UPDATE', 'pods')],
@@ -33,12 +33,12 @@ export async function installRefusals(kube: Kube, run: string) {
 }
 
 /** How many writes of each kind the API server has refused, according to its own metrics. */
-export async function countRefusals(run: string): Promise<ReadonlyMap<Write, number>> {
+export async function countRefusals(run: string): Promise<ReadonlyMap<RefusedWrite, number>> {
   const denials = (await kubectl(['get', '--raw', '/metrics']))
     .split('\n')
     .filter((line) => line.startsWith('apiserver_validating_admission_policy_check_total'))
     .filter((line) => line.includes('enforcement_action="deny"'));
-  const count = (write: Write) =>
+  const count = (write: RefusedWrite) =>
     denials
       .filter((line) => line.includes(`policy="${run}-${write}"`))
       .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
@@ -51,7 +51,7 @@ function match(operation: string, ...resources: readonly string[]): object {
   return { apiGroups: ['*'], apiVersions: ['*'], operations: [operation], resources, scope };
 }
 
-function admissionObjects(name: string, write: Write): readonly Manifest[] {
+function admissionObjects(name: string, write: RefusedWrite): readonly Manifest[] {
   const namespaceSelector = { matchLabels: { [REFUSE_LABEL]: write } };
   const validation = {
     expression: `!request.userInfo.username.startsWith('system:serviceaccount:${SYSTEM}:')`,

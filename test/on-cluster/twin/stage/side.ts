@@ -12,7 +12,7 @@ import { kubectl } from '../../../support/kubectl.ts';
 import { until } from '../../../support/until.ts';
 import type { Commit } from '../story/commits.ts';
 import { FIRST_WORKLOAD, listWorkloads } from '../story/shape.ts';
-import type { Action, Write } from '../story/story.ts';
+import type { Action, RefusedWrite } from '../story/story.ts';
 import { apply, isRefusal, manifest, pathTo } from './api.ts';
 import {
   autoscaler,
@@ -96,7 +96,7 @@ export async function act(
 }
 
 /** Null allows all writes again. */
-export function refuseWrites(side: Side, write: Write | null): Promise<void> {
+export function refuseWrites(side: Side, write: RefusedWrite | null): Promise<void> {
   return setLabel(side, REFUSE_LABEL, write);
 }
 

@@ -12,7 +12,7 @@ export type Step = { readonly text: string } & (
   | { readonly kind: 'wait'; readonly seconds: number }
   | { readonly kind: 'rest' }
   | { readonly kind: 'lease' }
-  | { readonly kind: 'refusal'; readonly write: Write | null }
+  | { readonly kind: 'refusal'; readonly write: RefusedWrite | null }
   | { readonly kind: 'stall'; readonly request: StalledRequest }
   | { readonly kind: 'outage'; readonly verb: OutageVerb; readonly argument: string }
   | Action
@@ -35,7 +35,7 @@ export type Change =
 const CHANGES = ['edit', 'release', 'rename', 'image', 'picky-image'] as const;
 
 /** The writes of Fleet Reload that `refuse=` can name. `allow` ends the refusal. */
-export type Write = (typeof WRITES)[number];
+export type RefusedWrite = (typeof WRITES)[number];
 export const WRITES = [
   'status',
   'copies',
