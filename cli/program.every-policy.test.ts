@@ -87,7 +87,12 @@ const CASES: readonly (readonly [
   ['get -o wide', underWay, /^NAME .*\nweb +Progressing .* 2\/3 /, /^NAME .*\nweb /],
   ['get web', underWay, /^web +Progressing/, /^web +not reconciled yet/],
   ['diff web', underWay, /^web: from 3f2a\w+ to 9c01/, /^revision \w+ is no longer kept/],
-  ['retry web --reason mended', atRest, /^web-retry-6 was accepted/, /^web has refused no revision/],
+  [
+    'retry web --reason mended',
+    atRest,
+    /^web-retry-6 was accepted/,
+    /^web has refused no revision/,
+  ],
   ['get web -o yaml', atRest, /^apiVersion: /, /^apiVersion: /],
   ['dashboard -o json', underWay, /"phase": "Progressing"/, /"phase": null/],
   ['history web', atRest, /^ROLLOUT .*\n7 /, /^ROLLOUT .*\n7 /],

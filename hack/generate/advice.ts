@@ -50,7 +50,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   WindowClosed: 'Wait, or change `spec.windows`. `undo` and `retry` do not wait for a window.',
   AwaitingApproval:
     'Check the pods that have the edit. Then run `kubectl reload approve POLICY`, or `abort`.',
-  NoWayBack:
+  CannotRollBack:
     'No earlier state is known to be better. Read the log of a failing pod, and fix the cause. If the pods on the stable revision were already crashing, the rollback waits until one of them is Ready. `kubectl reload abort` rolls back immediately.',
   BringsBackUndone:
     'Remove that change from the source. If you want the change, run `kubectl reload approve POLICY`.',

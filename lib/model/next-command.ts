@@ -36,7 +36,7 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   WindowClosed: null,
   Unmanaged: IN_MESSAGE,
   AwaitingNextStart: IN_MESSAGE,
-  NoWayBack: IN_MESSAGE,
+  CannotRollBack: IN_MESSAGE,
   AwaitingApproval: APPROVE,
   BringsBackUndone: APPROVE,
   AwaitingDecision: sayReload('to roll back', 'abort'),

@@ -66,11 +66,11 @@ export type TargetPod = {
   /** Set by the planner. Whatever its revision, the pod lacks a part of the candidate: the template, or the pin. */
   readonly isBehind?: boolean;
   /** Set by the planner. The pod was unhealthy before the rollout, and the candidate has not cured it. */
-  readonly isUncured?: boolean;
+  readonly isStillFailing?: boolean;
 };
 
 /** A pod that no longer takes part in the waves, but still affects the planner's decisions. */
-export type DepartedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'> & {
+export type RemovedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'> & {
   /** It has neither a pin nor a sidecar, so `on` is only a guess. */
   readonly isUnpinned?: true;
   /**

@@ -211,7 +211,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     noWaves: fc.constantFrom(null, 'GoingBack'),
     unhealthy: fc.array(textUpTo(60)),
     takenBack: fc.array(plainRecord({ revision, base: revision }), { maxLength: 3 }),
-    uncured: fc.array(textUpTo(60)),
+    stillFailing: fc.array(textUpTo(60)),
     canaries: fc.array(textUpTo(60)),
     releases: fc.array(
       plainRecord({

@@ -224,15 +224,15 @@ function statusPreconditions(
 function collectStatusInput(observed: Observed, { sees, policies }: ActContext): StatusInput {
   const { policy, situation, selected, addresses, references, restless } = observed;
   const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));
-  const serving = selected.filter((pod) => targets.has(pod.uid) || isDeparting(pod));
+  const serving = selected.filter((pod) => targets.has(pod.uid) || isBeingRemoved(pod));
   // A pod that has only inline config needs no pin.
   const needsNoPin = isGenerated(policy) && policy.spec.sources.length === 0;
   const isGuarded = (pod: Pod) => {
     if (targets.get(pod.uid)?.managed === false) return false;
     const hasSidecar = addresses.has(pod.uid);
     const isPinned = pod.slot !== undefined;
-    const isManagedAndDeparting = pod.managed && isDeparting(pod);
-    return needsNoPin || hasSidecar || isPinned || isManagedAndDeparting;
+    const isManagedAndBeingRemoved = pod.managed && isBeingRemoved(pod);
+    return needsNoPin || hasSidecar || isPinned || isManagedAndBeingRemoved;
   };
   // A policy that names no sources leaves out Secrets that the operator may not see.
   const unseen = sees.secrets(policy.metadata.namespace)
@@ -259,7 +259,7 @@ function collectStatusInput(observed: Observed, { sees, policies }: ActContext):
 }
 
 /** The pod still serves, though it is detached or terminating. */
-function isDeparting(pod: Pod): boolean {
+function isBeingRemoved(pod: Pod): boolean {
   return pod.readySince !== undefined && pod.isJob !== true && !isTargetPod(pod);
 }
 

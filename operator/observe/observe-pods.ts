@@ -11,7 +11,7 @@ import { findPodsWithoutSidecar, type MissingSidecars } from './missing-sidecars
 import { isOnlyPinned } from './observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from './observe-workloads.ts';
 import {
-  departedPods,
+  removedPods,
   leavingPod,
   type PodInput,
   podOfRelease,
@@ -129,7 +129,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
         const followsKubelet = readsLive(policy, pod) && !(isAddingSidecars && converted.managed);
         return followsKubelet ? { ...converted, readsLive: true } : converted;
       }),
-      departed: hasConflict ? [] : departedPods(selected, runningOf, input),
+      removed: hasConflict ? [] : removedPods(selected, runningOf, input),
       budgets: usesReplacement ? budgetsOver(pods, context.budgets.list(namespace)) : [],
       driver: usesReplacement ? 'replace' : 'reload',
       workloads: hasConflict ? [] : workloads.owners,

@@ -11,7 +11,7 @@ import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
 import { templateName } from '../../lib/kube/templates.ts';
 import { isSince } from '../plan/pods/index.ts';
-import type { DepartedPod, TargetPod, Millis, Revision } from '../../lib/model/situation.ts';
+import type { RemovedPod, TargetPod, Millis, Revision } from '../../lib/model/situation.ts';
 import { templateOfPod } from './observe-workloads.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { indexReferences, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
@@ -198,14 +198,14 @@ export function withOwner(converted: TargetPod, pod: Pod): TargetPod {
 }
 
 /** The pods that are not targets any more, and still matter. `runningOf`: the revision that a pod's sidecar reported. */
-export function departedPods(
+export function removedPods(
   selected: readonly Pod[],
   runningOf: (pod: Pod) => Revision | undefined,
   input: PodInput,
-): readonly DepartedPod[] {
-  return selected.flatMap((pod): readonly DepartedPod[] => {
+): readonly RemovedPod[] {
+  return selected.flatMap((pod): readonly RemovedPod[] => {
     const { uid, name, bornAt, slot } = pod;
-    const state = departureState(pod);
+    const state = removalState(pod);
     if (state === null) return [];
     const running = runningOf(pod);
     const on = running === undefined ? revisionsAtCreation(pod, input) : [running];
@@ -231,7 +231,7 @@ function revisionsAtCreation(pod: Pod, input: PodInput): readonly Revision[] {
   return pinned ?? [input.stable ?? ''];
 }
 
-function departureState(pod: Pod): DepartedPod['state'] | null {
+function removalState(pod: Pod): RemovedPod['state'] | null {
   const { phase, terminating, isDetached, isEvicted, readySince } = pod;
   if (isEvicted) return 'evicted';
   const isLeaving = terminating || isDetached;

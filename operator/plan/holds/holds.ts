@@ -124,7 +124,9 @@ function holdByFailure(snapshot: Snapshot): Hold | null {
   const { state, rollout } = snapshot;
   if (!isActive(rollout) || rollout.failed === null) return null;
   const failure = recallFailure(state, { ...rollout.candidate, ...rollout.failed });
-  const reason = staysOnCandidateAfter(snapshot, rollout.failed) ? 'NoWayBack' : 'AwaitingDecision';
+  const reason = staysOnCandidateAfter(snapshot, rollout.failed)
+    ? 'CannotRollBack'
+    : 'AwaitingDecision';
   // The person also has to know what would hold the rollout after their decision.
   const { reasons = [], until = null } =
     holdByUnpinnedPods(snapshot) ?? currentStop(snapshot) ?? {};

@@ -77,12 +77,12 @@ function findUnscheduled(snapshot: Snapshot, owner: Owner): readonly Blocked[] {
 }
 
 /** Finds a quota that refuses all successors. If one successor fits, the rollout is only slower. */
-function findOverQuota({ rollout, pods, departed }: Snapshot, owner: Owner): readonly Blocked[] {
+function findOverQuota({ rollout, pods, removed }: Snapshot, owner: Owner): readonly Blocked[] {
   const { name, stuck, missing, detached } = owner;
   const hasSomeSuccessor = missing < detached.length;
   if (!stuck?.includes('exceeded quota') || hasSomeSuccessor) return [];
-  // A departed pod that serves and is not detached is terminating. It will free its quota soon.
-  const isAnyTerminating = departed.some(
+  // A removed pod that serves and is not detached is terminating. It will free its quota soon.
+  const isAnyTerminating = removed.some(
     (it) =>
       it.state === 'serving' &&
       it.template === owner.templates[0]?.name &&

@@ -4,10 +4,10 @@
  * successor may look healthy. An eviction by a node drain does not count.
  */
 
-import type { DepartedPod, Failure } from '../../../lib/model/situation.ts';
+import type { RemovedPod, Failure } from '../../../lib/model/situation.ts';
 import { sentence } from '../../../lib/model/words.ts';
 import { type ActiveView, currentRestart } from '../state/index.ts';
-import { departsWithCandidate, isSince } from '../pods/index.ts';
+import { wasRemovedWithCandidate, isSince } from '../pods/index.ts';
 
 /**
  * Returns a failure if more canaries were evicted than `rollout.forgiven`. That field is the number
@@ -24,13 +24,13 @@ export function judgeEvictions(view: ActiveView): Failure | null {
 }
 
 /** The evicted pods that were recorded as canaries, or started on the candidate in this rollout. */
-export function evictedCanaries(view: ActiveView): readonly DepartedPod[] {
-  const { departed, rollout } = view;
+export function evictedCanaries(view: ActiveView): readonly RemovedPod[] {
+  const { removed, rollout } = view;
   // A restart keeps the content, which therefore cannot be the cause.
   if (currentRestart(rollout) !== null) return [];
-  const startedOnCandidate = (pod: DepartedPod) =>
-    departsWithCandidate(pod, view) && isSince(pod.bornAt, rollout.startedAt ?? 0);
-  return departed
+  const startedOnCandidate = (pod: RemovedPod) =>
+    wasRemovedWithCandidate(pod, view) && isSince(pod.bornAt, rollout.startedAt ?? 0);
+  return removed
     .filter(({ state }) => state === 'evicted')
     .filter((pod) => rollout.canaries.includes(pod.uid) || startedOnCandidate(pod));
 }

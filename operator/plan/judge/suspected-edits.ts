@@ -8,7 +8,7 @@
 
 import type { GateVerdict, Measure } from '../../../lib/model/situation.ts';
 import { causeOf, type View } from '../state/index.ts';
-import { hasWayBack } from '../releases/index.ts';
+import { canRollBack } from '../releases/index.ts';
 import { freshPods } from '../waves/index.ts';
 import { canaryPods } from './measurements.ts';
 
@@ -35,7 +35,7 @@ export function wouldGetSecondTry(view: View): boolean {
   return (
     causeOf(rollout).getsSecondTry &&
     policy.onFailure === 'Rollback' &&
-    hasWayBack(view) &&
+    canRollBack(view) &&
     releases.every(({ stage }) => stage !== 'open')
   );
 }

@@ -10,7 +10,7 @@ import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situati
 import { type Snapshot, wasGivenUp } from '../state/index.ts';
 import {
   byOwner,
-  departsWithCandidate,
+  wasRemovedWithCandidate,
   findSpare,
   isFailing,
   maxUnavailablePods,
@@ -72,8 +72,8 @@ function decideForWorkload(snapshot: Snapshot, owner: Owner, pods: readonly Targ
  * Our delete was refused, and the pod's ReplicaSet wants no pods. That ReplicaSet deletes the pod if
  * it gets it back. Otherwise the pod would outlive a scale to zero, or its template.
  */
-function needsSetToDelete({ departed }: Snapshot, { templates }: Owner, uid: Uid): boolean {
-  const pod = departed.find((it) => it.uid === uid);
+function needsSetToDelete({ removed }: Snapshot, { templates }: Owner, uid: Uid): boolean {
+  const pod = removed.find((it) => it.uid === uid);
   if (pod?.unreplaced === undefined) return false;
   return templates.some(({ name, size }) => name === pod.template && size === 0);
 }
@@ -89,8 +89,8 @@ function unreadyFirst(snapshot: Snapshot, owner: Owner): readonly Uid[] {
  * would exceed the wave when it recovers.
  */
 function isUnreadyCanary(snapshot: Snapshot, uid: Uid): boolean {
-  const pod = snapshot.departed.find((it) => it.uid === uid);
-  return pod?.state === 'unready' && departsWithCandidate(pod, snapshot);
+  const pod = snapshot.removed.find((it) => it.uid === uid);
+  return pod?.state === 'unready' && wasRemovedWithCandidate(pod, snapshot);
 }
 
 /**
@@ -108,7 +108,7 @@ function isCanaryAgain(
   uid: Uid,
 ): boolean {
   const pod = servingDetached(snapshot, owner).find((it) => it.uid === uid);
-  if (pod === undefined || pod.isUnpinned || !departsWithCandidate(pod, snapshot)) return false;
+  if (pod === undefined || pod.isUnpinned || !wasRemovedWithCandidate(pod, snapshot)) return false;
   const hasNewestTemplate = pod.template === owner.templates[0]?.name;
   const failsOnStable = (it: TargetPod) => runsStable(it, snapshot) && isFailing(it, snapshot);
   return hasNewestTemplate && pods.some(failsOnStable);
@@ -124,9 +124,9 @@ function hasNoRoom({ stuck }: Owner, pods: readonly TargetPod[]): boolean {
  * rollout was given up, or a new template now replaces the pods of its ReplicaSet.
  */
 function needsNoSuccessor(snapshot: Snapshot, owner: Owner, uid: Uid): boolean {
-  const { departed, rollout, stable, releases } = snapshot;
+  const { removed, rollout, stable, releases } = snapshot;
   const { templates } = owner;
-  const pod = departed.find((it) => it.uid === uid);
+  const pod = removed.find((it) => it.uid === uid);
   if (pod?.state !== 'serving') return false;
   const isLeftToRelease = releases.some(
     ({ stage, from }) => stage === 'open' && from.name === pod.template,

@@ -12,7 +12,7 @@
 import { isLastWave } from '../../../lib/model/progress.ts';
 import { currentRestart, isActive, type Snapshot, type View } from '../state/index.ts';
 import {
-  departsWithCandidate,
+  wasRemovedWithCandidate,
   isInWaves,
   runsStable,
   servingDetached,
@@ -37,7 +37,8 @@ export function revisionOfNewPod(
 /** How many more pods may start on the candidate. */
 export function slotsLeft(view: View): number {
   const { pods, rollout } = view;
-  if (!isActive(rollout) || currentHold(view) !== null || isUncuredPodGoingBack(view)) return 0;
+  if (!isActive(rollout) || currentHold(view) !== null || isStillFailingPodGoingBack(view))
+    return 0;
   const pickedByWaves = pods.filter(isInWaves);
   const holders = pickedByWaves.filter((pod) => hasSlot(view, pod));
   const size = waveSize(view) - countDetachedCanaries(view);
@@ -49,16 +50,16 @@ export function slotsLeft(view: View): number {
 }
 
 /**
- * An "uncured" pod failed before the rollout, and on the candidate, too. It goes back to stable, so
+ * A pod that is still failing has failed before the rollout, and on the candidate, too. It goes back to stable, so
  * its successor must get no slot.
  */
-function isUncuredPodGoingBack(view: View): boolean {
+function isStillFailingPodGoingBack(view: View): boolean {
   const { pods, rollout } = view;
-  // A restart leaves an uncured pod alone.
+  // A restart leaves a still failing pod alone.
   if (currentRestart(rollout) !== null) return false;
   // A StatefulSet's pod comes back under its old name.
   const isBack = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, view));
-  if (rollout.uncured.every(isBack)) return false;
+  if (rollout.stillFailing.every(isBack)) return false;
   // In a Deployment, any unready pod may be the successor. So the slots wait until all are Ready.
   return pods.some(({ ready }) => !ready);
 }
@@ -71,7 +72,7 @@ function countDetachedCanaries(view: View): number {
   const { owners, rollout } = view;
   if (isLastWave(rollout)) return 0;
   const detached = owners.flatMap((owner) => servingDetached(view, owner));
-  return detached.filter((pod) => departsWithCandidate(pod, view)).length;
+  return detached.filter((pod) => wasRemovedWithCandidate(pod, view)).length;
 }
 
 /**

@@ -55,14 +55,14 @@ function sayUnreplaceable({ name, pin }: TargetPod): readonly string[] {
 
 /** A detached pod that cannot be deleted uses the surge that the `next` pods need. */
 function sayUndeletable(
-  { owners, departed }: Snapshot,
+  { owners, removed }: Snapshot,
   next: readonly TargetPod[],
 ): readonly string[] {
   const isInTheWay = (uid: string) =>
     owners.some(
       ({ name, detached }) => detached.includes(uid) && next.some(({ owner }) => owner === name),
     );
-  return departed
+  return removed
     .filter(({ uid, unreplaced }) => unreplaced !== undefined && isInTheWay(uid))
     .map(({ name, unreplaced }) => `${name} cannot be deleted: ${unreplaced}`);
 }
@@ -76,7 +76,7 @@ function sayUnhealthyNeighbours(
   // A failed canary may still be there, because a person has promoted its wave. The candidate has
   // caused that failure, so the canary is no reason to pause the deadline.
   const isCandidateAtFault = (pod: TargetPod) =>
-    runsCandidate(pod, snapshot) && !pod.isUncured && !pod.isLost;
+    runsCandidate(pod, snapshot) && !pod.isStillFailing && !pod.isLost;
   const unhealthy = snapshot.pods.filter(
     (pod) => waitingOwners.has(pod.owner) && isDown(pod, snapshot) && !isCandidateAtFault(pod),
   );

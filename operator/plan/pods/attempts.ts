@@ -4,7 +4,7 @@
  * count:
  * - `7.1`, `7.2`: the first and the second try in rollout 7.
  * - `7.r1`: the first try in its rollback.
- * - `7.u1`: the first try after the candidate has failed to cure the pod (see uncured.ts).
+ * - `7.u1`: the first try after the candidate has failed to cure the pod (see still-failing.ts).
  *
  * A pod's `asked` is the attempt that it has yet to answer, and `refused` the last one that failed.
  */
@@ -85,7 +85,7 @@ function allowedRetries({ rollout, policy }: Snapshot): number {
 /** The part of an attempt before its count: `7.` in a rollout, `7.r` in a rollback, or `7.u`. */
 function attemptSeries({ rollout }: Snapshot, { name }: TargetPod): string {
   if (wasGivenUp(rollout)) return `${rollout.number}.r`;
-  return `${rollout.number}.${rollout.uncured.includes(name) ? 'u' : ''}`;
+  return `${rollout.number}.${rollout.stillFailing.includes(name) ? 'u' : ''}`;
 }
 
 /**

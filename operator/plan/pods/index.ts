@@ -27,7 +27,7 @@ export {
   wasUnhealthyBefore,
 } from './pod-health.ts';
 export {
-  departsWithCandidate,
+  wasRemovedWithCandidate,
   isOnSuperseded,
   isPinnedTo,
   mayRunStable,

@@ -10,7 +10,7 @@
  */
 
 import type {
-  DepartedPod,
+  RemovedPod,
   Millis,
   Owner,
   Pin,
@@ -103,9 +103,9 @@ export function byOwner<T extends TargetPod>(
 }
 
 /** The workload's detached pods that are still Ready. */
-export function servingDetached({ departed }: Facts, { detached }: Owner): readonly DepartedPod[] {
+export function servingDetached({ removed }: Facts, { detached }: Owner): readonly RemovedPod[] {
   if (detached.length === 0) return [];
-  return departed.filter(({ uid, state }) => state === 'serving' && detached.includes(uid));
+  return removed.filter(({ uid, state }) => state === 'serving' && detached.includes(uid));
 }
 
 /** The waves pick this pod. Pods with a role are moved by a release, or stay: see roles.ts. */

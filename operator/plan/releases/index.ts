@@ -30,10 +30,10 @@ export { acceptRepeat, findRepeat, markWithdrawn } from './repeats.ts';
 export { countReady } from './stable-template.ts';
 export {
   canRestoreStable,
-  hasWayBack,
+  canRollBack,
   isOldSpecLost,
   isReportOnly,
   NO_WAVES,
   staysOnCandidateAfter,
-} from './way-back.ts';
+} from './can-roll-back.ts';
 export { findHeldTemplates, findUntriedSpecs, startWithoutLeader } from './without-leader.ts';

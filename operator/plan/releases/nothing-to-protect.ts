@@ -36,7 +36,7 @@ export function whyNothingToProtect(
   owner: Owner,
   pods: readonly TargetPod[],
 ): NoWaves | null {
-  // The whole policy must be empty. A release without waves has no way back, and that must not
+  // The whole policy must be empty. A release without waves cannot roll back, and that must not
   // affect another workload of the policy that has pods.
   const isEmpty = facts.situation.pods.length === 0 && isEmptyDeployment(owner);
   if (isEmpty && !isEmptiedByRollout(facts, owner)) return 'NoPods';

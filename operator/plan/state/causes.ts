@@ -39,7 +39,7 @@ export type Cause = {
 };
 
 /**
- * Pods are replaced although the target stays the same. There is no way back: after a failure, the
+ * Pods are replaced although the target stays the same. It cannot roll back: after a failure, the
  * rollout waits until the pods recover.
  */
 export type Restart = {

@@ -64,7 +64,7 @@ type RolloutRecord = { readonly number: number } & Pick<
   | 'wave' // The open wave, from 0.
   | 'waves' // The waves that were opened so far.
   | 'actions' // People's actions that were read, such as a pause.
-  | 'uncured' // Pods that fail with and without the candidate.
+  | 'stillFailing' // Pods that fail with and without the candidate.
 >;
 
 /** What exists only while there is a candidate. */
@@ -112,8 +112,8 @@ export function withoutBake(rollout: ActiveRollout): ActiveRollout {
 
 /** Ends a rollout. Only its record stays. */
 export function endAs(rollout: Rollout, stage: EndedStage): Rollout {
-  const { number, startedBy, startedAt, noWaves, wave, waves, actions, uncured } = rollout;
-  return { number, startedBy, startedAt, noWaves, wave, waves, actions, uncured, ...stage };
+  const { number, startedBy, startedAt, noWaves, wave, waves, actions, stillFailing } = rollout;
+  return { number, startedBy, startedAt, noWaves, wave, waves, actions, stillFailing, ...stage };
 }
 
 /** The failure that ended the last rollout, if any. */

@@ -50,10 +50,10 @@ function loadRollout(progress: Progress): Rollout {
     wave,
     waves,
     actions,
-    uncured,
+    stillFailing,
   } = progress;
   const { stable, candidate, outcome } = progress;
-  const record = { number, startedBy, startedAt, noWaves, wave, waves, actions, uncured };
+  const record = { number, startedBy, startedAt, noWaves, wave, waves, actions, stillFailing };
   if (candidate !== null) {
     const target = { revision: candidate, specs: progress.candidateSpecs ?? undefined };
     return { ...record, candidate: target, ...candidacyIn(progress), ...loadStage(progress) };
@@ -69,8 +69,17 @@ function loadStage({ bakeStartedAt, waves }: Progress): ActiveStage {
 }
 
 export function storeState({ stable, rollout, ...unchanged }: State): Progress {
-  const { number, startedBy, startedAt, noWaves, wave, waves, actions, uncured } = rollout;
-  const record = { rollout: number, startedBy, startedAt, noWaves, wave, waves, actions, uncured };
+  const { number, startedBy, startedAt, noWaves, wave, waves, actions, stillFailing } = rollout;
+  const record = {
+    rollout: number,
+    startedBy,
+    startedAt,
+    noWaves,
+    wave,
+    waves,
+    actions,
+    stillFailing,
+  };
   return {
     ...INITIAL_PROGRESS,
     ...unchanged,

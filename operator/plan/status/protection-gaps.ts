@@ -209,10 +209,10 @@ function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): reado
 
 /** A detached pod is in no wave, but it serves until its successor is Ready. */
 function findUnpinnedDetached(
-  { departed, workloads }: Situation,
+  { removed, workloads }: Situation,
   { guarded }: StatusInput,
 ): readonly Gap[] {
-  const names = departed
+  const names = removed
     .filter(({ uid, isUnpinned }) => isUnpinned && !guarded.has(uid))
     .filter(({ uid }) => workloads.some(({ detached }) => detached.includes(uid)))
     .map(({ name }) => name);

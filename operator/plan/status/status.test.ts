@@ -53,7 +53,7 @@ function judge(kinds: readonly PodKind[], { progress, input, situation }: Given 
       now: NOW,
       source: { kind: 'present', revision: 'r2' },
       measured: null,
-      departed: [],
+      removed: [],
       workloads: [],
       ...situation,
     } as unknown as Situation,
@@ -135,7 +135,7 @@ for (const [kinds, given, summary, why] of [
     {
       situation: {
         workloads: [{ detached: ['old'] }],
-        departed: [{ uid: 'old', name: 'old', state: 'serving', isUnpinned: true }],
+        removed: [{ uid: 'old', name: 'old', state: 'serving', isUnpinned: true }],
       } as never,
     },
     'Healthy Ready=True UpToDate, Protected=False 1',

@@ -21,7 +21,7 @@ import {
   unreportedPods,
 } from '../pods/index.ts';
 import { readAnswer } from '../waves/index.ts';
-import { describeDepartedOffStable } from './pods-behind.ts';
+import { describeRemovedOffStable } from './pods-behind.ts';
 import {
   sayLastFailure,
   sayRefusedInlineConfig,
@@ -38,7 +38,7 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
   const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
   // A detached or terminating pod that still serves the candidate keeps the rollback open, too.
-  const isWaiting = awaited.length > 0 || describeDepartedOffStable(view, stable).length > 0;
+  const isWaiting = awaited.length > 0 || describeRemovedOffStable(view, stable).length > 0;
 
   // A fault of the sources, such as a conflict, is reported if it may explain one of two things:
   // - The rollback is waiting without a deadline.

@@ -43,14 +43,14 @@ export function adoptCandidate(view: ActiveView): State {
 
 /** The revision has served on some pod, and no pod runs another one. */
 function hasTakenOver(view: View, revision: Revision): boolean {
-  const { pods, departed } = view;
+  const { pods, removed } = view;
   const onRevision = startedPods(pods).filter(({ running }) => running?.revision === revision);
   // A pod that never served proves nothing: it may be a canary that the earlier policy left behind.
   const hasServed = onRevision.some((pod) => isServing(pod) || hasLostReadiness(pod));
-  const departedPodServesOther = departed.some(
+  const removedPodServesOther = removed.some(
     ({ state, on: revisions }) => state === 'serving' && !revisions.includes(revision),
   );
-  return hasServed && !runsOtherThan(view, revision) && !departedPodServesOther;
+  return hasServed && !runsOtherThan(view, revision) && !removedPodServesOther;
 }
 
 function runsOtherThan({ pods }: View, revision: Revision): boolean {

@@ -63,7 +63,7 @@ import { rollForward } from './wave.ts';
 const DRIVERS = { reload: reloadDriver, replace: replaceDriver, scale: scaleDriver };
 
 const READ_AGAIN_MS: Millis = 5_000;
-/** Held sources are polled, because no watch reports a raised quota or a restored object. */
+/** Unusable sources are polled, because no watch reports a raised quota or a restored object. */
 const HELD_POLL_MS: Millis = 30_000;
 
 /**

@@ -5,7 +5,7 @@
 
 import { joinReasons } from '../../../lib/model/reasons.ts';
 import type {
-  DepartedPod,
+  RemovedPod,
   Millis,
   Reason,
   Revision,
@@ -51,7 +51,7 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
       ? `${pod.name} is waiting because the pods on stable are crashing`
       : (whyBehind(view, pod, mayReload) ?? []),
   );
-  return [...described, ...describeDepartedOffStable(view, stable)];
+  return [...described, ...describeRemovedOffStable(view, stable)];
 }
 
 /**
@@ -74,16 +74,16 @@ function whyBehind(view: View, pod: TargetPod, mayReload: boolean): string | nul
  * Detached and terminating pods that still serve on another revision than stable, or on a template
  * of a Deployment that has not passed.
  */
-export function describeDepartedOffStable(
-  { departed, releases }: View,
+export function describeRemovedOffStable(
+  { removed, releases }: View,
   stable: Revision,
 ): readonly string[] {
   const unpassedTemplates = releases.flatMap(({ stage, driver, template }) =>
     stage === 'waiting' && driver.keepsOldTemplate ? template.name : [],
   );
-  const isOffStable = ({ on: possibleRevisions, template = '' }: DepartedPod) =>
+  const isOffStable = ({ on: possibleRevisions, template = '' }: RemovedPod) =>
     !possibleRevisions.includes(stable) || unpassedTemplates.includes(template);
-  return departed.flatMap((pod) =>
+  return removed.flatMap((pod) =>
     pod.state === 'serving' && isOffStable(pod) ? `${pod.name} still serves` : [],
   );
 }

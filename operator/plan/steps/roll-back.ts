@@ -61,7 +61,7 @@ function warnOfHalfRollback(view: ActiveView, failure: Failure): Failure {
  * Active → Returning: the pods go back to stable. Without a stable target they stay as they are.
  */
 export function beginRollback(state: State, reason: Reason): State {
-  const record = { ...state.rollout, uncured: [] };
+  const record = { ...state.rollout, stillFailing: [] };
   const rollout =
     state.stable === null
       ? endAs(record, { kind: 'Idle', outcome: 'Aborted' })

@@ -102,7 +102,7 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     wave: 0,
     waves: [],
     actions: [],
-    uncured: [],
+    stillFailing: [],
     unhealthy: findUnhealthy(view),
     // An urgent edit stays urgent if it begins again with a new template.
     isUrgent: isActive(view.rollout) && view.rollout.isUrgent && view.candidate === revision,

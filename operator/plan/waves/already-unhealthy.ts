@@ -1,6 +1,6 @@
 /**
  * Lists the pods that are already failing when a rollout starts, while others serve. The list
- * becomes `rollout.unhealthy`. The candidate is not blamed for these pods: see uncured.ts.
+ * becomes `rollout.unhealthy`. The candidate is not blamed for these pods: see still-failing.ts.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';

@@ -47,7 +47,7 @@ function isReplaced(pod: TargetPod): pod is ReplacedPod {
   return !reloadsInPlace(pod);
 }
 
-/** Drops a Ready pod's old restarts if there is no way back, so that the rollout can go on. */
+/** Drops a Ready pod's old restarts if no rollback is possible, so that the rollout can go on. */
 function forgetOldRestarts(snapshot: Snapshot, pod: TargetPod): TargetPod {
   const isRecent = (at: Millis) => at > snapshot.now - FORGET_RESTART_MS;
   const hasOldRestarts = !pod.startedAt.every(isRecent);

@@ -15,7 +15,7 @@ import {
 } from '../state/index.ts';
 import {
   countReached,
-  departsWithCandidate,
+  wasRemovedWithCandidate,
   servingDetached,
   unreportedPods,
   wasEverReady,
@@ -95,7 +95,7 @@ export function countOldCanaries(
     (pod) => pod.owner === owner.name && belongsOnStable(pod) && gotCandidate(pod),
   );
   const detached = servingDetached(snapshot, owner).filter((pod) =>
-    departsWithCandidate(pod, snapshot),
+    wasRemovedWithCandidate(pod, snapshot),
   );
   return attached.length + detached.length;
 }

@@ -6,7 +6,7 @@
  * - `ignored`: the pod is about to be removed, or its failure says nothing.
  *
  * Most roles come from a new pod template: see release-roles.ts. A pod also leaves the waves if it
- * fails with and without the candidate (uncured.ts), or if its node is lost (lost.ts).
+ * fails with and without the candidate (still-failing.ts), or if its node is lost (lost.ts).
  *
  * The pods are copies, and `view.situation.pods` keeps the originals. Three more fields may change:
  * - `managed`, for the new pods of a policy with `mode: Leave`.
@@ -18,17 +18,17 @@ import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart, type Release, type Facts } from '../state/index.ts';
 import { isPinnedTo } from '../pods/index.ts';
 import { OTHER_REVISION, withReleaseRole } from '../releases/index.ts';
-import { excuseUncuredPod, isUncured } from './uncured.ts';
+import { excuseStillFailingPod, isStillFailing } from './still-failing.ts';
 
 export function assignRoles(facts: Facts, releases: readonly Release[]): readonly TargetPod[] {
   const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
   const findRelease = ({ owner }: TargetPod) => releaseByOwner.get(owner ?? '');
   const pods = facts.situation.pods.map((pod) => assignRole(facts, pod, findRelease(pod)));
-  // Whether a pod fails on the candidate depends on its role, so uncured pods are found last.
+  // Whether a pod fails on the candidate depends on its role, so still failing pods are found last.
   const snapshot = { ...facts, releases, pods, owners: [] };
   return pods.map((pod) =>
-    !pod.isLost && isUncured(snapshot, pod)
-      ? excuseUncuredPod(snapshot, pod, findRelease(pod))
+    !pod.isLost && isStillFailing(snapshot, pod)
+      ? excuseStillFailingPod(snapshot, pod, findRelease(pod))
       : pod,
   );
 }

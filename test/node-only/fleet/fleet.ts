@@ -31,7 +31,7 @@ export type Driver = {
   /** What the planner sees of pods and workloads. */
   readonly observe: (
     fleet: Fleet,
-  ) => Pick<Situation, 'pods' | 'driver' | 'workloads' | 'departed' | 'kept' | 'budgets'> &
+  ) => Pick<Situation, 'pods' | 'driver' | 'workloads' | 'removed' | 'kept' | 'budgets'> &
     Partial<Situation>;
   /** Carries the plan out. Returns the assignments that were sent to a sidecar. */
   readonly act: (fleet: Fleet, situation: Situation, plan: Plan) => readonly Assignment[];

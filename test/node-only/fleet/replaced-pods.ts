@@ -20,7 +20,7 @@ import type {
   Situation,
 } from '../../../lib/model/situation.ts';
 import {
-  departedPods,
+  removedPods,
   leavingPod,
   type PodInput,
   podOfRelease,
@@ -169,7 +169,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
         pod,
       ),
     ),
-    departed: departedPods(
+    removed: removedPods(
       pods,
       (pod) => (fleet.hasRestartOn ? reportedFiles(fleet, pod)?.revision : undefined),
       podInput,

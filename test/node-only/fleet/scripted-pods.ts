@@ -101,7 +101,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     pods,
     driver: 'reload',
     workloads: [],
-    departed: [],
+    removed: [],
     kept: [],
     budgets: [],
   } as const;

@@ -45,7 +45,7 @@ function sharePolicy(web: Fleet, { workload, templates, pods, controller, app }:
       return {
         ...first,
         pods: [...first.pods, ...second.pods],
-        departed: [...first.departed, ...second.departed],
+        removed: [...first.removed, ...second.removed],
         workloads: [...first.workloads, ...second.workloads],
         kept: [...new Set([...first.kept, ...second.kept])],
       };

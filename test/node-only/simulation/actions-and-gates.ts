@@ -144,7 +144,7 @@ export function playActionsAndGates(
       const attached = fleet.serving.filter(({ isDetached }) => !isDetached);
       const arePodsWell =
         attached.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
-      if (hasReason(progress, 'NoWayBack') && arePodsWell) act('promote fully');
+      if (hasReason(progress, 'CannotRollBack') && arePodsWell) act('promote fully');
       if (hasReason(progress, 'AwaitingDecision')) act('abort');
     } else {
       if (random.chance(progress.candidate === null ? 0.02 : 0.06)) act(random.pick(ACTIONS));

@@ -244,7 +244,7 @@ async function checkRolloutEnds(fleet: Fleet, assertPromise: AssertPromise): Pro
   const keepsLastPods = () =>
     isStableBroken(fleet) && fleet.progress?.candidate === null && hasReason('PodsWait');
   const waitsForFix = () =>
-    hasReason('NoWayBack') ||
+    hasReason('CannotRollBack') ||
     hasReason('AwaitingDecision') ||
     waitsForTemplate() ||
     keepsLastPods() ||

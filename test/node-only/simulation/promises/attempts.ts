@@ -6,7 +6,7 @@ import type { Judge } from './judge.ts';
 
 /**
  * A simulation invariant: the name of each new attempt begins with its rollout's number. In rollout
- * 7 that is `7.1`, or `7.r1` during the rollback, or `7.u1` for an uncured pod.
+ * 7 that is `7.1`, or `7.r1` during the rollback, or `7.u1` for a still failing pod.
  */
 export function attempts(judge: Judge): Partial<Hooks> {
   const { check, note, textOf } = judge;
@@ -33,5 +33,5 @@ export function attempts(judge: Judge): Partial<Hooks> {
 /** A rollback has its own series, and so has a pod that the candidate did not cure (ADR 0002). */
 function seriesLetter(status: ReloadPolicyStatus, pod: string): string {
   if (isGoingBack(status)) return 'r';
-  return rememberedIn(status).uncured.includes(pod) ? 'u' : '';
+  return rememberedIn(status).stillFailing.includes(pod) ? 'u' : '';
 }

@@ -97,7 +97,7 @@ function isForward(
 }
 
 /**
- * Whether the pod is uncured, or is crashing on an edit that never became stable. Assigning stable
+ * Whether the pod is still failing, or is crashing on an edit that never became stable. Assigning stable
  * to such a pod counts as a rollback, and not as a move forward.
  */
 function hasFailedOnEdit(
@@ -106,11 +106,11 @@ function hasFailedOnEdit(
   status: ReloadPolicyStatus,
 ): boolean {
   if (pod === undefined || report?.running == null) return false;
-  const { uncured, stableSince } = rememberedIn(status);
+  const { stillFailing, stableSince } = rememberedIn(status);
   const crashes = pod.containers.some(
     ({ endedAt, starts }) => endedAt !== null && starts.length > 1,
   );
-  return uncured.includes(pod.name) || (crashes && report.running.at >= (stableSince ?? 0));
+  return stillFailing.includes(pod.name) || (crashes && report.running.at >= (stableSince ?? 0));
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us.
- * There is no way back:
+ * A rollout cannot roll back:
  * - from a restart, which does not change the target.
  * - to a certificate that has expired.
  * - to a pod spec that is gone, while only the new one serves.
@@ -8,7 +8,7 @@
  * - from most rollouts without waves: see `NO_WAVES`.
  * - to a stable target that was already crashing, if the last serving pods would reload it.
  *
- * Even with a way back, weak evidence does not justify a risky rollback: see `isReportOnly`.
+ * Even if it can, weak evidence does not justify a risky rollback: see `isReportOnly`.
  */
 
 import type { Failure, NoWaves, TargetPod } from '../../../lib/model/situation.ts';
@@ -42,7 +42,7 @@ export const NO_WAVES = {
 
 /** After this failure, the rollout waits for its pods to recover on the candidate. */
 export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | null): boolean {
-  return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !hasWayBack(snapshot);
+  return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !canRollBack(snapshot);
 }
 
 /**
@@ -50,10 +50,10 @@ export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | nul
  * with their own past (see judge/before-and-after.ts), which is weak evidence.
  */
 export function isReportOnly(snapshot: Snapshot): boolean {
-  return !hasWayBack(snapshot) || isRollbackRisky(snapshot);
+  return !canRollBack(snapshot) || isRollbackRisky(snapshot);
 }
 
-export function hasWayBack(snapshot: Snapshot): boolean {
+export function canRollBack(snapshot: Snapshot): boolean {
   return canRestoreStable(snapshot) && !wouldCrashAllPods(snapshot);
 }
 
@@ -127,10 +127,10 @@ function wouldCrashAllPods(snapshot: Snapshot): boolean {
   if (driver.replacesPods || !pods.some(isServing)) return false;
   const isOnStable = (pod: TargetPod) => isStarted(pod) && runsStable(pod, snapshot);
   if (pods.some((pod) => isOnStable(pod) && isServing(pod))) return false;
-  // A disconnected or uncured pod may have a problem of its own, so it is no evidence.
+  // A disconnected or still failing pod may have a problem of its own, so it is no evidence.
   return pods
     .filter(isOnStable)
-    .filter(({ link, isUncured }) => link.kind === 'connected' && !isUncured)
+    .filter(({ link, isStillFailing }) => link.kind === 'connected' && !isStillFailing)
     .some((pod) => isFailing(pod, snapshot) && wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
 }
 
