@@ -264,10 +264,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=DaemonSet replicas=4 : bad-release+image rest operator=0 3 scale=1 30 operator=2 revert',
   },
-  // An only pod that reads its ConfigMap directly waits for no edit, so it starts before the bad one. From seed 110364.
+  // An only pod that reads its ConfigMap directly starts one reconcile later than its twin: see
+  // known-failures.ts. The refusal stretches that moment. From seed 110364.
   'bad-edit-after-template': {
     story:
-      'replicas=4 strategy=surge0 history=0 pdb=min1 : scale=1 8 pause 3 revert image 8 resume 3 bad-edit 12 edit',
+      'replicas=4 strategy=surge0 history=0 pdb=min1 : scale=1 8 pause 3 revert image 8 refuse=sets 2 resume 5 bad-edit allow 25 edit',
   },
   // Templates arrive faster than pods start. The pods that the twin keeps become Ready here, too.
   'releases-while-starting': {
