@@ -8,6 +8,7 @@
  * ones wait until 10, 20, 40, … minutes after the last failure.
  */
 
+import { isByPerson } from '../../../lib/model/reasons.ts';
 import type { Millis, Quarantined, Source } from '../../../lib/model/situation.ts';
 import {
   isActive,
@@ -71,6 +72,9 @@ function isAppliedAgain(snapshot: Snapshot, failure: Quarantined): boolean {
   const isBeingUndone = isActive(rollout) && rollout.undone === revision;
   if (withdrawn === undefined || isBeingUndone) return false;
   if (withdrawn === 'Sources' && revision !== stable) return true;
+  // The edit has failed beside an image that was then reverted. It may work in the present pod spec.
+  const isOtherTarget = !isSameTarget(failure, targetOf(snapshot, revision));
+  if (revision !== stable && isOtherTarget && !isByPerson(failure.reason)) return true;
   // The content has stayed, or is stable. So the template has to come again.
   const hasNewTemplate = waitingReleases(snapshot).some((it) => !isRestart(it));
   return hasNewTemplate && isSameTarget(failure, targetOf(snapshot, revision));

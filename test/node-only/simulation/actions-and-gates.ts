@@ -175,7 +175,7 @@ export function playActionsAndGates(
     if (before === null) return aborted.clear();
     for (const state of findStates(situation, plan, result))
       reached.set(state, (reached.get(state) ?? 0) + 1);
-    // `kubectl rollout undo` asks for the config that the template had, as a retry does. A new pod spec tries it again, too.
+    // A revert asks for its config, as a retry does. A new pod spec tries it again, too.
     if (after.startedBy?.kind === 'Rollback' || after.startedBy?.kind === 'Release')
       aborted.delete(after.candidate ?? '');
     // An abort lasts only while the sources have the revision.
