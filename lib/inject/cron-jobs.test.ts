@@ -20,9 +20,12 @@ const POLICY = {
   },
 } as unknown as ReloadPolicy;
 
-const withVariable = (key: string) => ({
+const withVariable = (key: string, optional = false) => ({
   containers: [
-    { name: 'report', env: [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'app', key } } }] },
+    {
+      name: 'report',
+      env: [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'app', key, optional } } }],
+    },
   ],
 });
 const withFile = (key: string) => ({
@@ -33,6 +36,7 @@ const withFile = (key: string) => ({
 for (const [spec, isPinned, why] of [
   [withVariable('OLD'), true, 'starts on stable if that has the key of its variable'],
   [withFile('OLD'), true, 'starts on stable if that has the key of its file'],
+  [withVariable('NEW', true), true, 'starts on stable if that lacks only an optional key'],
   [withVariable('NEW'), false, 'reads the edit if stable lacks the key of its variable'],
   [withFile('NEW'), false, 'reads the edit if stable lacks the key of its file'],
 ] as const)

@@ -7,7 +7,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { controllerIn, INJECT_LABEL } from '../kube/pod-marks.ts';
-import { type PodManifest, requiredItemsIn, variableSources } from '../kube/pod-spec.ts';
+import { type PodManifest, requiredItemsIn } from '../kube/pod-spec.ts';
 import { findSource } from '../sources/content.ts';
 import { pinnedName, type SourceRef } from '../sources/revisions.ts';
 import { hasReason, hasRefusedEdit, takesNoPods } from './claim.ts';
@@ -25,7 +25,7 @@ export function pinCronJobPod(
 
   const refusing = policies.filter(hasRefusedConfigOnlyEdit);
   // A copy is immutable, so a pod that waits for a missing key would never start.
-  if (refusing.some((policy) => lacksNamedKey(policy, pod))) return null;
+  if (refusing.some((policy) => lacksRequiredKey(policy, pod))) return null;
   const stableSources = refusing.flatMap(findStableSources);
   return withRenamedSources(pod, (kind, name) => {
     const digest = findSource(stableSources, { kind, name })?.digest;
@@ -33,11 +33,12 @@ export function pinCronJobPod(
   });
 }
 
-/** Whether the pod names a key of a source that the stable copy is not known to have. */
-function lacksNamedKey(policy: ReloadPolicy, { spec }: PodManifest): boolean {
+/** Whether the pod requires a key of a source that the stable copy is not known to have. */
+function lacksRequiredKey(policy: ReloadPolicy, { spec }: PodManifest): boolean {
   const variables = [...(spec.initContainers ?? []), ...spec.containers]
-    .flatMap((container) => [...variableSources(container)])
-    .flatMap(({ kind, name, key }) => (key === undefined ? [] : `${kind}/${name}/${key}`));
+    .flatMap(({ env = [] }) => env)
+    .flatMap(({ valueFrom }) => valueFrom?.configMapKeyRef ?? [])
+    .flatMap(({ name, key, optional }) => (optional ? [] : `ConfigMap/${name}/${key}`));
   const known = new Set(policy.status?.memory?.stableKeys);
   const unknown = [...variables, ...requiredItemsIn(spec)].filter((key) => !known.has(key));
   return findStableSources(policy).some(({ kind, name }) =>
