@@ -50,8 +50,10 @@ export function createLeaderCache(now: () => Millis) {
     stableRefusals: new Map<string, string>(),
     /** Since when each reconcile has thrown an error. */
     failingSince: new Map<string, number>(),
-    /** Since when reconciles have begun, and none has got as far as sizing all ReplicaSets. */
+    /** Since when reconciles have begun, and none has got as far as sizing ReplicaSets. */
     unfinishedSince: new Map<string, number>(),
+    /** For each Deployment: since when the writes to its ReplicaSets have been refused. */
+    unsizedSince: new Map<string, ReadonlyMap<string, Millis>>(),
     /** The held workloads for which the last plan could not be carried out. */
     unmoved: new Map<string, ReadonlySet<string>>(),
     /** For each pod and attempt: the text about the app's log that is added to the refusal. */

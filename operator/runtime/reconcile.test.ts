@@ -16,6 +16,7 @@ import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
 import { createLoop } from './leader/loop.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
+import { createSlots } from '../webhook/slots/slots.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
@@ -107,17 +108,19 @@ test('while the sources differ from stable, the status lists the keys of stable'
   assert.deepEqual(recorded()?.memory?.stableKeys, [`ConfigMap/web/${key}`]);
 });
 
-/** A Deployment with two Ready pods has a new template. `expiryAt` reconciles at that minute, and returns the minute at which the hold expires. */
-function aRelease(overrides: object = {}) {
-  const cluster = { now: NOW, refusesSets: false };
-  const [labels, owner] = [{ app: 'web' }, workloadId('Deployment', 'web')];
+/** A workload with two Ready pods has a new template. `expiryAt` reconciles at that minute, and returns the minute at which the hold expires. */
+function aRelease(overrides: object = {}, kind = 'Deployment') {
+  const cluster = { now: NOW, refusesSets: false, refusesPods: false };
+  const strategy =
+    kind === 'Deployment' ? { surge: 1, unavailable: 0 } : { surge: 0, unavailable: 1 };
+  const [labels, owner] = [{ app: 'web' }, workloadId(kind, 'web')];
   const templates = [1, 2].map((n) =>
     stripTemplate({
       metadata: {
         name: `web-${n}`,
         namespace: 'shop',
         annotations: { [SET_ANNOTATIONS.revision]: `${n}` },
-        ownerReferences: [{ kind: 'Deployment', name: 'web', controller: true }],
+        ownerReferences: [{ kind, name: 'web', controller: true }],
       },
       spec: {
         replicas: n === 1 ? 2 : 0,
@@ -152,13 +155,19 @@ function aRelease(overrides: object = {}) {
   } = setUp(policy, {
     pods: { list: () => pods },
     templatesOf: () => templates,
-    workloadOf: () => ({ owner, wanted: 2, surge: 1, unavailable: 0, minReadyMs: 0, stuck: null }),
+    workloadOf: () => ({ owner, wanted: 2, ...strategy, minReadyMs: 0, stuck: null }),
     now: () => cluster.now,
     ...overrides,
   });
-  const { patch } = context.kube;
+  const { patch, create } = context.kube;
+  const remove = async () => {
+    if (cluster.refusesPods) throw new KubeError('no', { status: 403, reason: 'Forbidden' });
+  };
   Object.assign(context.policies, { list: () => [context.policies.get('shop/web')] });
   Object.assign(context.kube, {
+    remove,
+    create: (path: string, body: never) =>
+      path.endsWith('/eviction') ? remove() : create(path, body),
     patch: async (path: string, body: object) => {
       if (cluster.refusesSets && path.includes('/replicasets/'))
         throw new KubeError('no', { status: 403, reason: 'Forbidden' });
@@ -172,16 +181,29 @@ function aRelease(overrides: object = {}) {
     const expiresAt = recorded()?.memory?.holds?.[0]?.expiresAt;
     return expiresAt && (expiresAt - NOW) / 60_000;
   };
-  return { cluster, expiryAt, isUnfinished: () => context.cache.unfinishedSince.has('u') };
+  const { listFailing } = createSlots({ ...context.cache, now: context.now });
+  return { cluster, expiryAt, listFailing };
 }
 
 test('only a reconcile whose writes succeed renews the hold of a moving rollout', async () => {
-  const { cluster, expiryAt, isUnfinished } = aRelease();
+  const { cluster, expiryAt, listFailing } = aRelease();
   assert.deepEqual([await expiryAt(0), await expiryAt(0.5), await expiryAt(1)], [10, 10, 11]);
   cluster.refusesSets = true;
-  assert.deepEqual([await expiryAt(1.5), await expiryAt(3), isUnfinished()], [11, 11, true]);
+  assert.deepEqual(
+    [await expiryAt(1.5), await expiryAt(3), listFailing()],
+    [11, 11, ['u/Deployment web']],
+  );
   cluster.refusesSets = false;
-  assert.deepEqual([await expiryAt(4), isUnfinished()], [14, false]);
+  assert.deepEqual([await expiryAt(4), listFailing()], [14, []]);
+});
+
+test('a hold is not renewed while our own deletes of pods are refused', async () => {
+  const { cluster, expiryAt } = aRelease({}, 'DaemonSet');
+  assert.deepEqual([await expiryAt(0), await expiryAt(1)], [10, 11]);
+  cluster.refusesPods = true;
+  assert.deepEqual([await expiryAt(1.5), await expiryAt(3)], [11, 11]);
+  cluster.refusesPods = false;
+  assert.equal(await expiryAt(4), 14);
 });
 
 test('the hold of a frozen release does not expire', async () => {

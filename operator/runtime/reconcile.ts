@@ -117,6 +117,13 @@ function markUnfinished(key: string, { policies, cache, now }: Context): void {
   if (uid !== undefined && !cache.unfinishedSince.has(uid)) cache.unfinishedSince.set(uid, now());
 }
 
+/** A refused write to a ReplicaSet counts only against its own Deployment. */
+function markFinished(uid: string, unsized: ReadonlySet<string>, { cache, now }: Context): void {
+  const before = cache.unsizedSince.get(uid);
+  cache.unsizedSince.set(uid, new Map([...unsized].map((it) => [it, before?.get(it) ?? now()])));
+  cache.unfinishedSince.delete(uid);
+}
+
 function trace(
   { policy, situation }: Observed,
   planned: Plan,
@@ -155,7 +162,7 @@ async function act(observed: Observed, planned: Plan, context: Context): Promise
   context.slots.hold(uid, planned.deletions);
   // `restarts` is null only for a policy that observes. A policy with sidecars has it too.
   if (restarts === null) {
-    cache.unfinishedSince.delete(uid);
+    markFinished(uid, new Set(), context);
     return null;
   }
   // If one of the next steps throws, no hold is renewed.
@@ -165,7 +172,7 @@ async function act(observed: Observed, planned: Plan, context: Context): Promise
   const unsized = await writeSets(observed, planned.sets, context);
   const sizeAgainAt = unsized.size === 0 ? null : context.now() + RETRY_MS;
   cache.unmoved.set(uid, unsized.union(findUnreplacedOwners(observed, planned, context)));
-  if (unsized.size === 0) cache.unfinishedSince.delete(uid);
+  markFinished(uid, unsized, context);
   cache.failingSince.delete(uid);
   if (replacesAlways === undefined && situation.isLeaving !== true)
     await publish(observed, { progress, assignments: forSidecars }, context);

@@ -11,17 +11,18 @@ import { boundingPolicy } from '../../lib/inject/claim.ts';
 import { type Kube, type KubeObject, pathIn } from '../../lib/kube/client.ts';
 import { controllerIn } from '../../lib/kube/pod-marks.ts';
 import { createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
-import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
+import { BOUND_LABEL, parseBound, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 import {
   findStoredHold,
   hasExpired,
   holdsTemplate,
   OUTAGE_AFTER_MS,
+  type StoredHold,
 } from '../../lib/policy/stored-holds.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { readOwner } from './read-owner.ts';
-import type { AskFailing } from './slots/ask-slot.ts';
+import { isAtZero, readOwner, readSets } from './read-owner.ts';
+import { type AskFailing, isReportedFailing, policyUidIn } from './slots/ask-slot.ts';
 
 type EndBoundsOptions = {
   readonly askFailing: AskFailing;
@@ -37,8 +38,8 @@ type EndBoundsOptions = {
   readonly time?: Time;
 };
 
-/** Whether the leader cannot be relied on for a policy. Null stands for sets without a policy. */
-type IsFailing = (policy: ReloadPolicy | null) => boolean;
+/** Whether the leader cannot be relied on for a workload. Null stands for sets without a policy. */
+type IsFailing = (policy: ReloadPolicy | null, workload: string) => boolean;
 
 const POLL_MS = 5_000;
 const LIST_TIMEOUT_MS = 10_000;
@@ -67,13 +68,18 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
       for (const scope of scopes) await sweep(scope, inRollout, () => true).catch(warn);
       return;
     }
-    const isFailing: IsFailing = (policy) => {
+    const reported = failing === 'away' ? new Set<string>() : failing;
+    const isFailing: IsFailing = (policy, workload) => {
       if (policy === null) return false;
-      const isReported = failing !== 'away' && failing.has(policy.metadata.uid);
-      return isReported || (policy.status?.memory?.holds ?? []).some((it) => hasExpired(it, now()));
+      const isReported = isReportedFailing(reported, policy.metadata.uid, workload);
+      return isReported || hasExpired(findStoredHold(policy, workload), now());
     };
+    const reportedUids = new Set([...reported].map(policyUidIn));
+    const hasFailingWorkload = ({ metadata, status }: ReloadPolicy) =>
+      reportedUids.has(metadata.uid) ||
+      (status?.memory?.holds ?? []).some((it) => hasExpired(it, now()));
     const namespaces = policies()
-      .filter(isFailing)
+      .filter(hasFailingWorkload)
       .map(({ metadata }) => metadata.namespace);
     for (const namespace of new Set(namespaces))
       await sweep(namespace, BOUND_LABEL, isFailing).catch(warn);
@@ -115,15 +121,32 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
     const [policy = null] = sets.flatMap(
       (set) => boundingPolicy(set, known, /* isLabelled */ true) ?? [],
     );
-    if (!isFailing(policy)) return true;
-    const hold = policy === null ? undefined : findStoredHold(policy, first.owner.key);
-    if (hold === undefined) return false;
-    const deployment = await readOwner(kube, first);
+    if (!isFailing(policy, first.owner.key)) return true;
+    if (policy === null) return false;
+    const hold = findStoredHold(policy, first.owner.key);
+    const hasRefused = sets.some(
+      ({ labels }) => parseBound(labels[BOUND_LABEL])?.role === 'refused',
+    );
+    if (hold === undefined && !hasRefused) return false;
+    return await isStillHeld(first, hold);
+  }
+
+  /** Without a stored hold, as after an upgrade or a lost status, a `refused` bound stands for it. */
+  async function isStillHeld(
+    set: ReturnType<typeof describeSet>,
+    hold: StoredHold | undefined,
+  ): Promise<boolean> {
+    const deployment = await readOwner(kube, set);
     if (deployment === 'unknown') return !hasExpired(hold, now());
     if (deployment === 'gone') return false;
     // After a scale from zero, only the leader could raise the stable set.
-    const isKeptDown = deployment.wanted > 0 && !deployment.hasPods;
-    return holdsTemplate(hold, deployment.template, now()) && !isKeptDown;
+    if (deployment.wanted > 0 && (await isAtZero(kube, deployment, LIST_TIMEOUT_MS))) return false;
+    if (hold !== undefined) return holdsTemplate(hold, deployment.template, now());
+    const sets = await readSets(kube, deployment, LIST_TIMEOUT_MS);
+    if (sets === 'unknown') return true;
+    return sets.some(
+      ({ bound, digest }) => bound?.role === 'refused' && digest === deployment.template,
+    );
   }
 
   function warn(error: unknown): void {

@@ -39,11 +39,12 @@ function aSet(text: string) {
       annotations: { [SET_ANNOTATIONS.revision]: revision, [SET_ANNOTATIONS.desired]: '4' },
       ownerReferences: [{ kind: 'Deployment', name: 'web', controller: true }],
     },
-    spec: { replicas: Number(size), template: { metadata: { labels: LABELS } } },
+    spec: { replicas: Number(size), template: aTemplate(`v${revision}`) },
   };
 }
 
 const aTemplate = (image: string) => ({
+  metadata: { labels: LABELS },
   spec: { nodeSelector: { pool: 'web' }, containers: [{ name: 'web', image }] },
 });
 
@@ -68,6 +69,9 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     image: 'v2',
     replicas: 4,
     nodePool: 'web',
+    isDrained: false,
+    /** What a failing leader reports. */
+    failing: POLICY.metadata.uid,
     unbound: [] as string[],
   };
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
@@ -76,11 +80,13 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
       path.includes('/nodes/')
         ? { metadata: { labels: { pool: cluster.nodePool } } }
         : cluster.metadata && {
-            metadata: cluster.metadata,
+            metadata: { name: 'web', namespace: 'shop', ...cluster.metadata },
             spec: { replicas: cluster.replicas, template: aTemplate(cluster.image) },
             status: {
               numberMisscheduled: 1,
-              replicas: sets.reduce((sum, it) => sum + aSet(it).spec.replicas, 0),
+              replicas: cluster.isDrained
+                ? 0
+                : sets.reduce((sum, it) => sum + aSet(it).spec.replicas, 0),
             },
           },
     list: async () => ({
@@ -99,7 +105,7 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     askFailing: async () =>
       cluster.leader === 'away'
         ? cluster.leader
-        : new Set(cluster.leader === 'failing' ? [POLICY.metadata.uid] : []),
+        : new Set(cluster.leader === 'failing' ? [cluster.failing] : []),
     knowsPolicies: () => true,
     policies: () => cluster.policies,
     scopes: [null],
@@ -287,6 +293,8 @@ for (const [sets, change, unbound, why] of [
   [IN_WAVE, { policies: [POLICY] }, BOTH, 'a template that no reconcile has recorded is not held'],
   [['1 0 stable.0', '2 0 refused.0'], {}, BOTH, 'no bound keeps a Deployment at zero pods'],
   [['1 0 stable.0', '2 0 refused.0'], { replicas: 0 }, [], 'a scale to zero ends no hold'],
+  [REFUSED, { policies: [POLICY] }, [], 'a refused template needs no stored hold'],
+  [REFUSED, { policies: [POLICY], image: 'v3' }, BOTH, 'a fix ends a refusal that is not stored'],
   [IN_WAVE, { policies: PAUSED }, [], 'a person can still pause the policy'],
 ] as const)
   test(`while reconciles fail, ${why}`, async (t) => {
@@ -294,6 +302,30 @@ for (const [sets, change, unbound, why] of [
     Object.assign(cluster, { leader: 'failing' }, change);
     await wait(5);
     assert.deepEqual(cluster.unbound, unbound);
+  });
+
+test('without a leader, the eviction of all pods does not release a refused template', async (t) => {
+  const { cluster, review, wait } = aWebhook(t, REFUSED);
+  Object.assign(cluster, { leader: 'away', isDrained: true });
+  const { patch } = await review('replicasets', aSet('2 4 refused.0'), aSet('2 0 refused.0'));
+  const stored = jsonPatch.applyPatch(aSet('2 4 refused.0'), JSON.parse(atob(patch))).newDocument;
+  await wait(60);
+  assert.deepEqual([stored, cluster.unbound], [aSet('2 0 refused.0'), []]);
+});
+
+for (const [name, isHeld] of [
+  ['web', false],
+  ['sibling', true],
+] as const)
+  test(`while writes for ${name} are refused, web is ${isHeld ? 'still' : 'not'} held`, async (t) => {
+    const { cluster, review, wait } = aWebhook(t, ['1 4 rest.0']);
+    const failing = `${POLICY.metadata.uid}/Deployment ${name}`;
+    const holds = isHeld ? [{ workload: 'Deployment sibling', template: 'a', expiresAt: 0 }] : [];
+    const policies = [{ ...POLICY, status: { ...POLICY.status, memory: { holds } } }];
+    Object.assign(cluster, { leader: 'failing', failing, policies });
+    await wait(5);
+    const { patch } = await review('replicasets', aSet('2 1'), null);
+    assert.deepEqual([cluster.unbound.length === 0, patch !== undefined], [isHeld, isHeld]);
   });
 
 for (const [leader, pod, isAllowed, why] of [

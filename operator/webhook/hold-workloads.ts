@@ -21,19 +21,22 @@ import { findStoredHold, hasExpired, holdsTemplate } from '../../lib/policy/stor
 import type { Bound } from '../../lib/model/situation.ts';
 import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
 import { parseJson } from '../../lib/text/json.ts';
-import type { AskFailing, AskHold } from './slots/ask-slot.ts';
+import { type AskFailing, type AskHold, isReportedFailing } from './slots/ask-slot.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
 import { ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
-import { readOwner, readReplacingOwner } from './read-owner.ts';
+import { isAtZero, readOwner, readReplacingOwner } from './read-owner.ts';
 import { controllerUid, REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 
 type HoldingOptions = {
   readonly askHold: AskHold;
   readonly askFailing: AskFailing;
   readonly policies: (namespace: string) => readonly ReloadPolicy[];
-  readonly kube: Pick<Kube, 'get'>;
+  readonly kube: Pick<Kube, 'get' | 'list'>;
   readonly now: () => number;
 };
+
+/** What `readOwner` leaves of a review's second. After a timeout, end-bounds.ts decides. */
+const LIST_TIMEOUT_MS = 250;
 
 const Reviewed = z
   .looseObject({ metadata: z.looseObject({ name: z.string().max(253) }) })
@@ -143,7 +146,9 @@ export function createHolding({ askHold, askFailing, policies, kube, now }: Hold
     // template.
     const isNewTemplate = set.number > (before?.number ?? 1);
     if (isNewTemplate)
-      return withBound((await isReconciled(policy)) ? boundOfNewTemplate(set, before) : null);
+      return withBound(
+        (await isReconciled(policy, owner)) ? boundOfNewTemplate(set, before) : null,
+      );
     if (set.bound === undefined) return raw;
     const allowedSize = sizeWithin(set.bound);
     if (allowedSize === size) return raw;
@@ -161,12 +166,13 @@ export function createHolding({ askHold, askFailing, policies, kube, now }: Hold
     allowedSize: number,
   ): Promise<boolean> {
     if (hasExpired(findStoredHold(policy, owner.key), now())) return false;
-    if (bound?.role === 'rest') return await isReconciled(policy);
+    if (bound?.role === 'rest') return await isReconciled(policy, owner);
     // After a scale from zero, the controller writes only to the newest set.
     const mayBlockAllPods = allowedSize <= 0 && size >= desired;
-    if (!mayBlockAllPods || (await isReconciled(policy))) return true;
+    if (!mayBlockAllPods || (await isReconciled(policy, owner))) return true;
     const deployment = await readOwner(kube, { namespace: policy.metadata.namespace, owner });
-    return deployment === 'unknown' || (deployment !== 'gone' && deployment.hasPods);
+    if (deployment === 'gone') return false;
+    return deployment === 'unknown' || !(await isAtZero(kube, deployment, LIST_TIMEOUT_MS));
   }
 
   /** Returns why the pod's controller may not delete it, or null. */
@@ -191,13 +197,13 @@ export function createHolding({ askHold, askFailing, policies, kube, now }: Hold
   }
 
   /**
-   * Whether a leader is reconciling the policy with success. We rely on the status to know whether
+   * Whether a leader is reconciling the workload with success. We rely on the status to know whether
    * it can read the state: during an upgrade, the leader can read state that this webhook cannot.
    */
-  async function isReconciled(policy: ReloadPolicy): Promise<boolean> {
+  async function isReconciled(policy: ReloadPolicy, owner: WorkloadId): Promise<boolean> {
     if (hasReason(policy, 'StateUnreadable')) return false;
     const failing = await askFailing();
-    return failing !== 'away' && !failing.has(policy.metadata.uid);
+    return failing !== 'away' && !isReportedFailing(failing, policy.metadata.uid, owner.key);
   }
 }
 

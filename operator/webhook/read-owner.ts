@@ -1,8 +1,10 @@
 /** Reads a held workload from the API server, so that the webhook can end a hold without the leader. */
 
-import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
+import { type Kube, type KubeObject, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { REPLICA_SETS } from '../../lib/kube/replica-sets.ts';
 import { matchesNode } from '../../lib/kube/selector.ts';
 import { digestTemplate } from '../../lib/kube/template-digests.ts';
+import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/templates.ts';
 import type { WorkloadId } from '../../lib/kube/workload-id.ts';
 import {
   isScaledAway,
@@ -21,7 +23,11 @@ type OwnedPod = Owned & {
 };
 
 /** `template` is the digest of the workload's pod template. `hasPods` is false for a DaemonSet. */
-type PresentOwner = Workload & { readonly template: string; readonly hasPods: boolean };
+type PresentOwner = Workload & {
+  readonly template: string;
+  readonly hasPods: boolean;
+  readonly labelSelector: string;
+};
 
 /** A review has one second for these reads, so they must run in parallel. */
 const FULL_OBJECT = { timeoutMs: 750 };
@@ -45,7 +51,37 @@ export async function readOwner(
     ...stripWorkload(resource.kind, raw),
     template: digestTemplate(raw.spec?.template),
     hasPods: (raw.status?.replicas ?? 0) > 0,
+    labelSelector: Object.entries(raw.spec?.selector?.matchLabels ?? {})
+      .map(([key, value]) => `${key}=${value}`)
+      .join(','),
   };
+}
+
+/** A Deployment's ReplicaSets. `unknown`: they could not be read in time. */
+export async function readSets(
+  kube: Pick<Kube, 'list'>,
+  { namespace, owner, labelSelector }: PresentOwner,
+  timeoutMs: number,
+): Promise<readonly Template[] | 'unknown'> {
+  const list = await kube
+    .list<KubeObject & RawTemplate>(pathIn(REPLICA_SETS, namespace), {
+      timeoutMs,
+      query: { labelSelector },
+    })
+    .catch(() => null);
+  if (list === null) return 'unknown';
+  return list.items.map((raw) => stripTemplate(raw)).filter((set) => set.owner?.key === owner.key);
+}
+
+/** Whether no ReplicaSet will create a pod. A Deployment also has no pods just after an eviction. */
+export async function isAtZero(
+  kube: Pick<Kube, 'list'>,
+  deployment: PresentOwner,
+  timeoutMs: number,
+): Promise<boolean> {
+  if (deployment.hasPods) return false;
+  const sets = await readSets(kube, deployment, timeoutMs);
+  return sets !== 'unknown' && sets.every(({ size }) => size === 0);
 }
 
 /**

@@ -83,6 +83,7 @@ export function createLeadership(options: LeadershipOptions) {
     now: Date.now,
     failingSince: cache.failingSince,
     unfinishedSince: cache.unfinishedSince,
+    unsizedSince: cache.unsizedSince,
     requestReconcile: (uid) => {
       const policy = policyWithUid(watches.policies.list(), uid);
       if (policy !== undefined) enqueue(keyOf(policy));

@@ -3,7 +3,7 @@
  * - A slot question: which revision does a new pod start with? A slot is the permission to start on the candidate.
  * - A hold question: must a StatefulSet or DaemonSet keep a pod that it wants to delete?
  * - A defer question: how much longer may the pods of a new workload wait for its policy?
- * - Which policies is the leader failing to reconcile? Any answer also shows that there is a leader.
+ * - Which policies or workloads is the leader failing to reconcile? Any answer also shows that there is a leader.
  */
 
 import { z } from 'zod';
@@ -76,7 +76,24 @@ export const DeferQuestion = z.strictObject({
 const DeferAnswer = z.number();
 
 /** The uids of the policies. */
-const FailingAnswer = z.array(z.string()).transform((uids) => new Set(uids));
+const FailingAnswer = z.array(z.string()).transform((keys) => new Set(keys));
+
+/** The answer names a whole policy by its uid, and a single workload by this key. */
+export function failingKey(policyUid: string, workload: string): string {
+  return `${policyUid}/${workload}`;
+}
+
+export function policyUidIn(key: string): string {
+  return key.split('/')[0] ?? key;
+}
+
+export function isReportedFailing(
+  failing: ReadonlySet<string>,
+  policyUid: string,
+  workload: string,
+): boolean {
+  return failing.has(policyUid) || failing.has(failingKey(policyUid, workload));
+}
 
 /** The paths on the leader's slot port. */
 export const SLOT_PATH = '/slot';

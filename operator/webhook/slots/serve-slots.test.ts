@@ -119,18 +119,20 @@ function aLeaderClient(port: number) {
   });
 }
 
-test('a leader whose reconciles fail does not repeat its last refusal, and names the policy after 30 s', async () => {
+test('a leader whose reconciles fail refuses deletes for 30 s, and then names the policy', async () => {
   const { port, state } = await aReplica('r1');
   const since = new Map([['web', 0]]);
   let now = 0;
   state.slots = createSlots({ now: () => now, failingSince: since, unfinishedSince: since });
   state.slots.hold('web', new Map([['web-2', 'refused']]));
   const { askHold, askSlot, askFailing } = aLeaderClient(port);
-  assert.equal(await askHold({ policy: 'web', pod: 'web-2', isHurried: true }), 'away');
+  const keepsPod = () => askHold({ policy: 'web', pod: 'web-2', isHurried: true });
+  assert.equal(await keepsPod(), true);
   assert.equal(await askSlot({ ...QUESTION, template: 'web-next', isHurried: true }), 'away');
   assert.deepEqual(await askFailing(), new Set());
   now = 30_000;
   assert.deepEqual(await askFailing(), new Set(['web']));
+  assert.equal(await keepsPod(), 'away');
 });
 
 test('a flood of questions does not make the leader look absent', async () => {

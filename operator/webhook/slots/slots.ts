@@ -11,7 +11,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Names } from '../../../lib/sources/names.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
-import type { SlotAnswer, SlotQuestion } from './ask-slot.ts';
+import { failingKey, type SlotAnswer, type SlotQuestion } from './ask-slot.ts';
 import { revisionOfNewPod } from '../../plan/move/index.ts';
 import type { Deletion } from '../../../lib/model/situation.ts';
 import { OUTAGE_AFTER_MS } from '../../../lib/policy/stored-holds.ts';
@@ -96,9 +96,10 @@ export type SlotsOptions = {
   readonly now: () => number;
   /** Queues a reconcile of the policy. Returns false if there is no such policy. */
   readonly requestReconcile?: (policyUid: string) => boolean;
-  /** By policy uid. `createLeaderCache` describes both. */
+  /** By policy uid. `createLeaderCache` describes them. */
   readonly failingSince?: ReadonlyMap<string, number>;
   readonly unfinishedSince?: ReadonlyMap<string, number>;
+  readonly unsizedSince?: ReadonlyMap<string, ReadonlyMap<string, number>>;
   readonly newSlot?: () => string;
 };
 
@@ -107,6 +108,7 @@ export function createSlots({
   requestReconcile = () => true,
   failingSince = new Map(),
   unfinishedSince = new Map(),
+  unsizedSince = new Map(),
   newSlot = randomUUID,
 }: SlotsOptions) {
   const stateByPolicy = new Map<string, PolicySlots>();
@@ -117,6 +119,9 @@ export function createSlots({
   };
   /** The last reconcile failed before it had acted, so the offer and the deletions may be outdated. */
   const hasFailed = (uid: string) => failingSince.has(uid) && unfinishedSince.has(uid);
+  const isOutage = (since?: number | null) => now() >= (since ?? Infinity) + OUTAGE_AFTER_MS;
+  const keysInOutage = (sinceByKey: ReadonlyMap<string, number>) =>
+    [...sinceByKey].flatMap(([key, since]) => (isOutage(since) ? key : []));
 
   return {
     offer: (uid: string, offer: Offer): void => {
@@ -165,18 +170,21 @@ export function createSlots({
           DECISION_MS,
         );
       }
-      const isOverdue = now() >= (state.deleteAskedAt ?? Infinity) + OUTAGE_AFTER_MS;
-      if (hasFailed(uid) || isOverdue) return 'undecided';
-      // While the reconcile is merely late, the delete is refused, and the controller tries again.
+      if (isOutage(unfinishedSince.get(uid)) || isOutage(state.deleteAskedAt)) return 'undecided';
+      // While the reconcile is late or being retried, the delete is refused, and the controller tries again.
       const awaitsReconcile = deletion() !== 'allowed' && state.deleteAskedAt !== null;
       return awaitsReconcile || deletion() === 'refused' || deletion() === 'deciding';
     },
     /** Reconciles are failing, and none has seen the pod's template. That template may need newer content than the offer has. */
     isUndecided: (uid: string, request: SlotRequest): boolean =>
       hasFailed(uid) && !knowsPod(stateByPolicy.get(uid)?.offer ?? null, request),
-    /** The uids of the policies whose plans have not been carried out for a while. */
-    listFailing: (): readonly string[] =>
-      [...unfinishedSince].flatMap(([uid, since]) => (now() >= since + OUTAGE_AFTER_MS ? uid : [])),
+    /** The policies (by uid) and single Deployments whose plans have not been carried out for a while. */
+    listFailing: (): readonly string[] => [
+      ...keysInOutage(unfinishedSince),
+      ...[...unsizedSince].flatMap(([uid, workloads]) =>
+        keysInOutage(workloads).map((workload) => failingKey(uid, workload)),
+      ),
+    ],
     /** The references of pods that are being created. The next reconcile examines them as possible sources. */
     expected: (uid: string): ReadonlySet<string> => stateByPolicy.get(uid)?.expected ?? new Set(),
     /** Drops a deleted policy. Calls of `take` that are waiting for it resolve to null. */
