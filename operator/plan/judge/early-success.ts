@@ -6,14 +6,15 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { type ActiveView, currentRestart, isInProvedLastWave } from '../state/index.ts';
+import { type ActiveView, causeOf, isInProvedLastWave } from '../state/index.ts';
 import { hasUnknownFiles, isFailing, isPinnedTo, isServing, isYetToServe } from '../pods/index.ts';
 import { recordsOfRollout } from '../releases/index.ts';
 import { judgeGates } from './measured-gates.ts';
 
 export function maySucceedEarly(view: ActiveView): boolean {
   const { rollout, answers } = view;
-  if (rollout.kind === 'Pending' || currentRestart(rollout) !== null) return false;
+  // An undo or a restart brings no template, so it has no old code to avoid.
+  if (rollout.kind === 'Pending' || !causeOf(rollout).takesTemplates) return false;
   const hasFailed =
     rollout.failed !== null || answers.some(({ answer }) => answer.kind === 'failed');
   return !hasFailed && isTestedEnough(view) && servesOnAllPods(view);

@@ -54,13 +54,14 @@ import { armed, ROLLOUT_ENDS } from './release-floors.ts';
  * - 811000466: pods get Ready just after an abort has lowered their ReplicaSet.
  * - 811000594: a scale from zero comes in a paused last bake, while the next template waits.
  * - 811001664: a failing canary that had not reported to a new leader was excused as unhealthy.
+ * - 489659962: a template that an undo holds back ended the undo's last bake.
  */
 const REGRESSIONS = [
   1025, 1064, 1132, 100000, 100005, 100017, 100041, 100179, 9120091, 596283057, 720000120,
   1065864666, 283858786, 385418050, 596282612, 720000977, 730000030, 730000055, 730000584,
   730000847, 730001280, 730001336, 751000354, 751001542, 753000584, 753001028, 773001972, 782000514,
   782000922, 782001238, 785000001, 785000904, 785001572, 793000246, 793000262, 796000562, 796000857,
-  796001122, 796001698, 811000209, 811000466, 811000594, 811001664,
+  796001122, 796001698, 811000209, 811000466, 811000594, 811001664, 489659962,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
