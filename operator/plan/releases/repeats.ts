@@ -74,7 +74,8 @@ function isAppliedAgain(snapshot: Snapshot, failure: Quarantined): boolean {
   if (withdrawn === 'Sources' && revision !== stable) return true;
   // The edit has failed beside an image that was then reverted. It may work in the present pod spec.
   const isOtherTarget = !isSameTarget(failure, targetOf(snapshot, revision));
-  if (revision !== stable && isOtherTarget && !isByPerson(failure.reason)) return true;
+  const isEditAlone = revision !== stable && waitingReleases(snapshot).length === 0;
+  if (isEditAlone && isOtherTarget && !isByPerson(failure.reason)) return true;
   // The content has stayed, or is stable. So the template has to come again.
   const hasNewTemplate = waitingReleases(snapshot).some((it) => !isRestart(it));
   return hasNewTemplate && isSameTarget(failure, targetOf(snapshot, revision));
