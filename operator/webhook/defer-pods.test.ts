@@ -39,13 +39,14 @@ type Given = {
 
 function aWebhook({ policies = [], leader = 20_000, tookMs = 0, isPinned, request }: Given = {}) {
   const clock = turnedClock();
+  const leaderSays = { answer: leader };
   const answer = createWebhook({
     inject: () => [],
     policiesFor: async () => (clock.turn(tookMs), policies),
     pin: async ({ pod }) => (isPinned ? { kind: 'pinned', pod } : { kind: 'none', message: '' }),
     beginDeferral: createDeferrals({
       known: () => policies,
-      askDefer: async () => await leader,
+      askDefer: async () => await leaderSays.answer,
       clock,
     }),
     onAnswer: () => {},
@@ -53,7 +54,7 @@ function aWebhook({ policies = [], leader = 20_000, tookMs = 0, isPinned, reques
     now: clock.now,
   });
   const review = async () => answerIn((await answer(aReview({ object: POD, ...request }))).body);
-  return { clock, review };
+  return { clock, review, leaderSays };
 }
 
 const CASES: readonly (readonly [Given, allowed: boolean, why: string])[] = [
@@ -82,6 +83,17 @@ test('a controller is told to retry until the deadline, and then its pod is admi
   assert.equal((await review()).allowed, false);
   clock.turn(1);
   assert.equal((await review()).allowed, true);
+});
+
+test('a leader that gives up on the policy ends the wait, and one that is busy does not', async () => {
+  for (const answer of [0, 'away'] as const) {
+    const { review, leaderSays } = aWebhook();
+    assert.equal((await review()).allowed, false);
+    leaderSays.answer = answer;
+    await review();
+    await setImmediate();
+    assert.equal((await review()).allowed, answer === 0);
+  }
 });
 
 test('a leader that hangs does not make the review time out', async () => {

@@ -10,7 +10,7 @@ import { identify } from '../../lib/inject/claim.ts';
 import { controllerUid } from '../../lib/kube/pod-marks.ts';
 import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { selects } from '../../lib/kube/selector.ts';
-import { createReadCache } from '../../lib/limits/limiters.ts';
+import { createExpiring, createReadCache } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { awaitsFirstReconcile } from './find-policies.ts';
 import { ANSWER_MS, type AskDefer, DeferQuestion } from './slots/ask-slot.ts';
@@ -43,6 +43,8 @@ const DEADLINE_CACHE = { max: 10_000, ttlMs: 3_600_000 };
 
 export function createDeferrals({ known, askDefer, clock }: DeferralOptions): BeginDeferral {
   const deadlines = createReadCache<number>(DEADLINE_CACHE.max, DEADLINE_CACHE.ttlMs, clock.now);
+  /** The controllers whose wait the leader has ended early, because their policy is failing. */
+  const ended = createExpiring<true>(DEADLINE_CACHE.max, clock.now);
   return (namespace, pod) => {
     const identity = identify(pod.metadata);
     const question = DeferQuestion.safeParse({ namespace, workload: identity.owner?.key }).data;
@@ -50,7 +52,8 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
     if (question === undefined || controller === undefined) return null;
 
     const startedAt = clock.now();
-    const readDeadline = () => deadlines(`${namespace}/${controller}`, () => askDeadline(question));
+    const key = `${namespace}/${controller}`;
+    const readDeadline = () => deadlines(key, () => askDeadline(question));
     const isReconciled = (policy: ReloadPolicy) =>
       selects(policy.spec.targets, identity) && !awaitsFirstReconcile(policy);
     return {
@@ -59,7 +62,9 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
         const wasSlow = clock.now() - startedAt >= SLOW_REVIEW_MS;
         const isOperatorLate = wasSlow || !known(namespace).some(isReconciled);
         if (!isOperatorLate || configIn(pod.spec).length === 0) return false;
-        return await isBefore(readDeadline(), timeLeftMs - ANSWER_MS);
+        const isDue = !ended.get(key) && (await isBefore(readDeadline(), timeLeftMs - ANSWER_MS));
+        if (isDue) void askAgain(key, question);
+        return isDue;
       },
     };
   };
@@ -71,6 +76,12 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
   async function askDeadline(question: DeferQuestion): Promise<number> {
     const answer = await askDefer(question);
     return answer === 'away' ? 0 : clock.now() + answer;
+  }
+
+  /** Runs while the controller waits for its next try. Without an answer, the deadline stays. */
+  async function askAgain(key: string, question: DeferQuestion): Promise<void> {
+    const answer = await askDefer(question);
+    if (answer === 0) ended.set(key, true, clock.now() + DEADLINE_CACHE.ttlMs);
   }
 
   /** False if the deadline has passed, or is not known within `timeoutMs`. */
