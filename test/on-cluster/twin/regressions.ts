@@ -174,7 +174,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story: 'workloads=2 apart=4 replicas=2 prune=0 : bad-rename 15 revert',
   },
   'rename-under-one-policy': {
-    story: 'workloads=2 apart=4 replicas=2 policy=restart prune=0 : bad-rename 15 revert',
+    story: 'workloads=2 apart=12 replicas=2 policy=restart prune=0 : bad-rename 15 revert',
   },
   // A bad release reaches one pod of each workload, also if only one of them is then undone.
   'release-of-two-policies': {
