@@ -138,6 +138,8 @@ function isOperatorAtRest(view: View, git: Commit): boolean {
   if (sets.some(({ bound }) => bound !== null && !bound.startsWith('rest'))) return false;
   // The operator cannot know what a pod without a pin has read, and says so.
   if (policy?.reason === 'PodsMayBeOlder') return hasUnmanagedPod(view);
+  // Only a person may restart a pod that has missed its sidecar, and the status asks for that.
+  if (policy?.reason === 'Unmanaged' && git.policy === 'sidecar') return hasUnmanagedPod(view);
   // A documented limit: the pod was pinned before its workload began to read live.
   if (policy?.reason === 'PinLeftOver')
     return mustKeepItsPods(git) && pods.some((it) => it.isManaged);
