@@ -10,6 +10,7 @@ import {
   areAllPodsDown,
   hasRefused,
   isInWaves,
+  isOnSuperseded,
   isUnreported,
   runsOrIsAskedFor,
 } from '../pods/index.ts';
@@ -52,7 +53,12 @@ function eligiblePods(snapshot: Snapshot, pods: readonly TargetPod[]): readonly 
   // A skipped pod gets new content later, but a restart does not come back to it. So the last wave
   // also takes each unready pod that the restart has yet to replace (`isBehind`).
   const isLastChance = (pod: TargetPod) => pod.isBehind === true && isLastWave(rollout);
-  return connected.filter((pod) => pod.ready || goesFirst(snapshot, pod) || isLastChance(pod));
+  // No pod catches up with a stable target that is being undone, so only this wave can help it.
+  const cannotCatchUp = (pod: TargetPod) =>
+    rollout.noWaves === 'GoingBack' && isOnSuperseded(pod, snapshot);
+  return connected.filter(
+    (pod) => pod.ready || goesFirst(snapshot, pod) || isLastChance(pod) || cannotCatchUp(pod),
+  );
 }
 
 /**
