@@ -37,8 +37,12 @@ export function replacementBudget(
   // A ReplicaSet with too many pods has already chosen one to delete. Detaching does not stop that.
   if (hasSurge && countReadyBeyondSets(owner, pods) > 0) return 0;
 
-  // A due pod may be within its `minReadySeconds`. It must not block its own replacement.
-  const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !due.includes(pod));
+  // A due pod may be within its `minReadySeconds`. It must not block its own replacement. But while
+  // its predecessor still serves, only a rollback is urgent enough to exceed the surge.
+  const usesSurge = snapshot.candidate !== null && owner.detachedReady > 0;
+  const unready = pods
+    .filter((pod) => pod.owner === name && !pod.ready)
+    .filter((pod) => usesSurge || !due.includes(pod));
   // With a surge, the replaced pod keeps serving. So most pods that are down on stable are
   // "tolerated": they do not block the rollout. Pods that are about to go do not block it either.
   const tolerated = hasSurge ? countTolerated(snapshot, owner, unready) : 0;
