@@ -13,6 +13,7 @@ import { isLastWave } from '../../../lib/model/progress.ts';
 import { currentRestart, isActive, type Snapshot, type View } from '../state/index.ts';
 import {
   wasRemovedWithCandidate,
+  isCrashing,
   isInWaves,
   runsStable,
   servingDetached,
@@ -44,9 +45,18 @@ export function slotsLeft(view: View): number {
   const size = waveSize(view) - countDetachedCanaries(view);
   // However large a wave is, it has only one slot until a pod on the candidate has been Ready.
   const hasNoWaves = rollout.noWaves !== null;
-  const mayFillWave = hasNoWaves || holders.some(wasEverReady);
+  const mayFillWave = hasNoWaves || (holders.some(wasEverReady) && !isFirstCanaryCrashing(view));
   const allowed = mayFillWave ? size : Math.min(1, size);
   return Math.max(0, allowed - holders.length);
+}
+
+/** The edit works in one workload, but another's first canary is crashing, and has no verdict yet. */
+function isFirstCanaryCrashing(view: View): boolean {
+  const canaries = view.answers.filter(({ pod }) => hasSlot(view, pod));
+  const proved = new Set(canaries.flatMap(({ pod }) => (wasEverReady(pod) ? pod.owner : [])));
+  return canaries.some(
+    ({ pod, answer }) => answer.kind === 'awaited' && isCrashing(pod) && !proved.has(pod.owner),
+  );
 }
 
 /**

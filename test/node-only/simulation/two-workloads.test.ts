@@ -16,7 +16,9 @@ import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { checkAvailability } from './release-promises.ts';
 import { chooseSeeds, playSeeds } from './seeds.ts';
 
-const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 12));
+/** A workload grew while its first canary was crashing, and the new pods got the edit. */
+const REGRESSIONS = [489659895, 489659962];
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 12), REGRESSIONS);
 
 /** `bad` crashes both apps, and `only web` crashes `api`. */
 const TEXTS = ['good', 'good', 'good', 'bad', 'only web'] as const;
