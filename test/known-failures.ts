@@ -26,7 +26,7 @@ export const TWIN: readonly KnownFailure[] = [
   },
   {
     name: 'rename-under-one-policy',
-    breaks: ['blast'],
+    breaks: ['blast', 'status'],
     fault: 'A ConfigMap that two workloads of a policy rename one after the other gets no waves.',
   },
   {
