@@ -27,11 +27,9 @@ export function countTolerated(
   // A pod that has reported no revision counts as being on stable.
   const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
   const broken = unready.filter((pod) => isOnStable(pod) && isDown(pod, snapshot));
-  if (snapshot.candidate === null) return toleratedInRollback(snapshot, owner, broken);
-  // A successor that is slow to start still uses the surge, because its detached pod is serving.
-  const successors = findAwaitedSuccessors(snapshot, owner);
-  const others = broken.filter((pod) => !successors.includes(pod));
-  return toleratedInRollout(snapshot, owner, others);
+  return snapshot.candidate === null
+    ? toleratedInRollback(snapshot, owner, broken)
+    : toleratedInRollout(snapshot, owner, broken);
 }
 
 /**

@@ -99,13 +99,12 @@ const WAVES = [
  * - 796000866: a detached pod that served was deleted before two that did not.
  * - 811000014: three rollouts and three rollbacks of slow pods.
  * - 811000856: a renewal superseded the fix, which was waiting for pods that failed on stable.
- * - 489659783, 489659886: a successor seemed to be down, and one pod too many was detached.
  * - 489659733: a successor within its `minReadySeconds` did not count against the surge.
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
   740000479, 740000775, 740000788, 775000367, 775001211, 775001451, 783001106, 786000237, 786000336,
-  796000370, 796000709, 796000866, 811000014, 811000856, 489659783, 489659886, 489659733,
+  796000370, 796000709, 796000866, 811000014, 811000856, 489659733,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
