@@ -7,11 +7,12 @@
  * "tolerated", which means that they are not counted. Checking for a surge is left to the caller.
  */
 
-import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, Owner, Policy, TargetPod } from '../../../lib/model/situation.ts';
 import type { Rollout, Snapshot } from '../state/index.ts';
 import {
   allowedUnavailable,
   findAwaitedSuccessors,
+  graceEndsAt,
   isDown,
   isSince,
   isYetToServe,
@@ -27,9 +28,21 @@ export function countTolerated(
   // A pod that has reported no revision counts as being on stable.
   const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
   const broken = unready.filter((pod) => isOnStable(pod) && isDown(pod, snapshot));
-  return snapshot.candidate === null
-    ? toleratedInRollback(snapshot, owner, broken)
-    : toleratedInRollout(snapshot, owner, broken);
+  if (snapshot.candidate === null) return toleratedInRollback(snapshot, owner, broken);
+  // A successor that may still be starting uses the surge. One that has surely failed must not block
+  // the candidate, which may be its fix.
+  const starting = findAwaitedSuccessors(snapshot, owner).filter(
+    (pod) => pod.pin?.trouble == null && snapshot.now < surelyLateAt(pod, snapshot.policy),
+  );
+  const others = broken.filter((pod) => !starting.includes(pod));
+  return toleratedInRollout(snapshot, owner, others);
+}
+
+const CLOCK_SKEW_MS = 30_000;
+
+/** When a new pod has used up its timeout, even if the cluster's clocks are behind ours. */
+export function surelyLateAt(pod: TargetPod, policy: Policy): Millis {
+  return graceEndsAt(pod, policy) + CLOCK_SKEW_MS;
 }
 
 /**

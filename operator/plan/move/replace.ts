@@ -26,6 +26,7 @@ import {
 } from '../pods/index.ts';
 import { currentHold, noRoomTimes } from '../holds/index.ts';
 import { MIN_POD_AGE_MS, wasJustCreatedInWave } from '../waves/index.ts';
+import { surelyLateAt } from './broken-pods.ts';
 import { countBlockedBy } from './blocking-pods.ts';
 import { findRollingUpdates, withoutBusyWorkloads } from './busy-workloads.ts';
 import { endDetachedPods } from './detached.ts';
@@ -168,6 +169,7 @@ function replacementTimes(snapshot: Snapshot): readonly (Millis | null)[] {
     pod.pin?.readyAt ?? null,
     pod.bornAt + MIN_POD_AGE_MS,
     pod.ready ? null : graceEndsAt(pod, policy),
+    pod.ready ? null : surelyLateAt(pod, policy),
   ];
   return [
     leaderSince + SETTLE_MS,

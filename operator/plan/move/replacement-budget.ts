@@ -38,8 +38,10 @@ export function replacementBudget(
   if (hasSurge && countReadyBeyondSets(owner, pods) > 0) return 0;
 
   // A due pod may be within its `minReadySeconds`. It must not block its own replacement. But while
-  // its predecessor still serves, only a rollback is urgent enough to exceed the surge.
-  const usesSurge = snapshot.candidate !== null && owner.detachedReady > 0;
+  // its predecessor still serves, only a rollback is urgent enough to exceed the surge, and only
+  // if old pods are not piling up.
+  const undeleted = countUndeleted(snapshot, owner);
+  const usesSurge = undeleted > 0 || (snapshot.candidate !== null && owner.detachedReady > 0);
   const unready = pods
     .filter((pod) => pod.owner === name && !pod.ready)
     .filter((pod) => usesSurge || !due.includes(pod));
@@ -53,7 +55,7 @@ export function replacementBudget(
   if (kind === 'StatefulSet')
     return downCount === countAwaitingTemplate(snapshot, owner, unready) ? 1 : 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
-  const used = downCount + countUndeleted(snapshot, owner);
+  const used = downCount + undeleted;
   return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - used);
 }
 

@@ -100,11 +100,13 @@ const WAVES = [
  * - 811000014: three rollouts and three rollbacks of slow pods.
  * - 811000856: a renewal superseded the fix, which was waiting for pods that failed on stable.
  * - 489659733: a successor within its `minReadySeconds` did not count against the surge.
+ * - 489659745, 489659783, 489659886: slow clocks made a new successor seem down, so it used no surge.
+ * - 489659985, with refused writes: a rollback detached a pod beside two that could not be deleted.
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
   740000479, 740000775, 740000788, 775000367, 775001211, 775001451, 783001106, 786000237, 786000336,
-  796000370, 796000709, 796000866, 811000014, 811000856, 489659733,
+  796000370, 796000709, 796000866, 811000014, 811000856, 489659733, 489659745, 489659783, 489659886,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
@@ -149,7 +151,10 @@ test('pods that restart in waves keep every promise with actions and gate result
 test('pods that restart in waves keep every promise while writes are refused', (t) =>
   playSeeds(
     t,
-    { ...stories('with refused writes'), seeds: chooseSeeds(Number(process.env['STORIES'] ?? 24)) },
+    {
+      ...stories('with refused writes'),
+      seeds: chooseSeeds(Number(process.env['STORIES'] ?? 24), [489659985]),
+    },
     (seed) => playStory(seed, KINDS[seed % KINDS.length] ?? 'Deployment', null, true),
   ));
 
