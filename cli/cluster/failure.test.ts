@@ -39,3 +39,15 @@ test('the last edit has the release of its own object, and a restart is not an e
   ]);
   assert.partialDeepStrictEqual(edits.at(-1), { manager: 'helm', helmRelease: 'store' });
 });
+
+test('a template that came with an edit is undone after the edit is reverted', () => {
+  const advice = adviseRevert({
+    namespace: 'shop',
+    policy: 'web',
+    manager: 'kubectl-set',
+    helmRelease: undefined,
+    workload: 'deployment/web',
+    hasEdit: true,
+  });
+  assert.match(advice, /^revert the edit .*reload diff web.* then .*rollout undo deployment\/web/);
+});

@@ -128,6 +128,8 @@ export type Change = {
   readonly helmRelease: string | undefined;
   /** The workload, if its pod template has changed. */
   readonly workload: string | undefined;
+  /** The sources differ from stable. */
+  readonly hasEdit?: boolean;
   readonly policy: string;
 };
 
@@ -142,6 +144,7 @@ export function adviseRevert({
   manager = '',
   helmRelease = 'RELEASE',
   workload,
+  hasEdit = false,
   policy,
 }: Change): string {
   if (GITOPS_MANAGER.test(manager))
@@ -150,9 +153,14 @@ export function adviseRevert({
   // upgrades in a row that would restore the first of them.
   if (manager === 'helm')
     return `go back to the last good revision in \`helm history\`: helm rollback ${helmRelease} -n ${namespace} REVISION`;
-  if (workload !== undefined)
-    return `roll it back: kubectl rollout undo ${workload} -n ${namespace}`;
   const diff = `kubectl reload diff ${policy} -n ${namespace}`;
+  if (workload !== undefined) {
+    const undo = `kubectl rollout undo ${workload} -n ${namespace}`;
+    // An undo restores no config, so the edit would get another canary.
+    return hasEdit
+      ? `revert the edit that \`${diff}\` shows, and then the template: ${undo}`
+      : `roll it back: ${undo}`;
+  }
   // A controller, such as External Secrets, would overwrite a revert by hand.
   const isByProgram = manager !== '' && !manager.startsWith('kubectl');
   if (isByProgram) return `revert the value where ${manager} gets it. To see the edit: ${diff}`;
@@ -185,6 +193,7 @@ async function readChange(
     // A source may belong to another Helm release, such as that of a database.
     helmRelease: edits.findLast(({ manager }) => manager === 'helm')?.helmRelease,
     workload: !isEditorRecorded && last?.isTemplate ? workload : releasedWorkload,
+    hasEdit: policy.status?.sourceRevision !== policy.status?.stableRevision,
   };
 }
 
