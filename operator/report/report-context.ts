@@ -1,5 +1,5 @@
 import type { Kube } from '../../lib/kube/client.ts';
-import type { RevisionContent } from '../../lib/sources/content.ts';
+import type { Expiring } from '../../lib/limits/limiters.ts';
 import type { ObserveContext, ObserveCache } from '../observe/observe-context.ts';
 import type { Rights } from '../observe/rights.ts';
 import type { Millis } from '../../lib/model/situation.ts';
@@ -8,7 +8,16 @@ import type { FailedLog, PodsOnCandidate } from './history/reload-status.ts';
 /** What `report/` needs of the leader. */
 export type ReportContext = Pick<
   ObserveContext,
-  'sees' | 'policies' | 'reloads' | 'requests' | 'pods' | 'link' | 'revisions' | 'log' | 'now'
+  | 'sees'
+  | 'policies'
+  | 'reloads'
+  | 'requests'
+  | 'pods'
+  | 'link'
+  | 'slots'
+  | 'revisions'
+  | 'log'
+  | 'now'
 > & {
   readonly kube: Kube;
   /** The namespaces that the operator is configured to watch, and those in which it may read Secrets. */
@@ -25,8 +34,8 @@ export type ReportContext = Pick<
 };
 
 /** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
-export type ReportCache = Pick<ObserveCache, 'reloads'> & {
-  readonly contents: () => readonly RevisionContent[];
+export type ReportCache = Pick<ObserveCache, 'reloads' | 'content'> & {
+  readonly unneededCopies: Expiring<{ readonly uid: string; readonly since: Millis }>;
   readonly failedLogs: Map<string, FailedLog>;
   readonly podsOnCandidate: Map<string, PodsOnCandidate>;
   readonly leftOutEvents: Map<string, ReadonlyMap<string, Millis>>;

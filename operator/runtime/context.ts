@@ -32,6 +32,8 @@ export type LeaderCache = ReturnType<typeof createLeaderCache>;
 
 /** Above this number, the oldest claims to go first with an edit are dropped. */
 const MAX_TURNS = 10_000;
+/** Above this number, the collector waits again before it deletes the oldest of them. */
+const MAX_UNNEEDED_COPIES = 50_000;
 
 export function createLeaderCache(now: () => Millis) {
   const contents = new Map<string, ReadonlyMap<string, RevisionContent>>();
@@ -78,9 +80,6 @@ export function createLeaderCache(now: () => Millis) {
     contentsOf: (uid: string): readonly RevisionContent[] => [
       ...(contents.get(uid)?.values() ?? []),
     ],
-    /** The contents of all policies. */
-    contents: (): readonly RevisionContent[] =>
-      [...contents.values()].flatMap((ofPolicy) => [...ofPolicy.values()]),
     /** Replaces the policy's contents: stable, the candidate, and the revision of the live sources. */
     keep: (uid: string, revisions: readonly RevisionContent[]): void =>
       void contents.set(uid, new Map(revisions.map((revision) => [revision.name, revision]))),
@@ -115,6 +114,11 @@ export function createLeaderCache(now: () => Millis) {
     uncountedDeletes: createExpiring<boolean>(Infinity, now),
     /** By source and digest: the uid of the policy that is about to roll that edit out. Other policies with the same source wait for it. */
     turns: createExpiring<string>(MAX_TURNS, now),
+    /** By `namespace/Kind/name`: since when no policy has needed the copy with that uid. */
+    unneededCopies: createExpiring<{ readonly uid: string; readonly since: Millis }>(
+      MAX_UNNEEDED_COPIES,
+      now,
+    ),
     forget: (uid: string): void => {
       for (const map of [contents, writtenPolicies, writeTimes, ...Object.values(byPolicy)])
         map.delete(uid);

@@ -5,6 +5,7 @@ import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import type { Observed } from '../observe/observe.ts';
+import { copyNames } from '../report/history/copy-references.ts';
 import type { Context } from './context.ts';
 
 /** The sources whose copy could not be stored, each with the API server's refusal. */
@@ -14,7 +15,7 @@ export type Unstored = ReadonlyMap<SourceContent, string>;
 export async function keepRevisions(
   observed: Observed,
   planned: Progress,
-  context: Pick<Context, 'revisions' | 'publishCa' | 'lead' | 'isLabelled'>,
+  context: Pick<Context, 'revisions' | 'publishCa' | 'lead' | 'isLabelled' | 'cache'>,
 ): Promise<Unstored> {
   const { policy, contents, reading } = observed;
   const { namespace } = policy.metadata;
@@ -33,6 +34,8 @@ export async function keepRevisions(
   const sourcesInUse = contents.flatMap(({ name, sources }) =>
     inUse.includes(name) ? sources : [],
   );
+  for (const copy of copyNames(sourcesInUse))
+    context.cache.unneededCopies.delete(`${namespace}/${copy}`);
   for (const source of sourcesInUse) {
     const refusal = caRefusal ?? (await context.revisions.store(namespace, source));
     if (refusal !== null) unstored.set(source, refusal);

@@ -7,11 +7,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../observe/rights.ts';
-import { type Collecting, collectRevisions, createCollector } from './collect.ts';
+import { ADMISSION_MS, type Collecting, collectRevisions, createCollector } from './collect.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
+import { createExpiring } from '../../../lib/limits/limiters.ts';
 import { aPolicy, aReload, madeOf, NOW } from './testing/a-shop.ts';
 
 const MINUTE = 60_000;
@@ -31,10 +32,10 @@ test('orphans are collected 30 s after a leader starts, and then every ten minut
 test('several policy deletions in a row trigger one collection', async () => {
   const { collector, scans, pass } = aCollector();
   await pass(MINUTE);
-  collector.schedule();
-  await pass(10_000);
-  collector.schedule();
-  await pass(20_000);
+  collector.schedule('shop');
+  await pass(1_000);
+  collector.schedule('shop');
+  await pass(1_000);
   assert.equal(scans(), 2);
   await pass(MINUTE);
   assert.equal(scans(), 2);
@@ -61,6 +62,7 @@ function aCollector() {
   const warnings: string[] = [];
   const context = {
     rights: ALL_RIGHTS,
+    sees: SEES_ALL,
     reloads: { list: () => [] },
     cache: { reloads: { written: new Map() } },
     kube: {
@@ -116,6 +118,7 @@ async function collected({
   ...given
 }: Given): Promise<readonly string[]> {
   const removed: string[] = [];
+  let now = NOW - ADMISSION_MS;
   const items = kept.map((n) => ({
     metadata: {
       name: name(n),
@@ -141,7 +144,12 @@ async function collected({
           ? null
           : { metadata: { name: object }, ...data(given.stable) };
       return {
-        metadata: { name: object, uid: `uid-${object.at(-1)}`, resourceVersion: '7' },
+        metadata: {
+          name: object,
+          namespace: 'shop',
+          uid: `uid-${object.at(-1)}`,
+          resourceVersion: '7',
+        },
         ...data(object.at(-1) ?? ''),
       };
     },
@@ -163,14 +171,19 @@ async function collected({
     policies: { get: () => undefined, list: () => (policy === null ? [] : [entry]) },
     reloads: { get: () => undefined, list: () => given.reloads ?? [] },
     cache: {
-      contents: () => given.contents ?? [],
+      content: (_: string, revision: string) => given.contents?.find((it) => it.name === revision),
+      unneededCopies: createExpiring(Infinity, () => now),
       reloads: { written: given.written ?? new Map() },
     },
     revisions: { isKept: () => given.isOurs ?? true, noteDeletion() {} },
     lead: { isLeading: () => given.isLeading ?? true },
     log: { info() {} },
-    now: () => NOW,
+    pods: { list: () => [] },
+    slots: { offeredSources: () => [] },
+    now: () => now,
   };
+  await collectRevisions(context as unknown as Collecting);
+  now = NOW;
   await collectRevisions(context as unknown as Collecting);
   return removed;
 }
@@ -197,7 +210,14 @@ const cases: readonly (readonly [why: string, given: Given, expected: readonly s
     { reloads: [aReload('web-1', { from: 'r1', fromSources: madeOf(digest(1)) })] },
     [],
   ],
-  ['a reconcile is using the copy', { contents: [revision(1) as unknown as RevisionContent] }, []],
+  [
+    'the sources have the content of the copy',
+    {
+      policy: aPolicy({ sourceRevision: 'r' }),
+      contents: [revision(1) as unknown as RevisionContent],
+    },
+    [],
+  ],
   ['a pod mounts it', { pods: [aPod({ volumes: [{ configMap: { name: name(1) } }] })] }, []],
   [
     'a pod mounts the copy in a projected volume',

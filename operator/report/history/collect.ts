@@ -1,48 +1,83 @@
 /**
  * Garbage collection. The operator stores ("keeps") an immutable copy of a ConfigMap or Secret for
- * each revision, and a `<source>-stable` copy on which pods start. This file periodically deletes
- * the copies that are no longer needed.
+ * each revision, and a `<source>-stable` copy on which sidecars start. This file deletes the copies
+ * that are no longer needed. See docs/design/decisions/0104-copies-go-when-nobody-needs-them.md.
  */
 
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
 import { listInPages, pathIn } from '../../../lib/kube/client.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
 import { watchedNamespaces } from '../../observe/rights.ts';
-import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
+import type { SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
 import {
   isStableOf,
   COPY_LABEL,
   SOURCE_ANNOTATION,
-  type SourceRef,
   stableName,
 } from '../../../lib/sources/revisions.ts';
 import type { ReportContext } from '../report-context.ts';
 import { isGeneratedName } from '../../../lib/policy/protection.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
 import {
   COPIES_PER_PAGE,
-  copyNames,
+  historyIn,
   mountedIn,
+  neededByPolicies,
+  offeredIn,
   recordedIn,
-  sourcesNamedBy,
   type StoredCopy,
+  watchedReferencesIn,
 } from './copy-references.ts';
 
-const INTERVAL_MS = 600_000;
-/** Policies that are deleted within this time share one collection. */
-const DEBOUNCE_MS = 30_000;
-const QUEUE_KEY = 'revisions';
+/** A sweep of all namespaces finds the copies that no change has pointed to. */
+const SWEEP_MS = 600_000;
+const FIRST_SWEEP_MS = 30_000;
+/** The sweep's key in the queue. All other keys are namespaces. */
+const SWEEP = '*';
+/** Changes within this time share one collection. */
+const DEBOUNCE_MS = 2_000;
 
-/** Collects unused revisions when the leadership begins, and every ten minutes. Call `schedule` when a policy is deleted. */
+/**
+ * A copy stays this long after the webhook could last pin a pod to it. Such a pod may not be stored
+ * yet: the API server ends a create request after 34 s, and the webhook's watch may lag.
+ */
+export const ADMISSION_MS = 40_000;
+
+/** A restore creates the copies first. Their pods and policies get this long to follow. */
+const MIN_AGE_MS = 600_000;
+
+const KINDS = ['Secret', 'ConfigMap'] as const;
+
+export type Collecting = Pick<
+  ReportContext,
+  | 'kube'
+  | 'rights'
+  | 'sees'
+  | 'policies'
+  | 'reloads'
+  | 'pods'
+  | 'slots'
+  | 'cache'
+  | 'lead'
+  | 'log'
+  | 'now'
+> & {
+  readonly revisions: Pick<ReportContext['revisions'], 'isKept' | 'noteDeletion'>;
+};
+
+/** Asks for another collection of the namespace, because a copy may be deleted after that time. */
+type Requeue = (namespace: string, afterMs: number) => void;
+
 export function createCollector(context: Collecting, time?: Time) {
   const queue = createQueue({
-    workers: 1,
+    workers: 2,
     time,
-    work: async () => {
-      await collectRevisions(context);
-      queue.addAfter(QUEUE_KEY, INTERVAL_MS);
+    work: async (key): Promise<void> => {
+      if (key !== SWEEP) return await collectNamespace(key, context, queue.addAfter);
+      await collectRevisions(context, queue.addAfter);
+      queue.addAfter(SWEEP, SWEEP_MS);
     },
     onError: (_, error, retryMs) =>
       context.log.warn(
@@ -50,56 +85,72 @@ export function createCollector(context: Collecting, time?: Time) {
         'unused revisions could not be deleted yet',
       ),
   });
-  queue.addAfter(QUEUE_KEY, DEBOUNCE_MS);
-  return { schedule: (): void => queue.addAfter(QUEUE_KEY, DEBOUNCE_MS), stop: queue.stop };
+  queue.addAfter(SWEEP, FIRST_SWEEP_MS);
+  const schedule = (namespace: string): void => queue.addAfter(namespace, DEBOUNCE_MS);
+  return {
+    /** Call this when the namespace may need fewer copies than before. */
+    schedule,
+    podGone: ({ namespace, refersTo = [] }: Pod): void => {
+      if (refersTo.some((ref) => context.cache.unneededCopies.get(`${namespace}/${ref}`)))
+        schedule(namespace);
+    },
+    stop: queue.stop,
+  };
 }
 
-export type Collecting = Pick<
-  ReportContext,
-  'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'cache' | 'lead' | 'log' | 'now'
-> & {
-  readonly revisions: Pick<ReportContext['revisions'], 'isKept' | 'noteDeletion'>;
+/** Collects in all namespaces. Throws if the API server does not answer. */
+export async function collectRevisions(
+  context: Collecting,
+  requeue: Requeue = () => {},
+): Promise<void> {
+  forgetDeletedReloads(context);
+  const mayBeRestoring = (copy: StoredCopy) =>
+    isYoung(copy, context) && context.policies.list(copy.metadata.namespace).length === 0;
+  for (const kind of KINDS)
+    for (const scope of watchedNamespaces(context.rights, kind))
+      await collectFrom({ kind, scope, requeue, isSkipped: mayBeRestoring }, context);
+}
+
+export async function collectNamespace(
+  namespace: string,
+  context: Collecting,
+  requeue: Requeue = () => {},
+): Promise<void> {
+  for (const kind of KINDS)
+    if (kind === 'ConfigMap' || context.sees.secrets(namespace))
+      await collectFrom({ kind, scope: namespace, requeue }, context);
+}
+
+type Collection = {
+  readonly kind: SourceKind;
+  /** A namespace, or null for all. */
+  readonly scope: string | null;
+  readonly requeue: Requeue;
+  readonly isSkipped?: (copy: StoredCopy) => boolean;
 };
 
-/** A younger revision is never deleted, because a status may be about to name it. Endless edits can pile up revisions for this long. */
-const MIN_AGE_MS = 600_000;
-
-/**
- * Deletes the kept revisions that no policy, Reload, pod or `<source>-stable` refers to.
- * The label is not enough: the operator must have made the object.
- * Throws if the API server does not answer.
- */
-export async function collectRevisions(context: Collecting): Promise<void> {
-  forgetDeletedReloads(context);
-  for (const kind of ['ConfigMap', 'Secret'] as const) {
-    for (const scope of watchedNamespaces(context.rights, kind)) {
-      try {
-        await collectFrom(
-          pathIn({ apiVersion: 'v1', plural: kinds[kind].plural }, scope),
-          kind,
-          context,
-        );
-      } catch (error) {
-        // A namespace whose Role is gone does not stop the others.
-        if (scope === null || !isRefused(error)) throw error;
-      }
-    }
-  }
-}
-
-/** `path` lists one namespace, or all namespaces. */
-async function collectFrom(path: string, kind: SourceKind, context: Collecting): Promise<void> {
+async function collectFrom(collection: Collection, context: Collecting): Promise<void> {
+  const { kind, scope, isSkipped } = collection;
+  const path = pathIn({ apiVersion: 'v1', plural: kinds[kind].plural }, scope);
   const options = {
     query: { labelSelector: `${COPY_LABEL} in (revision,stable)` },
     metadataOnly: true,
   };
-  for await (const page of listInPages<StoredCopy>(context.kube, path, COPIES_PER_PAGE, options)) {
-    const old = page.items.filter(
-      ({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') + MIN_AGE_MS <= context.now(),
-    );
-    for (const [namespace, copies] of Map.groupBy(old, ({ metadata }) => metadata.namespace))
-      await collectIn(namespace, kind, copies, context);
-    if (!context.lead.isLeading()) return;
+  try {
+    for await (const page of listInPages<StoredCopy>(
+      context.kube,
+      path,
+      COPIES_PER_PAGE,
+      options,
+    )) {
+      const listed = page.items.filter((copy) => !isSkipped?.(copy));
+      for (const [namespace, copies] of Map.groupBy(listed, ({ metadata }) => metadata.namespace))
+        await collectIn(namespace, copies, collection, context);
+      if (!context.lead.isLeading()) return;
+    }
+  } catch (error) {
+    // A namespace whose Role is gone does not stop the others.
+    if (scope === null || !isRefused(error)) throw error;
   }
 }
 
@@ -113,112 +164,155 @@ function forgetDeletedReloads({ reloads, cache }: Collecting): void {
 /** Deletes the unused objects among `copies`. The cheapest checks come first: references in memory, then each object, then the pods. */
 async function collectIn(
   namespace: string,
+  copies: readonly StoredCopy[],
+  collection: Collection,
+  context: Collecting,
+): Promise<void> {
+  const { kind, requeue } = collection;
+  const unneeded = noteUnneeded(namespace, kind, copies, context);
+  if (unneeded.length === 0) return;
+  const ofPods = watchedReferencesIn(namespace, context);
+  const unused = unneeded.filter(({ metadata }) => !ofPods.has(`${kind}/${metadata.name}`));
+  const orphans: StoredCopy[] = [];
+  for (const copy of kind === 'Secret' ? unused : withoutHistory(namespace, unused, context)) {
+    const waitMs = admissionLeftMs(kind, copy, context);
+    if (waitMs > 0) {
+      requeue(namespace, waitMs);
+      continue;
+    }
+    const object = await context.kube.get<SourceData>(
+      sourcePath(kind, namespace, copy.metadata.name),
+    );
+    if (object !== null && (await isOrphan(kind, object, context)))
+      orphans.push({ metadata: object.metadata });
+  }
+  // A list of pods is expensive, and often there is nothing to delete.
+  if (orphans.length > 0) await deleteUnlessInUse(namespace, orphans, collection, context);
+}
+
+/** Returns the copies that no policy needs, and remembers since when. */
+function noteUnneeded(
+  namespace: string,
   kind: SourceKind,
   copies: readonly StoredCopy[],
   context: Collecting,
-): Promise<void> {
-  // If the references are unknown, every object counts as referenced.
-  const isReferencedNow = (name: string) =>
-    referencedIn(namespace, context)?.has(`${kind}/${name}`) ?? true;
-  const referenced = referencedIn(namespace, context);
-  const unreferenced = copies.filter(
-    ({ metadata }) =>
-      referenced !== null &&
-      !referenced.has(`${kind}/${metadata.name}`) &&
-      !hasPolicy(metadata, context),
+): readonly StoredCopy[] {
+  const { unneededCopies } = context.cache;
+  const isNeeded = neededByPolicies(namespace, kind, context);
+  const offered = offeredIn(namespace, context);
+  const { needed = [], unneeded = [] } = Object.groupBy(copies, (copy) =>
+    isNeeded(copy) ? 'needed' : 'unneeded',
   );
-  const orphans: SourceData['metadata'][] = [];
-  for (const { metadata } of unreferenced) {
-    const object = await context.kube.get<SourceData>(sourcePath(kind, namespace, metadata.name));
-    if (object === null) continue;
-    const isOrphan = context.revisions.isKept(kind, object)
-      ? !(await matchesStableCopy(kind, namespace, object, context))
-      : await isLeftover(kind, object, context);
-    if (isOrphan) orphans.push(object.metadata);
+  for (const copy of needed) unneededCopies.delete(keyOfCopy(kind, copy));
+  for (const copy of unneeded) {
+    const { name, uid } = copy.metadata;
+    const key = keyOfCopy(kind, copy);
+    // The leader's offer to the webhook lags behind the status while reconciles fail.
+    if (offered.has(`${kind}/${name}`)) unneededCopies.delete(key);
+    else if (unneededCopies.get(key)?.uid !== uid)
+      unneededCopies.set(key, { uid, since: context.now() }, Infinity);
   }
-  // A list of pods is expensive, and often there is nothing to delete.
-  if (orphans.length === 0) return;
-  const keys = new Set(orphans.map(({ name }) => `${kind}/${name}`));
-  const mounted = await mountedIn(namespace, keys, context);
-  const inUse = mounted.union(await recordedIn(namespace, keys, context));
-  for (const { name, uid, resourceVersion } of orphans) {
-    if (inUse.has(`${kind}/${name}`)) continue;
-    // A reconcile may have started to use the revision meanwhile, or the leadership may have ended.
-    if (isReferencedNow(name) || !context.lead.isLeading()) continue;
+  return unneeded;
+}
+
+/** How much longer a pod that is pinned to the copy may be on its way through admission. */
+function admissionLeftMs(kind: SourceKind, copy: StoredCopy, { cache, now }: Collecting): number {
+  const since = cache.unneededCopies.get(keyOfCopy(kind, copy))?.since ?? now();
+  return since + ADMISSION_MS - now();
+}
+
+/** ConfigMaps stay for an undo while a Reload names them. The Reload of a young copy may not be known yet. */
+function withoutHistory(
+  namespace: string,
+  copies: readonly StoredCopy[],
+  context: Collecting,
+): readonly StoredCopy[] {
+  const named = historyIn(namespace, context);
+  const isHistory = (copy: StoredCopy) =>
+    !isStableCopy(copy) && (named.has(`ConfigMap/${copy.metadata.name}`) || isYoung(copy, context));
+  return copies.filter((copy) => !isHistory(copy));
+}
+
+/** The watches may lag, so the API server is asked for the pods and policies. */
+async function deleteUnlessInUse(
+  namespace: string,
+  orphans: readonly StoredCopy[],
+  { kind, requeue }: Collection,
+  context: Collecting,
+): Promise<void> {
+  const refs = new Set(orphans.map(({ metadata }) => `${kind}/${metadata.name}`));
+  const mounted = await mountedIn(namespace, refs, context);
+  const inUse = mounted.union(await recordedIn(namespace, refs, context));
+  for (const copy of orphans) {
+    const { name, uid, resourceVersion } = copy.metadata;
+    // A reconcile may have started to use the copy meanwhile.
+    const isNeededAgain =
+      admissionLeftMs(kind, copy, context) > 0 || neededByPolicies(namespace, kind, context)(copy);
+    if (inUse.has(`${kind}/${name}`) || isNeededAgain || !context.lead.isLeading()) continue;
     const deletion = context.kube.remove(sourcePath(kind, namespace, name), {
       preconditions: { uid, resourceVersion },
     });
     context.revisions.noteDeletion(kind, namespace, name, deletion);
     await deletion;
+    context.cache.unneededCopies.delete(keyOfCopy(kind, copy));
+    // `<source>-stable` has kept the revision with the same content.
+    if (isStableCopy(copy)) requeue(namespace, DEBOUNCE_MS);
     context.log.info({ namespace, kind, name }, 'an unused revision was deleted');
   }
 }
 
-/**
- * The kept objects that policies, Reloads and running reconciles refer to.
- * Null if that is unknown: a policy is unreadable, or policies are not watched yet.
- */
-function referencedIn(
-  namespace: string,
-  { sees, policies, reloads, cache }: Collecting,
-): ReadonlySet<string> | null {
-  if (sees.policiesSince(namespace) === null) return null;
-  const entries = policies.list(namespace);
-  if (entries.some(hasUnreadableParts)) return null;
-  const ofReconciles = cache.contents().flatMap(({ sources }): readonly SourceRef[] => sources);
-  return new Set(
-    copyNames([...sourcesNamedBy(policiesIn(entries), reloads.list(namespace)), ...ofReconciles]),
-  );
-}
-
-/** Whether `<source>-stable` has the same content. Its policy may have been deleted, and may be created again. */
-async function matchesStableCopy(
+/** Whether the operator made the object, and no policy could start from it later. The label is not enough. */
+async function isOrphan(
   kind: SourceKind,
-  namespace: string,
-  copy: SourceData,
-  { kube }: Pick<ReportContext, 'kube'>,
-): Promise<boolean> {
-  const source = copy.metadata.name.replace(/-[0-9a-f]{16}$/, '');
-  const { filesOf } = kinds[kind];
-  const stable = await kube.get<SourceData>(sourcePath(kind, namespace, stableName(source)));
-  return stable !== null && isSame(filesOf(stable), filesOf(copy));
-}
-
-/** Whether the object is the `<source>-stable` of a policy that exists. */
-function hasPolicy(
-  { namespace, labels = {} }: SourceData['metadata'],
-  { policies }: Collecting,
-): boolean {
-  return (
-    POLICY_LABEL in labels && policies.get(`${namespace}/${labels[POLICY_LABEL]}`) !== undefined
-  );
-}
-
-/** Whether the object is the `<source>-stable` of a deleted app: its policy is gone, and so is its source, or the workload of a generated policy. */
-async function isLeftover(
-  kind: SourceKind,
-  { metadata }: SourceData,
+  object: SourceData,
   context: Collecting,
 ): Promise<boolean> {
-  const { namespace, labels, annotations } = metadata;
-  const name = annotations?.[SOURCE_ANNOTATION];
-  if (
-    labels?.[COPY_LABEL] !== 'stable' ||
-    name === undefined ||
-    !isStableOf(name, metadata.name) ||
-    hasPolicy(metadata, context)
-  )
-    return false;
-  return (
-    isGeneratedName(labels[POLICY_LABEL] ?? '') ||
-    (await context.kube.get(sourcePath(kind, namespace, name))) === null
+  if (isStableCopy(object)) return await isLeftover(kind, object, context);
+  if (!context.revisions.isKept(kind, object)) return false;
+  // The policy of a `<source>-stable` with this content may be created again.
+  const { namespace, name } = object.metadata;
+  const source = name.replace(/-[0-9a-f]{16}$/, '');
+  const stable = await context.kube.get<SourceData>(
+    sourcePath(kind, namespace, stableName(source)),
   );
+  return stable === null || !isPartOf(kind, object, stable) || !isPartOf(kind, stable, object);
 }
 
-function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
-  const bytesByKey = new Map(b.map(({ key, bytes }) => [key, bytes]));
-  return (
-    a.length === b.length &&
-    a.every(({ key, bytes }) => bytesByKey.get(key)?.equals(bytes) === true)
-  );
+/**
+ * A written policy that was deleted may be created again. So its `<source>-stable` stays while the
+ * source exists, but never with a value that the Secret no longer has.
+ */
+async function isLeftover(
+  kind: SourceKind,
+  copy: SourceData,
+  { kube, policies }: Collecting,
+): Promise<boolean> {
+  const { namespace, name, labels, annotations } = copy.metadata;
+  const sourceName = annotations?.[SOURCE_ANNOTATION];
+  if (sourceName === undefined || !isStableOf(sourceName, name)) return false;
+  const policy = labels?.[POLICY_LABEL] ?? '';
+  const mayComeBack =
+    !isGeneratedName(policy) && policies.get(`${namespace}/${policy}`) === undefined;
+  if (!mayComeBack) return true;
+  const source = await kube.get<SourceData>(sourcePath(kind, namespace, sourceName));
+  return source === null || (kind === 'Secret' && !isPartOf(kind, copy, source));
+}
+
+/** Whether `whole` has each key of `part`, with the same value. */
+function isPartOf(kind: SourceKind, part: SourceData, whole: SourceData): boolean {
+  const { filesOf } = kinds[kind];
+  const bytesByKey = new Map(filesOf(whole).map(({ key, bytes }) => [key, bytes]));
+  return filesOf(part).every(({ key, bytes }) => bytesByKey.get(key)?.equals(bytes) === true);
+}
+
+function isStableCopy({ metadata }: StoredCopy): boolean {
+  return metadata.labels?.[COPY_LABEL] === 'stable';
+}
+
+function isYoung({ metadata }: StoredCopy, { now }: Collecting): boolean {
+  return now() < Date.parse(metadata.creationTimestamp ?? '') + MIN_AGE_MS;
+}
+
+function keyOfCopy(kind: SourceKind, { metadata }: StoredCopy): string {
+  return `${metadata.namespace}/${kind}/${metadata.name}`;
 }

@@ -5,12 +5,22 @@
 
 import { listInPages, pathIn, PODS, POLICIES } from '../../../lib/kube/client.ts';
 import type { SourceData } from '../../../lib/sources/source-kinds.ts';
-import { keptName, type SourceRef } from '../../../lib/sources/revisions.ts';
+import {
+  COPY_LABEL,
+  isStableOf,
+  keptName,
+  type SourceRef,
+} from '../../../lib/sources/revisions.ts';
 import type { ReportContext } from '../report-context.ts';
 import { referencesIn } from '../../../lib/kube/pod-spec.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { RawPod } from '../../../lib/kube/pods.ts';
+import { sourcesOfPolicy } from '../../../crds/source.ts';
+import { takesNoPods } from '../../../lib/inject/claim.ts';
+import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
+import type { SourceKind } from '../../../lib/sources/content.ts';
 
 export type StoredCopy = Pick<SourceData, 'metadata'>;
 
@@ -34,6 +44,66 @@ export function copyNames(sources: readonly SourceRef[]): readonly string[] {
   return sources.flatMap(({ kind, name, digest }) =>
     digest ? `${kind}/${keptName(name, digest)}` : [],
   );
+}
+
+/**
+ * Returns a test of whether a policy needs a copy: for stable, the candidate, or the present content.
+ * Every copy counts as needed while a policy is unreadable, or policies are not watched yet.
+ */
+export function neededByPolicies(
+  namespace: string,
+  kind: SourceKind,
+  { sees, policies, cache }: Pick<ReportContext, 'sees' | 'policies' | 'cache'>,
+): (copy: StoredCopy) => boolean {
+  const entries = policies.list(namespace);
+  if (sees.policiesSince(namespace) === null || entries.some(hasUnreadableParts)) return () => true;
+  const all = policiesIn(entries);
+  const inMemory = all.flatMap(({ metadata, status }) =>
+    [status?.stableRevision, status?.candidateRevision, status?.sourceRevision].flatMap(
+      (revision = '') => cache.content(metadata.uid, revision)?.sources ?? [],
+    ),
+  );
+  const revisions = new Set(copyNames([...sourcesNamedBy(all, []), ...inMemory]));
+  const byName = new Map(all.map((policy) => [policy.metadata.name, policy]));
+  return ({ metadata: { name, labels } }) => {
+    if (labels?.[COPY_LABEL] !== 'stable') return revisions.has(`${kind}/${name}`);
+    const policy = byName.get(labels[POLICY_LABEL] ?? '');
+    return policy !== undefined && needsStableCopy(policy, kind, name);
+  };
+}
+
+function needsStableCopy(policy: ReloadPolicy, kind: SourceKind, name: string): boolean {
+  if (policy.status?.stableRevision === undefined) return true;
+  const sources = [...sourcesOfPolicy(policy), ...sourcesNamedBy([policy], [])];
+  return sources.some((source) => source.kind === kind && isStableOf(source.name, name));
+}
+
+/** The copies to which the leader would pin a new pod. */
+export function offeredIn(
+  namespace: string,
+  { policies, slots }: Pick<ReportContext, 'policies' | 'slots'>,
+): ReadonlySet<string> {
+  const pinning = policiesIn(policies.list(namespace)).filter((policy) => !takesNoPods(policy));
+  return new Set(copyNames(pinning.flatMap(({ metadata }) => slots.offeredSources(metadata.uid))));
+}
+
+/** The copies that Reloads name. */
+export function historyIn(
+  namespace: string,
+  { reloads }: Pick<ReportContext, 'reloads'>,
+): ReadonlySet<string> {
+  return new Set(copyNames(sourcesNamedBy([], reloads.list(namespace))));
+}
+
+/** The objects that pods refer to, as far as the watch knows. */
+export function watchedReferencesIn(
+  namespace: string,
+  { pods }: Pick<ReportContext, 'pods'>,
+): ReadonlySet<string> {
+  const alive = pods.list(namespace).filter(({ phase }) => phase !== 'ended');
+  // Pods of one workload share one list.
+  const lists = new Set(alive.map(({ refersTo }) => refersTo));
+  return new Set([...lists].flatMap((refs = []) => refs));
 }
 
 /** The page is small, because a pod or a policy can have 1.5 MB. */

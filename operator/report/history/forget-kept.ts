@@ -26,6 +26,7 @@ import {
   mountedIn,
   sourcesNamedBy,
   type StoredCopy,
+  watchedReferencesIn,
 } from './copy-references.ts';
 
 type CleanupContext = Pick<
@@ -67,11 +68,7 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
       ]
     : ownObjects;
 
-  const usedByWatchedPods = new Set(
-    context.pods
-      .list(namespace)
-      .flatMap(({ phase, refersTo = [] }) => (phase === 'ended' ? [] : refersTo)),
-  );
+  const usedByWatchedPods = watchedReferencesIn(namespace, context);
   /** Pods are listed only if an object may be deleted, because this runs every two seconds while pods terminate. */
   let mounted: ReadonlySet<string> | null = null;
   let areOwnObjectsGone = true;

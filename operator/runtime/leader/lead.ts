@@ -58,6 +58,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
         leadership?.rematchPods(namespace);
       },
       protectionChanged: (namespace) => leadership?.generatePolicies(namespace),
+      copiesChanged: (namespace) => leadership?.collectCopies(namespace),
       podGone: (pod) => leadership?.forgetPod(pod),
       podDetached: (key) => leadership?.podDetached(key),
       // A freeze on the operator's own namespace applies to the whole cluster.

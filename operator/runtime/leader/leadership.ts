@@ -5,7 +5,7 @@ import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { createAsk } from '../../../lib/http/ask.ts';
 import { createGates } from '../../gates/measuring.ts';
 import { sidecarOf } from '../../../lib/inject/claim.ts';
-import { keyOf } from '../../../lib/kube/cache.ts';
+import { keyOf, namespaceOf } from '../../../lib/kube/cache.ts';
 import type { Election } from '../../../lib/kube/lease.ts';
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
@@ -164,7 +164,10 @@ export function createLeadership(options: LeadershipOptions) {
     /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
     forgetPod: (pod: Pod) => {
       for (const { address } of sidecarsIn(pod)) link.forget(address);
+      revisionCollector.podGone(pod);
     },
+    /** Deletes the copies that the namespace no longer needs. */
+    collectCopies: revisionCollector.schedule,
     /** Tracks the detached pod `namespace/name` until it is deleted or back in its ReplicaSet. */
     podDetached: detachedPods.touch,
     /** The pod watch has delivered every change that the previous leader made. */
@@ -223,7 +226,7 @@ export function createLeadership(options: LeadershipOptions) {
   function forgetPolicy(key: string, uid: string): void {
     for (const store of [cache, slots, gates, checks]) store.forget(uid);
     forgetSources(key);
-    revisionCollector.schedule();
+    revisionCollector.schedule(namespaceOf(key));
   }
 
   function forgetSources(key: string): void {

@@ -57,6 +57,7 @@ import {
   type ClassEntry,
   inheritAgain,
   type PolicyEntry,
+  policyIn,
   readPolicy,
 } from '../../../lib/policy/read-policy.ts';
 import {
@@ -78,6 +79,8 @@ export type Listener = {
   readonly policyGone: (key: string, uid: string) => void;
   /** The namespace may need other generated policies. */
   readonly protectionChanged: (namespace: string) => void;
+  /** The namespace may need fewer copies than before. */
+  readonly copiesChanged: (namespace: string) => void;
   /** The pod is gone or has ended, or no policy selects it any more. */
   readonly podGone: (pod: Pod) => void;
   /** The operator has taken the pod out of its ReplicaSet. */
@@ -290,7 +293,7 @@ export function watchObjects({
   );
 
   /** Watches the metadata of ConfigMaps or Secrets. A cluster has many, so only one string is kept for each. */
-  const watchVersions = (kind: Source['kind']) =>
+  const watchVersions = (kind: Source['kind']): WatchCache<string> =>
     reflectors.watch<KubeObject, string>({
       ...inScopes(
         { apiVersion: 'v1', plural: kinds[kind].plural },
@@ -300,7 +303,13 @@ export function watchObjects({
       metadataOnly: true,
       strip: ({ metadata }) =>
         (metadata.labels?.[COPY_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
-      onChange: enqueueOnChange(({ key }) => concerned.reading(kind, key)),
+      onChange: enqueueOnChange(({ kind: event, key }) => {
+        // The `<source>-stable` of a deleted policy may now have an old value.
+        const hasStableCopy =
+          event !== 'added' && versions[kind].get(`${key}-stable`) !== undefined;
+        if (hasStableCopy) listener.copiesChanged(namespaceOf(key));
+        return concerned.reading(kind, key);
+      }),
     });
   const versions = { ConfigMap: watchVersions('ConfigMap'), Secret: watchVersions('Secret') };
 
@@ -342,6 +351,8 @@ export function watchObjects({
       const { kind, key, object } = change;
       if (kind !== 'changed' || protectionInputOf(change.before) !== protectionInputOf(object))
         listener.protectionChanged(namespaceOf(key));
+      if (kind === 'changed' && mayNeedFewerCopies(change.before, object))
+        listener.copiesChanged(namespaceOf(key));
       const neighbours = [
         ...concerned.comparingVerdicts(change),
         ...concerned.awaitingTurn(change),
@@ -403,6 +414,15 @@ function protectionInputOf(entry: PolicyEntry): string {
     sourceRevision === stableRevision,
   ];
   return JSON.stringify([generation, ownerReferences?.[0]?.uid, deliveries, memory?.harm, rollout]);
+}
+
+function mayNeedFewerCopies(before: PolicyEntry, after: PolicyEntry): boolean {
+  const needsOf = (entry: PolicyEntry) => {
+    const { revisions, sourceRevision, observedGeneration } = policyIn(entry)?.status ?? {};
+    return [revisions, sourceRevision, observedGeneration];
+  };
+  const hadCopies = policyIn(before)?.status?.revisions !== undefined;
+  return hadCopies && !isSame(needsOf(before), needsOf(after));
 }
 
 function targetsOf(entry: PolicyEntry): object {

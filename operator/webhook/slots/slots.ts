@@ -187,6 +187,11 @@ export function createSlots({
     ],
     /** The references of pods that are being created. The next reconcile examines them as possible sources. */
     expected: (uid: string): ReadonlySet<string> => stateByPolicy.get(uid)?.expected ?? new Set(),
+    /** The sources of the revisions that new pods may get. */
+    offeredSources: (uid: string): readonly SourceRef[] => {
+      const { stable, candidate } = stateByPolicy.get(uid)?.offer ?? {};
+      return [stable, candidate].flatMap((revision) => revision?.sources ?? []);
+    },
     /** Drops a deleted policy. Calls of `take` that are waiting for it resolve to null. */
     forget: (uid: string): void => {
       const state = stateOf(uid);

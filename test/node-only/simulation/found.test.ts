@@ -172,6 +172,7 @@ for (const [state, lines] of [
 edit good-2
 rest
 unwish web-1
+collect leader
 tick 3600000
 rest
 edit good-0
@@ -225,6 +226,8 @@ tick 3600000
 pass leader
 answer leader ok
 answer leader ok
+collect leader
+tick 40000
 collect leader
 answer leader ok`;
 

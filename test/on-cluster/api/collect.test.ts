@@ -7,7 +7,11 @@ import { createLeaderCache } from '../../../operator/runtime/context.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/rights.ts';
 import { digestOf } from '../../../lib/sources/content.ts';
 import { keptName, createRevisions } from '../../../lib/sources/revisions.ts';
-import { collectRevisions, type Collecting } from '../../../operator/report/history/collect.ts';
+import {
+  ADMISSION_MS,
+  collectRevisions,
+  type Collecting,
+} from '../../../operator/report/history/collect.ts';
 import { HANG_MS, until } from '../../support/until.ts';
 import { aReload } from '../../../operator/report/history/testing/a-shop.ts';
 
@@ -71,7 +75,12 @@ test('a revision is deleted after ten minutes unless the history, a pod or the s
     },
   });
   const history = [
-    aReload('web-1', { sources: [{ kind: 'ConfigMap', name: 'web', digest: digestFor(1) }] }),
+    aReload('web-1', {
+      sources: [
+        { kind: 'ConfigMap', name: 'web', digest: digestFor(1) },
+        { kind: 'Secret', name: 'web', digest: digestFor(1) },
+      ],
+    }),
   ];
 
   await collect(history, Date.now() + TEN_MINUTES - 60_000);
@@ -80,7 +89,7 @@ test('a revision is deleted after ten minutes unless the history, a pod or the s
   await collect(history, Date.now() + TEN_MINUTES + 60_000);
   // The history keeps 1, the pod keeps 2, and the stable copy keeps 3. 5 is not ours.
   assert.deepEqual(await remainingVersions('configmaps'), [1, 2, 3, 5]);
-  assert.deepEqual(await remainingVersions('secrets'), [2]);
+  assert.deepEqual(await remainingVersions('secrets'), [2], 'the history keeps no Secret');
   assert.ok(await kube.get(at('configmaps/mine-0123456789abcdef')), 'somebody put our label on it');
 });
 
@@ -106,8 +115,9 @@ test('a stable copy is deleted when its policy and its source are both gone', as
   assert.equal(await kube.get(at('configmaps/generated-stable')), null);
 });
 
-/** Runs the garbage collection as if the time were `now`, in this namespace only. */
-async function collect(reloads: readonly object[], now: number): Promise<void> {
+/** Runs the garbage collection as if the time were `end`, in this namespace only. */
+async function collect(reloads: readonly object[], end: number): Promise<void> {
+  let now = end - ADMISSION_MS;
   const context = {
     kube: {
       ...kube,
@@ -125,8 +135,11 @@ async function collect(reloads: readonly object[], now: number): Promise<void> {
     revisions: createRevisions(kube, DIGEST_KEY, () => false),
     lead: { isLeading: () => true },
     log: { info() {} },
+    pods: { list: () => [] },
     now: () => now,
   };
+  await collectRevisions(context as unknown as Collecting);
+  now = end;
   await collectRevisions(context as unknown as Collecting);
 }
 

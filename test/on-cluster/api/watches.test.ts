@@ -36,6 +36,7 @@ before(async () => {
     policySelects: nothing,
     policyGone: nothing,
     protectionChanged: nothing,
+    copiesChanged: nothing,
     podGone: nothing,
     podDetached: nothing,
     freezeChanged: (namespace: string) => void frozen.push(namespace),

@@ -1,0 +1,147 @@
+/** The collections that follow a change in one namespace. They run with real copies in a fake API server. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Reload } from '../../../crds/reload.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
+import { createExpiring } from '../../../lib/limits/limiters.ts';
+import type { SourceContent, SourceKind } from '../../../lib/sources/content.ts';
+import { createRevisions } from '../../../lib/sources/revisions.ts';
+import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
+import { createStables } from '../../../lib/sources/stable.ts';
+import { aStore, at, contentOf, key, sourceOf } from '../../../lib/sources/testing/a-store.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../observe/rights.ts';
+import { ADMISSION_MS, type Collecting, createCollector } from './collect.ts';
+import { aPolicy, aReload } from './testing/a-shop.ts';
+
+const OLD_COPY = `web-${sourceOf('old', 'Secret').digest}`;
+
+test('an old Secret copy goes once no pod can be in admission with it, though a Reload names it', async () => {
+  const shop = await aNamespace('Secret', 'old', 'new');
+  await shop.pass(ADMISSION_MS);
+  assert.deepEqual(shop.values(), ['old', 'new']);
+  await shop.pass(3_000);
+  assert.deepEqual(shop.values(), ['new']);
+});
+
+test('an old Secret copy stays for a pod that the watch has not seen, and goes with that pod', async () => {
+  const shop = await aNamespace('Secret', 'old', 'new');
+  await shop.pass(34_000);
+  shop.state.pods = [{ spec: { volumes: [{ secret: { secretName: OLD_COPY } }] } }];
+  await shop.pass(60_000);
+  assert.deepEqual(shop.values(), ['old', 'new']);
+  shop.state.pods = [];
+  shop.collector.podGone({ namespace: 'shop', refersTo: [`Secret/${OLD_COPY}`] } as unknown as Pod);
+  await shop.pass(3_000);
+  assert.deepEqual(shop.values(), ['new']);
+});
+
+test('the wait for pods in admission begins when the leader stops offering the copy', async () => {
+  const shop = await aNamespace('Secret', 'old', 'new');
+  shop.state.offered = [sourceOf('old', 'Secret')];
+  await shop.pass(100_000);
+  shop.state.offered = [];
+  await shop.pass(ADMISSION_MS);
+  assert.deepEqual(shop.values(), ['old', 'new']);
+  await shop.pass(ADMISSION_MS);
+  assert.deepEqual(shop.values(), ['new']);
+});
+
+for (const [source, left] of [
+  [null, []],
+  ['newer', []],
+  ['new', ['new', 'new']],
+] as const)
+  test(`a deleted policy leaves no value that its Secret (${source ?? 'deleted'}) does not have`, async () => {
+    const shop = await aNamespace('Secret', 'old', 'new');
+    await shop.writeStable('new');
+    if (source !== null)
+      shop.store.put(at('web', 'secrets'), {
+        ...kinds.Secret.bodyOf(sourceOf(source).files),
+        metadata: { name: 'web' },
+      });
+    shop.state.policy = null;
+    await shop.pass(ADMISSION_MS + 6_000);
+    assert.deepEqual(shop.values(), left);
+  });
+
+/** The source `web` had these values, one each second. The last one has just become stable, and Reloads name them all. */
+async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
+  const { time, pass } = passingTime();
+  const store = aStore();
+  const copies = () =>
+    [...(store.objects.values() as Iterable<SourceData>)].filter(({ metadata }) => metadata.labels);
+  const kube = {
+    ...store,
+    create: <T>(path: string, body: object) => {
+      const { metadata } = body as SourceData;
+      const added = {
+        namespace: 'shop',
+        uid: metadata.name,
+        creationTimestamp: new Date(time.now()).toISOString(),
+      };
+      return store.create<T>(path, { ...body, metadata: { ...metadata, ...added } });
+    },
+    list: async (path: string) => {
+      const items = { pods: state.pods, [kinds[kind].plural]: copies().toReversed() };
+      return { metadata: {}, items: items[path.split('/').at(-1) ?? ''] ?? [] };
+    },
+    remove: async (path: string) => store.objects.delete(path),
+  };
+  const revisions = createRevisions(kube, key, () => false);
+  const reloads: Reload[] = [];
+  for (const text of texts) {
+    const source = sourceOf(text, kind);
+    await revisions.store('shop', source);
+    reloads.push(
+      aReload(`web-${reloads.length + 1}`, {
+        sources: [{ kind, name: 'web', digest: source.digest ?? '' }],
+      }),
+    );
+    await pass(1_000);
+  }
+  const stable = { name: 'r', sources: reloads.at(-1)?.spec.sources ?? [] };
+  const state = {
+    policy: aPolicy({
+      stableRevision: 'r',
+      sourceRevision: 'r',
+      revisions: [stable],
+    }) as ReloadPolicy | null,
+    pods: [] as readonly object[],
+    offered: [] as readonly SourceContent[],
+  };
+  const policies = () => (state.policy ? [{ kind: 'policy', policy: state.policy }] : []);
+  const context = {
+    kube,
+    revisions,
+    rights: ALL_RIGHTS,
+    sees: SEES_ALL,
+    policies: { list: policies, get: () => policies()[0] },
+    reloads: { list: () => reloads },
+    pods: { list: () => [] },
+    slots: { offeredSources: () => state.offered },
+    cache: {
+      content() {},
+      unneededCopies: createExpiring(Infinity, time.now),
+      reloads: { written: new Map() },
+    },
+    lead: { isLeading: () => true },
+    log: { info() {}, warn: ({ message }: Error) => assert.fail(message) },
+    now: time.now,
+  };
+  const collector = createCollector(context as unknown as Collecting, time);
+  collector.schedule('shop');
+  const owner = { namespace: 'shop', policy: 'web', isSecondOn: () => false };
+  return {
+    store,
+    state,
+    collector,
+    pass,
+    writeStable: (text: string) =>
+      createStables(kube, key, () => null).writeStable(owner, contentOf(text, kind)),
+    /** The content of each copy. */
+    values: () => copies().map((copy) => String(kinds[kind].filesOf(copy)[0]?.bytes)),
+  };
+}
