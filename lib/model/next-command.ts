@@ -31,6 +31,8 @@ const RETRY: Say = (given) =>
     ? DOCTOR(given)
     : `to try it again now, run kubectl reload retry ${given.refused} --policy ${given.policy} -n ${given.namespace} --reason TEXT`;
 
+const REVERT_OR_RETRY: Say = (given) => `to drop the edit, revert the sources; ${RETRY(given)}`;
+
 /** Null for a wait that ends by itself. */
 const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   WindowClosed: null,
@@ -69,7 +71,7 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   RevisionNotKept: DOCTOR,
   PodsNotBack: DOCTOR,
   RefusedEditLive: DOCTOR,
-  HeldByUndo: RETRY,
+  HeldByUndo: REVERT_OR_RETRY,
   PodRefused: RETRY,
   PodLost: RETRY,
   PodRestarted: RETRY,
@@ -113,7 +115,7 @@ export function sayNextCommand(reasons: readonly Reason[], given: CommandArgumen
     const say = table[it.reason];
     return say ? { say, name: 'names' in it ? (it.names[0] ?? '') : '' } : [];
   });
-  const first = entries.find(({ say }) => say !== RETRY) ?? entries[0];
+  const first = entries.find(({ say }) => say !== RETRY && say !== REVERT_OR_RETRY) ?? entries[0];
   return first?.say({ ...given, name: first.name }) ?? null;
 }
 
