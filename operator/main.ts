@@ -16,7 +16,7 @@ import { createLink, type SeenPod } from './link/link.ts';
 import { tokenReview } from './link/authenticate.ts';
 import { createMetrics } from './report/metrics/registry.ts';
 import { type Options, parseOptions } from './options.ts';
-import { digestKeyOf } from '../lib/sources/content.ts';
+import { deriveDigestKeys, digestKeyOf } from '../lib/sources/content.ts';
 import { sourceReader } from '../lib/sources/read.ts';
 import { createRedactor } from './runtime/redactor.ts';
 import { createRevisions } from '../lib/sources/revisions.ts';
@@ -140,10 +140,11 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   const httpServers = await serveMonitoring(options, metrics.registry, whyUnready);
 
   await watchesSynced;
-  const sources = sourceReader(kube, watches.versionOf, digestKey, options.copyLabels);
+  const digestKeys = deriveDigestKeys(digestKey);
+  const sources = sourceReader(kube, watches.versionOf, digestKeys, options.copyLabels);
   const revisions = {
-    ...createRevisions(kube, digestKey, watches.isMarked, Date.now, options.copyLabels),
-    ...createStables(kube, digestKey, watches.versionOf, options.copyLabels),
+    ...createRevisions(kube, digestKeys, watches.isMarked, Date.now, options.copyLabels),
+    ...createStables(kube, digestKeys, watches.versionOf, options.copyLabels),
   };
   const endedProcesses = watchEndedProcesses({
     kube,

@@ -11,7 +11,7 @@ import {
   TEMPLATE_HASH,
 } from '../../lib/kube/pod-marks.ts';
 import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
-import { digestKeyOf, digestOf } from '../../lib/sources/content.ts';
+import { deriveDigestKeys, digestKeyOf, digestOf } from '../../lib/sources/content.ts';
 import { COPY_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import {
@@ -249,7 +249,10 @@ function objectsOf(namespace: string, name: string, digestKey: Buffer) {
   };
   const copyName = keptName(
     name,
-    digestOf([{ key: 'app', bytes: Buffer.from(source.data.app) }], digestKey),
+    digestOf(
+      [{ key: 'app', bytes: Buffer.from(source.data.app) }],
+      deriveDigestKeys(digestKey)(namespace, 'ConfigMap'),
+    ),
   );
   const marks = {
     labels: { [COPY_LABEL]: 'revision' },

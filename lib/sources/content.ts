@@ -115,6 +115,20 @@ export function enclosedOf(content: RevisionContent): Assign['enclosed'] | null 
   );
 }
 
+/** Returns the key for the digests of one kind in one namespace, or for its signatures or its fingerprint. */
+export type DigestKeys = (
+  namespace: string,
+  use: SourceKind | 'signature' | 'fingerprint',
+) => Buffer;
+
+/**
+ * Derives the keys from the installation's digest key. The operator shows a tenant the digest of any content.
+ * With one key for all, the tenant could compare guesses with a Secret that the tenant may not read.
+ */
+export function deriveDigestKeys(digestKey: Buffer): DigestKeys {
+  return (namespace, use) => createHmac('sha256', digestKey).update(`${namespace}/${use}`).digest();
+}
+
 /**
  * Returns 16 hex digits that name the content of one source. The digest is keyed, because it is shown in status and logs.
  * Without a key, anybody could test passwords against it, or search for two contents with the same digest.
@@ -128,11 +142,11 @@ export function digestOf(files: readonly SourceFile[], key: Buffer): string {
   return hmac.digest('hex').slice(0, 16);
 }
 
-/** Returns a fingerprint that identifies the digest key without revealing it. */
-export function keyPrint(key: Buffer): string {
+/** Identifies a namespace's keys without revealing them. A restore into another namespace or installation changes the fingerprint. */
+export function keyPrint(keys: DigestKeys, namespace: string): string {
   return createHash('sha256')
     .update('fleet-reload digest key')
-    .update(key)
+    .update(keys(namespace, 'fingerprint'))
     .digest('hex')
     .slice(0, 8);
 }

@@ -164,7 +164,11 @@ test('sources with too many keys together are refused before any key is digested
     });
   // Computing any digest with this key would throw.
   const unusableKey = null as unknown as Buffer;
-  const reading = await sourceReader(store, () => '1', unusableKey).read('shop/web', [web, extra]);
+  const reading = await sourceReader(
+    store,
+    () => '1',
+    () => unusableKey,
+  ).read('shop/web', [web, extra]);
   assert.equal(
     nameOrMessage(reading),
     'the sources have 6000 keys together, and a revision is at most 5000',

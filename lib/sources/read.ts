@@ -8,6 +8,7 @@ import type { SourceFault } from '../model/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
 import {
   createWeakCache,
+  type DigestKeys,
   digestOf,
   type RevisionContent,
   revisionOf,
@@ -76,7 +77,7 @@ type SourceObjects = readonly (ReadObject | null)[];
 export function sourceReader(
   kube: Pick<Kube, 'get'>,
   versionOf: VersionOf,
-  digestKey: Buffer,
+  digestKeys: DigestKeys,
   labelRules: readonly string[] = [],
 ) {
   const objects = createSourceCache(kube, versionOf, labelRules);
@@ -115,7 +116,7 @@ export function sourceReader(
       'sha256',
       JSON.stringify([namespace, sources, found.map((object) => object?.resourceVersion)]),
     );
-    return revisions(key, async () => buildRevision(sources, found, digestKey));
+    return revisions(key, async () => buildRevision(namespace, sources, found, digestKeys));
   }
 
   async function buildReading(
@@ -183,9 +184,10 @@ export function sourceReader(
 
 /** The revision, or why it would be too large. The size is checked first: to digest 300,000 keys takes seconds. */
 function buildRevision(
+  namespace: string,
   sources: readonly Source[],
   objects: SourceObjects,
-  digestKey: Buffer,
+  digestKeys: DigestKeys,
 ): RevisionContent | Problem {
   const selected = sources.map(({ keys }, i) => selectFiles(objects[i]?.files ?? [], keys));
   const size = selected.reduce((sum, files) => sum + sizeOfValues(files), 0);
@@ -205,7 +207,7 @@ function buildRevision(
       return {
         kind,
         name,
-        digest: digestOf(files, digestKey),
+        digest: digestOf(files, digestKeys(namespace, kind)),
         files,
         labels: object.labels,
         ...(object.isRenewed && { isRenewed: true }),

@@ -7,14 +7,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRevisions } from './revisions.ts';
 import type { SourceData } from './source-kinds.ts';
-import { aStore, at, contentOf, key, sourceOf } from './testing/a-store.ts';
+import { aStore, at, contentOf, keys, sourceOf } from './testing/a-store.ts';
 import { Problem } from '../text/problem.ts';
 
 const COPY_LABELS = { 'fleetreload.dev/copy': 'revision' };
 
 test('a stored revision loads with the same content', async () => {
   const store = aStore();
-  const revisions = createRevisions(store, key, () => false);
+  const revisions = createRevisions(store, keys, () => false);
   const revision = contentOf('good');
   assert.equal(await revisions.store('shop', sourceOf('good')), null);
   const loaded = await revisions.load('shop', revision.sources);
@@ -25,7 +25,7 @@ test('a stored revision loads with the same content', async () => {
 
 test('a copy whose content does not match the digest in its name is rejected', async () => {
   const store = aStore();
-  const revisions = createRevisions(store, key, () => false);
+  const revisions = createRevisions(store, keys, () => false);
   const { sources } = contentOf('good');
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), {
@@ -50,7 +50,7 @@ test('a copy whose content does not match the digest in its name is rejected', a
 
 test('a foreign object is rejected as a revision even if its content matches', async () => {
   const store = aStore();
-  const revisions = createRevisions(store, key, () => false);
+  const revisions = createRevisions(store, keys, () => false);
   const { sources } = contentOf('good');
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), { metadata: { name }, data: { 'app.conf': 'good' } });
@@ -64,7 +64,7 @@ test('a foreign object is rejected as a revision even if its content matches', a
 
 test('a tampered copy is rejected even if it claims another digest key', async () => {
   const store = aStore();
-  const revisions = createRevisions(store, key, () => false);
+  const revisions = createRevisions(store, keys, () => false);
   const { sources } = contentOf('good');
   await revisions.store('shop', sourceOf('good'));
   const [[path, copy] = ['', {}]] = store.objects;
@@ -80,7 +80,7 @@ test('a tampered copy is rejected even if it claims another digest key', async (
     /was named with another digest key, and so its content cannot be checked"}$/,
   );
   assert.match(
-    String(await createRevisions(store, key, () => false).store('shop', sourceOf('good'))),
+    String(await createRevisions(store, keys, () => false).store('shop', sourceOf('good'))),
     /cannot be checked: delete it, and it will be recreated$/,
   );
 });
@@ -89,7 +89,7 @@ test('a revision of twenty policies is loaded once and shared in memory', async 
   const store = aStore();
   let reads = 0;
   const counted = { ...store, get: <T>(path: string) => (reads++, store.get<T>(path)) };
-  const revisions = createRevisions(counted, key, () => false);
+  const revisions = createRevisions(counted, keys, () => false);
   const revision = contentOf('good');
   await revisions.store('shop', sourceOf('good'));
   const loaded = await Promise.all(
@@ -101,7 +101,7 @@ test('a revision of twenty policies is loaded once and shared in memory', async 
 
 test('a copy is ours only if it is labelled, immutable, and named by our digest of its content', async () => {
   const store = aStore();
-  const { isKept, store: keep } = createRevisions(store, key, () => false);
+  const { isKept, store: keep } = createRevisions(store, keys, () => false);
   await keep('shop', sourceOf('good'));
   const [copy] = store.objects.values() as Iterable<SourceData>;
   assert.ok(copy);

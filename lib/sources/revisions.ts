@@ -3,8 +3,8 @@
  * loads it again. A pod that refers to such a copy is pinned, and the copy's name is its pin. This
  * file also builds and recognizes these names, and those of `<source>-stable` (see stable.ts).
  *
- * A digest is an HMAC with this installation's secret "digest key". A copy that was restored from
- * another installation therefore has a name that differs from "our own" digest of its content.
+ * A digest is an HMAC with the namespace's secret "digest key". A copy that was restored from
+ * another namespace or installation therefore has a name that differs from "our own" digest of its content.
  */
 
 import type { Kube } from '../kube/client.ts';
@@ -13,6 +13,7 @@ import { MAX_WATCH_LAG_MS } from '../kube/cache.ts';
 import { createExpiring } from '../limits/limiters.ts';
 import {
   createWeakCache,
+  type DigestKeys,
   digestOf,
   keyPrint,
   type RevisionContent,
@@ -96,7 +97,7 @@ const POLICY_INFIX = '-for-';
 /** `hasOurLabel` says whether the object exists and has our label. It reads the watch's cache, which may lag. */
 export function createRevisions(
   kube: Pick<Kube, 'get' | 'create'>,
-  digestKey: Buffer,
+  digestKeys: DigestKeys,
   hasOurLabel: (kind: SourceKind, namespace: string, name: string) => boolean,
   now: () => number = Date.now,
   labelRules: readonly string[] = [],
@@ -105,7 +106,7 @@ export function createRevisions(
   const recentlyCreated = createExpiring<true>(Infinity, now);
   /** Copies that we have deleted, and that the watch may still show. Each promise ends with its request. */
   const deletions = createExpiring<Promise<unknown>>(MAX_CACHE_ENTRIES, now);
-  const keyFingerprint = keyPrint(digestKey);
+  const keyFingerprint = (namespace: string) => keyPrint(digestKeys, namespace);
   /** Policies with the same sources share one loaded revision. */
   const loadShared = createWeakCache<RevisionContent>();
   /** Copies are immutable, so each is read once. */
@@ -161,13 +162,22 @@ export function createRevisions(
      * Whether the operator created the object. The label alone can be forged, so the object must also be immutable and have the right digest.
      */
     isKept: (kind: SourceKind, object: SourceData): boolean => {
-      const { name, labels } = object.metadata;
+      const { namespace, name, labels } = object.metadata;
       if (labels?.[COPY_LABEL] !== 'revision' || object.immutable !== true) return false;
-      return name.endsWith(`-${digestOf(kinds[kind].filesOf(object), digestKey)}`);
+      return name.endsWith(
+        `-${digestOf(kinds[kind].filesOf(object), digestKeys(namespace, kind))}`,
+      );
     },
-    /** The fingerprint of the digest key. The status stores it with the revisions' names. */
-    digestKey: keyFingerprint,
+    /** The fingerprint of a namespace's digest key. The status stores it with the revisions' names. */
+    keyFingerprint,
+    hasOtherKey,
   };
+
+  /** Whether the copy says that it was made in another namespace or installation. */
+  function hasOtherKey(namespace: string, { metadata }: SourceData): boolean {
+    const fingerprint = metadata.annotations?.[KEY_ANNOTATION];
+    return fingerprint !== undefined && fingerprint !== keyFingerprint(namespace);
+  }
 
   /** Only accounts that may write a policy's status can set COPY_LABEL, so the label is trusted as the status is. */
   async function readPin(namespace: string, kind: SourceKind, name: string) {
@@ -175,7 +185,7 @@ export function createRevisions(
     if (object?.metadata.labels?.[COPY_LABEL] !== 'revision') return null;
     const files = kinds[kind].filesOf(object);
     return {
-      digest: digestOf(files, digestKey),
+      digest: digestOf(files, digestKeys(namespace, kind)),
       files,
       labels: labelsFromCopy(kind, object.metadata.labels, labelRules),
     };
@@ -196,7 +206,10 @@ export function createRevisions(
       return null;
     } else if (recentlyCreated.get(cacheKey)) return null;
     try {
-      const annotations = { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint };
+      const annotations = {
+        [SOURCE_ANNOTATION]: name,
+        [KEY_ANNOTATION]: keyFingerprint(namespace),
+      };
       const metadata = { ...metadataOf(copyName, 'revision', labels), annotations };
       await kube.create(sourcePath(kind, namespace), {
         ...kinds[kind].bodyOf(files),
@@ -246,7 +259,7 @@ export function createRevisions(
     if (object.metadata.labels?.[COPY_LABEL] === undefined)
       return new Problem(`${kind} ${copyName} is not ours, and has the name of a revision`);
     const files = kinds[kind].filesOf(object);
-    if (digestOf(files, digestKey) === digest)
+    if (digestOf(files, digestKeys(namespace, kind)) === digest)
       return {
         kind,
         name,
@@ -254,9 +267,7 @@ export function createRevisions(
         files,
         labels: labelsFromCopy(kind, object.metadata.labels, labelRules),
       };
-    const copyKeyFingerprint = object.metadata.annotations?.[KEY_ANNOTATION];
-    const hasOtherKey = copyKeyFingerprint !== undefined && copyKeyFingerprint !== keyFingerprint;
-    if (!hasOtherKey)
+    if (!hasOtherKey(namespace, object))
       return new Problem(`${kind} ${copyName} does not match the digest in its name`);
     return new Problem(
       `${kind} ${copyName} was named with another digest key, and so its content cannot be checked`,

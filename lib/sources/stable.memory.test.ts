@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { heldBytes } from '../../test/support/held-bytes.ts';
 import { createStables } from './stable.ts';
-import { aStore, contentOf, key } from './testing/a-store.ts';
+import { aStore, contentOf, keys } from './testing/a-store.ts';
 import { owner, versionsOf, web } from './testing/stable-objects.ts';
 
 test('large foreign objects with the names of stable copies are not cached, and each policy reads only one', async () => {
@@ -19,7 +19,7 @@ test('large foreign objects with the names of stable copies are not cached, and 
       metadata: { name: 'a', resourceVersion: '1' },
       data: { a: randomBytes(500_000).toString('hex') },
     }) as never;
-  const { loadStable } = createStables({ ...aStore(), get }, key, () => '1');
+  const { loadStable } = createStables({ ...aStore(), get }, keys, () => '1');
   const before = heldBytes();
   for (let policy = 0; policy < 20; policy++) {
     const sources = Array.from({ length: 4 }, (_, i) => ({ ...web, name: `web-${policy}-${i}` }));
@@ -32,7 +32,7 @@ test('large foreign objects with the names of stable copies are not cached, and 
 
 test('a stable copy that forty policies read is not retained forty times', async () => {
   const store = aStore();
-  const { loadStable, writeStable } = createStables(store, key, versionsOf(store));
+  const { loadStable, writeStable } = createStables(store, keys, versionsOf(store));
   await writeStable(owner('a'), contentOf('x'.repeat(1_000_000)));
   const before = heldBytes();
   for (let i = 0; i < 40; i++) assert.equal(await loadStable(owner(`other-${i}`), [web]), null);

@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { KubeError } from '../kube/errors.ts';
 import { digestOf, type RevisionContent, revisionOf, type SourceKind } from './content.ts';
 import { createStables } from './stable.ts';
-import { aStore, at, contentOf, key } from './testing/a-store.ts';
+import { aStore, at, contentOf, key, keys } from './testing/a-store.ts';
 import { owner, versionsOf, web } from './testing/stable-objects.ts';
 
 const tls = { kind: 'Secret' as const, name: 'tls', keys: null, optional: false };
@@ -24,7 +24,11 @@ function webAndTls(text: string, secret = text): RevisionContent {
 
 test('two policies with one source have separate stable copies, and the newer one writes both once the older is gone', async () => {
   const store = aStore();
-  const { isStableWritten, loadStable, writeStable } = createStables(store, key, versionsOf(store));
+  const { isStableWritten, loadStable, writeStable } = createStables(
+    store,
+    keys,
+    versionsOf(store),
+  );
   const dataOf = (name: string) => (store.objects.get(at(name)) as { data: unknown }).data;
   const second = owner('b', 'web');
   assert.equal(await writeStable(owner('a'), contentOf('good')), null);
@@ -46,7 +50,7 @@ test('two policies with one source have separate stable copies, and the newer on
 
 test('a shared source does not block the stable copies of other sources', async () => {
   const store = aStore();
-  const { writeStable } = createStables(store, key, versionsOf(store));
+  const { writeStable } = createStables(store, keys, versionsOf(store));
   assert.equal(await writeStable(owner('a'), contentOf('good')), null);
   assert.equal(await writeStable(owner('b', 'web'), webAndTls('mine')), null);
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
@@ -58,7 +62,7 @@ test('a user object with the name of a stable copy is never overwritten', async 
   assert.match(
     String(
       (
-        await createStables(store, key, versionsOf(store)).writeStable(
+        await createStables(store, keys, versionsOf(store)).writeStable(
           owner('a'),
           contentOf('good'),
         )
@@ -76,10 +80,13 @@ for (const [verb, status, reason] of [
   test(`a refusal to ${verb} a stable copy is returned with the message from the API server`, async () => {
     const store = aStore();
     if (verb === 'replace')
-      await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'));
+      await createStables(store, keys, versionsOf(store)).writeStable(
+        owner('a'),
+        contentOf('good'),
+      );
     const { writeStable } = createStables(
       { ...store, [verb]: throws(status, reason) },
-      key,
+      keys,
       versionsOf(store),
     );
     assert.equal(
@@ -98,7 +105,7 @@ for (const [status, reason, why] of [
     const store = aStore();
     const { writeStable } = createStables(
       { ...store, create: throws(status, reason) },
-      key,
+      keys,
       versionsOf(store),
     );
     await assert.rejects(writeStable(owner('a'), contentOf('good')), { reason });
@@ -109,7 +116,7 @@ test('a stable copy is read once per resource version', async () => {
   const store = aStore();
   let reads = 0;
   const counted = { ...store, get: <T>(path: string) => (reads++, store.get<T>(path)) };
-  const { writeStable, loadStable } = createStables(counted, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(counted, keys, versionsOf(store));
   assert.equal(await loadStable(owner('a'), [web]), null);
   assert.equal(reads, 0, 'there is nothing to read');
   await writeStable(owner('a'), contentOf('good'));
@@ -127,7 +134,7 @@ test('a stable copy is read once per resource version', async () => {
 
 test('a renamed policy adopts its stable copies if no policy has the old name', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, keys, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
   assert.equal(await loadStable(owner('b'), [web]), null);
   assert.equal(
@@ -138,7 +145,7 @@ test('a renamed policy adopts its stable copies if no policy has the old name', 
 
 test('loadStable returns null if a required source has no stable copy, and treats an optional one as empty', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, keys, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
   assert.equal(await loadStable(owner('a'), [web, tls]), null);
   const loaded = await loadStable(owner('a'), [web, { ...tls, optional: true }]);
@@ -154,7 +161,7 @@ test('forgetStable clears the read and write caches of a policy', async () => {
   const store = aStore();
   const { writeStable, loadStable, isStableWritten, forgetStable } = createStables(
     store,
-    key,
+    keys,
     versionsOf(store),
   );
   await writeStable(owner('a'), contentOf('good'));
@@ -167,7 +174,7 @@ test('forgetStable clears the read and write caches of a policy', async () => {
 
 test('loadStable ignores objects of another policy or of a user', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, keys, versionsOf(store));
   await writeStable(owner('b'), contentOf('good'));
   assert.equal(await loadStable(owner('a'), [web]), null);
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: { 'app.conf': 'mine' } });
@@ -176,7 +183,7 @@ test('loadStable ignores objects of another policy or of a user', async () => {
 
 test('loadStable rejects copies that are half written or edited by hand', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, keys, versionsOf(store));
   await writeStable(owner('a'), webAndTls('one'));
   assert.equal((await loadStable(owner('a'), [web, tls]))?.content.name, webAndTls('one').name);
   const before = store.objects.get(at('web-stable')) ?? {};
@@ -190,7 +197,7 @@ test('loadStable rejects copies that are half written or edited by hand', async 
 
 test('a hand-edited copy of a single source is not mistaken for a restore', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, keys, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
   const written = store.objects.get(at('web-stable'));
   store.put(at('web-stable'), { ...written, data: { 'app.conf': 'by hand' } });
@@ -199,7 +206,7 @@ test('a hand-edited copy of a single source is not mistaken for a restore', asyn
 
 test('stable copies stay consistent when only one of two sources changes', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, keys, versionsOf(store));
   await writeStable(owner('a'), webAndTls('one'));
   await writeStable(owner('a'), webAndTls('one', 'two'));
   assert.equal(
@@ -211,11 +218,11 @@ test('stable copies stay consistent when only one of two sources changes', async
 test('a restore with another digest key finds stable, and that the live content was refused', async () => {
   const store = aStore();
   const { sources } = contentOf('bad');
-  await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'), {
+  await createStables(store, keys, versionsOf(store)).writeStable(owner('a'), contentOf('good'), {
     sources,
     hold: { kind: 'refused', specs: ['s1'] },
   });
-  const found = await createStables(store, Buffer.alloc(32, 8), versionsOf(store)).loadStable(
+  const found = await createStables(store, () => Buffer.alloc(32, 8), versionsOf(store)).loadStable(
     owner('a'),
     [web],
   );
@@ -228,7 +235,7 @@ test('a restore with another digest key finds stable, and that the live content 
 
 test('a relabelled stable copy of another policy is rejected', async () => {
   const store = aStore();
-  const { loadStable, writeStable } = createStables(store, key, versionsOf(store));
+  const { loadStable, writeStable } = createStables(store, keys, versionsOf(store));
   await writeStable(owner('b'), contentOf('evil'));
   const { metadata, ...evil } = store.objects.get(at('web-stable')) as {
     metadata: { labels: object };
@@ -242,7 +249,7 @@ test('a relabelled stable copy of another policy is rejected', async () => {
 
 test('a stable copy no longer counts as written after it is overwritten or deleted', async () => {
   const store = aStore();
-  const { isStableWritten, writeStable } = createStables(store, key, versionsOf(store));
+  const { isStableWritten, writeStable } = createStables(store, keys, versionsOf(store));
   const good = contentOf('good');
   assert.equal(isStableWritten(owner('a'), good), false);
   await writeStable(owner('a'), good);
@@ -256,7 +263,7 @@ test('a stable copy no longer counts as written after it is overwritten or delet
 test('a failed write for one source does not block the others', async () => {
   const store = aStore();
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
-  const problem = await createStables(store, key, versionsOf(store)).writeStable(
+  const problem = await createStables(store, keys, versionsOf(store)).writeStable(
     owner('a'),
     webAndTls('good'),
   );
@@ -269,7 +276,11 @@ test('a failed write for one source does not block the others', async () => {
 
 test('a missing source gets an empty stable copy, which reserves its name', async () => {
   const store = aStore();
-  const { isStableWritten, loadStable, writeStable } = createStables(store, key, versionsOf(store));
+  const { isStableWritten, loadStable, writeStable } = createStables(
+    store,
+    keys,
+    versionsOf(store),
+  );
   const absent = { kind: 'Secret' as const, name: 'tls', digest: null, files: [] };
   const revision = revisionOf([...contentOf('good').sources, absent]);
   assert.equal(await writeStable(owner('a'), revision), null);

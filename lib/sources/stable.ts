@@ -7,6 +7,7 @@ import type { Source } from '../../crds/source.ts';
 import type { Kube, Labels } from '../kube/client.ts';
 import { isRefused } from '../kube/errors.ts';
 import {
+  type DigestKeys,
   digestOf,
   type RevisionContent,
   revisionOf,
@@ -38,7 +39,7 @@ import { formatRecord, type LiveHold, parseRecord, RECORD_ANNOTATION } from './s
 /**
  * This annotation has an HMAC of the policy's name and the content of all its sources. It reveals a
  * set of objects that was only partly written, or was edited. Objects that were restored from
- * another installation have another HMAC key, and are accepted unchecked. So forgery is prevented
+ * another namespace or installation have another HMAC key, and are accepted unchecked. So forgery is prevented
  * not by the signature, but by the admission rule that restricts who may set COPY_LABEL.
  */
 const SIGNATURE_ANNOTATION = 'fleetreload.dev/signature';
@@ -55,7 +56,7 @@ export type StoredStable = {
   readonly live: ReadonlyMap<string, string | null>;
   /** Why the live content was being kept from the pods, or null. */
   readonly hold: LiveHold | null;
-  /** Another installation wrote the objects, and they were restored here. */
+  /** The objects were restored from another namespace or installation. */
   readonly hasOtherKey: boolean;
 };
 
@@ -88,11 +89,10 @@ type CachedRead = {
 
 export function createStables(
   kube: Pick<Kube, 'get' | 'create' | 'replace'>,
-  digestKey: Buffer,
+  digestKeys: DigestKeys,
   versionOf: VersionOf,
   labelRules: readonly string[] = [],
 ) {
-  const ownKey = keyPrint(digestKey);
   /** By the policy's key. */
   const lastReads = new Map<string, CachedRead>();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
@@ -117,7 +117,7 @@ export function createStables(
     { sources }: RevisionContent,
     live: LiveContent = { sources, hold: null },
   ): Promise<Problem | null> {
-    const signature = signSources(owner, sources, digestKey);
+    const signature = signSources(owner, sources, digestKeys(owner.namespace, 'signature'));
     lastReads.delete(keyOf(owner));
     writtenVersions.set(keyOf(owner), new Map());
     let problem: Problem | null = null;
@@ -129,7 +129,7 @@ export function createStables(
       const annotations = {
         [SIGNATURE_ANNOTATION]: signature,
         [RECORD_ANNOTATION]: formatRecord(record),
-        [KEY_ANNOTATION]: ownKey,
+        [KEY_ANNOTATION]: keyPrint(digestKeys, owner.namespace),
         [SOURCE_ANNOTATION]: source.name,
       };
       for (const name of namesFor(owner, source))
@@ -228,7 +228,7 @@ export function createStables(
     const isUpToDate =
       existing.metadata.labels?.[POLICY_LABEL] === policy &&
       hasAnnotations(existing, ownAnnotations) &&
-      hasContent(existing, source);
+      hasContent(namespace, existing, source);
     const metadata = { ...body.metadata, resourceVersion: existing.metadata.resourceVersion };
     const stored = isUpToDate
       ? existing
@@ -237,9 +237,14 @@ export function createStables(
     return null;
   }
 
-  function hasContent(object: SourceData, { kind, digest, files }: SourceContent): boolean {
+  function hasContent(
+    namespace: string,
+    object: SourceData,
+    { kind, digest, files }: SourceContent,
+  ): boolean {
     if (isAbsent(object) !== (digest === null)) return false;
-    return digestOf(kinds[kind].filesOf(object), digestKey) === digestOf(files, digestKey);
+    const key = digestKeys(namespace, kind);
+    return digestOf(kinds[kind].filesOf(object), key) === digestOf(files, key);
   }
 
   /** Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first object that is not part of the same revision. */
@@ -258,7 +263,7 @@ export function createStables(
         origins.push(originOf(object));
         if (!isOurs(object) || !areWrittenTogether(origins)) return null;
       }
-      const content = contentOf(source.kind, source.name, object);
+      const content = contentOf(namespace, source, object);
       if (content.digest === null && !source.optional) return null;
       contents.push(content);
       const record = parseRecord(object?.metadata.annotations?.[RECORD_ANNOTATION]);
@@ -267,20 +272,27 @@ export function createStables(
     }
     const [origin] = origins;
     if (origin === undefined) return null;
+    const ownKey = keyPrint(digestKeys, namespace);
     const hasOtherKey = origins.every(({ key = ownKey }) => key !== ownKey);
-    const isTrusted = hasOtherKey || origin.signature === signSources(origin, contents, digestKey);
+    const isTrusted =
+      hasOtherKey ||
+      origin.signature === signSources(origin, contents, digestKeys(namespace, 'signature'));
     if (!isTrusted) return null;
     return { policy: origin.policy, content: revisionOf(contents), live, hold, hasOtherKey };
   }
 
-  function contentOf(kind: SourceKind, name: string, object: SourceData | null): SourceContent {
+  function contentOf(
+    namespace: string,
+    { kind, name }: Source,
+    object: SourceData | null,
+  ): SourceContent {
     if (object === null || isAbsent(object)) return { kind, name, digest: null, files: [] };
     const files = kinds[kind].filesOf(object);
     const { [POLICY_LABEL]: _, ...labels } = object.metadata.labels ?? {};
     return {
       kind,
       name,
-      digest: digestOf(files, digestKey),
+      digest: digestOf(files, digestKeys(namespace, kind)),
       files,
       labels: labelsFromCopy(kind, labels, labelRules),
     };

@@ -121,7 +121,7 @@ function buildMemory(
   return {
     version: MEMORY_VERSION,
     epoch: context.lead.transitions(),
-    digestKey: context.revisions.digestKey,
+    digestKey: context.revisions.keyFingerprint(policy.metadata.namespace),
     ...(files > FEW_FILES && { files }),
     names: observed.names,
     ...(situation.harm && { harm: situation.harm }),

@@ -89,7 +89,7 @@ export function withKnownContent(
 
 /**
  * Rewrites the pods' references to copies, in memory only, with our own digests. A digest depends
- * on a secret key of the installation, so pods that were restored from another installation use
+ * on a secret key of the namespace, so pods that were restored from elsewhere use
  * other names for the same content. They would otherwise look outdated, and be replaced.
  */
 export async function withOwnDigests(

@@ -180,7 +180,7 @@ test('a ConfigMap with 150,000 keys holds its policy, and reading stops at the k
   const reader = sourceReader(
     { get: async () => ({ metadata, data }) as never },
     () => '1',
-    Buffer.alloc(32),
+    () => Buffer.alloc(32),
   );
   const reading = await reader.read('shop/web', [
     { kind: 'ConfigMap', name: 'web', keys: null, optional: false },

@@ -661,7 +661,7 @@ function setUp(
     revisions: {
       load: async (_: string, [ref]: readonly { readonly digest: string }[]) =>
         [r1, r2].find((it) => it.sources[0]?.digest === ref?.digest) ?? new Problem('it is gone'),
-      digestKey: '01234567',
+      keyFingerprint: () => '01234567',
       loadStable: async () => null,
       store: async () => null,
       isStableWritten: () => true,

@@ -1,7 +1,7 @@
 /** Fixtures for the tests of `sourceReader`, which reads a policy's ConfigMaps and Secrets. */
 
 import { sourceReader } from '../read.ts';
-import { aStore, at, key } from './a-store.ts';
+import { aStore, at, keys } from './a-store.ts';
 
 export const web = { kind: 'ConfigMap' as const, name: 'web', keys: null, optional: false };
 export const extra = { ...web, name: 'extra', optional: true };
@@ -30,7 +30,7 @@ export function start() {
       data,
     });
   };
-  const reader = sourceReader(kube, (_, __, name) => versions.get(name) ?? null, key);
+  const reader = sourceReader(kube, (_, __, name) => versions.get(name) ?? null, keys);
   const readBy = (policy: string, ...sources: Parameters<typeof reader.read>[1]) =>
     reader.read(`shop/${policy}`, sources);
   return {

@@ -11,6 +11,8 @@ import {
 
 /** The key for content digests. */
 export const key = Buffer.alloc(32, 7);
+/** The same key for all namespaces and kinds. */
+export const keys = () => key;
 
 /** A revision whose only source is `sourceOf(text, kind)`. */
 export function contentOf(text: string, kind: SourceKind = 'ConfigMap'): RevisionContent {

@@ -11,7 +11,7 @@ import type { SourceContent, SourceKind } from '../../../lib/sources/content.ts'
 import { createRevisions } from '../../../lib/sources/revisions.ts';
 import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
 import { createStables } from '../../../lib/sources/stable.ts';
-import { aStore, at, contentOf, key, sourceOf } from '../../../lib/sources/testing/a-store.ts';
+import { aStore, at, contentOf, keys, sourceOf } from '../../../lib/sources/testing/a-store.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../observe/rights.ts';
 import { ADMISSION_MS, type Collecting, createCollector } from './collect.ts';
 import { aPolicy, aReload } from './testing/a-shop.ts';
@@ -67,6 +67,20 @@ for (const [source, left] of [
     assert.deepEqual(shop.values(), left);
   });
 
+test('a restored Secret copy waits ten minutes for its pods, and then goes', async () => {
+  const shop = await aNamespace('Secret', 'new');
+  const restored = { ...sourceOf('old', 'Secret'), digest: 'f'.repeat(16) };
+  await createRevisions(
+    shop.kube,
+    () => Buffer.alloc(32, 8),
+    () => false,
+  ).store('shop', restored);
+  await shop.pass(590_000);
+  assert.deepEqual(shop.values(), ['new', 'old']);
+  await shop.pass(60_000);
+  assert.deepEqual(shop.values(), ['new']);
+});
+
 /** The source `web` had these values, one each second. The last one has just become stable, and Reloads name them all. */
 async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
   const { time, pass } = passingTime();
@@ -90,7 +104,7 @@ async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
     },
     remove: async (path: string) => store.objects.delete(path),
   };
-  const revisions = createRevisions(kube, key, () => false);
+  const revisions = createRevisions(kube, keys, () => false);
   const reloads: Reload[] = [];
   for (const text of texts) {
     const source = sourceOf(text, kind);
@@ -135,12 +149,13 @@ async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
   collector.schedule('shop');
   const owner = { namespace: 'shop', policy: 'web', isSecondOn: () => false };
   return {
+    kube,
     store,
     state,
     collector,
     pass,
     writeStable: (text: string) =>
-      createStables(kube, key, () => null).writeStable(owner, contentOf(text, kind)),
+      createStables(kube, keys, () => null).writeStable(owner, contentOf(text, kind)),
     /** The content of each copy. */
     values: () => copies().map((copy) => String(kinds[kind].filesOf(copy)[0]?.bytes)),
   };

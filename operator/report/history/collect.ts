@@ -12,6 +12,7 @@ import { watchedNamespaces } from '../../observe/rights.ts';
 import type { SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
 import {
+  isPinOf,
   isStableOf,
   COPY_LABEL,
   SOURCE_ANNOTATION,
@@ -64,7 +65,7 @@ export type Collecting = Pick<
   | 'log'
   | 'now'
 > & {
-  readonly revisions: Pick<ReportContext['revisions'], 'isKept' | 'noteDeletion'>;
+  readonly revisions: Pick<ReportContext['revisions'], 'isKept' | 'hasOtherKey' | 'noteDeletion'>;
 };
 
 /** Asks for another collection of the namespace, because a copy may be deleted after that time. */
@@ -268,7 +269,7 @@ async function isOrphan(
   context: Collecting,
 ): Promise<boolean> {
   if (isStableCopy(object)) return await isLeftover(kind, object, context);
-  if (!context.revisions.isKept(kind, object)) return false;
+  if (!context.revisions.isKept(kind, object) && !isLeftByRestore(object, context)) return false;
   // The policy of a `<source>-stable` with this content may be created again.
   const { namespace, name } = object.metadata;
   const source = name.replace(/-[0-9a-f]{16}$/, '');
@@ -276,6 +277,14 @@ async function isOrphan(
     sourcePath(kind, namespace, stableName(source)),
   );
   return stable === null || !isPartOf(kind, object, stable) || !isPartOf(kind, stable, object);
+}
+
+/** A restored copy cannot be checked against its digest, so it must have all our other marks. */
+function isLeftByRestore(copy: SourceData, context: Collecting): boolean {
+  const { namespace, name, annotations } = copy.metadata;
+  const source = annotations?.[SOURCE_ANNOTATION];
+  if (source === undefined || !isPinOf(source, name) || copy.immutable !== true) return false;
+  return context.revisions.hasOtherKey(namespace, copy) && !isYoung(copy, context);
 }
 
 /**

@@ -39,7 +39,7 @@ export function contextOf(
   const freezes = {
     get: (name: string) => freezeIn(self().watches.namespaces.known.get(name)?.annotations),
   };
-  const reader = sourceReader(kube, versionOf, DIGEST_KEY);
+  const reader = sourceReader(kube, versionOf, () => DIGEST_KEY);
 
   return {
     kube,
@@ -124,11 +124,11 @@ export function contextOf(
     revisions: {
       ...createRevisions(
         kube,
-        DIGEST_KEY,
+        () => DIGEST_KEY,
         (kind, namespace, name) => versionOf(kind, namespace, name) !== null,
         context.wall,
       ),
-      ...createStables(kube, DIGEST_KEY, versionOf),
+      ...createStables(kube, () => DIGEST_KEY, versionOf),
     },
     cache: createLeaderCache(context.wall),
     receiversFor: () => [],

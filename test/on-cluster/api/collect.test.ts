@@ -132,7 +132,11 @@ async function collect(reloads: readonly object[], end: number): Promise<void> {
     policies: { list: () => [], get: () => undefined },
     reloads: { list: () => reloads },
     cache: createLeaderCache(Date.now),
-    revisions: createRevisions(kube, DIGEST_KEY, () => false),
+    revisions: createRevisions(
+      kube,
+      () => DIGEST_KEY,
+      () => false,
+    ),
     lead: { isLeading: () => true },
     log: { info() {} },
     pods: { list: () => [] },

@@ -17,7 +17,7 @@ import { BOUND_LABEL, SET_ANNOTATIONS } from '../../../lib/kube/replica-sets.ts'
 import { digestKeyOf } from '../../../lib/sources/content.ts';
 import { createRevisions } from '../../../lib/sources/revisions.ts';
 import { createStables } from '../../../lib/sources/stable.ts';
-import { contentOf, key, sourceOf } from '../../../lib/sources/testing/a-store.ts';
+import { contentOf, keys, sourceOf } from '../../../lib/sources/testing/a-store.ts';
 import { type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import { detachPod, evictOrDelete } from '../../../operator/act/restart.ts';
 import { createLeaderCache } from '../../../operator/runtime/context.ts';
@@ -90,8 +90,8 @@ after(async () => {
 test('the operator can store and delete revisions and stable copies', async () => {
   const owner = { namespace: SHOP, policy: 'web', isSecondOn: () => false };
   for (const kind of ['ConfigMap', 'Secret'] as const) {
-    const revisions = createRevisions(operator, key, () => false);
-    const stables = createStables(operator, key, () => null);
+    const revisions = createRevisions(operator, keys, () => false);
+    const stables = createStables(operator, keys, () => null);
     const [first, next] = [contentOf('one', kind), contentOf('two', kind)];
     assert.equal(await revisions.store(SHOP, sourceOf('one', kind)), null);
     assert.equal(await stables.writeStable(owner, first), null);
