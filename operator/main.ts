@@ -143,7 +143,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   const digestKeys = deriveDigestKeys(digestKey);
   const sources = sourceReader(kube, watches.versionOf, digestKeys, options.copyLabels);
   const revisions = {
-    ...createRevisions(kube, digestKeys, watches.isMarked, Date.now, options.copyLabels),
+    ...createRevisions(kube, digestKeys, watches.versionOfCopy, Date.now, options.copyLabels),
     ...createStables(kube, digestKeys, watches.versionOf, options.copyLabels),
   };
   const endedProcesses = watchEndedProcesses({

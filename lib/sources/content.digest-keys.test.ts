@@ -23,7 +23,7 @@ async function keepPassword(namespace: string, kind: SourceKind) {
   assert.ok(reading.kind === 'present');
   const { revision } = reading;
   for (const source of revision.sources)
-    await createRevisions(store, keys, () => false).store(namespace, source);
+    await createRevisions(store, keys, () => null).store(namespace, source);
   await createStables(store, keys, () => null).writeStable(
     { ...owner('web'), namespace },
     revision,
@@ -54,7 +54,7 @@ test('copies that are restored into another namespace get the digests of that na
     [web],
   );
   assert.deepEqual([stable?.hasOtherKey, stable?.content.name], [true, revision.name]);
-  const pinned = await createRevisions(store, keys, () => false).loadPin('blog', {
+  const pinned = await createRevisions(store, keys, () => null).loadPin('blog', {
     ...web,
     digest: backup.revision.sources[0]?.digest,
   });

@@ -8,13 +8,14 @@ import { test } from 'node:test';
 import { createRevisions } from './revisions.ts';
 import type { SourceData } from './source-kinds.ts';
 import { aStore, at, contentOf, keys, sourceOf } from './testing/a-store.ts';
+import { versionsOf } from './testing/stable-objects.ts';
 import { Problem } from '../text/problem.ts';
 
 const COPY_LABELS = { 'fleetreload.dev/copy': 'revision' };
 
 test('a stored revision loads with the same content', async () => {
   const store = aStore();
-  const revisions = createRevisions(store, keys, () => false);
+  const revisions = createRevisions(store, keys, () => null);
   const revision = contentOf('good');
   assert.equal(await revisions.store('shop', sourceOf('good')), null);
   const loaded = await revisions.load('shop', revision.sources);
@@ -25,7 +26,7 @@ test('a stored revision loads with the same content', async () => {
 
 test('a copy whose content does not match the digest in its name is rejected', async () => {
   const store = aStore();
-  const revisions = createRevisions(store, keys, () => false);
+  const revisions = createRevisions(store, keys, () => null);
   const { sources } = contentOf('good');
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), {
@@ -48,9 +49,36 @@ test('a copy whose content does not match the digest in its name is rejected', a
   );
 });
 
+test('a copy is checked again when its resourceVersion changes, and only then', async () => {
+  const store = aStore();
+  let reads = 0;
+  const counted = { ...store, get: <T>(path: string) => (reads++, store.get<T>(path)) };
+  const revisions = createRevisions(counted, keys, versionsOf(store));
+  const source = sourceOf('good');
+  const name = `web-${source.digest}`;
+  await revisions.store('shop', source);
+  assert.deepEqual([await revisions.store('shop', source), reads], [null, 0]);
+
+  store.put(at(name), {
+    ...store.objects.get(at(name)),
+    data: { 'app.conf': 'good', NODE_OPTIONS: 'evil' },
+  });
+  for (let i = 0; i < 2; i++)
+    assert.match(String(await revisions.store('shop', source)), /does not match the digest/);
+  assert.equal(reads, 1);
+  assert.equal(
+    await revisions.loadPin('shop', source),
+    null,
+    'a policy without a status does not adopt it',
+  );
+
+  store.objects.delete(at(name));
+  for (let i = 0; i < 2; i++) assert.equal(await revisions.store('shop', source), null);
+});
+
 test('a foreign object is rejected as a revision even if its content matches', async () => {
   const store = aStore();
-  const revisions = createRevisions(store, keys, () => false);
+  const revisions = createRevisions(store, keys, () => null);
   const { sources } = contentOf('good');
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), { metadata: { name }, data: { 'app.conf': 'good' } });
@@ -64,7 +92,7 @@ test('a foreign object is rejected as a revision even if its content matches', a
 
 test('a tampered copy is rejected even if it claims another digest key', async () => {
   const store = aStore();
-  const revisions = createRevisions(store, keys, () => false);
+  const revisions = createRevisions(store, keys, () => null);
   const { sources } = contentOf('good');
   await revisions.store('shop', sourceOf('good'));
   const [[path, copy] = ['', {}]] = store.objects;
@@ -80,7 +108,7 @@ test('a tampered copy is rejected even if it claims another digest key', async (
     /was named with another digest key, and so its content cannot be checked"}$/,
   );
   assert.match(
-    String(await createRevisions(store, keys, () => false).store('shop', sourceOf('good'))),
+    String(await createRevisions(store, keys, () => null).store('shop', sourceOf('good'))),
     /cannot be checked: delete it, and it will be recreated$/,
   );
 });
@@ -89,7 +117,7 @@ test('a revision of twenty policies is loaded once and shared in memory', async 
   const store = aStore();
   let reads = 0;
   const counted = { ...store, get: <T>(path: string) => (reads++, store.get<T>(path)) };
-  const revisions = createRevisions(counted, keys, () => false);
+  const revisions = createRevisions(counted, keys, () => null);
   const revision = contentOf('good');
   await revisions.store('shop', sourceOf('good'));
   const loaded = await Promise.all(
@@ -101,7 +129,7 @@ test('a revision of twenty policies is loaded once and shared in memory', async 
 
 test('a copy is ours only if it is labelled, immutable, and named by our digest of its content', async () => {
   const store = aStore();
-  const { isKept, store: keep } = createRevisions(store, keys, () => false);
+  const { isKept, store: keep } = createRevisions(store, keys, () => null);
   await keep('shop', sourceOf('good'));
   const [copy] = store.objects.values() as Iterable<SourceData>;
   assert.ok(copy);

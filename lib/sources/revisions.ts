@@ -21,7 +21,13 @@ import {
   type SourceContent,
   type SourceKind,
 } from './content.ts';
-import { kinds, labelsFromCopy, type SourceData, sourcePath } from './source-kinds.ts';
+import {
+  kinds,
+  labelsFromCopy,
+  type SourceData,
+  sourcePath,
+  type VersionOf,
+} from './source-kinds.ts';
 import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
 import { Problem } from '../text/problem.ts';
 
@@ -42,6 +48,15 @@ const MAX_PREFIX_LENGTH = 200;
 const MAX_STABLE_PREFIX_LENGTH = 246;
 
 const MAX_CACHE_ENTRIES = 10_000;
+const MAX_CHECKED_COPIES = 50_000;
+
+type CheckedCopy = {
+  readonly version: string;
+  /** Our own digest of the content, if the copy was named with another key. */
+  readonly ownDigest?: string;
+  /** Why the content cannot be trusted to match the name, or null. */
+  readonly fault: string | null;
+};
 
 /** One source of a revision, as the status lists it. */
 export type SourceRef = {
@@ -49,8 +64,6 @@ export type SourceRef = {
   readonly name: string;
   readonly digest?: string | null | undefined;
 };
-
-type CopyRef = SourceRef & { readonly digest: string };
 
 /** Revisions, content-addressed: an immutable object of the source's own kind for each source and digest. */
 export type Revisions = ReturnType<typeof createRevisions>;
@@ -94,11 +107,11 @@ function ownStablePrefix(source: string): string {
 
 const POLICY_INFIX = '-for-';
 
-/** `hasOurLabel` says whether the object exists and has our label. It reads the watch's cache, which may lag. */
+/** `versionOfCopy` returns null unless the object exists and has our label. It reads the watch's cache, which may lag. */
 export function createRevisions(
   kube: Pick<Kube, 'get' | 'create'>,
   digestKeys: DigestKeys,
-  hasOurLabel: (kind: SourceKind, namespace: string, name: string) => boolean,
+  versionOfCopy: VersionOf,
   now: () => number = Date.now,
   labelRules: readonly string[] = [],
 ) {
@@ -109,8 +122,8 @@ export function createRevisions(
   const keyFingerprint = (namespace: string) => keyPrint(digestKeys, namespace);
   /** Policies with the same sources share one loaded revision. */
   const loadShared = createWeakCache<RevisionContent>();
-  /** Copies are immutable, so each is read once. */
-  const ownDigests = createExpiring<string>(MAX_CACHE_ENTRIES, now);
+  /** An immutable copy can be deleted and created again with other content. So each resourceVersion is read once. */
+  const checks = createExpiring<CheckedCopy>(MAX_CHECKED_COPIES, now);
 
   return {
     /** Stores the copy of one source, or recreates it. Returns null, or a message if the copy is refused or exists with other content. */
@@ -137,26 +150,23 @@ export function createRevisions(
           return revisionOf(loaded.flatMap((it) => (it instanceof Problem ? [] : it)));
         },
       ),
-    /** Loads the copy that pods are pinned to, whichever digest key named it. The result has our own digest. Null if there is no such copy. */
+    /** Loads the copy that pods are pinned to, whichever digest key named it. The result has our own digest. Null if the copy is gone or forged. */
     loadPin: async (
       namespace: string,
       { kind, name, digest }: SourceRef,
     ): Promise<SourceContent | null> => {
       if (digest == null) return { kind, name, digest: null, files: [] };
-      const copy = await readPin(namespace, kind, keptName(name, digest));
-      return copy && { kind, name, ...copy };
+      const copy = await readCopy(namespace, kind, keptName(name, digest));
+      // Only accounts that may write a policy's status can set COPY_LABEL, so a restored copy is trusted as the status is.
+      const isUsable = copy !== null && (copy.fault === null || copy.ownDigest !== undefined);
+      return isUsable ? { kind, name, ...copy.content } : null;
     },
     /** Returns a reference such as `ConfigMap/web-0123456789abcdef` with our own digest of the copy's content. */
     withOwnDigest: async (namespace: string, pin: string): Promise<string> => {
       const [kind, name] = pin.split('/') as [SourceKind, string];
-      if (!hasOurLabel(kind, namespace, name)) return pin;
-      const digest =
-        ownDigests.get(`${namespace}/${pin}`) ??
-        (await readPin(namespace, kind, name))?.digest ??
-        digestIn(pin) ??
-        ABSENT_DIGEST;
-      ownDigests.set(`${namespace}/${pin}`, digest, Number.POSITIVE_INFINITY);
-      return `${withoutDigest(pin)}${digest}`;
+      const version = versionOfCopy(kind, namespace, name);
+      const checked = version === null ? null : await checkVersion(namespace, kind, name, version);
+      return checked?.ownDigest === undefined ? pin : `${withoutDigest(pin)}${checked.ownDigest}`;
     },
     /**
      * Whether the operator created the object. The label alone can be forged, so the object must also be immutable and have the right digest.
@@ -179,16 +189,48 @@ export function createRevisions(
     return fingerprint !== undefined && fingerprint !== keyFingerprint(namespace);
   }
 
-  /** Only accounts that may write a policy's status can set COPY_LABEL, so the label is trusted as the status is. */
-  async function readPin(namespace: string, kind: SourceKind, name: string) {
+  /** Checks the copy, unless this version or a later one was checked. Null if the copy is gone. */
+  async function checkVersion(
+    namespace: string,
+    kind: SourceKind,
+    name: string,
+    version: string,
+  ): Promise<CheckedCopy | null> {
+    const last = checks.get(`${kind}/${namespace}/${name}`);
+    const isChecked = last !== undefined && BigInt(version) <= BigInt(last.version);
+    return isChecked ? last : await readCopy(namespace, kind, name);
+  }
+
+  /** Reads a copy, and compares its content with its name. Null if it does not exist. */
+  async function readCopy(namespace: string, kind: SourceKind, name: string) {
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
-    if (object?.metadata.labels?.[COPY_LABEL] !== 'revision') return null;
+    if (object === null) return null;
+    const { resourceVersion: version, labels = {} } = object.metadata;
     const files = kinds[kind].filesOf(object);
+    const digest = digestOf(files, digestKeys(namespace, kind));
+    const checked = { version, ...judgeCopy(namespace, `${kind} ${name}`, object, digest) };
+    checks.set(`${kind}/${namespace}/${name}`, checked, Infinity);
     return {
-      digest: digestOf(files, digestKeys(namespace, kind)),
-      files,
-      labels: labelsFromCopy(kind, object.metadata.labels, labelRules),
+      ...checked,
+      content: { digest, files, labels: labelsFromCopy(kind, labels, labelRules) },
     };
+  }
+
+  /** `what` is the copy's kind and name. `digest` is our own digest of its content. */
+  function judgeCopy(
+    namespace: string,
+    what: string,
+    object: SourceData,
+    digest: string,
+  ): Omit<CheckedCopy, 'version'> {
+    // The user who created the object could replace it later, while pods run on it.
+    if (object.metadata.labels?.[COPY_LABEL] !== 'revision')
+      return { fault: `${what} is not ours, and has the name of a revision` };
+    if (digestIn(what) === digest) return { fault: null };
+    if (!hasOtherKey(namespace, object))
+      return { fault: `${what} does not match the digest in its name` };
+    const fault = `${what} was named with another digest key, and so its content cannot be checked`;
+    return { fault, ownDigest: digest };
   }
 
   async function storeSource(
@@ -200,10 +242,12 @@ export function createRevisions(
     const cacheKey = `${kind}/${namespace}/${copyName}`;
     // Skip the request if the copy is known to exist. After a deletion, the watch may be stale.
     const deletion = deletions.get(cacheKey);
+    const version = versionOfCopy(kind, namespace, copyName);
     if (deletion !== undefined) await deletion;
-    else if (hasOurLabel(kind, namespace, copyName)) {
+    else if (version !== null) {
       recentlyCreated.delete(cacheKey);
-      return null;
+      const checked = await checkVersion(namespace, kind, copyName, version);
+      if (checked !== null) return adviceFor(checked);
     } else if (recentlyCreated.get(cacheKey)) return null;
     try {
       const annotations = {
@@ -211,21 +255,19 @@ export function createRevisions(
         [KEY_ANNOTATION]: keyFingerprint(namespace),
       };
       const metadata = { ...metadataOf(copyName, 'revision', labels), annotations };
-      await kube.create(sourcePath(kind, namespace), {
+      const created = await kube.create<SourceData>(sourcePath(kind, namespace), {
         ...kinds[kind].bodyOf(files),
         immutable: true,
         metadata,
       });
       deletions.delete(cacheKey);
+      checks.set(cacheKey, { version: created.metadata.resourceVersion, fault: null }, Infinity);
       recentlyCreated.set(cacheKey, true, now() + MAX_WATCH_LAG_MS);
       return null;
     } catch (error) {
       if (isKube(error, 'AlreadyExists')) {
         deletions.delete(cacheKey);
-        const existing = await readSource(namespace, { kind, name, digest });
-        return existing instanceof Problem
-          ? `${existing.message}: delete it, and it will be recreated`
-          : null;
+        return adviceFor(await readCopy(namespace, kind, copyName));
       }
       if (error instanceof KubeError && error.kind === 'refusal')
         return `${kind} ${copyName} could not be kept: ${error.message}`;
@@ -238,41 +280,16 @@ export function createRevisions(
     { kind, name, digest }: SourceRef,
   ): Promise<SourceContent | Problem> {
     if (digest == null) return { kind, name, digest: null, files: [] };
-    const copy = await readSource(namespace, { kind, name, digest });
-    return (
-      copy ??
-      new Problem(
-        `${kind} ${keptName(name, digest)} is gone: somebody deleted a revision that is in use`,
-      )
-    );
-  }
-
-  /** Returns null if the copy does not exist, and a Problem if it is not ours or does not match its digest. */
-  async function readSource(
-    namespace: string,
-    { kind, name, digest }: CopyRef,
-  ): Promise<SourceContent | Problem | null> {
     const copyName = keptName(name, digest);
-    const object = await kube.get<SourceData>(sourcePath(kind, namespace, copyName));
-    if (object === null) return null;
-    // The user who created the object could replace it later, while pods run on it.
-    if (object.metadata.labels?.[COPY_LABEL] === undefined)
-      return new Problem(`${kind} ${copyName} is not ours, and has the name of a revision`);
-    const files = kinds[kind].filesOf(object);
-    if (digestOf(files, digestKeys(namespace, kind)) === digest)
-      return {
-        kind,
-        name,
-        digest,
-        files,
-        labels: labelsFromCopy(kind, object.metadata.labels, labelRules),
-      };
-    if (!hasOtherKey(namespace, object))
-      return new Problem(`${kind} ${copyName} does not match the digest in its name`);
-    return new Problem(
-      `${kind} ${copyName} was named with another digest key, and so its content cannot be checked`,
-    );
+    const copy = await readCopy(namespace, kind, copyName);
+    if (copy === null)
+      return new Problem(`${kind} ${copyName} is gone: somebody deleted a revision that is in use`);
+    return copy.fault === null ? { kind, name, ...copy.content } : new Problem(copy.fault);
   }
+}
+
+function adviceFor(copy: CheckedCopy | null): string | null {
+  return copy?.fault ? `${copy.fault}: delete it, and it will be recreated` : null;
 }
 
 export function metadataOf(

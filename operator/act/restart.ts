@@ -45,7 +45,17 @@ function isAboutToChange(
 
 /** Tells the webhook which revisions new pods start with, and how many of them may start on the candidate (the slots). */
 function offerSlots(
-  { policy, contents, selected, references, names, situation, templates, succession }: Observed,
+  {
+    policy,
+    contents,
+    selected,
+    references,
+    names,
+    situation,
+    templates,
+    succession,
+    withoutCopy,
+  }: Observed,
   { progress, isRenewalStopped }: Pick<Plan, 'progress' | 'isRenewalStopped'>,
   { slots, startsOn }: Restarts,
   context: Pick<RestartContext, 'slots'>,
@@ -53,7 +63,8 @@ function offerSlots(
   const contentOf = (name: string | null) => {
     const content = contents.find((it) => it.name === name);
     if (content === undefined) return null;
-    const sources = isRenewalStopped ? withoutRenewed(policy, content.sources) : content.sources;
+    const stored = content.sources.filter((source) => !withoutCopy?.has(source));
+    const sources = isRenewalStopped ? withoutRenewed(policy, stored) : stored;
     return { revision: content.name, sources };
   };
   const { uid } = policy.metadata;

@@ -67,8 +67,8 @@ export function asSourceFault(
 
 /**
  * Drops the sources that new pods must read live, so that neither the webhook nor the status offers
- * their copies. In two cases a pinned pod would never start:
- * - The copy could not be stored.
+ * their copies. There are two cases:
+ * - The copy could not be stored, or its content does not match its name.
  * - The app fills an empty Secret on its first start, and waits to see the result. An immutable
  *   copy would stay empty.
  */
@@ -77,7 +77,9 @@ export function withPinnableSources(
   { stable, quarantined }: Progress,
   unstored: Unstored,
 ): Observed {
-  if (!alwaysReplacesPods(observed.policy)) return observed;
+  // Sidecars get the whole revision from memory, so only the pins leave a source out.
+  if (!alwaysReplacesPods(observed.policy))
+    return { ...observed, withoutCopy: new Set(unstored.keys()) };
   const wasNeverReady = observed.selected.every(({ firstReadyAt }) => firstReadyAt === undefined);
   const isFirstStart = wasNeverReady && quarantined.length === 0;
   const contents = observed.contents.map((content) => {

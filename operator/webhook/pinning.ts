@@ -150,6 +150,8 @@ async function grantWithoutLeader(
 ): Promise<PinOptions | Problem | null> {
   const { status, metadata } = policy;
   if (hasReason(policy, 'RevisionGone')) return null;
+  // With sidecars, the status also lists the sources whose copy is missing or forged.
+  if (policy.spec.handle.restartOn && hasReason(policy, 'RevisionNotKept')) return null;
   const { names, podSpecs, harm } = status?.memory ?? {};
   const spec = podSpecs && readSpec ? await readSpec(metadata.namespace, pod) : null;
   const start = startWithoutLeader(

@@ -73,7 +73,7 @@ test('a restored Secret copy waits ten minutes for its pods, and then goes', asy
   await createRevisions(
     shop.kube,
     () => Buffer.alloc(32, 8),
-    () => false,
+    () => null,
   ).store('shop', restored);
   await shop.pass(590_000);
   assert.deepEqual(shop.values(), ['new', 'old']);
@@ -104,7 +104,7 @@ async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
     },
     remove: async (path: string) => store.objects.delete(path),
   };
-  const revisions = createRevisions(kube, keys, () => false);
+  const revisions = createRevisions(kube, keys, () => null);
   const reloads: Reload[] = [];
   for (const text of texts) {
     const source = sourceOf(text, kind);

@@ -89,9 +89,11 @@ export function createWatches(options: WatchOptions) {
     /** The object's resourceVersion, or null if it does not exist. */
     versionOf: (kind: Source['kind'], namespace: string, name: string): string | null =>
       findVersion(kind, namespace, name)?.replace(KEPT_PREFIX, '') ?? null,
-    /** Whether the object exists and has COPY_LABEL, which is on every ConfigMap and Secret that the operator stores. */
-    isMarked: (kind: Source['kind'], namespace: string, name: string): boolean =>
-      findVersion(kind, namespace, name)?.startsWith(KEPT_PREFIX) === true,
+    /** Like `versionOf`, but null unless the object has COPY_LABEL, which is on every ConfigMap and Secret that the operator stores. */
+    versionOfCopy: (kind: Source['kind'], namespace: string, name: string): string | null => {
+      const version = findVersion(kind, namespace, name);
+      return version?.startsWith(KEPT_PREFIX) ? version.slice(KEPT_PREFIX.length) : null;
+    },
     /** The policies that select the pod, as `namespace/name`. */
     policiesOf: concerned.selecting,
     /** The health of the watches, for metrics. */

@@ -122,12 +122,7 @@ export function contextOf(
       },
     },
     revisions: {
-      ...createRevisions(
-        kube,
-        () => DIGEST_KEY,
-        (kind, namespace, name) => versionOf(kind, namespace, name) !== null,
-        context.wall,
-      ),
+      ...createRevisions(kube, () => DIGEST_KEY, versionOf, context.wall),
       ...createStables(kube, () => DIGEST_KEY, versionOf),
     },
     cache: createLeaderCache(context.wall),

@@ -135,7 +135,7 @@ async function collect(reloads: readonly object[], end: number): Promise<void> {
     revisions: createRevisions(
       kube,
       () => DIGEST_KEY,
-      () => false,
+      () => null,
     ),
     lead: { isLeading: () => true },
     log: { info() {} },

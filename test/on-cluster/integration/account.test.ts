@@ -90,7 +90,7 @@ after(async () => {
 test('the operator can store and delete revisions and stable copies', async () => {
   const owner = { namespace: SHOP, policy: 'web', isSecondOn: () => false };
   for (const kind of ['ConfigMap', 'Secret'] as const) {
-    const revisions = createRevisions(operator, keys, () => false);
+    const revisions = createRevisions(operator, keys, () => null);
     const stables = createStables(operator, keys, () => null);
     const [first, next] = [contentOf('one', kind), contentOf('two', kind)];
     assert.equal(await revisions.store(SHOP, sourceOf('one', kind)), null);
