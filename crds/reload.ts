@@ -88,7 +88,6 @@ const PodCounts = z.object({
 
 /** The maximum length of a list of pod names. This limit keeps a Reload at a few KB. */
 export const PODS_MAX = 100;
-export const LOG_LINES_MAX = 20;
 const podNames = () => z.array(z.string().max(253)).max(PODS_MAX);
 
 const Pods = z.object({
@@ -157,21 +156,14 @@ export const ReloadStatus = z.object({
     .object({
       pod: z.string().max(253).describe("The pod's name."),
       container: z.string().max(63).describe("The container's name."),
-      lines: z
-        .array(messageField(MESSAGE_MAX))
-        .max(LOG_LINES_MAX)
-        .describe(
-          'The last log lines and the errors before them, oldest first. Empty if the log is encrypted.',
-        ),
       encrypted: z
         .object({
           data: z.string().max(32_768).describe('The lines, encrypted with AES-256-GCM.'),
           keyName: z.string().max(253).describe('The name of the LogKey.'),
           keyVersion: z.string().max(64).describe('The resourceVersion of the LogKey.'),
         })
-        .optional()
         .describe(
-          "The log of a pod that has access to a Secret. `kubectl reload get` decrypts it for users who are allowed to read the pod's log.",
+          "The last log lines and the errors before them. `kubectl reload get` decrypts them for users who are allowed to read the pod's log.",
         ),
     })
     .optional()

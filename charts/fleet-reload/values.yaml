@@ -52,7 +52,7 @@ copyLabels: []
 
 # Allows the operator to create Jobs for gates.job and preflight.command. Anyone who can write a ReloadPolicy can then run arbitrary pods in its namespace, but without access to the node.
 jobGate: false
-# Allows the operator to read pod logs in the namespaces that it watches. Logs are used by the `errors` and `refusal` gates, and to quote the app's error when an edit is refused.
+# Allows the operator to read pod logs in the namespaces that it watches. Logs are used by the `errors` and `refusal` gates, and to keep the encrypted log of a failed pod.
 podLogs: true
 
 injection:

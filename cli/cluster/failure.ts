@@ -9,10 +9,10 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type Metadata, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { readFailedLog } from '../../lib/kube/pod-log.ts';
+import { type AppLog, readFailedLog } from '../../lib/kube/pod-log.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
-import { type AppLog, decryptLog } from '../../lib/policy/encrypted-log.ts';
+import { decryptLog, type EncryptedLog } from '../../lib/policy/encrypted-log.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { kinds } from '../../lib/sources/source-kinds.ts';
 import { Problem } from '../../lib/text/problem.ts';
@@ -76,7 +76,7 @@ function findFailedRollout({ status = {} }: ReloadPolicy): number | null {
  */
 async function readAppLog(
   { kube, namespace }: Cluster,
-  kept: AppLog | undefined,
+  kept: EncryptedLog | undefined,
   pods: readonly Pod[],
 ): Promise<AppLog | null> {
   if (kept !== undefined) return { ...kept, lines: await decryptLog(kube, namespace, kept) };

@@ -17,6 +17,7 @@ import { objectFor } from '../../lib/sources/names.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { type SourceData, kinds } from '../../lib/sources/source-kinds.ts';
 import { pathOf } from '../../lib/kube/client.ts';
+import { readLog } from '../../lib/kube/pod-log.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isJobForbidden, refusalIn } from '../../lib/kube/jobs.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
@@ -273,6 +274,11 @@ export async function runChecker(
     content: { name: '', sources },
     owner,
     isManual: true,
+    // A user who may not read logs gets only the exit code.
+    readOutput: (name) =>
+      readLog(kube, { namespace: policy.metadata.namespace, name }, { tailLines: 20 }).catch(
+        () => '',
+      ),
   });
   try {
     const verdict = await poll(async () => {

@@ -214,7 +214,9 @@ function promisesOfPreflight(facts: Facts): Promises {
   return {
     'no rollout began': facts.reload === null,
     'no pod was asked': facts.fired === 0 && facts.servedBy === 0,
-    "the status has nginx's own words": facts.message.includes('unknown directive'),
+    'the status says that nginx -t failed': /nginx .*failed: container \S+ ended with 1 /.test(
+      facts.message,
+    ),
     ...commonPromises(facts, 'v5'),
   };
 }

@@ -157,8 +157,11 @@ const STARTING_REASONS = new Set(['ContainerCreating', 'PodInitializing', undefi
 const SLOW_CACHE_MESSAGE = /^failed to sync (configmap|secret) cache: /;
 const MAX_MESSAGE_LENGTH = 120;
 
-/** Returns why a pod does not run. Returns null while it runs or starts normally. */
-export function troubleOf(podStatus: PodStatus): Trouble | null {
+/**
+ * Returns why a pod does not run. Returns null while it runs or starts normally.
+ * `endsWithLog`: a termination message may be the end of the log, which is never quoted.
+ */
+export function troubleOf(podStatus: PodStatus, endsWithLog = false): Trouble | null {
   const unscheduled = podStatus.conditions?.find(
     ({ type, status }) => type === 'PodScheduled' && status === 'False',
   );
@@ -171,12 +174,17 @@ export function troubleOf(podStatus: PodStatus): Trouble | null {
       isUnschedulable: true,
     };
   }
-  const troubles = allStatuses(podStatus).flatMap((status) => containerTrouble(status) ?? []);
+  const troubles = allStatuses(podStatus).flatMap(
+    (status) => containerTrouble(status, endsWithLog) ?? [],
+  );
   // A problem that the config may have caused counts first.
   return troubles.find(({ cause }) => cause !== 'outside') ?? troubles[0] ?? null;
 }
 
-function containerTrouble({ name, state, lastState }: ContainerStatus): Trouble | null {
+function containerTrouble(
+  { name, state, lastState }: ContainerStatus,
+  endsWithLog: boolean,
+): Trouble | null {
   const { waiting } = state ?? {};
   if (waiting && IMAGE_REASONS.has(waiting.reason ?? ''))
     return {
@@ -193,7 +201,7 @@ function containerTrouble({ name, state, lastState }: ContainerStatus): Trouble 
     const reason =
       ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
     const message = `container ${name} ended with exit code ${ended.exitCode}${reason}`;
-    return { cause: 'ended', message, words: cleanMessage(ended.message) };
+    return { cause: 'ended', message, words: endsWithLog ? null : cleanMessage(ended.message) };
   }
   if (!waiting) return null;
   const isStartingNormally = STARTING_REASONS.has(waiting.reason);

@@ -55,33 +55,37 @@ export function shortPolicyName(policy: string): string {
 const MAX_LINES = 3;
 const MAX_MESSAGE_LENGTH = 160;
 
-/** Returns the status of each pod of the Job. */
+type JobPod = PodStatus & { readonly name: string };
+
+/** Returns the name and status of each pod of the Job. */
 export async function listJobPods(
   kube: Pick<Kube, 'list'>,
   { metadata: { namespace = '', uid } }: Job,
-): Promise<readonly PodStatus[]> {
+): Promise<readonly JobPod[]> {
   const query = { labelSelector: `batch.kubernetes.io/controller-uid=${uid}` };
   const path = pathOf(PODS, { namespace });
-  const pods = await kube.list<{ readonly status?: PodStatus }>(path, { query });
-  return pods.items.map(({ status = {} }) => status);
+  const pods = await kube.list<{ readonly metadata?: Metadata; readonly status?: PodStatus }>(
+    path,
+    { query },
+  );
+  return pods.items.map(({ metadata, status }) => ({ ...status, name: metadata?.name ?? '' }));
 }
 
-/** Returns the last output of a failed Job's container if `mayQuoteOutput`, else its exit code. Returns null if no failed pod is left. */
-export async function readLastOutput(
-  kube: Pick<Kube, 'list'>,
-  job: Job,
-  mayQuoteOutput: boolean,
-): Promise<string | null> {
-  const failed = (await listJobPods(kube, job))
-    .flatMap((status) => allStatuses(status))
-    .flatMap(({ name, state }) =>
-      state?.terminated && state.terminated.exitCode !== 0 ? [{ name, ...state.terminated }] : [],
-    )
-    .at(-1);
-  if (failed === undefined) return null;
-  const output = mayQuoteOutput ? lastLines(failed.message ?? '') : null;
-  const summary = `container ${escaped(failed.name)} ended with ${failed.exitCode} (${failed.reason ?? 'Error'})`;
-  return output ?? cut(summary, MAX_MESSAGE_LENGTH);
+/** Says how a failed Job's container ended, without its output. Returns null if no failed pod is left. */
+export async function readJobExit(kube: Pick<Kube, 'list'>, job: Job) {
+  const exits = (await listJobPods(kube, job)).flatMap((pod) =>
+    allStatuses(pod).flatMap(({ name, state }) => {
+      const { exitCode = 0, reason = 'Error' } = state?.terminated ?? {};
+      const summary = `container ${escaped(name)} ended with ${exitCode} (${reason})`;
+      return exitCode === 0 ? [] : { pod: pod.name, summary: cut(summary, MAX_MESSAGE_LENGTH) };
+    }),
+  );
+  return exits.at(-1) ?? null;
+}
+
+/** A status has this command in place of the Job's output, because not all its readers may read logs. */
+export function sayJobLogs(namespace: string, job: string): string {
+  return `kubectl logs -n ${namespace} job/${job} says more`;
 }
 
 /** Returns as many of the last lines as fit, or null for an empty text. */

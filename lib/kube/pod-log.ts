@@ -1,12 +1,18 @@
 /** Reads the part of a pod's log that says why its app failed. */
 
 import { text as textOf } from 'node:stream/consumers';
-import { LOG_LINES_MAX } from '../../crds/reload.ts';
 import { firstLine } from '../text/one-line.ts';
 import type { Kube, Query } from './client.ts';
 import type { Pod } from './pods.ts';
 
-export const MAX_BYTES = 64 * 1024;
+export type AppLog = {
+  readonly pod: string;
+  readonly container: string;
+  readonly lines: readonly string[];
+};
+
+const LOG_LINES_MAX = 20;
+const MAX_BYTES = 256 * 1024;
 const MAX_LINE_LENGTH = 300;
 const TIMEOUT_MS = 3000;
 const ERROR_WORDS =
@@ -20,18 +26,18 @@ const EXCEPTION = /(Error|Exception): /;
 const LINES_READ = 100;
 const MAX_EARLIER_ERRORS = 5;
 
-export function isErrorLine(line: string): boolean {
+function isErrorLine(line: string): boolean {
   return (ERROR_WORDS.test(line) || EXCEPTION.test(line)) && !ACCESS_LOG_LINE.test(line);
 }
 
 /** The log of the container that keeps the pod from being Ready, or else of its first container. */
-export async function readFailedLog(kube: Pick<Kube, 'watch'>, pod: Pod) {
+export async function readFailedLog(kube: Pick<Kube, 'watch'>, pod: Pod): Promise<AppLog> {
   const { initializing, containers, nativeSidecars = [] } = pod;
   const unready = initializing ?? [...containers, ...nativeSidecars].find(({ ready }) => !ready);
   const { name: container = '', endedAt = null, starts = [] } = unready ?? containers[0] ?? {};
   // A container that runs again has the crash in its previous log.
   const previous = endedAt === null && starts.length > 1;
-  const query = { container, previous, tailLines: LINES_READ, limitBytes: 4 * MAX_BYTES };
+  const query = { container, previous, tailLines: LINES_READ, limitBytes: MAX_BYTES };
   return { pod: pod.name, container, lines: selectLines(await readLog(kube, pod, query)) };
 }
 
@@ -56,7 +62,7 @@ function selectLines(text: string): string[] {
 /** Reads a container's log, and removes colours. `kube.watch` is used because it returns the raw stream. */
 export async function readLog(
   kube: Pick<Kube, 'watch'>,
-  { namespace, name }: Pod,
+  { namespace, name }: Pick<Pod, 'namespace' | 'name'>,
   query: Query,
 ): Promise<string> {
   const path = `/api/v1/namespaces/${namespace}/pods/${name}/log`;

@@ -112,7 +112,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...findInitializing(status, before?.initializing),
     ...nativeSidecarsOf(spec, status, before?.nativeSidecars),
     ...readPodConfig(metadata, spec, hasSidecar, before),
-    ...readHealth(status, before),
+    ...readHealth(spec, status, before),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, status),
     ...keepLastLostAt(before),
@@ -223,12 +223,16 @@ function usersIn(
 }
 
 function readHealth(
+  spec: RawPod['spec'],
   status: RawPod['status'],
   before?: Pod,
 ): Pick<Pod, 'readySince' | 'firstReadyAt' | 'begunAt' | 'trouble'> {
   const readySince = findReadySince(status);
   const isReady = readySince !== undefined;
-  const trouble = isReady ? null : troubleOf(status ?? {});
+  const endsWithLog = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(
+    ({ terminationMessagePolicy }) => terminationMessagePolicy === 'FallbackToLogsOnError',
+  );
+  const trouble = isReady ? null : troubleOf(status ?? {}, endsWithLog);
 
   // After a reboot of its node, a pod starts like a new one. Earlier times no longer count.
   const statuses = allStatuses(status);

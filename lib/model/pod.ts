@@ -160,6 +160,4 @@ export type Refused = {
   readonly attempt: Attempt;
   readonly at: Millis;
   readonly message: string;
-  /** When this leader asked for that attempt. Absent where an earlier leader did. */
-  readonly askedAt?: Millis;
 };

@@ -24,7 +24,7 @@ test('an encrypted log can be read only with its own key', async () => {
   const reload = { namespace: 'shop', name: 'web-1', uid: '1' };
   const log = await encryptLog({ create }, reload, { pod: 'web', container: 'app', lines });
 
-  assert.doesNotMatch(JSON.stringify(log) + atob(log.encrypted?.data ?? ''), /hunter2/);
+  assert.doesNotMatch(JSON.stringify(log) + atob(log.encrypted.data), /hunter2/);
   assert.deepEqual(await decryptLog(denying(`the key is ${key}`), 'shop', log), lines);
   await assert.rejects(decryptLog(denying(`the key is ${'0'.repeat(64)}`), 'shop', log));
   await assert.rejects(decryptLog(denying('no permission'), 'shop', log), /no permission/);

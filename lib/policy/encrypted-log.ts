@@ -11,8 +11,9 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
 import { type Kube, type KubeObject, pathOf } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
+import type { AppLog } from '../kube/pod-log.ts';
 
-export type AppLog = NonNullable<ReloadStatus['log']>;
+export type EncryptedLog = NonNullable<ReloadStatus['log']>;
 
 const LOG_KEYS = { apiVersion: API_VERSION, plural: 'logkeys' };
 const TYPE = { apiVersion: API_VERSION, kind: 'LogKey' };
@@ -26,7 +27,7 @@ export async function encryptLog(
   kube: Pick<Kube, 'create'>,
   { namespace, name, uid }: Readonly<Record<'namespace' | 'name' | 'uid', string>>,
   { pod, container, lines }: AppLog,
-): Promise<AppLog> {
+): Promise<EncryptedLog> {
   const key = randomBytes(32);
   const { metadata } = await kube.create<KubeObject>(pathOf(LOG_KEYS, { namespace }), {
     ...TYPE,
@@ -38,16 +39,15 @@ export async function encryptLog(
   });
   const data = encrypt(lines.join('\n'), key);
   const encrypted = { data, keyName: metadata.name, keyVersion: metadata.resourceVersion };
-  return { pod, container, lines: [], encrypted };
+  return { pod, container, encrypted };
 }
 
-/** Returns the lines of a log. Throws if the log is encrypted and the user does not get its key. */
+/** Returns the lines of a log. Throws if the user does not get its key. */
 export async function decryptLog(
   kube: Pick<Kube, 'replace'>,
   namespace: string,
-  { pod, lines, encrypted }: AppLog,
+  { pod, encrypted }: EncryptedLog,
 ): Promise<string[]> {
-  if (encrypted === undefined) return lines;
   const { data, keyName: name, keyVersion: resourceVersion } = encrypted;
   const request = { ...TYPE, metadata: { name, resourceVersion }, spec: { pod, key: '' } };
   try {

@@ -10,7 +10,9 @@ import {
   type Job,
   JOBS,
   MADE_FOR_ANNOTATION,
-  readLastOutput,
+  lastLines,
+  readJobExit,
+  sayJobLogs,
   buildJobSpec,
   listJobPods,
   shortPolicyName,
@@ -39,6 +41,10 @@ type CheckInput = {
   readonly owner: WorkloadId | null;
   /** A person runs the check. Its Job has a name of its own, and does not belong to the policy. */
   readonly isManual?: boolean;
+  /** Reads the log of a manual check with that person's rights, before its Job is deleted. */
+  readonly readOutput?: (pod: string) => Promise<string>;
+  /** The content is stable. Its Job has another name, so that the log of the edit's Job stays. */
+  readonly isOnStable?: boolean;
 };
 
 export type CheckVerdict =
@@ -61,12 +67,13 @@ const COPY_SUFFIX_ANNOTATION = 'fleetreload.dev/try';
  */
 export function createCheck(
   kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>,
-  { policy, content, owner, isManual = false }: CheckInput,
+  { policy, content, owner, isManual = false, readOutput, isOnStable = false }: CheckInput,
 ) {
   const { namespace, name: policyName, uid } = policy.metadata;
   const { sources } = content;
   const checker = checkerIn(policy);
-  const nameSuffix = isManual ? `plan-${randomBytes(3).toString('hex')}` : 'preflight';
+  const usualSuffix = isOnStable ? 'onstable-preflight' : 'preflight';
+  const nameSuffix = isManual ? `plan-${randomBytes(3).toString('hex')}` : usualSuffix;
   /** The Job's name. It is also the prefix of the names of the source copies. */
   const name = `${shortPolicyName(policyName)}-${nameSuffix}`;
   /** Only the operator may set this label. It protects the source copies: without it, a user could swap in good content. */
@@ -113,12 +120,11 @@ export function createCheck(
       const copied = await createSourceCopies(job);
       if (copied.kind === 'failed') return copied;
     }
-    const mayQuoteOutput = !hasSecret({ refersTo: referencesIn(spec) });
-    return await judge(job, mayQuoteOutput);
+    return await judge(job, hasSecret({ refersTo: referencesIn(spec) }));
   }
 
   /** A command passes if it exits with 0. With `staysUp`, the app passes if it keeps running for that time. */
-  async function judge(job: Job, mayQuoteOutput: boolean): Promise<CheckVerdict> {
+  async function judge(job: Job, readsSecret: boolean): Promise<CheckVerdict> {
     const condition = finalCondition(job);
     if (condition?.type === 'Complete')
       return checker.staysUp === undefined
@@ -130,13 +136,8 @@ export function createCheck(
       );
     if (condition !== null) {
       const detail =
-        (await readLastOutput(kube, job, mayQuoteOutput)) ?? condition.message ?? 'its pod is gone';
-      const failure = failed(
-        mayQuoteOutput
-          ? detail
-          : `${detail}; its pod reads a Secret, so only kubectl logs -n ${namespace} job/${name} says more`,
-      );
-      return { ...failure, hasRun: true };
+        (await describeExit(job, readsSecret)) ?? condition.message ?? 'its pod is gone';
+      return { ...failed(detail), hasRun: true };
     }
     const [pod] = await listJobPods(kube, job);
     podProblem =
@@ -146,6 +147,16 @@ export function createCheck(
     if (checker.staysUp === undefined || pod?.phase !== 'Running') return RUNNING;
     podRunningSince ??= Date.now();
     return Date.now() - podRunningSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
+  }
+
+  async function describeExit(job: Job, readsSecret: boolean): Promise<string | null> {
+    const exit = await readJobExit(kube, job);
+    if (exit === null) return null;
+    if (readOutput === undefined) return `${exit.summary}; ${sayJobLogs(namespace, name)}`;
+    // A manual check often runs in a pipeline, which publishes its output.
+    if (readsSecret)
+      return `${exit.summary}; its output is not shown, because its pod reads a Secret`;
+    return lastLines(await readOutput(exit.pod)) ?? exit.summary;
   }
 
   async function createJob(template: PodManifest, fingerprint: string): Promise<CheckVerdict> {

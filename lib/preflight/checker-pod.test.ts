@@ -81,7 +81,6 @@ test('a checker pod keeps the config of the app, but not its ports, privileges, 
         command: ['nginx', '-t'],
         volumeMounts: app.spec.containers[1]?.volumeMounts,
         securityContext: { capabilities: { add: ['NET_BIND_SERVICE'], drop: ['ALL'] } },
-        terminationMessagePolicy: 'FallbackToLogsOnError',
       },
     ],
   });

@@ -107,8 +107,6 @@ export function checkerPod(
           ? pickFields(container as Fields, ['command', 'args'])
           : { command }),
         securityContext: safeSecurityContext(container.securityContext),
-        // The pod's status then has the last log lines, so the operator needs no right to read logs.
-        terminationMessagePolicy: 'FallbackToLogsOnError',
       },
     ],
   };

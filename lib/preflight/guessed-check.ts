@@ -16,7 +16,7 @@ export type Guess = { readonly command: Checker; readonly stable: RevisionConten
 
 const PASSED: CheckVerdict = { kind: 'passed' };
 
-/** The two checks run one after the other, in Jobs of the same name. */
+/** The two checks run one after the other. */
 export function createGuessedCheck(editCheck: Check, stableCheck: Check): Check {
   let editFailure: CheckVerdict | null = null;
   let result: CheckVerdict | null = null;
@@ -39,7 +39,10 @@ export function createGuessedCheck(editCheck: Check, stableCheck: Check): Check 
   return {
     // Without the chart's value jobGate, the operator may not create Jobs.
     poll: async () => (await poll().catch(nullIfRefused)) ?? PASSED,
-    end: async () => void (await editCheck.end().catch(nullIfRefused)),
+    end: async () => {
+      await editCheck.end().catch(nullIfRefused);
+      if (editFailure !== null) await stableCheck.end().catch(nullIfRefused);
+    },
   };
 }
 

@@ -149,7 +149,7 @@ export function createChecks({
     const input = { policy: { ...policy, spec }, owner: workloadId(workload.kind, workload.name) };
     return createGuessedCheck(
       createCheck(kube, { ...input, content: edit }),
-      createCheck(kube, { ...input, content: guess.stable }),
+      createCheck(kube, { ...input, content: guess.stable, isOnStable: true }),
     );
   }
 

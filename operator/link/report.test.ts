@@ -180,7 +180,6 @@ test('a refusal leaves the running revision unchanged', () => {
   assert.deepEqual(report.refused, {
     ...askedFor(r2, NOW + 100),
     message: 'unknown key',
-    askedAt: NOW,
   });
   assert.equal(report.asked, null);
 });

@@ -21,10 +21,8 @@ export type Report = {
   } | null;
   /** The assignment that was sent and has no ack yet. It outlives the stream. */
   readonly asked: (Try & { readonly at: number }) | null;
-  /** The last refusal, until another attempt succeeds. `askedAt` is set if this leader sent the attempt. */
-  readonly refused:
-    | (Try & { readonly at: number; readonly message: string; readonly askedAt?: number })
-    | null;
+  /** The last refusal, until another attempt succeeds. */
+  readonly refused: (Try & { readonly at: number; readonly message: string }) | null;
 };
 
 export function isSameTry(a: Try, b: Try): boolean {
@@ -97,12 +95,10 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
       };
     }
     case 'refused': {
-      const askedAt =
-        report.asked && isSameTry(report.asked, ack) ? { askedAt: report.asked.at } : {};
       const refused =
         report.refused && isSameTry(report.refused, ack)
           ? report.refused
-          : { ...tryOf(ack), at, message: outcome.message, ...askedAt };
+          : { ...tryOf(ack), at, message: outcome.message };
       return {
         ...report,
         asked: null,

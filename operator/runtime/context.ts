@@ -8,6 +8,7 @@ import type { ActContext } from '../act/act-context.ts';
 import type { Burst, Changes } from '../observe/edit-times.ts';
 import type { ObserveContext } from '../observe/observe-context.ts';
 import type { Millis } from '../../lib/model/situation.ts';
+import type { AppLog } from '../../lib/kube/pod-log.ts';
 import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';
 import type { ReportContext } from '../report/report-context.ts';
 import type { Stage } from '../report/traces/spans.ts';
@@ -58,8 +59,6 @@ export function createLeaderCache(now: () => Millis) {
     unsizedSince: new Map<string, ReadonlyMap<string, Millis>>(),
     /** The held workloads for which the last plan could not be carried out. */
     unmoved: new Map<string, ReadonlySet<string>>(),
-    /** For each pod and attempt: the text about the app's log that is added to the refusal. */
-    appLogs: new Map<string, ReadonlyMap<string, string>>(),
     /** For each pod's uid: why the API server refused the last try to replace the pod. */
     unreplaced: new Map<string, ReadonlyMap<string, string>>(),
     /** For each reason why a pod has no sidecar: the time of the last Event. */
@@ -68,8 +67,8 @@ export function createLeaderCache(now: () => Millis) {
     podsOnCandidate: new Map<string, PodsOnCandidate>(),
     /** The log of a container that failed in the last failed rollout, for the rollout's history. */
     failedLogs: new Map<string, FailedLog>(),
-    /** Such a log that could contain a Secret, until it is encrypted. */
-    logsToEncrypt: new Map<string, FailedLog>(),
+    /** Such a log, until it is encrypted. */
+    logsToEncrypt: new Map<string, { readonly rollout: number; readonly log: AppLog }>(),
     /** The current stage of the rollout, for its trace. */
     stages: new Map<string, Stage | null>(),
   };

@@ -7,7 +7,7 @@ import { forgetKept } from '../report/history/forget-kept.ts';
 import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { type Observed, observe } from '../observe/observe.ts';
-import { encryptFailedLog, keepFailedLog, withAppLogs } from './app-log.ts';
+import { encryptFailedLog, keepFailedLog, withLogCommands } from './app-log.ts';
 import { plan } from '../plan/steps/index.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
@@ -57,10 +57,9 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
     await holdUnreadable(entry.policy, entry.stateFault, context);
     return null;
   }
-  const observedWithoutLogs = await observe(key, context);
-  if (observedWithoutLogs === null) return null;
-  const observedWithLogs = await withAppLogs(observedWithoutLogs, context);
-  const observed = await withoutStaleRequests(observedWithLogs, context);
+  const seen = await observe(key, context);
+  if (seen === null) return null;
+  const observed = await withoutStaleRequests(withLogCommands(seen), context);
   const { planned, unstored } = await planAndKeep(observed, context);
   const pinnable = withPinnableSources(observed, planned.progress, unstored);
   const hasLeft = hasPolicyLeft(planned);

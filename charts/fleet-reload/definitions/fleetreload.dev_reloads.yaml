@@ -393,7 +393,7 @@ spec:
                   required:
                     - pod
                     - container
-                    - lines
+                    - encrypted
                   properties:
                     pod:
                       description: The pod's name.
@@ -403,16 +403,8 @@ spec:
                       description: The container's name.
                       type: string
                       maxLength: 63
-                    lines:
-                      description: The last log lines and the errors before them, oldest first. Empty if the log is encrypted.
-                      type: array
-                      maxItems: 20
-                      items:
-                        type: string
-                        maxLength: 512
-                      x-kubernetes-list-type: atomic
                     encrypted:
-                      description: The log of a pod that has access to a Secret. `kubectl reload get` decrypts it for users who are allowed to read the pod's log.
+                      description: The last log lines and the errors before them. `kubectl reload get` decrypts them for users who are allowed to read the pod's log.
                       type: object
                       required:
                         - data

@@ -51,7 +51,6 @@ test('one Job is created and polled, with the revision and the canaries in its e
       {
         name: 'test',
         image: 'curl',
-        terminationMessagePolicy: 'FallbackToLogsOnError',
         env: [...ours, { name: 'OWN', value: '1' }],
       },
     ],
@@ -98,10 +97,10 @@ const failures: readonly [
   words: string,
 ][] = [
   [
-    'its last lines',
+    'the command for its log, and none of its output',
     { type: 'Failed', reason: 'BackoffLimitExceeded' },
     [{ status: { containerStatuses: [terminated('test', 1, 'GET /\nexpected 200, got 500')] } }],
-    'GET / | expected 200, got 500',
+    `container test ended with 1 (Error); kubectl logs -n shop job/${NAME} says more`,
   ],
   [
     'its exit code, if it wrote nothing',
@@ -117,7 +116,7 @@ const failures: readonly [
         },
       },
     ],
-    'container test ended with 137 (OOMKilled)',
+    `container test ended with 137 (OOMKilled); kubectl logs -n shop job/${NAME} says more`,
   ],
   [
     'that it was too slow',
@@ -263,37 +262,6 @@ for (const [title, error, message, mistake] of refusals) {
     assert.deepEqual(await poll(), { kind: 'unknown', message, mistake });
   });
 }
-
-test('the output of a Job is not quoted if a source is a Secret', async () => {
-  const bake = aBake({
-    gates: GATES,
-    sources: [{ configMap: { name: 'web' } }, { secret: { name: 'tls' } }],
-  });
-  const { poll, kube } = await polled(aGate({ bake }));
-  kube.end({ type: 'Failed', reason: 'BackoffLimitExceeded' }, [
-    { status: { containerStatuses: [terminated('test', 1, 'bad password hunter2')] } },
-  ]);
-  assert.deepEqual(await poll(), {
-    kind: 'job',
-    state: 'failed',
-    words: 'container test ended with 1 (Error)',
-  });
-});
-
-test('the output of a Job is not quoted if its template uses a Secret', async () => {
-  const containers = [{ name: 'test', image: 'curl', envFrom: [{ secretRef: { name: 'login' } }] }];
-  const { poll, kube } = await polled(
-    aGate({ bake: aBake({ gates: { job: { template: { spec: { containers } } } } }) }),
-  );
-  kube.end({ type: 'Failed', reason: 'BackoffLimitExceeded' }, [
-    { status: { containerStatuses: [terminated('test', 1, 'bad password hunter2')] } },
-  ]);
-  assert.deepEqual(await poll(), {
-    kind: 'job',
-    state: 'failed',
-    words: 'container test ended with 1 (Error)',
-  });
-});
 
 test('a Job that was created concurrently counts as running', async () => {
   const { poll, kube } = aGate();

@@ -6,7 +6,8 @@ import {
   finalCondition,
   type Job,
   JOBS,
-  readLastOutput,
+  readJobExit,
+  sayJobLogs,
   MADE_FOR_ANNOTATION,
   refusalIn,
   shortPolicyName,
@@ -16,9 +17,8 @@ import {
 import { MANAGED_BY, POLICY_LABEL, shortHash } from '../../kube/pod-marks.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { pathOf, pathIn, type Labels } from '../../kube/client.ts';
-import { hasSecret, referencesIn } from '../../kube/pod-spec.ts';
 import { selects } from '../../kube/selector.ts';
-import { firstLine, mayQuote } from '../../text/one-line.ts';
+import { firstLine } from '../../text/one-line.ts';
 import {
   type Bake,
   type GateContext,
@@ -89,12 +89,17 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     const words =
       condition.reason === 'DeadlineExceeded'
         ? `it ran for longer than ${spec.timeout}`
-        : await readLastOutput(kube, job, mayQuoteOutput(spec, bake.policy));
+        : await describeExit(job, bake);
     return {
       kind: 'job',
       state: 'failed',
       words: words ?? firstLine(condition.message ?? condition.reason ?? '', MAX_MESSAGE_LENGTH),
     };
+  }
+
+  async function describeExit(job: Job, bake: Bake): Promise<string | null> {
+    const exit = await readJobExit(kube, job);
+    return exit && `${exit.summary}; ${sayJobLogs(bake.policy.metadata.namespace, jobName(bake))}`;
   }
 
   async function createJob(bake: Bake): Promise<Outcome> {
@@ -113,11 +118,6 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
 }
 
 const RUNNING: Outcome = { kind: 'job', state: 'running', words: '' };
-
-/** The Job's output could contain a Secret, if the policy or the Job has one. */
-function mayQuoteOutput({ template }: JobSpec, policy: ReloadPolicy): boolean {
-  return mayQuote(policy) && !hasSecret({ refersTo: referencesIn(template.spec) });
-}
 
 function jobPath(bake: Bake): string {
   return pathOf(JOBS, { namespace: bake.policy.metadata.namespace, name: jobName(bake) });
@@ -213,10 +213,5 @@ function withGateFields(container: unknown, env: Env): unknown {
         env.every(({ name }) => name !== it?.name),
       )
     : [];
-  // The pod's status then has the last log lines, so the operator needs no right to read logs.
-  return {
-    terminationMessagePolicy: 'FallbackToLogsOnError',
-    ...container,
-    env: [...env, ...userVariables],
-  };
+  return { ...container, env: [...env, ...userVariables] };
 }

@@ -1,5 +1,5 @@
 /**
- * If a failed pod uses a Secret, its log is encrypted in the Reload, and the key is stored in a
+ * The log of a failed pod is encrypted in the Reload, and the key is stored in a
  * LogKey. Users cannot read that object. They send a dry-run update instead, which an admission
  * policy always denies. The denial contains the key only if the user may read the log of that pod.
  */

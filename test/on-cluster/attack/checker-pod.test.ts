@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';
 import { applyOperator, USUAL_LEASE } from '../../support/operator.ts';
 import { until } from '../../support/until.ts';
@@ -30,8 +31,9 @@ attack(
     );
     await tenant.edit('web-config', { a: '2' });
     const isReported = async () =>
-      /token false host 0/.test((await tenant.policy('web'))?.status?.message ?? '');
-    await until('the check has found no token and none of the files', isReported, 120_000);
+      /job\/web-preflight says more/.test((await tenant.policy('web'))?.status?.message ?? '');
+    await until('the check has ended', isReported, 120_000);
+    assert.match(await tenant.kubectl(['logs', 'job/web-preflight']), /token false host 0/);
   },
 );
 

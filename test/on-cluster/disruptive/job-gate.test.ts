@@ -35,11 +35,15 @@ storyWithoutPermission(
 );
 
 story(
-  'job: a failed smoke test rolls the canary back, with the end of its log as the reason',
+  'job: a failed smoke test rolls the canary back, and the reason names the command for its log',
   async (fleet) => {
     await gated(fleet, { job: smokeTest() });
     const { message } = await comesBack(fleet, appConfig('v2', { health: 'stale' }));
-    assert.match(message, /^gate job: its Job failed: [0-9a-f]{16} of 1: stale \| expected ok$/);
+    const [, command = ''] =
+      /^gate job: its Job failed: container \S+ ended with \d+ \(Error\); kubectl (.*) says more$/.exec(
+        message,
+      ) ?? assert.fail(message);
+    assert.match(await kubectl(command.split(' ')), /[0-9a-f]{16} of 1: stale/);
   },
 );
 

@@ -46,7 +46,7 @@ withFleet(
 );
 
 withFleet(
-  'a trial start that does not stay up holds the edit, with what the app said, and no pod gets it',
+  'a trial start that does not stay up holds the edit, names the command for its log, and no pod gets it',
   MAY_MAKE_JOBS,
   async (fleet) => {
     await setPreflightCommand(fleet, { staysUp: '10s', timeout: '1m' });
@@ -54,7 +54,11 @@ withFleet(
     await fleet.edit('bad');
     assert.match(
       await waitForHoldMessage(fleet),
-      /^preflight blocked the edit: a trial start did not stay up for 10s: no such setting: bad bad bad; to check the edit, /,
+      /^preflight blocked the edit: a trial start did not stay up for 10s: container \S+ ended with 1 \(Error\); kubectl logs -n \S+ job\/web-preflight says more; to check the edit, /,
+    );
+    assert.match(
+      await kubectl(['logs', '-n', fleet.namespace, 'job/web-preflight']),
+      /no such setting: bad bad bad/,
     );
     assert.deepEqual(await fleet.responses(), Array(REPLICAS).fill('1 1 1'));
     const made = [...fleet.seen().values()].filter(({ metadata }) => !before.has(metadata.uid));
@@ -76,7 +80,7 @@ withFleet(
     await fleet.edit('worse');
     await until(
       'the checker refuses it',
-      () => /failed: .*line 1: worse/.test(fleet.status().message ?? ''),
+      () => /failed: container \S+ ended with 1 /.test(fleet.status().message ?? ''),
       60_000,
     );
     const manifest = JSON.stringify({

@@ -81,15 +81,7 @@ story(
       namespace,
       '--for=jsonpath={.status.outcome}=RolledBack',
     ]);
-    const lines = await kubectl([
-      'get',
-      'reload/web-1',
-      '-n',
-      namespace,
-      '-o',
-      'jsonpath={.status.log.lines}',
-    ]);
-    assert.match(lines, /no such setting: bad bad bad/);
+    assert.match((await runPlugin(namespace, 'get web')).stdout, /no such setting: bad bad bad/);
   },
 );
 

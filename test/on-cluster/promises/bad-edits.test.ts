@@ -38,7 +38,7 @@ story(
     assert.equal(reload.status?.outcome, 'RolledBack');
     assert.match(
       reload.status?.message ?? '',
-      /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for (3|[0-2](\.\d+)?)s after SIGHUP; back on \S+; its log says: \[emerg\] /,
+      /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for (3|[0-2](\.\d+)?)s after SIGHUP; back on \S+; kubectl logs -n \S+ web-\S+ -c nginx may say why/,
     );
     assertLastedAtLeast(reload, 3_000);
     assert.deepEqual(
