@@ -1022,11 +1022,17 @@ spec:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('24h')
                       message: releaseBudget must be a duration between 1m and 24h, in a format such as 30s or 1h30m
                 urgentEdits:
-                  description: With Allow (the default), an edit skips its bakes if the fleetreload.dev/urgent annotation on its source has a new value. With Forbid, the annotation is ignored.
+                  description: With Allow, an edit is urgent if the fleetreload.dev/urgent annotation on its source has a new value. It skips its bakes, and any gate that also fails on the stable revision. With Forbid, the annotation is ignored. Defaults to Allow, or to Forbid if the class is binding.
                   type: string
                   enum:
                     - Allow
                     - Forbid
+                renewalApproval:
+                  description: Whether an automatically renewed Secret waits for the approvals in waves. With Required (the default), a certificate expires if nobody approves its renewal. With Skip, anyone who can edit a Secret can skip approvals by marking it as renewed.
+                  type: string
+                  enum:
+                    - Required
+                    - Skip
                 revisionHistoryLimit:
                   description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of refused revisions are kept in addition.
                   type: integer
@@ -1034,6 +1040,18 @@ spec:
                   default: 10
                   minimum: 0
                   maximum: 100
+                liveSources:
+                  description: "Applies only where the class is binding. With Forbid (the default), live: true on a source is ignored, as are workload annotations that would result in the Live delivery."
+                  type: string
+                  enum:
+                    - Allow
+                    - Forbid
+                togetherSources:
+                  description: "Applies only where the class is binding. With Forbid (the default), a policy that has a source with together: true does not roll out edits."
+                  type: string
+                  enum:
+                    - Allow
+                    - Forbid
                 profiles:
                   description: Program profiles to use in addition to the built-in ones. Profiles determine how edits are delivered to workloads in this class.
                   type: array

@@ -2074,11 +2074,17 @@ spec:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('24h')
                       message: releaseBudget must be a duration between 1m and 24h, in a format such as 30s or 1h30m
                 urgentEdits:
-                  description: With Allow (the default), an edit skips its bakes if the fleetreload.dev/urgent annotation on its source has a new value. With Forbid, the annotation is ignored.
+                  description: With Allow, an edit is urgent if the fleetreload.dev/urgent annotation on its source has a new value. It skips its bakes, and any gate that also fails on the stable revision. With Forbid, the annotation is ignored. Defaults to Allow, or to Forbid if the class is binding.
                   type: string
                   enum:
                     - Allow
                     - Forbid
+                renewalApproval:
+                  description: Whether an automatically renewed Secret waits for the approvals in waves. With Required (the default), a certificate expires if nobody approves its renewal. With Skip, anyone who can edit a Secret can skip approvals by marking it as renewed.
+                  type: string
+                  enum:
+                    - Required
+                    - Skip
                 change:
                   description: An identifier for the current content of the sources, such as a checksum or commit. Set it from your templating tool so that Argo CD, Flux and Helm wait for the result of this edit instead of reading the previous result. If a source has the fleetreload.dev/change annotation, they also wait until its value matches.
                   type: string

@@ -17,7 +17,13 @@ import { CLASSES, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
-import { classNamedBy, generatePolicy, readProtectable } from '../../lib/policy/protection.ts';
+import { findBans } from '../../lib/policy/binding-bans.ts';
+import {
+  bindingClassOf,
+  classNamedBy,
+  generatePolicy,
+  readProtectable,
+} from '../../lib/policy/protection.ts';
 import {
   type ClassEntry,
   type ClassLookup,
@@ -37,6 +43,7 @@ export type Surroundings = {
   readonly classOf: ClassLookup;
   /** The class that the Namespace names. */
   readonly className?: string | null;
+  readonly bindingClass?: string | null;
 };
 
 export type LabelPreview = {
@@ -69,6 +76,8 @@ export function previewLabel(
     shape,
     profiles,
     categories,
+    liveBan: findBans('', { classOf, bindingClassIn: () => surroundings.bindingClass ?? null })
+      .live,
   });
   const fields = toPolicyFields(deliveries, shape);
   const {
@@ -118,7 +127,11 @@ export async function readSurroundings(cluster: Cluster, namespace: string): Pro
     ...(await listSources('Secret', 'kubernetes.io/tls')),
   ]);
   const namespaceObject = await getNamespace(cluster, namespace).catch(nullIf('Forbidden'));
-  return { ...surroundings, className: namespaceObject && classNamedBy(namespaceObject.metadata) };
+  return {
+    ...surroundings,
+    className: namespaceObject && classNamedBy(namespaceObject.metadata),
+    bindingClass: namespaceObject && bindingClassOf(namespaceObject.metadata),
+  };
 }
 
 export type AnyObject = SourceData & {

@@ -50,6 +50,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   WindowClosed: 'Wait, or change `spec.windows`. `undo` and `retry` do not wait for a window.',
   AwaitingApproval:
     'Check the pods that have the edit. Then run `kubectl reload approve POLICY`, or `abort`.',
+  RenewalUnapproved:
+    'Run `kubectl reload approve POLICY` before the old value expires. To let renewals skip approvals, set `renewalApproval: Skip` in the policy or its class.',
   CannotRollBack:
     'No earlier state is known to be better. Read the log of a failing pod, and fix the cause. If the pods on the stable revision were already crashing, the rollback waits until one of them is Ready. `kubectl reload abort` rolls back immediately.',
   BringsBackUndone:
@@ -172,7 +174,7 @@ export const ADVICE_ON_PODS: Readonly<
   ReadsLive:
     'Edits arrive as they would without Fleet Reload. `kubectl reload status` gives the reason for each source.',
   InvalidDelivery:
-    'Correct the annotation that the message names. No serving pod is replaced until then.',
+    'Correct the annotation or field that the message names. No serving pod is replaced while an annotation is invalid. A live source that a binding class forbids rolls out in waves.',
   SidecarMissing:
     'The kubelet delivers edits to these pods. Restart them when it is safe, so that they get the sidecar.',
   Delivered:

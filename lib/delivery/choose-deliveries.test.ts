@@ -21,6 +21,7 @@ type Given = {
   readonly annotations?: Record<string, string>;
   readonly category?: SourceState;
   readonly profiles?: Profile[];
+  readonly liveBan?: string;
 };
 
 const MOUNT = { name: 'config', mountPath: '/etc/app' };
@@ -49,6 +50,7 @@ function choose({
   annotations,
   category = 'config',
   profiles = [],
+  liveBan,
 }: Given) {
   const container = { name: 'app', image: 'shop', volumeMounts: [MOUNT] };
   const containers = [
@@ -64,6 +66,7 @@ function choose({
     shape,
     profiles: profilesOfClass({ profiles }),
     categories: new Map([['ConfigMap/web', category]]),
+    liveBan: liveBan ?? null,
   });
   return { ...deliveries, fields: toPolicyFields(deliveries, shape) };
 }
@@ -206,4 +209,22 @@ test('the check command gets the file that the container names', () => {
     '-c',
     '/etc/app/nginx.conf',
   ]);
+});
+
+for (const value of ['Live', 'web=Live', 'Restart, db=NextStart', 'nonsense'])
+  test(`under a binding class, the annotation "${value}" makes no source Live`, () => {
+    const given = { app: PASSWORD, annotations: deliveryAnnotation(value) };
+    assert.ok(choose(given).sources.some(({ delivery }) => delivery === 'Live'));
+    const { sources, mistake } = choose({ ...given, liveBan: 'banned' });
+    assert.deepEqual(
+      sources.map(({ delivery }) => delivery),
+      ['Restart', 'Restart'],
+    );
+    assert.match(mistake ?? '', /^banned/);
+  });
+
+test('a binding class leaves a mounted certificate to the kubelet, and restarts no only pod', () => {
+  const given = { annotations: deliveryAnnotation('Live'), liveBan: 'banned' };
+  assert.equal(choose({ ...given, category: 'certificate' }).sources[0]?.delivery, 'Live');
+  assert.equal(choose({ ...given, workload: SINGLE_POD }).sources[0]?.delivery, 'Watch');
 });

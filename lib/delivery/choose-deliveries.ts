@@ -10,7 +10,7 @@
  */
 
 import type { Profile } from '../../crds/profile.ts';
-import { PROFILE_ANNOTATION } from '../kube/pod-marks.ts';
+import { DELIVERY_ANNOTATION, PROFILE_ANNOTATION } from '../kube/pod-marks.ts';
 import type { Workload } from '../kube/workloads.ts';
 import {
   type Delivery,
@@ -44,6 +44,8 @@ export type DeliveryInput = {
   readonly profiles: readonly Profile[];
   /** By `ConfigMap/web`. A source without an entry counts as config. */
   readonly categories: ReadonlyMap<string, SourceState>;
+  /** Why the workload's annotations may not make a source Live. Usually they may. */
+  readonly liveBan?: string | null;
 };
 
 /** `unseen`: a Secret that the operator may not read. */
@@ -65,6 +67,22 @@ type Facts = DeliveryInput &
 type Choice = Omit<SourceDelivery, 'source'>;
 
 export function chooseDeliveries(input: DeliveryInput): Deliveries {
+  const { shape, liveBan = null } = input;
+  const annotated = chooseWithAnnotations(input);
+  if (liveBan === null) return annotated;
+
+  // The results are compared, because Watch, NextStart and an invalid value can end in Live, too.
+  const unannotated = { ...shape, deliveryAnnotation: '', profileAnnotation: '' };
+  const usual = chooseWithAnnotations({ ...input, shape: unannotated });
+  const banned = annotated.sources.find(
+    ({ delivery }, i) => delivery === 'Live' && usual.sources[i]?.delivery !== 'Live',
+  );
+  if (banned === undefined) return annotated;
+  const mistake = `${liveBan}. The annotations ${DELIVERY_ANNOTATION} and ${PROFILE_ANNOTATION} are ignored until they no longer make ${banned.source} Live`;
+  return { ...usual, mistake };
+}
+
+function chooseWithAnnotations(input: DeliveryInput): Deliveries {
   const { shape, workload } = input;
   const programs = recognizePrograms(shape, input.profiles);
   const reloaded =

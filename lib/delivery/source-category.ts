@@ -40,5 +40,13 @@ export function categorize({ type = '', metadata }: SourceData): Category {
   )
     return 'ignored';
   if (isRenewed(metadata)) return 'renewed';
+  return categorizeByType(type);
+}
+
+/**
+ * The category of a source that is already in a stable revision. Its metadata no longer counts:
+ * otherwise its editor could take it out of the rollouts with a label, an annotation or an owner.
+ */
+export function categorizeByType(type: string | undefined): Category {
   return type === TLS_SECRET_TYPE ? 'certificate' : 'config';
 }

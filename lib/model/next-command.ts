@@ -40,6 +40,7 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   AwaitingNextStart: IN_MESSAGE,
   CannotRollBack: IN_MESSAGE,
   AwaitingApproval: APPROVE,
+  RenewalUnapproved: APPROVE,
   BringsBackUndone: APPROVE,
   AwaitingDecision: sayReload('to roll back', 'abort'),
   AwaitingGateFix: sayReload('to skip the gates of this wave', 'promote'),

@@ -30,6 +30,8 @@ export type Policy = {
   readonly onNewRevision: 'Supersede' | 'Finish';
   /** Which new pod templates go in waves: those that come with other content, all, or none. */
   readonly releases: 'WithConfig' | 'All' | 'None';
+  /** A renewed Secret does not wait for the approvals of the waves. */
+  readonly renewalsSkipApproval?: boolean;
   /** False if the pods read all their config live, or have none. Then no edit ever rolls out. */
   readonly hasSources: boolean;
   /** The bakes for a new pod template are shortened, so that its rollout ends within this time. */

@@ -44,6 +44,7 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
     onFailure: spec.onFailure,
     onNewRevision: spec.onNewRevision,
     releases: spec.releases ?? 'WithConfig',
+    ...(spec.renewalApproval === 'Skip' && { renewalsSkipApproval: true }),
     hasSources: spec.sources.length > 0,
     ...readReleaseBudget(spec),
     gates: mapGates(spec.gates, (kind, entry) => kind.plan(entry)),

@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { KubeError } from '../kube/errors.ts';
 import { type Reading, sourceReader } from './read.ts';
 import { extra, start, web } from './testing/a-reader.ts';
-import { aStore, at } from './testing/a-store.ts';
+import { aStore, at, key } from './testing/a-store.ts';
 
 const nameOrMessage = (reading: Reading) =>
   reading.kind === 'present' ? reading.revision.name : reading.message;
@@ -142,16 +142,17 @@ test('keys count against the budget even if their values are empty', async () =>
   assert.equal(kinds.indexOf('held'), 26);
 });
 
-test('an automatically renewed source is part of the revision and is listed as renewed', async () => {
-  const { edit, reader } = start();
-  edit('web', { a: '1' });
-  const readWith = async (text: string) => {
-    edit('extra', { a: text }, { annotations: { 'cert-manager.io/certificate-name': 'extra' } });
-    return await reader.read('shop/web', [web, { ...extra, optional: false }]);
+test('a Secret with the mark of a renewing tool is listed as renewed, and a ConfigMap is not', async () => {
+  const annotations = { 'cert-manager.io/certificate-name': 'web' };
+  const readWith = (text: string) => {
+    const object = { metadata: { resourceVersion: text, annotations }, data: { a: btoa(text) } };
+    const reader = sourceReader({ get: async <T>() => object as T }, () => text, key);
+    return reader.read('shop/web', [web, { ...web, kind: 'Secret' }]);
   };
   const [first, second] = [await readWith('1'), await readWith('2')];
   assert.notEqual(nameOrMessage(first), nameOrMessage(second));
-  assert.deepEqual(first.kind === 'present' && first.renewed, ['ConfigMap/extra']);
+  assert.equal(revisionIn(first).sources.length, 2);
+  assert.deepEqual(first.kind === 'present' && first.renewed, ['Secret/web']);
 });
 
 test('sources with too many keys together are refused before any key is digested', async () => {

@@ -143,7 +143,8 @@ export function createSourceCache(
       change: cut(annotations[CHANGE] ?? '', CHANGE_MAX),
       ...readUrgentMark(name, annotations[URGENT]),
       isLeftOut,
-      isRenewed: isRenewed(raw.metadata),
+      // Only a Secret can be a renewal. A ConfigMap's editor must not skip windows by an annotation.
+      isRenewed: kind === 'Secret' && isRenewed(raw.metadata),
       labels: labelsForCopy(kind, raw.metadata.labels ?? {}, labelRules),
     };
     objects.set(sourceKey, object);

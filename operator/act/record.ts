@@ -19,6 +19,7 @@ import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/policy-status.ts';
 import { renewHolds } from './renew-holds.ts';
 import type { ActContext } from './act-context.ts';
+import { doRenewalsNeedApproval } from '../plan/releases/index.ts';
 import { judgeStatus, whyAllLive, type StatusInput } from '../plan/status/index.ts';
 import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -251,10 +252,13 @@ function collectStatusInput(observed: Observed, { sees, policies }: ActContext):
     restless,
     deliveries: observed.deliveries?.sources ?? [],
     hasSources: policy.spec.sources.length > 0,
-    mistake: observed.deliveries?.mistake ?? null,
-    warnings: situation.workloads.flatMap(({ name }) =>
-      warnOfDeadline(policy.spec, name, observed.workloadOf(name)?.deadlineSeconds ?? Infinity),
-    ),
+    mistake: observed.deliveries?.mistake ?? observed.ignoredLive,
+    warnings: [
+      ...(observed.ignoredUrgency ? [`the edit is not urgent: ${observed.ignoredUrgency}`] : []),
+      ...situation.workloads.flatMap(({ name }) =>
+        warnOfDeadline(policy.spec, name, observed.workloadOf(name)?.deadlineSeconds ?? Infinity),
+      ),
+    ],
   };
 }
 
@@ -315,13 +319,15 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
 /**
  * The sources that machines renew, such as certificates. While no leader answers, new pods read
  * them live (except with `handle.restartOn`), because our copies may expire.
- * The list is empty if the live renewal has failed its rollout.
+ * The list is empty if the live renewal has failed its rollout, or if renewals need an approval.
  * While the sources cannot be read, the previous list stays.
  */
 function renewedSources(
-  { reading, policy, situation: { source } }: Observed,
+  { reading, policy, situation }: Observed,
   progress: Progress,
 ): readonly string[] {
+  const { source } = situation;
+  if (doRenewalsNeedApproval(situation.policy)) return [];
   if (reading.kind !== 'present') return policy.status?.memory?.renewed ?? [];
   const isRenewal = source.kind === 'present' && source.isRenewal === true;
   const isRefused = isRenewal && isQuarantined(progress, reading.revision.name);

@@ -9,6 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template } from '../../lib/kube/templates.ts';
+import type { Workload } from '../../lib/kube/workloads.ts';
 import { createDiscovery } from './discover.ts';
 import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
 import { usagesIn, type Referring } from '../../lib/kube/pod-spec.ts';
@@ -56,6 +57,23 @@ for (const [ref, object, isSource, why] of [
     const { find } = aNamespace(object);
     const pod = { refersTo: [ref], ...('isReadAtStart' in object && { startsOn: [ref] }) };
     assert.equal((await find(pod)).length, isSource ? 1 : 0);
+  });
+
+for (const [mark, object] of [
+  ['an owner', ownedBy('prometheus')],
+  ['a label', { metadata: { labels: { 'trust.cert-manager.io/bundle': 'x' } } }],
+  ['a lock', { metadata: { annotations: { 'control-plane.alpha.kubernetes.io/leader': '' } } }],
+  ['an annotation', { metadata: CERTIFICATE.metadata }],
+] as const)
+  test(`a source of the stable revision cannot leave its policy by ${mark}`, async () => {
+    const { find, stateOf } = aNamespace(object);
+    const sources = [{ kind: 'ConfigMap', name: 'web', digest: 'd' }];
+    const status = { stableRevision: 'r1', revisions: [{ name: 'r1', sources }] };
+    const pod = { refersTo: ['ConfigMap/web'] };
+    assert.equal((await find(pod, { [GENERATED_LABEL]: 'web' })).length, 0);
+    assert.equal((await find(pod, { [GENERATED_LABEL]: 'web' }, [], status)).length, 1);
+    const workload = { namespace: 'shop', uid: 'prometheus' } as Workload;
+    assert.equal(await stateOf('ConfigMap/web', workload, true), 'config');
   });
 
 test('with the label alone, the kubelet keeps delivering a renewed Secret that is mounted as a directory', async () => {
@@ -148,16 +166,18 @@ function aNamespace(first: object | null, others: Readonly<Record<string, object
     { secrets: () => true },
     () => state.now,
   );
-  return state;
+  return Object.assign(state, { stateOf: discovery.stateOf });
 
   function find(
     pod: Pick<Pod, 'refersTo' | 'startsOn' | 'optional'>,
     labels = {},
     templates: readonly Template[] = [],
+    status = {},
   ) {
     const policy = {
       metadata: { namespace: 'shop', name: 'web', labels },
       spec: { sources: [] },
+      status,
     } as unknown as ReloadPolicy;
     return discovery.sourcesFor(policy, {
       pods: [pod as Pod],

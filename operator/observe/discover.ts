@@ -4,9 +4,10 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { stableIn } from '../../crds/reload-policy-status.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import type { SourceState } from '../../lib/delivery/choose-deliveries.ts';
-import { categorize, type Category } from '../../lib/delivery/source-category.ts';
+import { categorize, categorizeByType, type Category } from '../../lib/delivery/source-category.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { controllerUid, MAX_NAME_LENGTH } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -49,7 +50,11 @@ type DiscoveryInput = {
 };
 
 /** `controller` is the uid of the object's controller. */
-type Categorized = { readonly category: Category; readonly controller: string | undefined };
+type Categorized = {
+  readonly category: Category;
+  readonly byType: Category;
+  readonly controller: string | undefined;
+};
 
 /**
  * A category is read again after `ttlMs`, or after its object was missing. An edit alone causes no read: a leader lock changes every few seconds.
@@ -90,8 +95,10 @@ export function createDiscovery(
       // A workload that is scaled to zero keeps its sources.
       if (pods.length === 0)
         for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);
+      const inStable = listStableSources(policy);
       const isFollowed = (ref: string, { category }: Categorized) =>
-        isDelivered.get(ref) ?? isConfig(category, readAtStartup.has(ref), policy);
+        isDelivered.get(ref) ??
+        (inStable.has(ref) || isConfig(category, readAtStartup.has(ref), policy));
 
       const sources: Source[] = [];
       for await (const ref of inBatches([...refs].toSorted())) {
@@ -101,7 +108,8 @@ export function createDiscovery(
         const isOptional = pods.length > 0 && !required.has(ref);
         const found = await findCategory(kind, namespace, objectFor(names, { kind, name }));
         // An object that the pods' own controller writes is not a source. That controller delivers its changes itself.
-        if (found !== null && workloadUids.has(found.controller ?? '')) continue;
+        const isOfOwnController = found !== null && workloadUids.has(found.controller ?? '');
+        if (isOfOwnController && !inStable.has(ref)) continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.
         const isAwaited = previous !== undefined || isOptional;
         const isSource = found === null ? isAwaited : isFollowed(ref, found);
@@ -120,11 +128,13 @@ export function createDiscovery(
     stateOf: async (
       source: string,
       { namespace, uid, controller }: Workload,
+      isInStable: boolean,
     ): Promise<SourceState> => {
       const [kind, name] = source.split('/') as [Source['kind'], string];
       if (isHidden(kind, namespace)) return 'unseen';
       const found = await findCategory(kind, namespace, name);
       if (found === null) return 'missing';
+      if (isInStable) return found.byType;
       const isOfOwnController =
         found.controller !== undefined && [uid, controller].includes(found.controller);
       return isOfOwnController ? 'ignored' : found.category;
@@ -206,11 +216,18 @@ export function createDiscovery(
     if (object === null) return null;
     const found = {
       category: categorize(object),
+      byType: categorizeByType(object.type),
       controller: controllerUid(object.metadata.ownerReferences),
     };
     categories.set(key, found, now() + CACHE.ttlMs);
     return found;
   }
+}
+
+/** The sources that have content in the stable revision. They stay sources, whatever their metadata says. */
+export function listStableSources(policy: ReloadPolicy | undefined): ReadonlySet<string> {
+  const sources = stableIn(policy?.status)?.sources ?? [];
+  return new Set(sources.flatMap(({ kind, name, digest }) => (digest ? `${kind}/${name}` : [])));
 }
 
 /** What the pods refer to, what they cannot start without, and what they read only at startup. */

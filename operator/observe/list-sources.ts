@@ -22,6 +22,7 @@ import { selectedPods } from './selected-pods.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
 import { distinctOwners, workloadId } from '../../lib/kube/workload-id.ts';
+import { findBans } from '../../lib/policy/binding-bans.ts';
 import { hasRefusedEdit } from '../../lib/inject/claim.ts';
 
 type Listed = {
@@ -52,7 +53,7 @@ export async function withSources(
   return await withDiscoveredSources(policy, workloads, names, context);
 }
 
-/** Drops the sources with `live: true`. Adds the sources of younger policies for the same pods. */
+/** Drops the sources with `live: true`, unless that is banned. Adds the sources of younger policies for the same pods. */
 async function withNamedSources(
   policy: ReloadPolicy,
   pods: readonly Pod[],
@@ -68,7 +69,8 @@ async function withNamedSources(
   const adopted = readable.map((it) => ({ ...it, optional: true }));
   const byKey = new Map([...adopted, ...own].map((it) => [keyOfSource(it), it]));
   const withinLimit = byKey.size <= SOURCES_MAX ? [...byKey.values()] : own;
-  const followed = withinLimit.filter(({ live }) => live !== true);
+  const isLiveBanned = findBans(namespace, context).live !== null;
+  const followed = withinLimit.filter(({ live }) => isLiveBanned || live !== true);
   const isUnchanged = followed.length === own.length && followed.every((it) => own.includes(it));
   return isUnchanged ? policy : withSourceList(policy, followed);
 }

@@ -76,6 +76,7 @@ async function harmFor(kind: WorkloadRef['kind'], spec: object, labels: object, 
   const deliveries = await deliveriesOfPolicy(policy as unknown as ReloadPolicy, {
     shapeOf: () => readConfigShape({}),
     classOf: () => undefined,
+    bindingClassIn: () => null,
     discovery: { stateOf: async () => 'config' },
     workloadOf: () => stripWorkload(kind, { metadata, spec } as RawWorkload),
     nodes: { list: () => [{ zone: 'a' }, { zone: 'b' }] },

@@ -22,11 +22,16 @@ import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
 import type { Template } from '../../lib/kube/templates.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
-import type { Discovery } from './discover.ts';
+import { findBans } from '../../lib/policy/binding-bans.ts';
+import { sourceFor } from '../../lib/sources/names.ts';
+import { type Discovery, listStableSources } from './discover.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { isAlive } from './selected-pods.ts';
 
-export type DeliveryContext = Pick<ObserveContext, 'workloadOf' | 'shapeOf' | 'classOf'> & {
+export type DeliveryContext = Pick<
+  ObserveContext,
+  'workloadOf' | 'shapeOf' | 'classOf' | 'bindingClassIn'
+> & {
   readonly discovery: Pick<Discovery, 'stateOf'>;
   /** The labels of each node. An operator that is limited to some namespaces sees no nodes. */
   readonly nodes: Pick<ObserveContext['nodes'], 'list'>;
@@ -70,9 +75,12 @@ export async function observeDeliveries(
   if (workload === undefined || shape === undefined) return null;
 
   const followed = sourcesOf(policy?.spec.sources ?? []).map(keyOfSource);
+  const inStable = listStableSources(policy);
+  const names = policy?.status?.memory?.names ?? {};
   const sourceStates = new Map<string, SourceState>();
   for (const { source } of shape.uses) {
-    const state = await context.discovery.stateOf(source, workload);
+    const isInStable = inStable.has(sourceFor(names, source)) || inStable.has(withoutHash(source));
+    const state = await context.discovery.stateOf(source, workload, isInStable);
     // A source keeps its delivery while it is deleted and created again. The policy lists it
     // without the hash that kustomize appends to its name.
     const isAwaited = state === 'missing' && followed.includes(withoutHash(source));
@@ -86,6 +94,7 @@ export async function observeDeliveries(
     shape,
     profiles,
     categories: sourceStates,
+    liveBan: findBans(namespace, context).live,
   });
   return { ...deliveries, canRunTwice: canRunTwice(deliveries, shape) };
 }

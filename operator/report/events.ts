@@ -72,14 +72,14 @@ export async function emitOnEditedSources(
   }
 }
 
-/** The Event for pods that have begun to fail outside of a rollout. */
-export function failingEvents(
+/** The Event for pods that have begun to fail outside of a rollout, or for a renewal that has begun to wait for approval. */
+export function alarmEvents(
   before: ReloadPolicyStatus | undefined,
   { reasons, message = '' }: ReloadPolicyStatus,
 ): readonly Event[] {
-  const isNew =
-    reasons?.[0]?.reason === 'PodsFailing' && before?.reasons?.[0]?.reason !== 'PodsFailing';
-  return isNew ? [warning('PodsFailing', message)] : [];
+  const reason = reasons?.[0]?.reason;
+  const isAlarming = reason === 'PodsFailing' || reason === 'RenewalUnapproved';
+  return isAlarming && before?.reasons?.[0]?.reason !== reason ? [warning(reason, message)] : [];
 }
 
 /** The actions that this reconcile acknowledged. */

@@ -14,7 +14,7 @@ import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import {
   emitLeftOut,
   emitOnEditedSources,
-  failingEvents,
+  alarmEvents,
   mistakeEvents,
   newlyAcknowledged,
   transitionsOf,
@@ -248,7 +248,7 @@ async function reportChange(
   };
   const events = [
     ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)),
-    ...failingEvents(policy.status, status),
+    ...alarmEvents(policy.status, status),
     ...mistakeEvents(policy.status, status),
   ];
   // A new reason to wait gets no Event, so it is only logged.

@@ -21,6 +21,14 @@ groups:
           summary: '{{ $labels.policy }} in {{ $labels.namespace }} has been Paused for a day'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadpaused
 
+      - alert: FleetReloadRenewalUnapproved
+        expr: max by (namespace, policy) (policy_reason{job="fleet-reload-metrics", reason="RenewalUnapproved"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'a renewed Secret of {{ $labels.policy }} in {{ $labels.namespace }} is waiting for approval, and its old value may expire'
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadrenewalunapproved
+
       # An aborted rollout needs no alert, because the user already knows about it.
       - alert: FleetReloadDegraded
         expr: |

@@ -20,6 +20,8 @@ export { isReleased, MAX_RELEASES, recordOpened, recordsOfRollout } from './rele
 export { OTHER_REVISION, withReleaseRole } from './release-roles.ts';
 export {
   isEditHidden,
+  doRenewalsNeedApproval,
+  hasRenewedSource,
   isRenewal,
   joinsRunningRenewal,
   nextRenewalAt,

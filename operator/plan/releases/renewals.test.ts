@@ -146,9 +146,13 @@ test('a workload restart retries a refused password, which may have become valid
   assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), fleet.message);
 });
 
-test('a renewal ignores windows and approvals, but waits during a freeze', async () => {
+test('a renewal ignores windows, and approvals if the policy says so, but waits during a freeze', async () => {
   const fleet = await aRenewedFleet(3);
-  fleet.policy = { ...fleet.policy, waves: waves.map((wave) => ({ ...wave, approval: true })) };
+  fleet.policy = {
+    ...fleet.policy,
+    renewalsSkipApproval: true,
+    waves: waves.map((wave) => ({ ...wave, approval: true })),
+  };
   fleet.window = { open: false, changesAt: fleet.now + 86_400_000 };
   fleet.freeze = 'the namespace shop is frozen: sale';
   fleet.secret = 'p2';
@@ -158,6 +162,20 @@ test('a renewal ignores windows and approvals, but waits during a freeze', async
   assert.equal(fleet.last?.isRenewalStopped, true);
   fleet.freeze = null;
   assert.ok(await fleet.runs(60, allPodsRenewed(fleet)), fleet.message);
+});
+
+test('an edit does not hide a renewal that is waiting for approval', async () => {
+  const fleet = await aRenewedFleet(3);
+  fleet.policy = { ...fleet.policy, waves: waves.map((wave) => ({ ...wave, approval: true })) };
+  fleet.secret = 'p2';
+  await fleet.runs(60);
+  fleet.text = 'good 2';
+  await fleet.runs(60);
+  const rollout = fleet.last?.progress.rollout;
+  assert.match(fleet.message, /^a Secret was renewed.* is waiting for approval/);
+  await fleet.runs(300);
+  assert.equal(fleet.last?.progress.rollout, rollout);
+  assert.deepEqual([countPodsWithSecret(fleet, 'p2'), fleet.with('good 2')], [0, 0]);
 });
 
 test('a renewal must pass the same gates as an edit', async () => {
@@ -171,7 +189,11 @@ test('a renewal must pass the same gates as an edit', async () => {
 
 test('a rollout that waits for approval does not hold a renewal', async () => {
   const fleet = await aRenewedFleet(4);
-  fleet.policy = { ...fleet.policy, waves: waves.map((wave, i) => ({ ...wave, approval: i > 0 })) };
+  fleet.policy = {
+    ...fleet.policy,
+    renewalsSkipApproval: true,
+    waves: waves.map((wave, i) => ({ ...wave, approval: i > 0 })),
+  };
   fleet.text = 'good 2';
   await fleet.runs(60);
   assert.match(fleet.message, /is waiting for approval/);

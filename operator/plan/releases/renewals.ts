@@ -8,7 +8,7 @@
  * edit out, and `source.hidesEdit` says whether that edit is untried or has failed.
  */
 
-import type { Millis, Revision } from '../../../lib/model/situation.ts';
+import type { Millis, Revision, Source } from '../../../lib/model/situation.ts';
 import {
   currentCause,
   type Facts,
@@ -25,6 +25,18 @@ const JOIN_MS: Millis = 60_000;
 
 export function isRenewal({ source }: Facts): boolean {
   return source.kind === 'present' && source.isRenewal === true;
+}
+
+/** A machine has renewed a source, alone or together with an edit. */
+export function hasRenewedSource(source: Source): boolean {
+  return (
+    source.kind === 'present' && (source.isRenewal === true || source.includesRenewal === true)
+  );
+}
+
+/** If so, no pod may read a renewed Secret directly: not in a freeze, and not without a leader. */
+export function doRenewalsNeedApproval({ waves, renewalsSkipApproval }: Facts['policy']): boolean {
+  return !renewalsSkipApproval && waves.some(({ approval }) => approval);
 }
 
 /**

@@ -84,8 +84,8 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   Edit: { ...USUAL, getsSecondTry: true },
   /** A workload has a new pod template. Its own controller is held to the waves. */
   Release: { ...USUAL, isStartedByTemplate: true },
-  /** A machine renewed a source, such as a certificate: see renewals.ts. */
-  Renewal: { ...WITHOUT_WAITING, waitsForResume: false, renews: true },
+  /** A machine renewed a Secret: see renewals.ts. The policy may waive approvals. */
+  Renewal: { ...WITHOUT_WAITING, waitsForApproval: true, waitsForResume: false, renews: true },
   /**
    * The first try was inconclusive: pods on stable were unhealthy too, or the canary may only have
    * been warming up.

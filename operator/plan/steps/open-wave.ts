@@ -14,6 +14,7 @@ import {
   type State,
 } from '../state/index.ts';
 import { countMissing } from '../pods/index.ts';
+import { hasRenewedSource } from '../releases/index.ts';
 import { nextWave, reachesFurther } from '../waves/index.ts';
 
 /** Pending or Baking → Rolling. A wave that adds no pod stays Baking, so no pod bakes twice. */
@@ -47,17 +48,21 @@ export function openWave(snapshot: ActiveSnapshot): State {
 export function approvalNeeded(snapshot: Snapshot): readonly Reason[] | null {
   const { rollout, policy } = snapshot;
   const isApproved = findApprover(rollout) !== null;
-  if (isApproved || !currentCause(rollout).waitsForApproval) return null;
+  const { waitsForApproval, renews } = currentCause(rollout);
+  const isWaived = renews && policy.renewalsSkipApproval === true;
+  if (isApproved || !waitsForApproval || isWaived) return null;
   const waits: Reason = { reason: 'AwaitingApproval', ...countWave(openedWaves(rollout), policy) };
   const undoneChange = undoneInCandidate(snapshot);
   if (undoneChange !== undefined)
     return [waits, { reason: 'BringsBackUndone', text: undoneChange }];
-  return nextWave(snapshot).approval ? [waits] : null;
+  if (!nextWave(snapshot).approval) return null;
+  const delaysRenewal = renews || hasRenewedSource(snapshot.source);
+  return delaysRenewal ? [{ reason: 'RenewalUnapproved' }, waits] : [waits];
 }
 
 /**
  * The keys or lines of an undone change that the first wave would bring back, if any. A retry and
- * an undo ask for their content by name, so they need no approval for it.
+ * an undo ask for their content by name, so they need no approval for it. A renewal has no edit.
  */
 export function undoneInCandidate({
   rollout,
@@ -65,7 +70,8 @@ export function undoneInCandidate({
   source,
   broughtBack,
 }: Snapshot): string | undefined {
-  if (rollout.kind !== 'Pending' || causeOf(rollout).isNamedByPerson) return undefined;
+  const { isNamedByPerson, renews } = causeOf(rollout);
+  if (rollout.kind !== 'Pending' || isNamedByPerson || renews) return undefined;
   // `broughtBack` describes the sources' revision, which may no longer be the candidate.
   return liveRevision(source) === candidate ? broughtBack : undefined;
 }

@@ -1,6 +1,5 @@
 /** Active → Idle: the candidate becomes stable. */
 
-import type { Source } from '../../../lib/model/situation.ts';
 import {
   type ActiveView,
   causeOf,
@@ -11,7 +10,7 @@ import {
   quarantineUndone,
   type State,
 } from '../state/index.ts';
-import { recordsOfRollout } from '../releases/index.ts';
+import { hasRenewedSource, recordsOfRollout } from '../releases/index.ts';
 import { sayChecked } from '../judge/index.ts';
 
 export function succeed(view: ActiveView): State {
@@ -59,11 +58,4 @@ function historyAfterSuccess(view: ActiveView): State['earlier'] {
   const owners = recordsOfRollout(view).map(({ owner }) => owner);
   const moved = releases.filter((it) => it.stage !== 'passed' && owners.includes(it.owner.name));
   return historyAfterAdvance(view, candidate, moved);
-}
-
-/** A machine has renewed a source, alone or together with an edit. */
-function hasRenewedSource(source: Source): boolean {
-  return (
-    source.kind === 'present' && (source.isRenewal === true || source.includesRenewal === true)
-  );
 }

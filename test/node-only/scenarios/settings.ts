@@ -45,6 +45,8 @@ function parseSetting(policy: Policy, key: string, value: string): Partial<Polic
           approval: value.split(',').includes(String(i + 1)),
         })),
       };
+    case 'renewalApproval':
+      return { renewalsSkipApproval: value === 'Skip' };
     case 'spread':
       return { waves: waves.map((wave) => ({ ...wave, spread: value })) };
     case 'timeout':

@@ -199,7 +199,7 @@ export function playActionsAndGates(
 
   function checkApproval({ actions, policy }: Situation, step: RolloutStep): void {
     const { after, isSameRollout, opened, newWave, isPromoted } = step;
-    const needsApproval = after.noWaves === null && after.startedBy?.kind !== 'Renewal';
+    const needsApproval = after.noWaves === null;
     if (
       needsApproval &&
       policy.waves.some(({ upTo, approval }) => approval && upTo === newWave?.upTo)

@@ -68,6 +68,23 @@ export const CASES: readonly Case[] = [
     fires: null,
   },
   {
+    alert: 'FleetReloadRenewalUnapproved',
+    when: 'nobody approves a renewal',
+    series: { [`policy_reason${web('reason="RenewalUnapproved"')}`]: '1x10' },
+    at: '8m',
+    fires: {
+      labels: WEB,
+      says: 'a renewed Secret of web in shop is waiting for approval, and its old value may expire',
+    },
+  },
+  {
+    alert: 'FleetReloadRenewalUnapproved',
+    when: 'an edit is waiting for approval',
+    series: { [`policy_reason${web('reason="AwaitingApproval"')}`]: '1x10' },
+    at: '8m',
+    fires: null,
+  },
+  {
     alert: 'FleetReloadDegraded',
     when: 'a bad edit was rolled back',
     series: { [phase('Degraded', 'RolledBack')]: '1x10' },
