@@ -53,7 +53,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   RenewalUnapproved:
     'Run `kubectl reload approve POLICY` before the old value expires. To let renewals skip approvals, set `renewalApproval: Skip` in the policy or its class.',
   CannotRollBack:
-    'No earlier state is known to be better. Read the log of a failing pod, and fix the cause. If the pods on the stable revision were already crashing, the rollback waits until one of them is Ready. `kubectl reload abort` rolls back immediately.',
+    'No earlier state is known to be better. Read the log of a failing pod, and fix the cause. If the pods on the stable revision were already crashing, the rollback waits until one of them is Ready. `kubectl reload abort` rolls back immediately, unless the old value of a Secret is revoked.',
   BringsBackUndone:
     'Remove that change from the source. If you want the change, run `kubectl reload approve POLICY`.',
   AwaitingDecision:
@@ -67,6 +67,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'The nodes or a quota have no room for an extra pod, and the Deployment is not allowed to lose one. The old pods keep serving. Add a node, raise the quota, or set `maxUnavailable: 1` in its strategy. For a single replica under a generated policy, then run `kubectl rollout restart`. See [nodes](../operations/nodes.md).',
   PodsWait:
     'A pod cannot be created, started or replaced. Run `kubectl describe` on the pod or workload in the message. Common causes are a quota, a missing image, a dead node, and the strategy `OnDelete`.',
+  SecretRevoked:
+    'The Secret was deleted, has an urgent edit, or differs from what a restored policy found. New pods get the Secret as it is now. If they fail, write a value that works into it. See [After a leak](leaked-secret.md).',
   SourceMissing:
     'A source does not exist, and pods keep their config. Create it, correct its name in `spec.sources`, or mark it `optional`.',
   SourceTooLarge:

@@ -14,6 +14,7 @@ import {
 import type { SourceKind } from '../sources/content.ts';
 import {
   isPin,
+  isRevoked,
   pinnedName,
   type SourceRef,
   stableName,
@@ -25,6 +26,7 @@ import { type Source, withoutHash } from '../../crds/source.ts';
 import type { Names } from '../sources/names.ts';
 import { sourceIn } from './filled-volumes.ts';
 import { checkVolumeKeys, describeSource } from './eligibility.ts';
+import type { RevokedSecret } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */
@@ -33,6 +35,8 @@ export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 export type PinOptions = {
   readonly revision: string;
   readonly sources: readonly SourceRef[];
+  /** The pod gets no copy with one of these values, and keeps its own reference to that Secret. */
+  readonly revoked?: readonly RevokedSecret[] | undefined;
   /** The leader's permission for this pod to start on the revision. It is recorded in an annotation. */
   readonly slot: string;
   /** Other names by which the pod's template refers to the sources. */
@@ -51,7 +55,7 @@ export type PinOptions = {
  */
 export function pinPod(
   pod: PodManifest,
-  { revision, sources, slot, names: aliasesBySource = {}, sidecar }: PinOptions,
+  { revision, sources, revoked = [], slot, names: aliasesBySource = {}, sidecar }: PinOptions,
 ): PodManifest | null {
   const refersTo = new Set(referencesIn(pod.spec));
   const optional = new Set(optionalIn(pod.spec));
@@ -81,6 +85,8 @@ export function pinPod(
         source.kind === kind && (pinPrefix === prefix || names.includes(name)),
     )?.source;
     if (source === undefined) return null;
+    // The pod still gets its slot, or it would seem to have missed the webhook.
+    if (isRevoked(revoked, source)) return name;
     // A required source that is absent keeps its name. The pod then waits for it, and starts as soon as it is created.
     const isRequiredButAbsent = source.digest == null && !optional.has(`${kind}/${name}`);
     return isRequiredButAbsent ? null : pinnedName(source.name, source.digest);

@@ -7,6 +7,7 @@
  * another namespace or installation therefore has a name that differs from "our own" digest of its content.
  */
 
+import type { RevokedSecret } from '../../crds/memory.ts';
 import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
 import { MAX_WATCH_LAG_MS } from '../kube/cache.ts';
@@ -64,6 +65,14 @@ export type SourceRef = {
   readonly name: string;
   readonly digest?: string | null | undefined;
 };
+
+/** Whether no further pod may get this value of a Secret. */
+export function isRevoked(
+  revoked: readonly RevokedSecret[],
+  { kind, name, digest }: SourceRef,
+): boolean {
+  return kind === 'Secret' && revoked.some((it) => it.name === name && it.digest === digest);
+}
 
 /** Revisions, content-addressed: an immutable object of the source's own kind for each source and digest. */
 export type Revisions = ReturnType<typeof createRevisions>;

@@ -131,6 +131,7 @@ function buildMemory(
     holds: renewHolds(observed, heldTemplates, context.cache.unmoved.get(policy.metadata.uid)),
     restless: observed.restless.toSorted(),
     renewed: renewedSources(observed, progress),
+    revoked: observed.revoked,
     stableKeys: listStableKeys(observed, progress),
     podSpecs: knownPodSpecs(observed).filter((spec) => !untriedSpecs?.includes(spec)),
     otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),

@@ -45,21 +45,13 @@ function isAboutToChange(
 
 /** Tells the webhook which revisions new pods start with, and how many of them may start on the candidate (the slots). */
 function offerSlots(
-  {
-    policy,
-    contents,
-    selected,
-    references,
-    names,
-    situation,
-    templates,
-    succession,
-    withoutCopy,
-  }: Observed,
+  observed: Observed,
   { progress, isRenewalStopped }: Pick<Plan, 'progress' | 'isRenewalStopped'>,
   { slots, startsOn }: Restarts,
   context: Pick<RestartContext, 'slots'>,
 ): void {
+  const { policy, contents, selected, references, names, revoked } = observed;
+  const { situation, templates, succession, withoutCopy } = observed;
   const contentOf = (name: string | null) => {
     const content = contents.find((it) => it.name === name);
     if (content === undefined) return null;
@@ -72,6 +64,7 @@ function offerSlots(
     stable: contentOf(progress.stable),
     candidate: contentOf(progress.candidate),
     names,
+    ...(situation.revoked && { revoked }),
     freeSlots: slots,
     ...(situation.workloads.some(({ stuck }) => stuck !== null) && { refusingAt: situation.now }),
     ...(isAboutToChange(situation, progress) && { isEarly: true }),

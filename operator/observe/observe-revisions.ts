@@ -3,15 +3,24 @@
  * present content of the sources. But a renewal, such as a new certificate, may go ahead of a person's edit.
  */
 
+import { findBans } from '../../lib/policy/binding-bans.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import type { ObserveContext } from './observe-context.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { Reading } from '../../lib/sources/read.ts';
-import { loadContents, wantedByWorkloads, observeRequests } from './contents.ts';
+import {
+  loadContents,
+  observeRequests,
+  observeUndoneChanges,
+  wantedByWorkloads,
+} from './contents.ts';
 import { withEarlierRefusal } from './earlier-stable.ts';
 import { regroup } from './derived-revisions.ts';
 import { renewalFirst, type RenewalTraits } from './renewal-first.ts';
+import { isRevoked } from '../../lib/sources/revisions.ts';
+import { newestTemplates } from './observe-workloads.ts';
+import { findRevoked } from './old-secrets.ts';
 import type { Listed } from './observe-sources.ts';
 
 type Loaded = Awaited<ReturnType<typeof loadRevisions>>;
@@ -31,15 +40,13 @@ export async function observeRevisions(
   return putRenewalFirst(stored, listed, read, context.now());
 }
 
-async function loadRevisions(
-  { policy, workloads }: Listed,
-  read: Reading,
-  context: ObserveContext,
-) {
+async function loadRevisions(listed: Listed, read: Reading, context: ObserveContext) {
+  const { policy, workloads } = listed;
   const reloads = context.reloads.list(policy.metadata.namespace);
   const { openRequests, requests, wanted: forRequests } = observeRequests(policy, reloads, context);
-  const forWorkloads = wantedByWorkloads(policy, workloads, reloads, read, context);
-  const wanted = new Map([...forRequests, ...forWorkloads]);
+  const forWorkloads = wantedByWorkloads(policy, workloads, reloads, context);
+  const { takenBack, wanted: forUndone } = observeUndoneChanges(policy, reloads, read);
+  const wanted = new Map([...forRequests, ...forUndone, ...forWorkloads]);
   const loaded = await loadContents(policy, read, wanted, context);
 
   // If a source was added or removed, `regroup` rebuilds the revisions under new names.
@@ -49,11 +56,16 @@ async function loadRevisions(
   const regroupedPolicy = regrouped?.policy ?? policy;
   const { reading, contents } = regrouped ?? loaded;
   const recorded = progressOf(regroupedPolicy.status);
+  const named = listNamedSources(listed);
+  const isUrgencyBanned = findBans(policy.metadata.namespace, context).urgent !== null;
+  const restored = loaded.earlier?.hold ? [] : (earlierSources ?? []);
   return {
     reloads,
     openRequests,
     requests,
     loaded,
+    takenBack,
+    revoked: findRevoked({ policy, read, named, restored, isUrgencyBanned }),
     /** The revision that would roll out next, or why there is none. */
     reading,
     contents,
@@ -62,6 +74,15 @@ async function loadRevisions(
     /** The planner's state after the last reconcile. */
     progress: withEarlierRefusal(recorded, loaded.earlier, reading, context.now()),
   };
+}
+
+/** Leaves out the sources that only older pod templates name. */
+function listNamedSources({ sources, workloads: { templates } }: Listed): Listed['sources'] {
+  const newest = [...newestTemplates(templates).values()];
+  return sources.filter(({ kind, object }) => {
+    const namesIt = ({ usages = {} }) => `${kind}/${object}` in usages;
+    return newest.some(namesIt) || !templates.some(namesIt);
+  });
 }
 
 function putRenewalFirst(
@@ -89,6 +110,9 @@ function putRenewalFirst(
     workloads: workloads.owners,
     now,
   });
+  // The renewal cannot go first, on top of a value that no pod may get.
+  if (revision.sources.some((it) => isRevoked(stored.revoked, it)))
+    return { ...stored, traits: { includesRenewal: true } };
   const isNewContent = traits.isRenewal && !contents.some(({ name }) => name === revision.name);
   return {
     ...stored,

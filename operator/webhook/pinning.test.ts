@@ -191,3 +191,22 @@ test('a repeated review pins what was added, and changes neither the revision no
     ],
   );
 });
+
+for (const hasLeader of [true, false])
+  test(`a new pod gets no copy of a revoked Secret (leader: ${hasLeader})`, async () => {
+    const revoked = [{ name: 'db', digest: 'aaaaaaaaaaaaaaaa' }];
+    const sources = revoked.map((it) => ({ ...it, kind: 'Secret' as const }));
+    const pin = createPinning({
+      askSlot: async () => (hasLeader ? { ...R2, sources, revoked } : 'away'),
+      newSlot: () => R2.slot,
+    });
+    const status = {
+      stableRevision: 'r2',
+      revisions: [{ name: 'r2', sources }],
+      memory: { revoked },
+    };
+    const spec = { containers: [{ name: 'app', envFrom: [{ secretRef: { name: 'db' } }] }] };
+    const result = await pin({ policy: { ...policy, status }, pod: { spec }, dryRun: false });
+    assert.ok(result.kind === 'pinned');
+    assert.deepEqual(result.pod.spec, spec);
+  });

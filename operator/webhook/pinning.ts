@@ -152,7 +152,7 @@ async function grantWithoutLeader(
   if (hasReason(policy, 'RevisionGone')) return null;
   // With sidecars, the status also lists the sources whose copy is missing or forged.
   if (policy.spec.handle.restartOn && hasReason(policy, 'RevisionNotKept')) return null;
-  const { names, podSpecs, harm } = status?.memory ?? {};
+  const { names, podSpecs, harm, revoked } = status?.memory ?? {};
   const spec = podSpecs && readSpec ? await readSpec(metadata.namespace, pod) : null;
   const start = startWithoutLeader(
     {
@@ -170,6 +170,7 @@ async function grantWithoutLeader(
   return {
     revision: revision.name,
     sources: withoutRenewed(policy, revision.sources),
+    revoked,
     slot: newSlot(),
     names,
   };

@@ -11,6 +11,7 @@ const settings = [
   readFileSync('/config/version', 'utf8'),
   readFileSync('/alone/version', 'utf8'),
   process.env['VERSION'],
+  ...(process.env['SERVED_SECRET'] ? [process.env['SERVED_SECRET']] : []),
 ].join(' ');
 if (settings.includes('bad')) {
   console.error(`no such setting: ${settings}`);

@@ -6,7 +6,7 @@
 
 import type { Assignment, Millis } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import type { Driver, View } from '../state/index.ts';
+import { type Driver, hasRevokedSecret, type View } from '../state/index.ts';
 import {
   cutOffAt,
   needsSending,
@@ -21,7 +21,9 @@ export const reloadDriver: Driver = {
   replacesPods: false,
   // Unused here: the field matters only for the driver of a release, which this one never is.
   keepsOldTemplate: true,
-  move: (view, assignments) => ({ forSidecars: sidecarAssignments(view, assignments) }),
+  move: (view, assignments) => ({
+    forSidecars: withoutRevoked(view, sidecarAssignments(view, assignments)),
+  }),
   wakeTimes: sidecarTimes,
 };
 
@@ -37,6 +39,15 @@ function sidecarAssignments(view: View, assignments: readonly Assignment[]): rea
   if (replaced.size === 0) return assignments;
   const reloads = assignments.filter(({ uid }) => !replaced.has(uid));
   return [...reloads, ...assignFirstFiles(view)];
+}
+
+/** A new pod that gets no assignment starts on `<source>-stable`, which has no revoked value. */
+function withoutRevoked(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
+  if (view.revoked === undefined) return assignments;
+  const running = new Map(view.situation.pods.map((pod) => [pod.uid, pod.running?.revision]));
+  return assignments.filter(
+    ({ uid, revision }) => !hasRevokedSecret(view, revision) || running.get(uid) === revision,
+  );
 }
 
 /** When a retry is due, when a silent sidecar counts as cut off, and when an answer is overdue. */

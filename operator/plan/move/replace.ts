@@ -75,9 +75,14 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   return {
     slots: slotsToOffer(view, slots),
     startsOn: startsOnByTemplate(view),
-    replace: hasBegun ? chooseReplacements(view, assignments, slots) : [],
+    replace: hasBegun && !isSecretDeleted(view) ? chooseReplacements(view, assignments, slots) : [],
     ...endDetachedPods(view),
   };
+}
+
+/** No successor could start, so each pod stays. */
+function isSecretDeleted({ source, revoked }: View): boolean {
+  return revoked !== undefined && source.kind === 'held' && source.reason === 'SourceMissing';
 }
 
 /** The slots that the webhook may hand out. A new pod that gets none starts on stable. */

@@ -1,19 +1,21 @@
 /**
  * A pod outside the wave usually reloads stable. But a pod that serves on another revision stays
  * there if stable may break it: pods on stable crash and none serves, or the pod's spec is newer
- * than stable.
+ * than stable. No pod goes to a stable revision with a revoked Secret.
  *
  * For example, stable r1 has begun to crash. The fix r2 has cured one pod when r3 supersedes it.
  * That pod keeps r2 until a wave of r3 reaches it.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { hasCandidate, type Release, type View } from '../state/index.ts';
+import { hasCandidate, hasRevokedSecret, type Release, type View } from '../state/index.ts';
 import { isFailing, isOnSuperseded, isServing, returnsAtOnce, runsStable } from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
 
 /** The pods that get no assignment for now. */
 export function podsThatSkipStable(view: View): readonly TargetPod[] {
+  if (hasRevokedSecret(view, view.stable))
+    return view.pods.filter(({ running }) => running?.revision !== view.stable);
   if (view.driver.replacesPods) return [];
   // The Ready pods that would otherwise reload stable. A "superseded" revision is neither stable
   // nor the candidate, like r2 above.

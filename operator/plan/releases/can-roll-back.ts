@@ -2,7 +2,7 @@
  * Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us.
  * A rollout cannot roll back:
  * - from a restart, which does not change the target.
- * - to a certificate that has expired.
+ * - to a certificate that has expired, or to a Secret's value that was revoked.
  * - to a pod spec that is gone, while only the new one serves.
  * - if the rollback would make a failed release look successful to Helm.
  * - from most rollouts without waves: see `NO_WAVES`.
@@ -16,6 +16,7 @@ import {
   currentRestart,
   digestSpecs,
   hasExpiredCertificate,
+  hasRevokedSecret,
   isActive,
   type Release,
   type Snapshot,
@@ -62,6 +63,7 @@ export function canRestoreStable(snapshot: Snapshot): boolean {
   const { rollout, releases } = snapshot;
   if (currentRestart(rollout) !== null) return false;
   if (hasExpiredCertificate(snapshot, snapshot.stable)) return false;
+  if (hasRevokedSecret(snapshot, snapshot.stable)) return false;
   if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   const open = releases.filter(({ stage }) => stage === 'open');
   if (open.some((release) => wouldMisleadHelm(snapshot, release))) return false;

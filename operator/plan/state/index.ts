@@ -43,6 +43,8 @@ export {
   type Facts,
   hasCandidate,
   hasExpiredCertificate,
+  hasRevokedSecret,
+  sayRevoked,
   liveRevision,
   NO_MOVES,
   pendingEdit,

@@ -15,6 +15,7 @@ import type {
   TargetPod,
   Template,
 } from '../../../lib/model/situation.ts';
+import { firstNames } from '../../../lib/model/words.ts';
 import { type ActiveRollout, isActive, type State } from './rollout.ts';
 
 /** The situation, with the drivers that plan.ts has chosen for it. */
@@ -150,6 +151,16 @@ export function hasExpiredCertificate(
 ): boolean {
   const expiresAt = revision === null ? undefined : expiries?.get(revision);
   return expiresAt !== undefined && now >= expiresAt;
+}
+
+/** The revision has a Secret's old value that no further pod may get, as after an urgent edit. */
+export function hasRevokedSecret(facts: Facts, revision: Revision | null): boolean {
+  return sayRevoked(facts, revision).length > 0;
+}
+
+export function sayRevoked({ revoked }: Facts, revision: Revision | null): readonly Reason[] {
+  const names = revoked?.get(revision ?? '') ?? [];
+  return names.length === 0 ? [] : [{ reason: 'SecretRevoked', names: firstNames(names) }];
 }
 
 export function withReasons(

@@ -9,6 +9,7 @@ import { sayAction } from '../../../lib/model/words.ts';
 import {
   currentRestart,
   hasCandidate,
+  hasRevokedSecret,
   isActive,
   type Rollout,
   type State,
@@ -17,6 +18,7 @@ import {
 import { nextWave } from '../waves/index.ts';
 import { evictedCanaries } from '../judge/index.ts';
 import { undoneInCandidate } from './open-wave.ts';
+import { sayNoWayBack } from './refuse-request.ts';
 import { failCandidate } from './roll-back.ts';
 
 /**
@@ -126,6 +128,8 @@ function whyRefused(view: View, action: Acknowledged['verb'], wave: number | nul
   if (!isActive(rollout)) return `the rollout has ended: ${rollout.outcome ?? 'it never began'}`;
   if (action === 'abort' && currentRestart(rollout))
     return 'the content stays the same, so there is no way back: pause the rollout';
+  if (action === 'abort' && hasRevokedSecret(view, view.stable))
+    return sayNoWayBack(view, view.stable);
   if (action === 'abort' || action === 'pause') return null;
   return whyWaveCannotOpen(view, action, wave);
 }

@@ -14,6 +14,7 @@ import {
   isActive,
   liveRevision,
   type Release,
+  sayRevoked,
   type View,
 } from '../state/index.ts';
 import { blockingReleases, isUnbounded, NO_WAVES, waitingReleases } from '../releases/index.ts';
@@ -27,6 +28,7 @@ const DERIVED: readonly ReasonCode[] = [
   'NoWaves',
   'TemplateRefused',
   'RefusedEditLive',
+  'SecretRevoked',
 ];
 
 /** Drops what the last plan has derived, because it may no longer be true. */
@@ -48,6 +50,7 @@ export function deriveReasons(view: View): readonly Reason[] {
     sayNoWaves(view),
     sayRefusedTemplates(view),
     sayLiveRefusal(view),
+    sayRevoked(view, view.stable),
   );
 }
 

@@ -12,7 +12,7 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { earliest, firstNames } from '../../../lib/model/words.ts';
-import { type StepResult, type View, withReasons } from '../state/index.ts';
+import { hasRevokedSecret, type StepResult, type View, withReasons } from '../state/index.ts';
 import { isCutOff, reloadsInPlace, startedPods } from '../pods/index.ts';
 import { currentStop } from '../holds/index.ts';
 import { isMidReload, podsThatSkipStable, settleDeadlines, whyReloadsWait } from '../move/index.ts';
@@ -47,7 +47,7 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
   const mayReload = currentStop(view) === null && whyReloadsWait(view, behind) === null;
   const keptOffStable = new Set(podsThatSkipStable(view));
   const described = behind.flatMap((pod) =>
-    keptOffStable.has(pod)
+    keptOffStable.has(pod) && !hasRevokedSecret(view, stable)
       ? `${pod.name} is waiting because the pods on stable are crashing`
       : (whyBehind(view, pod, mayReload) ?? []),
   );

@@ -1,14 +1,16 @@
 /** Checks a person's request for a retry or an undo. Each `why…` returns the refusal, or null. */
 
 import { sayReasons } from '../../../lib/model/reasons.ts';
-import type { RevisionRequest } from '../../../lib/model/situation.ts';
+import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
 import {
   type ActiveView,
   currentRestart,
   hasCandidate,
   hasExpiredCertificate,
+  hasRevokedSecret,
   NO_ROLLOUT,
   pendingEdit,
+  sayRevoked,
   type View,
   wasStable,
 } from '../state/index.ts';
@@ -35,6 +37,7 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
   if (missing !== null) return missing;
   if (hasExpiredCertificate(view, revision))
     return `${revision} has a certificate that has expired`;
+  if (hasRevokedSecret(view, revision)) return sayNoWayBack(view, revision);
   if (stable === null)
     return 'the policy needs a stable revision before it can go to another revision';
   if (revision === stable) {
@@ -49,6 +52,11 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
   }
   // An undo to a recent stable target is accepted even if the policy is paused or frozen.
   return wasStable(view, revision) ? null : whyStopped(view);
+}
+
+/** Refuses a return to a revision with a revoked Secret. */
+export function sayNoWayBack(view: View, revision: Revision | null): string {
+  return `${sayReasons(sayRevoked(view, revision))}. Write a value that works into the Secret`;
 }
 
 /**

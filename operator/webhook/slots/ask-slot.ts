@@ -7,6 +7,7 @@
  */
 
 import { z } from 'zod';
+import { RevokedSecret } from '../../../crds/memory.ts';
 import { SOURCES_MAX } from '../../../crds/source.ts';
 import type { PinOptions } from '../../../lib/inject/pin.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -57,6 +58,7 @@ export const SlotAnswer = z
       }),
     ),
     names: z.record(z.string(), z.array(z.string())).optional(),
+    revoked: z.array(RevokedSecret).optional(),
   })
   .nullable();
 

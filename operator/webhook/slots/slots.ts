@@ -9,6 +9,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import type { RevokedSecret } from '../../../crds/memory.ts';
 import type { Names } from '../../../lib/sources/names.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import { failingKey, type SlotAnswer, type SlotQuestion } from './ask-slot.ts';
@@ -22,6 +23,7 @@ export type Offer = {
   readonly candidate: OfferedRevision | null;
   /** The objects that stand for each source, if a tool such as kustomize renames them. */
   readonly names?: Names;
+  readonly revoked?: readonly RevokedSecret[];
   /** The number of further pods that may start on the candidate. */
   readonly freeSlots: number;
   /**
@@ -229,10 +231,10 @@ export function createSlots({
   function grant(state: PolicySlots, request: SlotRequest): SlotAnswer {
     const { offer } = state;
     if (offer?.stable == null) return null;
-    const { stable, names } = offer;
+    const { stable, names, revoked } = offer;
     const { content, slot } = repeatGrant(state, request) ??
       grantCandidate(state, offer, request) ?? { content: stable, slot: newSlot() };
-    return { ...content, slot, ...(names && { names }) };
+    return { ...content, slot, ...(names && { names }), ...(revoked && { revoked }) };
   }
 
   /** Null if the pod must start on stable. */

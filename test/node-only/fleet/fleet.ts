@@ -24,6 +24,8 @@ import {
 } from '../../../lib/sources/content.ts';
 import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
 import { isSameData } from './same-data.ts';
+import type { RevokedSecret } from '../../../crds/memory.ts';
+import { describeRevoked } from '../../../operator/observe/old-secrets.ts';
 import { renewalFirst } from '../../../operator/observe/renewal-first.ts';
 
 /** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
@@ -115,6 +117,8 @@ export class Fleet {
   >();
   /** By uid: the text with which the app started. */
   readonly startedOn = new Map<string, string>();
+  /** Values of Secret db that no further pod may get. */
+  revoked: readonly RevokedSecret[] = [];
   /** By uid: the content of the Secret that the pod was created with. */
   readonly startedWith = new Map<string, string | null>();
 
@@ -157,6 +161,7 @@ export class Fleet {
       window,
       measured,
       ...this.driver.observe(this),
+      ...(this.revoked.length > 0 && describeRevoked(this.revoked, [...this.contents.values()])),
     };
   }
 

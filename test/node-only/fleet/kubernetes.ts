@@ -6,7 +6,7 @@
 
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { type Template, templateName } from '../../../lib/kube/templates.ts';
-import { pinnedName } from '../../../lib/sources/revisions.ts';
+import { isRevoked, pinnedName } from '../../../lib/sources/revisions.ts';
 import type { Fleet } from './fleet.ts';
 
 /** Kubernetes writes times in whole seconds. */
@@ -189,7 +189,9 @@ async function makePod(fleet: Fleet, spec: string, name?: string): Promise<void>
     cluster.webhook === 'answers' && !fleet.onlyReloads
       ? ((await slots.take('web', { template, isHurried: true })) ?? pinFromStatus(fleet, uid))
       : null;
-  fleet.startedWith.set(uid, fleet.contents.get(pin?.revision ?? '')?.secret ?? secret);
+  const readsSecretLive = pin === null || pin.sources.some((it) => isRevoked(fleet.revoked, it));
+  const pinnedSecret = readsSecretLive ? null : fleet.contents.get(pin.revision)?.secret;
+  fleet.startedWith.set(uid, pinnedSecret ?? secret);
   if (pin !== null && !fleet.hasRestartOn)
     fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
   const pod: Pod = {
@@ -211,7 +213,7 @@ async function makePod(fleet: Fleet, spec: string, name?: string): Promise<void>
       `ConfigMap/${pin === null ? 'web' : pinnedName('web', pin.sources[0]?.digest)}`,
       ...(secret === null
         ? []
-        : [`Secret/${pin === null ? 'db' : pinnedName('db', pin.sources[1]?.digest)}`]),
+        : [`Secret/${readsSecretLive ? 'db' : pinnedName('db', pin.sources[1]?.digest)}`]),
     ],
     ...(pin !== null && { slot: pin.slot }),
     ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
@@ -276,6 +278,9 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   // The template `v2 needs 2` starts only on config that contains a 2.
   const requiredText = / needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '';
   if (!text.includes(requiredText)) return pod;
+  // A container that starts again reads a Secret without a pin again.
+  const hasLiveSecret = pod.slot !== undefined && pod.refersTo?.includes('Secret/db');
+  if (hasLiveSecret && pod.trouble?.cause === 'ended') fleet.startedWith.set(pod.uid, fleet.secret);
   const isRefused = text.includes('bad') || !app.fits(text, fleet.startedWith.get(pod.uid) ?? null);
   const crashes =
     isRefused ||

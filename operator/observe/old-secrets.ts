@@ -1,0 +1,98 @@
+/**
+ * Secrets only move forward. A Secret's old value is usually the way back until its new value is
+ * stable. In three cases it is "revoked" sooner, and no further pod gets it:
+ * - The Secret was deleted, and the newest pod template names it.
+ * - The Secret has an urgent edit.
+ * - The policy has lost its status, so we do not know whether the new value was stable already.
+ *
+ * See docs/design/decisions/0103-secrets-only-move-forward.md.
+ */
+
+import type { RevokedSecret } from '../../crds/memory.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { stableIn } from '../../crds/reload-policy-status.ts';
+import type { Revision, Situation } from '../../lib/model/situation.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { findSource, revisionName } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
+import { isRevoked, type SourceRef } from '../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { findUrgentMarks } from './edits.ts';
+
+type NamedSources = { readonly name: Revision; readonly sources: readonly SourceRef[] };
+
+export type RevocationInput = {
+  readonly policy: ReloadPolicy;
+  readonly read: Reading;
+  /** A binding class does not allow urgent edits. */
+  readonly isUrgencyBanned?: boolean;
+  /** The sources that the newest pod templates name, each with the name of its object. */
+  readonly named: readonly (SourceRef & { readonly object: string })[];
+  /** Stable content that an earlier policy left, unless that policy had refused the live content. */
+  readonly restored: readonly SourceRef[];
+};
+
+/** The revoked values that stable or the candidate still has. */
+export function findRevoked(input: RevocationInput): readonly RevokedSecret[] {
+  const { policy, read, restored } = input;
+  const inUse = (policy.status?.revisions ?? []).flatMap(({ sources }) => sources);
+  const live = read.kind === 'present' ? read.revision.sources : [];
+  const revoked: RevokedSecret[] = [];
+  for (const source of [...restored, ...inUse]) {
+    const { kind, name, digest } = source;
+    if (kind !== 'Secret' || digest == null || isRevoked(revoked, source)) continue;
+    // Only the user brings a value back, by writing it into the Secret.
+    if (findSource(live, source)?.digest === digest) continue;
+    const revocation = findRevocation(source, input);
+    if (revocation !== null) revoked.push({ name, digest, ...revocation });
+  }
+  return revoked;
+}
+
+function findRevocation(
+  source: SourceRef,
+  { policy, read, named, restored, isUrgencyBanned }: RevocationInput,
+): Pick<RevokedSecret, 'deleted'> | null {
+  const { memory, observedSources = [] } = policy.status ?? {};
+  const recorded = memory?.revoked?.find((it) => isRevoked([it], source));
+  if (recorded !== undefined && recorded.deleted === undefined) return {};
+  const isRestored = read.kind === 'present' && restored.includes(source);
+  const isUrgent = !isUrgencyBanned && hasUrgentEdit(source, policy, read);
+  if (isRestored || isUrgent) return {};
+
+  // We may see a prune before the template that goes with it. So a deletion counts only for as long
+  // as the newest template names the deleted object.
+  const name = findSource(named, source)?.object;
+  if (name === undefined) return null;
+  const isAmong = (objects: readonly SourceRef[]) =>
+    findSource(objects, { kind: 'Secret', name }) !== undefined;
+  const isDeleted = read.kind !== 'unknown' && isAmong(observedSources) && !isAmong(read.observed);
+  return isDeleted || recorded?.deleted === name ? { deleted: name } : null;
+}
+
+function hasUrgentEdit(source: SourceRef, policy: ReloadPolicy, read: Reading): boolean {
+  const mark = read.kind === 'present' ? read.urgentMarks?.get(keyOfSource(source)) : undefined;
+  if (mark === undefined || rememberedIn(policy.status).usedMarks.includes(mark)) return false;
+  return findUrgentMarks(policy, read).includes(mark);
+}
+
+/** Converts the revoked values for the planner. */
+export function describeRevoked(
+  revoked: readonly RevokedSecret[],
+  revisions: readonly NamedSources[],
+): Pick<Situation, 'revoked'> {
+  if (revoked.length === 0) return {};
+  const namesIn = ({ sources }: NamedSources) =>
+    sources.filter((it) => isRevoked(revoked, it)).map(({ name }) => name);
+  return { revoked: new Map(revisions.map((it) => [it.name, namesIn(it)])) };
+}
+
+/** An earlier revision's ConfigMaps with the Secrets of stable. Its own Secrets are never read again. */
+export function withStableSecrets(
+  { status }: ReloadPolicy,
+  earlier: readonly SourceRef[],
+): NamedSources {
+  const secrets = stableIn(status)?.sources.filter(({ kind }) => kind === 'Secret') ?? [];
+  const sources = [...earlier.filter(({ kind }) => kind !== 'Secret'), ...secrets];
+  return { name: revisionName(sources), sources };
+}
