@@ -1034,7 +1034,7 @@ spec:
                     - Required
                     - Skip
                 revisionHistoryLimit:
-                  description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of refused revisions are kept in addition.
+                  description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their ConfigMaps. The same limit applies to requests. Reloads of refused revisions are kept in addition.
                   type: integer
                   format: int32
                   default: 10

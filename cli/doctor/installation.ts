@@ -5,6 +5,7 @@ import type { V1Lease, V1MutatingWebhook, V1ObjectMeta } from '@kubernetes/clien
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
+import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import { pathOf, PODS } from '../../lib/kube/client.ts';
 import { isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
@@ -46,7 +47,8 @@ export async function checkInstallation(
     ...(await Promise.all(operators.map((operator) => checkOperator(cluster, operator)))).flat(),
     ...(operators.length === 0 ? [] : await checkCoverage(cluster, operators)),
     await runCheck(`pods in ${namespace} can trust the operator`, async () => {
-      if ((await listPolicies(cluster)).length === 0) return null;
+      // Only sidecars need the CA.
+      if ((await listPolicies(cluster)).every(alwaysReplacesPods)) return null;
       const ca = await kube.get(
         pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name: CA_CONFIG_MAP }),
       );

@@ -85,7 +85,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   RevisionGone:
     'A copy of a revision was deleted or changed, so a rollback may fail. [Restore the copy](#a-copy-is-gone).',
   RevisionNotKept:
-    'The operator cannot create its copy of a revision. Fix the quota or admission rule in the message. The Helm value `copyLabels` adds any labels that a rule requires.',
+    'The operator cannot create its copy of a revision, or somebody has replaced that copy. Fix the [quota](../operations/limits.md#quotas) or admission rule in the message, or delete the copy that does not match. The Helm value `copyLabels` adds any labels that a rule requires.',
   PolicyConflict:
     'An older policy manages the same pods or volume, so this policy does nothing. Merge the two, or give each app its own volume.',
   HeldByUndo:

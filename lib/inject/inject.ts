@@ -238,7 +238,10 @@ function maxFileCount({ status }: ReloadPolicy): number {
  * write, and would keep the pod from starting.
  */
 function whyNoRevision({ status }: ReloadPolicy): string | null {
-  if (status?.stableRevision !== undefined) return null;
+  // A policy that has just changed its handle has a stable revision, and may still lack the CA.
+  const hasNothingToLose =
+    !status?.pods?.connected && status?.sourceRevision === status?.stableRevision;
+  if (status?.stableRevision !== undefined && !hasNothingToLose) return null;
   const why = status?.reasons?.find(({ reason }) =>
     ['SourceTooLarge', 'RevisionsTooLarge', 'RevisionNotKept'].includes(reason),
   );

@@ -1,4 +1,4 @@
-/** LimitRanges, PodDisruptionBudgets and autoscalers: the limits that a namespace sets for its pods. */
+/** LimitRanges, ResourceQuotas, PodDisruptionBudgets and autoscalers: the limits that a namespace sets for its pods. */
 
 import type {
   V1LimitRangeItem,
@@ -104,6 +104,27 @@ function parseQuantity(quantity: string | number = 0): number {
   const [, number = '0', unit = ''] =
     /^([0-9.]+(?:[eE][+-]?[0-9]+)?)([a-zA-Z]*)$/.exec(String(quantity)) ?? [];
   return Number(number) * (UNITS[unit] ?? 1) || 0;
+}
+
+/** What the operator keeps of a ResourceQuota: how many ConfigMaps must go, so that enough of it is free. */
+export type Quota = { readonly excessConfigMaps: number };
+
+type RawQuota = Partial<KubeObject> & {
+  readonly status?: { readonly hard?: Quantities; readonly used?: Quantities };
+};
+
+/** The API server refuses a user's object without asking us. So history always leaves this much of a quota free. */
+const MIN_FREE = { objects: 10, share: 0.2 };
+
+export function stripQuota({ status: { hard = {}, used = {} } = {} }: RawQuota): Quota {
+  const excesses = ['configmaps', 'count/configmaps']
+    .filter((resource) => resource in hard)
+    .map((resource) => {
+      const limit = parseQuantity(hard[resource]);
+      const free = limit - parseQuantity(used[resource]);
+      return Math.max(MIN_FREE.objects, Math.ceil(limit * MIN_FREE.share)) - free;
+    });
+  return { excessConfigMaps: Math.max(0, ...excesses) };
 }
 
 /** What the operator keeps of a PodDisruptionBudget. */

@@ -292,7 +292,9 @@ export function createRevisions(
     const copyName = keptName(name, digest);
     const copy = await readCopy(namespace, kind, copyName);
     if (copy === null)
-      return new Problem(`${kind} ${copyName} is gone: somebody deleted a revision that is in use`);
+      return new Problem(
+        `${kind} ${copyName} is gone: somebody deleted it, or it was history that gave way to a quota`,
+      );
     return copy.fault === null ? { kind, name, ...copy.content } : new Problem(copy.fault);
   }
 }

@@ -70,6 +70,8 @@ export type StableOwner = {
   readonly isSecondOn: (source: Pick<SourceContent, 'kind' | 'name'>) => boolean;
   /** Whether the policy of that name was deleted. The owner may then be the same policy under a new name. */
   readonly isGone?: (policy: string) => boolean;
+  /** The policy needs no new objects. Those that exist are kept up to date until they are collected. */
+  readonly updatesOnly?: boolean;
 };
 
 /** The stable object of a source. `version` is null if the watch does not know the object. */
@@ -108,7 +110,9 @@ export function createStables(
       // The watch may still have an older version.
       return watched !== null && written !== undefined && BigInt(watched) <= BigInt(written);
     };
-    return sources.every((it) => namesFor(owner, it).every((name) => isUnchanged(it.kind, name)));
+    return sources.every((it) =>
+      namesToWrite(owner, it).every((name) => isUnchanged(it.kind, name)),
+    );
   }
 
   /** Returns a problem if an object belongs to a user, or if the API server refuses a write. */
@@ -132,7 +136,7 @@ export function createStables(
         [KEY_ANNOTATION]: keyPrint(digestKeys, owner.namespace),
         [SOURCE_ANNOTATION]: source.name,
       };
-      for (const name of namesFor(owner, source))
+      for (const name of namesToWrite(owner, source))
         try {
           problem = (await write(owner, { ...source, labels }, name, annotations)) ?? problem;
         } catch (error) {
@@ -197,6 +201,11 @@ export function createStables(
       : [stableName(source.name), own];
   }
 
+  function namesToWrite(owner: StableOwner, source: SourceContent): readonly string[] {
+    const exists = (name: string) => versionOf(source.kind, owner.namespace, name) !== null;
+    return namesFor(owner, source).filter((name) => !owner.updatesOnly || exists(name));
+  }
+
   async function write(
     owner: StableOwner,
     source: SourceContent,
@@ -219,6 +228,7 @@ export function createStables(
       ...bodyOf(files),
       metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations },
     };
+    if (owner.updatesOnly && (existing === null || !isOurs(existing))) return null;
     if (existing === null) {
       rememberVersion(await kube.create<SourceData>(sourcePath(kind, namespace), body));
       return null;

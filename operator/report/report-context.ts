@@ -1,4 +1,5 @@
 import type { Kube } from '../../lib/kube/client.ts';
+import type { Quota } from '../../lib/kube/namespace-limits.ts';
 import type { Expiring } from '../../lib/limits/limiters.ts';
 import type { ObserveContext, ObserveCache } from '../observe/observe-context.ts';
 import type { Rights } from '../observe/rights.ts';
@@ -24,6 +25,7 @@ export type ReportContext = Pick<
   readonly rights: Rights;
   /** The names of the receivers of messages about that namespace, such as a Slack channel. */
   readonly receiversFor: (namespace: string) => readonly string[];
+  readonly quotas: { readonly list: (namespace: string) => readonly Quota[] };
   readonly cache: ReportCache;
   readonly lead: {
     /** The Lease's `leaseTransitions`. It is the first number of the epoch, by which sidecars recognize and refuse an old leader. */

@@ -5,6 +5,7 @@ import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import type { Observed } from '../observe/observe.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 import { copyNames } from '../report/history/copy-references.ts';
 import type { Context } from './context.ts';
 
@@ -43,9 +44,24 @@ export async function keepRevisions(
   return unstored;
 }
 
-function getsFirstSidecars({ policy, situation }: Observed, planned: Progress): boolean {
-  const getsFirstStable = situation.progress?.stable == null && planned.stable !== null;
-  return getsFirstStable && !alwaysReplacesPods(policy) && !situation.isObserving;
+function getsFirstSidecars({ policy, situation, selected }: Observed, planned: Progress): boolean {
+  if (
+    planned.stable === null ||
+    planned.hasLeft ||
+    alwaysReplacesPods(policy) ||
+    situation.isObserving
+  )
+    return false;
+  return situation.progress?.stable == null || !selected.some(hasSidecar);
+}
+
+/** Only sidecars need the CA. A pod may still have one from an earlier handle. */
+export function usesSidecars({ policy, selected }: Observed): boolean {
+  return !alwaysReplacesPods(policy) || selected.some(hasSidecar);
+}
+
+function hasSidecar(pod: Pod): boolean {
+  return pod.managed || pod.sidecars !== undefined;
 }
 
 /** Describes a missing copy for the planner, as a fault of the sources. Null if all are stored. */

@@ -6,6 +6,9 @@ import jsonPatch from 'fast-json-patch';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { createLeaderCache, type Context } from './context.ts';
+import { Handle } from '../../crds/handles/handle.ts';
+import type { StableOwner } from '../../lib/sources/stable.ts';
+import type { Offer } from '../webhook/slots/slots.ts';
 import { reconcile } from './reconcile.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../observe/rights.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
@@ -14,7 +17,7 @@ import { type Pod, stripPod } from '../../lib/kube/pods.ts';
 import { stripTemplate } from '../../lib/kube/templates.ts';
 import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
 import { createLoop } from './leader/loop.ts';
-import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { rememberedIn, revisionInStatus } from '../../lib/policy/policy-status.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
 import { createSlots } from '../webhook/slots/slots.ts';
 import { Problem } from '../../lib/text/problem.ts';
@@ -545,6 +548,53 @@ test('a policy that only observes writes nothing but its status, and says what a
     { revision: r2.name, at, isFirst: false, pods: 1, ready: 0, wave: 1, message },
   ]);
 });
+
+for (const [why, handle, stable, expected] of [
+  ['sidecars get the CA and the stable copy', { fileWatch: {} }, r1, ['CA', 'stable']],
+  ['pinned pods get no CA and no stable copy', { restart: {} }, r1, []],
+  ['an edit on hold gets the stable copy, for a restore', { restart: {} }, r2, ['stable']],
+] as const)
+  test(why, async () => {
+    const written = new Set<string>();
+    const { reconcileOnce } = setUp(
+      aPausedPolicy(handle, stable),
+      { publishCa: async () => (written.add('CA'), null) },
+      {
+        writeStable: async ({ updatesOnly }: StableOwner) => (
+          updatesOnly || written.add('stable'), null
+        ),
+      },
+    );
+    await reconcileOnce();
+    assert.deepEqual([...written], expected);
+  });
+
+for (const handle of [{ restart: {} }, { fileWatch: {}, restartOn: { variables: true } }])
+  test(`a forged copy is offered to no new pod, with ${Object.keys(handle).join(' and ')}`, async () => {
+    const offers: Offer[] = [];
+    const { reconcileOnce, status } = setUp(
+      aPausedPolicy(handle, r1),
+      { slots: { offer: (_: string, offer: Offer) => offers.push(offer), hold() {} } },
+      { store: async () => 'it does not match the digest in its name' },
+    );
+    await reconcileOnce();
+    assert.deepEqual(offers.at(-1)?.stable?.sources, []);
+    assert.match(status()?.message ?? '', /does not match the digest/);
+  });
+
+function aPausedPolicy(handle: object, stable: typeof r1): ReloadPolicy {
+  const spec = { ...REVERTED.spec, paused: true, handle: Handle.parse(handle) };
+  return {
+    ...REVERTED,
+    spec,
+    status: {
+      rollout: 0,
+      phase: 'Healthy',
+      stableRevision: stable.name,
+      revisions: [revisionInStatus(stable)],
+    },
+  };
+}
 
 test('a new spec.change is observed only after a fresh read in which no source has another change', async () => {
   const [metadata, spec] = [

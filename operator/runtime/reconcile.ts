@@ -27,7 +27,13 @@ import { RETRY_MS, writeSets } from '../act/write-bounds.ts';
 import { removeFailed, restart } from '../act/restart.ts';
 import { editorOfRevision } from '../../lib/sources/read.ts';
 import { rolloutSpans, stageOf } from '../report/traces/spans.ts';
-import { asSourceFault, keepRevisions, labelsOf, withPinnableSources } from './keep-revisions.ts';
+import {
+  asSourceFault,
+  keepRevisions,
+  labelsOf,
+  usesSidecars,
+  withPinnableSources,
+} from './keep-revisions.ts';
 import { writeStableCopies } from './stable-copies.ts';
 import { withoutStaleRequests } from './stale-requests.ts';
 import { holdUnreadable } from './unreadable-state.ts';
@@ -76,7 +82,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
     return observed.situation.now + CLEANUP_RETRY_MS;
   // The CA comes before the status: once the status is written, new pods get their sidecar, and the sidecar needs the CA.
   const isObserving = observed.situation.isObserving === true;
-  if (!hasLeft && !isObserving)
+  if (!hasLeft && !isObserving && usesSidecars(observed))
     await context.publishCa(observed.policy.metadata.namespace, labelsOf(observed.reading));
   // The status is written before pods get anything: a crash between them repeats an assignment, and never forgets a wave.
   const recorded = await record(pinnable, planned, context);

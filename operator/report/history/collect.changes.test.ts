@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { stripQuota } from '../../../lib/kube/namespace-limits.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { createExpiring } from '../../../lib/limits/limiters.ts';
@@ -81,6 +82,34 @@ test('a restored Secret copy waits ten minutes for its pods, and then goes', asy
   assert.deepEqual(shop.values(), ['new']);
 });
 
+for (const [resource, used, hard, left] of [
+  ['pods', '10', '10', '1234'],
+  ['configmaps', '10', '20', '1234'],
+  ['configmaps', '11', '20', '234'],
+  ['count/configmaps', '802', '1k', '34'],
+  ['configmaps', '10', '10', '4'],
+] as const)
+  test(`with ${used} of ${hard} ${resource} in use, the revisions ${left} stay`, async () => {
+    const shop = await aNamespace('ConfigMap', '1', '2', '3', '4');
+    shop.state.quota = { hard: { [resource]: hard }, used: { [resource]: used } };
+    await shop.pass(ADMISSION_MS + 3_000);
+    assert.equal(shop.values().join(''), left);
+  });
+
+for (const [why, handle, sourceRevision, copies] of [
+  ['stays for sidecars', { fileWatch: {} }, 'r', 2],
+  ['stays while an edit is held back', { restart: {} }, 'refused', 2],
+  ['goes when pinned pods are at rest', { restart: {} }, 'r', 1],
+] as const)
+  test(`<source>-stable ${why}`, async () => {
+    const shop = await aNamespace('ConfigMap', '1');
+    await shop.writeStable('1');
+    const policy = aPolicy({ ...shop.state.policy?.status, sourceRevision });
+    shop.state.policy = { ...policy, spec: { ...policy.spec, handle } } as unknown as ReloadPolicy;
+    await shop.pass(ADMISSION_MS + 6_000);
+    assert.equal(shop.values().length, copies);
+  });
+
 /** The source `web` had these values, one each second. The last one has just become stable, and Reloads name them all. */
 async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
   const { time, pass } = passingTime();
@@ -124,6 +153,7 @@ async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
       revisions: [stable],
     }) as ReloadPolicy | null,
     pods: [] as readonly object[],
+    quota: {},
     offered: [] as readonly SourceContent[],
   };
   const policies = () => (state.policy ? [{ kind: 'policy', policy: state.policy }] : []);
@@ -135,6 +165,7 @@ async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
     policies: { list: policies, get: () => policies()[0] },
     reloads: { list: () => reloads },
     pods: { list: () => [] },
+    quotas: { list: () => [stripQuota({ status: state.quota })] },
     slots: { offeredSources: () => state.offered },
     cache: {
       content() {},

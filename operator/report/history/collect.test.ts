@@ -179,6 +179,7 @@ async function collected({
     lead: { isLeading: () => given.isLeading ?? true },
     log: { info() {} },
     pods: { list: () => [] },
+    quotas: { list: () => [] },
     slots: { offeredSources: () => [] },
     now: () => now,
   };

@@ -60,6 +60,7 @@ export type Collecting = Pick<
   | 'reloads'
   | 'pods'
   | 'slots'
+  | 'quotas'
   | 'cache'
   | 'lead'
   | 'log'
@@ -222,7 +223,10 @@ function admissionLeftMs(kind: SourceKind, copy: StoredCopy, { cache, now }: Col
   return since + ADMISSION_MS - now();
 }
 
-/** ConfigMaps stay for an undo while a Reload names them. The Reload of a young copy may not be known yet. */
+/**
+ * ConfigMaps stay for an undo while a Reload names them. The Reload of a young copy may not be known yet.
+ * The oldest of them give way to a quota.
+ */
 function withoutHistory(
   namespace: string,
   copies: readonly StoredCopy[],
@@ -231,7 +235,10 @@ function withoutHistory(
   const named = historyIn(namespace, context);
   const isHistory = (copy: StoredCopy) =>
     !isStableCopy(copy) && (named.has(`ConfigMap/${copy.metadata.name}`) || isYoung(copy, context));
-  return copies.filter((copy) => !isHistory(copy));
+  const others = copies.filter((copy) => !isHistory(copy));
+  const excess = Math.max(0, ...context.quotas.list(namespace).map((it) => it.excessConfigMaps));
+  const oldestFirst = copies.filter(isHistory).toSorted((a, b) => createdAt(a) - createdAt(b));
+  return [...others, ...oldestFirst.slice(0, excess)];
 }
 
 /** The watches may lag, so the API server is asked for the pods and policies. */
@@ -318,8 +325,12 @@ function isStableCopy({ metadata }: StoredCopy): boolean {
   return metadata.labels?.[COPY_LABEL] === 'stable';
 }
 
-function isYoung({ metadata }: StoredCopy, { now }: Collecting): boolean {
-  return now() < Date.parse(metadata.creationTimestamp ?? '') + MIN_AGE_MS;
+function isYoung(copy: StoredCopy, { now }: Collecting): boolean {
+  return now() < createdAt(copy) + MIN_AGE_MS;
+}
+
+function createdAt({ metadata }: StoredCopy): number {
+  return Date.parse(metadata.creationTimestamp ?? '');
 }
 
 function keyOfCopy(kind: SourceKind, { metadata }: StoredCopy): string {

@@ -17,7 +17,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { RawPod } from '../../../lib/kube/pods.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
-import { takesNoPods } from '../../../lib/inject/claim.ts';
+import { alwaysReplacesPods, takesNoPods } from '../../../lib/inject/claim.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
 import type { SourceKind } from '../../../lib/sources/content.ts';
@@ -73,7 +73,10 @@ export function neededByPolicies(
 }
 
 function needsStableCopy(policy: ReloadPolicy, kind: SourceKind, name: string): boolean {
-  if (policy.status?.stableRevision === undefined) return true;
+  const { stableRevision, sourceRevision } = policy.status ?? {};
+  if (stableRevision === undefined) return true;
+  // Without sidecars, the object only tells a restore that stable differs from the sources.
+  if (alwaysReplacesPods(policy) && sourceRevision === stableRevision) return false;
   const sources = [...sourcesOfPolicy(policy), ...sourcesNamedBy([policy], [])];
   return sources.some((source) => source.kind === kind && isStableOf(source.name, name));
 }

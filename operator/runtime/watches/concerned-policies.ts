@@ -2,7 +2,7 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
-import { hasReason, hasRefusedEdit } from '../../../lib/inject/claim.ts';
+import { alwaysReplacesPods, hasReason, hasRefusedEdit } from '../../../lib/inject/claim.ts';
 import { type Change, keyOf } from '../../../lib/kube/cache.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
@@ -73,9 +73,9 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
     /** Policies that have the object as a source, or as a copy of a source. `key` is the object's `namespace/name`. */
     reading: (kind: Source['kind'], key: string): PolicyKeys => {
       const [namespace, objectName = ''] = key.split('/');
-      // A namespace has one CA ConfigMap, so a reconcile of any one policy repairs it.
+      // A namespace has one CA ConfigMap, so a reconcile of any one policy with sidecars repairs it.
       if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP)
-        return matching(namespace, () => true).slice(0, 1);
+        return matching(namespace, (it) => !alwaysReplacesPods(it)).slice(0, 1);
       const usesObject = createUsageTest(kind, objectName);
       return matching(namespace, (it) => usesObject(it) || awaitsObject(it, kind, objectName));
     },

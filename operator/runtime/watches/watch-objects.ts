@@ -2,15 +2,17 @@
 
 import type { Reload } from '../../../crds/reload.ts';
 import type { Source } from '../../../crds/source.ts';
-import { hasLeft } from '../../../lib/inject/claim.ts';
+import { hasLeft, hasReason } from '../../../lib/inject/claim.ts';
 import { keyOf, type Change, createInterner, namespaceOf } from '../../../lib/kube/cache.ts';
 import {
   covers,
   type DisruptionBudget,
   type LimitRange,
+  type Quota,
   stripAutoscaler,
   stripBudget,
   stripLimitRange,
+  stripQuota,
 } from '../../../lib/kube/namespace-limits.ts';
 import {
   NAMESPACES,
@@ -250,6 +252,18 @@ export function watchObjects({
     ),
   });
 
+  const quotas = reflectors.watch<KubeObject, Quota>({
+    ...inScopes({ apiVersion: 'v1', plural: 'resourcequotas' }),
+    ifRefused: 'do without',
+    strip: stripQuota,
+    onChange: enqueueOnChange<Quota>(({ key, object }) => {
+      const namespace = namespaceOf(key);
+      const hasHistory = reloads.list(namespace).length > 0;
+      if (hasHistory && object.excessConfigMaps > 0) listener.copiesChanged(namespace);
+      return concerned.matching(namespace, (policy) => hasReason(policy, 'RevisionNotKept'));
+    }),
+  });
+
   const autoscalers = reflectors.watch({
     ...inScopes({ apiVersion: 'autoscaling/v2', plural: 'horizontalpodautoscalers' }),
     ifRefused: 'do without',
@@ -371,6 +385,7 @@ export function watchObjects({
     podsByUid,
     namespaces,
     autoscalers,
+    quotas,
     workloads,
     templates,
     versions,

@@ -20,6 +20,7 @@ export function createWatches(options: WatchOptions) {
     stores,
     podsByUid,
     autoscalers,
+    quotas,
     namespaces,
     workloads,
     templates,
@@ -35,6 +36,7 @@ export function createWatches(options: WatchOptions) {
 
   return {
     ...stores,
+    quotas,
     nodes: {
       get: (name: string) => stores.nodes.get(name)?.labels,
       list: () => stores.nodes.list().map(({ labels }) => labels),

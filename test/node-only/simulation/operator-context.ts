@@ -86,6 +86,7 @@ export function contextOf(
       lostAt: () => null,
     },
     budgets: { list: () => [] },
+    quotas: { list: () => [] },
     limitRanges: { list: () => [] },
     webhookPods: { areDown: () => false },
     checks: { verdictOn: () => ({ kind: 'passed' }) },

@@ -140,6 +140,7 @@ async function collect(reloads: readonly object[], end: number): Promise<void> {
     lead: { isLeading: () => true },
     log: { info() {} },
     pods: { list: () => [] },
+    quotas: { list: () => [] },
     now: () => now,
   };
   await collectRevisions(context as unknown as Collecting);

@@ -91,7 +91,7 @@ story(
     const labelled = async (selector: string) =>
       (await inNamespace(fleet, 'get', 'configmaps', '-l', selector, '-o', 'name')).trim();
     await until('the copies have the team', async () =>
-      /config-[0-9a-f]{16}\n.*config-stable/.test(await labelled('team=shop')),
+      /config-[0-9a-f]{16}/.test(await labelled('team=shop')),
     );
     for (const label of ['grafana_dashboard', 'app.kubernetes.io/instance'])
       assert.equal(await labelled(label), 'configmap/web-config');
@@ -306,7 +306,6 @@ story(
       async () =>
         (await inNamespace(fleet, 'get', 'quota', 'few', '-o', 'jsonpath={.status.used}')) !== '',
     );
-    await inNamespace(fleet, 'delete', 'configmaps', 'fleetreload-ca', 'web-config-stable');
     const spec = {
       sources: [{ configMap: { name: 'web-config' } }],
       targets: { selector: { matchLabels: { app: 'web' } } },

@@ -199,9 +199,9 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [list, watch]
-  # Fit the sidecar's resources to the namespace's constraints.
+  # Fit the sidecar's resources to the namespace's constraints, and the history to its quota.
   - apiGroups: [""]
-    resources: [limitranges]
+    resources: [limitranges, resourcequotas]
     verbs: [list, watch]
   # Read sources, and store copies of each revision and of the stable content as objects of the same kind.
   # RBAC cannot grant access by label, so account.yaml rejects writes to objects that the operator did not create.
