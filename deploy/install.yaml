@@ -189,6 +189,13 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [list, watch]
+  # Resolve the Service of a metrics gate, and check that it leads to a pod in the same namespace.
+  - apiGroups: [""]
+    resources: [services, pods]
+    verbs: [get]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
   # Fit the sidecar's resources to the namespace's constraints, and the history to its quota.
   - apiGroups: [""]
     resources: [limitranges, resourcequotas]

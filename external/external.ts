@@ -12,17 +12,15 @@ import { createReflectors } from '../lib/kube/reflector-group.ts';
 import { createAssumeRole } from './client/aws-roles.ts';
 import { MAX_CONCURRENT_POLLS, type Poller, createPoller } from './copy/copying.ts';
 import { createBrokerListeners } from './events/listening.ts';
-import { type Locate, createLocate } from './client/locate.ts';
+import { type Locate, createLocate, type EgressLists } from '../lib/http/egress.ts';
 import { EXTERNAL_CONFIGS } from './copy/poll.ts';
 
-type Options = {
+type Options = EgressLists & {
   readonly kube: Kube;
   readonly log: Log;
   readonly signal: AbortSignal;
   /** Null: all namespaces. */
   readonly namespaces: readonly string[] | null;
-  /** The private host names, addresses and networks that an ExternalConfig may use, such as `10.20.0.0/16`. */
-  readonly allow: readonly string[];
   /** Finds a server's address, and checks that it is allowed. Tests replace it, because their servers are on the loopback. */
   readonly locate?: Locate;
 };
@@ -33,8 +31,9 @@ export function createExternal({
   log,
   signal,
   namespaces,
-  allow,
-  locate = createLocate(kube, allow),
+  egressAllow,
+  egressDeny,
+  locate = createLocate(kube, { egressAllow, egressDeny }),
 }: Options) {
   const ask = createAsk(machineClock, undefined, MAX_CONCURRENT_POLLS);
   const dependencies = {

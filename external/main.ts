@@ -4,7 +4,6 @@ import type { Registry } from 'prom-client';
 import { once } from 'node:events';
 import {
   flag,
-  list,
   port,
   namespacesOrAll,
   COMMON_FLAGS,
@@ -18,6 +17,7 @@ import {
 } from '../lib/process/process.ts';
 import { parseBrokers, serveRelay } from './endpoints/relay.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
+import { EGRESS_FLAGS } from '../lib/http/egress.ts';
 import { createExternal } from './external.ts';
 import { serveHints } from './endpoints/hints.ts';
 import { serveMonitoring, createRegistry, watchMetrics } from '../lib/http/endpoints.ts';
@@ -31,12 +31,7 @@ const FLAGS = {
     namespacesOrAll,
     'the namespaces with ExternalConfigs, such as shop,web; default: all',
   ),
-  allow: flag(
-    '--allow',
-    '',
-    list,
-    'private hosts and networks that ExternalConfigs may use, such as consul.infra.svc,10.20.0.0/16',
-  ),
+  ...EGRESS_FLAGS,
   hintPort: flag('--hint-port', '8080', port, 'the port for signed webhooks, which start a poll'),
   brokers: flag(
     '--brokers',

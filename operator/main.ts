@@ -63,6 +63,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     namespace,
     rights,
     messages,
+    egress: options,
     traces,
     podName,
     publishCa,

@@ -14,6 +14,7 @@ import {
   type Usage,
   readEnvironment,
 } from '../lib/process/process.ts';
+import { EGRESS_FLAGS } from '../lib/http/egress.ts';
 import { parseMessages } from './report/messages/message.ts';
 import type { Rights } from './observe/rights.ts';
 import { GROUPS } from '../lib/protocol/protocol.ts';
@@ -68,6 +69,7 @@ const FLAGS = {
     (text) => (text === '*' ? null : namespaceList(text)),
     'the namespaces of which policies may name Secrets: some of them, nothing for none, or * for all',
   ),
+  ...EGRESS_FLAGS,
   copyLabels: flag(
     '--copy-labels',
     '',

@@ -73,11 +73,15 @@ injection:
   # A ConfigMap in the operator's namespace whose ca.crt verifies the API server's client certificate. If set, the webhook rejects all other clients. See docs/operations/certificates.md.
   clientCa: ""
 
+egress:
+  # The hosts and networks that metrics gates and ExternalConfigs can connect to, in addition to Services in their own namespace, such as [prometheus.monitoring, api.datadoghq.com, 10.20.0.0/16]. See docs/operations/security.md.
+  allow: []
+  # Networks to exclude from the networks in egress.allow, such as those of your pods, Services and nodes.
+  deny: []
+
 externalConfig:
   # Runs a separate controller that copies config from Consul, etcd, Spring Cloud Config, S3 or a web server into ConfigMaps and, with secrets.enabled, into Secrets. See docs/guides/external-config.md.
   enabled: false
-  # Servers that ExternalConfigs can connect to in addition to public addresses and Services in their own namespace, such as [consul.infra.svc, 10.20.0.0/16].
-  allow: []
   # The ServiceAccounts whose AWS roles ExternalConfigs in the same namespace can use, such as [{namespace: shop, name: config-reader}]. See docs/guides/external-config.md.
   awsServiceAccounts: []
   # Resource requests and limits for the ExternalConfig controller.

@@ -111,7 +111,12 @@ async function measureMetrics(
   // The CA is left out: the API server's proxy accepts any certificate of a Service.
   const gate = metricsGate(
     { ...spec, prometheus: { address, query } },
-    { kube, ask: createServiceProxy(kube), inTurn: (work) => work(), podOf: createPodLookup(pods) },
+    {
+      kube,
+      askServer: createServiceProxy(kube),
+      inTurn: (work) => work(),
+      podOf: createPodLookup(pods),
+    },
   );
   const bounds = [
     spec.min === undefined ? [] : `at least ${spec.min}`,

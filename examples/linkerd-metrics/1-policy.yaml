@@ -23,7 +23,7 @@ spec:
     metrics:
       - name: success-rate
         prometheus:
-          address: http://prometheus.example-linkerd-metrics:9090 # with Linkerd Viz: http://prometheus.linkerd-viz:9090
+          address: http://prometheus.example-linkerd-metrics:9090 # with Linkerd Viz: http://prometheus.linkerd-viz:9090, with its host in the Helm value egress.allow
           query: >-
             sum(rate(response_total{direction="inbound", classification="success", pod=~"{{canary}}"}[5s]))
             / sum(rate(response_total{direction="inbound", pod=~"{{canary}}"}[5s]))

@@ -9,7 +9,7 @@ import { type TestContext, test } from 'node:test';
 import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { createAssumeRole } from './aws-roles.ts';
-import { createLocate } from './locate.ts';
+import { createLocate } from '../../lib/http/egress.ts';
 import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 const S3 = 'https://s3.eu-central-1.amazonaws.com';
@@ -43,7 +43,7 @@ function aCluster(answers: HttpAnswer[] = []) {
   const options = {
     kube: shop.kube,
     ask,
-    locate: createLocate(shop.kube, []),
+    locate: createLocate(shop.kube, { egressAllow: ['52.94.0.0/16'], egressDeny: [] }),
     now: () => clock.ms,
   };
   return { shop, annotate, asked, clock, options, assumeRole: createAssumeRole(options) };
@@ -123,7 +123,7 @@ for (const [answer, reason, expectedMessage] of [
     'Unreachable',
     /^sts.eu-central-1.amazonaws.com does not answer$/,
   ],
-  [{ kind: 'never asked', message: '' }, 'AddressRefused', /externalConfig.allow/],
+  [{ kind: 'never asked', message: 'is not allowed' }, 'AddressRefused', /^sts.* is not allowed/],
 ] as const)
   test(`an STS failure is reported and not cached: ${expectedMessage.source}`, async () => {
     const { assumeRole } = aCluster([answer]);

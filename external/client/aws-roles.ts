@@ -9,7 +9,7 @@ import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import type { Ask } from '../../lib/http/ask.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import type { Locate } from './locate.ts';
+import type { Locate } from '../../lib/http/egress.ts';
 import { SEND_TO } from '../../lib/kube/secret-keys.ts';
 import { type Refused, refused, type Role, RefusedError } from '../presets/preset.ts';
 import { Problem } from '../../lib/text/problem.ts';
@@ -131,7 +131,7 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
 
   /**
    * Replaces the SDK's HTTP client, so that the address of STS is checked like any other (see
-   * locate.ts). The ExternalConfig's `ca` is not trusted here.
+   * lib/http/egress.ts). The ExternalConfig's `ca` is not trusted here.
    */
   async function askSts({ hostname, path, headers, body }: StsRequest, namespace: string) {
     const located = await locate(new URL(`https://${hostname}`), namespace);
@@ -149,9 +149,8 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
       { ...destination, ...request, ...limits, tls: { servername } },
       new AbortController().signal,
     );
-    const advice = "list it in the chart's value externalConfig.allow";
     if (answer.kind === 'never asked')
-      throw new RefusedError('AddressRefused', `${hostname} has a private address: ${advice}`);
+      throw new RefusedError('AddressRefused', `${hostname} ${answer.message}`);
     if (answer.kind !== 'answer')
       throw new RefusedError('Unreachable', `${hostname} ${answer.message}`);
     return { response: { statusCode: answer.status, headers: {}, body: Buffer.from(answer.body) } };

@@ -16,7 +16,8 @@ import { readKeys, readSecretFor } from '../../lib/kube/secret-keys.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { keysOf } from '../../crds/access.ts';
 import type { AssumeRole } from './aws-roles.ts';
-import { type Locate, withConnection } from './locate.ts';
+import { type Locate, ServiceDown } from '../../lib/http/egress.ts';
+import { withConnection } from './connection.ts';
 import {
   originOf,
   type ServerAccess,
@@ -73,7 +74,11 @@ export async function resolveServer(
   const credentials = await readCredentials(server, originOf(url), namespace, dependencies.kube);
   if ('reason' in credentials) return credentials;
   const located = await dependencies.locate(url, namespace);
-  if (located instanceof Problem) return refused('AddressRefused', located.message);
+  if (located instanceof Problem)
+    return refused(
+      located instanceof ServiceDown ? 'Unreachable' : 'AddressRefused',
+      located.message,
+    );
   const login =
     server.role === undefined
       ? credentials.login
@@ -249,7 +254,7 @@ function refuseUnanswered(answer: Unanswered, { host }: URL): Refused {
     case 'too large':
       return refused('TooLarge', `${host} ${answer.message}`);
     case 'never asked':
-      return refused('AddressRefused', `${host} ${ADDRESS_NOT_ALLOWED}`);
+      return refused('AddressRefused', `${host} ${answer.message}`);
   }
 }
 
@@ -263,6 +268,3 @@ const SERVER_DOWN_CODES = [
   'ENOTFOUND',
   'EAI_AGAIN',
 ];
-
-const ADDRESS_NOT_ALLOWED =
-  "is a loopback, link-local or cloud metadata address, or one of a private network: of those, only Services of this namespace are asked, and what the chart's value externalConfig.allow lists";

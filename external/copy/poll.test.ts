@@ -11,7 +11,7 @@ import { gzipSync } from 'node:zlib';
 import { aServer } from '../../lib/gates/testing/a-bake.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { machineClock } from '../../lib/process/process.ts';
-import { createLocate } from '../client/locate.ts';
+import { toDestination } from '../../lib/http/egress.ts';
 import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 const serveFile =
@@ -370,23 +370,15 @@ test('a Service is contacted by IP address, and its certificate must match its n
       { tls },
     );
     shop.put('configmaps', 'ca', { data: { 'ca.crt': authority.cert } });
-    const kube = {
-      ...shop.kube,
-      get: async <T>(path: string) =>
-        (/services/.test(path) ? SERVICE : await shop.kube.get(path)) as T | null,
-    };
-    const locate = createLocate(kube, []);
-    const locateWithLoopback: typeof locate = async (url, namespace) =>
-      Object.assign({}, await locate(url, namespace), { mayAsk: () => true });
+    const locate = async (url: URL) =>
+      toDestination(url, () => true, { ip: '127.0.0.1', port, pod: 'config' });
     const http = {
       address: `https://config.shop.svc:${port}/a`,
       file: 'a',
       ca: { configMap: { name: 'ca' } },
     };
-    const result = await aPoller(kube, locateWithLoopback)(aConfig({ http }));
+    const result = await aPoller(shop.kube, locate)(aConfig({ http }));
     assert.equal(result.kind, nameMatches ? 'copied' : 'refused');
     assert.deepEqual(names, nameMatches ? [`config.shop.svc:${port}`, 'config.shop.svc'] : []);
   }
 });
-
-const SERVICE = { spec: { clusterIP: '127.0.0.1' } };

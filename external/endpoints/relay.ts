@@ -10,7 +10,8 @@ import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBrokerWorker } from '../events/broker-worker.ts';
 import { MessageRefused, type OutgoingMessage, type Publisher } from '../events/event.ts';
 import { BROKER_KINDS } from '../events/brokers.ts';
-import { toDestination, toSocketAddress } from '../client/locate.ts';
+import { toDestination } from '../../lib/http/egress.ts';
+import { toSocketAddress } from '../client/connection.ts';
 import {
   isSameSecret,
   serveRequests,

@@ -9,7 +9,7 @@ import { extname } from 'node:path';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { OVER_BUDGET } from '../client/read-server.ts';
-import type { SocketAddress } from '../client/locate.ts';
+import type { SocketAddress } from '../client/connection.ts';
 import {
   type Endpoint,
   MessageRefused,

@@ -9,7 +9,7 @@ import type { MessagePort } from 'node:worker_threads';
 import type { z } from 'zod';
 import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
 import type { Server, ReadResult, ServerAccess } from '../presets/preset.ts';
-import type { SocketAddress } from '../client/locate.ts';
+import type { SocketAddress } from '../client/connection.ts';
 import type { MECHANISMS } from '../../crds/external/servers.ts';
 
 /** A kind of broker whose messages start a poll, such as Kafka. Each kind has an entry in brokers.ts. */

@@ -17,7 +17,7 @@ import {
   resolveServer,
   readServer,
 } from '../client/read-server.ts';
-import { toSocketAddress } from '../client/locate.ts';
+import { toSocketAddress } from '../client/connection.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 type Options = ReadDependencies & { readonly log: Log; readonly pollNow: (key: string) => void };

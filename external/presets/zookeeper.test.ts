@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { holdClock } from '../../test/support/held-clock.ts';
-import { toDestination, createLocate } from '../client/locate.ts';
+import { toDestination, createLocate, NOTHING_LISTED } from '../../lib/http/egress.ts';
 import { readServer } from '../client/read-server.ts';
 import { aConfig, aPoller, aShop, noRoles } from '../testing/a-shop.ts';
 import { openServer } from './table.ts';
@@ -188,7 +188,7 @@ test('a loopback address is not contacted', async (t) => {
   const shop = aShop();
   const result = await aPoller(
     shop.kube,
-    createLocate(shop.kube, []),
+    createLocate(shop.kube, NOTHING_LISTED),
   )(aConfig({ zookeeper: { address: server.address, key: 'a' } }));
   assert.equal(result.kind === 'refused' && result.reason, 'AddressRefused');
   assert.deepEqual(server.readPaths, []);

@@ -38,7 +38,7 @@ export async function externalBench(cluster: BenchCluster): Promise<Findings> {
   cluster.after(() =>
     kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']),
   );
-  await applyOperator(['externalConfig.enabled=true', `externalConfig.allow={${hostIp}}`]);
+  await applyOperator(['externalConfig.enabled=true', `egress.allow={${hostIp}}`]);
   const rows: (readonly (string | number)[])[] = [];
   const starts = [
     () => startStore(cluster, etcdAt(hostIp)),

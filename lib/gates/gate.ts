@@ -23,6 +23,8 @@ export type GateRunner<Entry> = {
   readonly plan: (entry: Entry) => Planned;
   /** Creates the gate that measures during one bake. */
   readonly measure: (entry: Entry, context: GateContext) => Gate;
+  /** The URL that the gate passes to `askServer`. The status warns at once if it is not allowed. */
+  readonly serverAddress?: (entry: Entry) => string;
 };
 
 /** One gate of one bake. */
@@ -54,7 +56,10 @@ export type Outcome = Measurement extends infer Each
 export type GateContext = {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove' | 'watch'>;
   readonly podOf: PodOf;
+  /** Sends a request to the address of one of the policy's pods. */
   readonly ask: Ask;
+  /** Sends a request to a URL that a user has written, if lib/http/egress.ts allows it. */
+  readonly askServer: Ask;
   /** Runs CPU-heavy work, such as parsing, in the namespace's turn. So one namespace cannot block the others. */
   readonly inTurn: InTurn;
   /** Makes that pod's sidecar send a request to its app. Resolves to what is wrong with the answer, or null. */

@@ -229,7 +229,7 @@ const IPV6_METADATA_SERVICES = [
 ];
 
 /**
- * Addresses that a policy must not reach through the operator: the operator's pod, its node, and the cloud's metadata service.
+ * Addresses that a policy must not reach through the operator: its loopback, link-local addresses, and the cloud's metadata service.
  * IPv4 addresses are also blocked in their IPv6 forms: mapped (`::ffff:127.0.0.1`, which BlockList handles), compatible (`::127.0.0.1`) and
  * translated (`64:ff9b::127.0.0.1`).
  */
@@ -266,7 +266,7 @@ export function createNetworkCheck(entries: readonly string[]): (address: string
 /** Throws if the host is a blocked IP address. `lookupOf` checks a host name when it is resolved. */
 export function assertMayAsk(origin: string, mayAsk: MayAsk): void {
   const host = new URL(origin).hostname.replace(/^\[|\]$/g, '');
-  if (isIP(host) !== 0 && !mayAsk(host)) throw neverAsked(host);
+  if (isIP(host) !== 0 && !mayAsk(host)) throw neverAsked(host, host);
 }
 
 /** A DNS lookup that refuses blocked addresses. The connection uses the checked address, so DNS rebinding cannot bypass the check. */
@@ -275,17 +275,26 @@ export function lookupOf(mayAsk: MayAsk): LookupFunction {
     dns.lookup(name, { ...options, all: true }, (error, found) => {
       if (error !== null) return done(error, '');
       const [first] = found;
-      if (first === undefined || !found.every(({ address }) => mayAsk(address)))
-        return done(neverAsked(name), '');
+      const refused = found.find(({ address }) => !mayAsk(address));
+      if (first === undefined || refused)
+        return done(neverAsked(name, refused?.address ?? '::'), '');
       return options.all ? done(null, found) : done(null, first.address, first.family);
     });
 }
 
-function neverAsked(host: string): NodeJS.ErrnoException {
-  return Object.assign(
-    new Error(`${host} is a loopback, link-local, unspecified or cloud metadata address`),
-    { code: NEVER_ASKED },
-  );
+function neverAsked(host: string, address: string): NodeJS.ErrnoException {
+  return Object.assign(new Error(sayRefusedAddress(host, address)), { code: NEVER_ASKED });
+}
+
+/** Says why `host` is refused. The address that it resolves to is not revealed. */
+export function sayRefusedAddress(host: string, address: string): string {
+  return isBlocked(address)
+    ? `${host} is a loopback, link-local, unspecified or cloud metadata address`
+    : sayNotListed(host);
+}
+
+export function sayNotListed(host: string): string {
+  return `an admin must add ${host} to the Helm value egress.allow`;
 }
 
 /** All public CAs together fit into this size. Parsing them blocks the event loop for 100 ms. */

@@ -22,6 +22,7 @@ export type ActContext = Pick<
   | 'workloadOf'
   | 'templatesOf'
   | 'slots'
+  | 'gates'
   | 'isLabelled'
   | 'webhookPods'
   | 'revisions'

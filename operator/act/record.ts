@@ -223,7 +223,10 @@ function statusPreconditions(
 }
 
 /** Collects what the status says beside the rollout: which pods serve, which of them the policy protects (`guarded`), and why not the others. */
-function collectStatusInput(observed: Observed, { sees, policies }: ActContext): StatusInput {
+function collectStatusInput(
+  observed: Observed,
+  { sees, policies, gates }: ActContext,
+): StatusInput {
   const { policy, situation, selected, addresses, references, restless } = observed;
   const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));
   const serving = selected.filter((pod) => targets.has(pod.uid) || isBeingRemoved(pod));
@@ -256,6 +259,7 @@ function collectStatusInput(observed: Observed, { sees, policies }: ActContext):
     mistake: observed.deliveries?.mistake ?? observed.ignoredLive,
     warnings: [
       ...(observed.ignoredUrgency ? [`the edit is not urgent: ${observed.ignoredUrgency}`] : []),
+      ...gates.warnOfServers(policy),
       ...situation.workloads.flatMap(({ name }) =>
         warnOfDeadline(policy.spec, name, observed.workloadOf(name)?.deadlineSeconds ?? Infinity),
       ),

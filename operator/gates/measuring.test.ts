@@ -6,6 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NOTHING_LISTED } from '../../lib/http/egress.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import type { Measure, Measurement } from '../../lib/model/situation.ts';
 import { type Bake, type Gate, type Outcome } from '../../lib/gates/gate.ts';
@@ -41,6 +42,7 @@ test('only 16 gates of a namespace measure at once, and other namespaces do not 
     kube,
     podOf: () => undefined,
     askPod: hang,
+    egress: NOTHING_LISTED,
     onNews: () => {},
     clock,
     log: { warn: () => {} },
@@ -65,6 +67,34 @@ test('only 16 gates of a namespace measure at once, and other namespaces do not 
   ]);
 });
 
+test('a gate sends no request to another namespace, and names the Helm value', async () => {
+  const clock = turnedClock(SINCE);
+  const never = () => assert.fail('nothing is read');
+  const news = Promise.withResolvers<string>();
+  const gates = createGates({
+    kube: { get: never, list: never, create: never, remove: never, watch: never },
+    podOf: () => undefined,
+    askPod: never,
+    egress: NOTHING_LISTED,
+    onNews: news.resolve,
+    clock,
+    log: { warn: () => {} },
+  });
+  const json = { url: 'http://ledger.bank:8080/admin/export', jsonPath: '$.pin' };
+  const { policy, measure } = aBake({
+    gates: { errors: { mode: 'Disabled' }, metrics: [{ name: 'pin', json, max: '0' }] },
+  });
+  const advice = 'an admin must add ledger.bank to the Helm value egress.allow';
+  assert.deepEqual(gates.warnOfServers(policy), [`gate pin cannot run: ${advice}`]);
+  gates.keep(policy, measure);
+  clock.turn(15_000);
+  await news.promise;
+  const message = `http://ledger.bank:8080 is not allowed: ${advice}`;
+  assert.deepEqual(gates.measured(policy)?.measurements.get('pin'), [
+    { kind: 'unknown', message, mistake: true, at: clock.now() },
+  ]);
+});
+
 test('only 16 baselines of a namespace are read at once, and no wave waits over 1 s', async () => {
   const clock = turnedClock(SINCE);
   let reads = 0;
@@ -73,6 +103,7 @@ test('only 16 baselines of a namespace are read at once, and no wave waits over 
     kube: { get: hang, list: hang, create: hang, remove: hang, watch: hang },
     podOf: (name) => ({ name, ip: null, readySince: 1 }),
     askPod: hang,
+    egress: NOTHING_LISTED,
     onNews: () => {},
     clock,
     log: { warn: () => {} },

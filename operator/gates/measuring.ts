@@ -7,6 +7,12 @@ import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import { createAsk, isAllowedAddress } from '../../lib/http/ask.ts';
 import {
+  createHostCheck,
+  createLocate,
+  type EgressLists,
+  restrictAsk,
+} from '../../lib/http/egress.ts';
+import {
   type Bake,
   type GateContext,
   type Gate,
@@ -25,7 +31,7 @@ import { createBaselineKeeper } from './baseline-keeper.ts';
 import { withStableMeasured } from './measure-stable.ts';
 
 type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod' | 'countersOf'> &
-  Omit<MeasuringOptions, 'gatesOf'>;
+  Omit<MeasuringOptions, 'gatesOf'> & { readonly egress: EgressLists };
 
 /**
  * Limits concurrent measurements, because each may hold 4 MB. There is no limit across namespaces,
@@ -45,6 +51,8 @@ export function createGates(options: GatesOptions) {
   const ask = createAsk(options.clock, isAllowedAddress, REQUESTS.total);
   const [measurements, requests] = [createLimiter(MEASUREMENTS), createLimiter(REQUESTS)];
   const cpu = createLimiter({ perNamespace: 1, total: 1 });
+  const locate = createLocate(options.kube, options.egress);
+  const findRefusal = createHostCheck(options.egress);
   const contextOf = (namespace: string): GateContext => ({
     ...options,
     kube: {
@@ -53,6 +61,8 @@ export function createGates(options: GatesOptions) {
         options.kube.get(path, { maxSize: MAX_OBJECT_SIZE, ...callOptions }),
     },
     ask: (request, signal) => requests.run(namespace, () => ask(request, signal)),
+    askServer: (request, signal) =>
+      requests.run(namespace, () => restrictAsk(ask, locate, namespace)(request, signal)),
     // CPU-heavy work runs one piece at a time, and yields to the event loop before each piece.
     inTurn: (work) => cpu.run(namespace, () => setImmediate().then(work)),
   });
@@ -82,6 +92,15 @@ export function createGates(options: GatesOptions) {
   return {
     ...measuring,
     keepBaseline: keeper.keep,
+    /** Names each gate whose server is not allowed, so that the user knows before an edit. */
+    warnOfServers: ({ metadata, spec }: ReloadPolicy): readonly string[] => {
+      const warnings = mapGates(spec.gates, (kind, entry) => {
+        const url = URL.parse(kind.serverAddress?.(entry) ?? '');
+        const refusal = url && findRefusal(url, metadata.namespace);
+        return refusal ? [`gate ${kind.plan(entry).name} cannot run: ${refusal.message}`] : [];
+      });
+      return warnings.flat();
+    },
     forget: (uid: string): void => {
       measuring.forget(uid);
       keeper.forget(uid);

@@ -64,7 +64,7 @@ export type ObserveContext = {
   readonly isLabelled: (namespace: string) => boolean;
   /** The class that all policies of the namespace must follow, or null. */
   readonly bindingClassIn: (namespace: string) => string | null;
-  readonly gates: Pick<Gates, 'keep' | 'keepBaseline' | 'measured'>;
+  readonly gates: Pick<Gates, 'keep' | 'keepBaseline' | 'measured' | 'warnOfServers'>;
   readonly webhookPods: { readonly areDown: () => boolean };
   /** The preflight checks, which test an edit before any pod gets it. */
   readonly checks: Pick<Checks, 'verdictOn'>;

@@ -695,7 +695,7 @@ function setUp(
     limitRanges: { list: () => [] },
     templatesOf: () => [],
     slots: { offer() {}, hold() {} },
-    gates: { keep() {}, async keepBaseline() {}, measured: () => null },
+    gates: { keep() {}, async keepBaseline() {}, measured: () => null, warnOfServers: () => [] },
     webhookPods: { areDown: () => false },
     checks: { verdictOn: () => ({ kind: 'passed' }) },
     link: { report: () => undefined, assign() {}, withdraw() {} },

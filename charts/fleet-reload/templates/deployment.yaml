@@ -50,6 +50,11 @@ spec:
             {{- with .Values.copyLabels }}
             - --copy-labels={{ join "," . }}
             {{- end }}
+            {{- range $list, $entries := .Values.egress }}
+            {{- with $entries }}
+            - {{ printf "--egress-%s=%s" $list (join "," .) | quote }}
+            {{- end }}
+            {{- end }}
             - --link-groups={{ .Values.link.groups }}
             - --log-level={{ .Values.logLevel }}
             {{- if .Values.messages.receivers }}

@@ -9,9 +9,9 @@
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, create, update]
-  # Resolve Services in the same namespace.
+  # Resolve a Service, and check that it leads to a pod in the same namespace.
   - apiGroups: [""]
-    resources: [services]
+    resources: [services, pods]
     verbs: [get]
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
@@ -30,7 +30,7 @@
 {{- $subjects := printf "subjects:\n  - kind: ServiceAccount\n    name: %s-external\n    namespace: %s" $name .Release.Namespace }}
 {{- $brokers := dict }}
 {{- range .Values.messages.receivers }}{{ if .broker }}{{ $_ := set $brokers .name .broker }}{{ end }}{{ end }}
-# The ExternalConfig controller talks to untrusted servers, so it runs separately from the operator and has no access to pods.
+# The ExternalConfig controller talks to untrusted servers, so it runs separately from the operator and cannot change pods.
 # While it is down, the last copied content is kept. It is safe to run two instances at once.
 apiVersion: apps/v1
 kind: Deployment
@@ -65,7 +65,11 @@ spec:
             {{- with .Values.namespaces }}
             - --namespaces={{ join "," . }}
             {{- end }}
-            - --allow={{ join "," .Values.externalConfig.allow }}
+            {{- range $list, $entries := .Values.egress }}
+            {{- with $entries }}
+            - {{ printf "--egress-%s=%s" $list (join "," .) | quote }}
+            {{- end }}
+            {{- end }}
             {{- if $brokers }}
             - {{ printf "--brokers=%s" (toJson $brokers | replace "$" "$$") | quote }}
             {{- end }}

@@ -14,7 +14,7 @@ const VALID_HEADER = /^[ -~]+$/;
 
 export type MetricsServer = Exclude<Awaited<ReturnType<typeof connectToServer>>, Problem>;
 
-type ServerContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn'> & {
+type ServerContext = Pick<GateContext, 'kube' | 'askServer' | 'inTurn'> & {
   readonly namespace: string;
   readonly signal: AbortSignal;
 };
@@ -25,7 +25,7 @@ export async function connectToServer(
   access: ServerAccess,
   context: ServerContext,
 ) {
-  const { kube, ask, inTurn, namespace, signal } = context;
+  const { kube, askServer, inTurn, namespace, signal } = context;
   const url = new URL(address);
   const headers = await readHeaders(access, (secret) =>
     readSecretFor(url.origin, kube, namespace, { secret }),
@@ -55,7 +55,7 @@ export async function connectToServer(
       const request = form
         ? ({ method: 'POST', headers: formHeaders, body: form.toString() } as const)
         : ({ method: 'GET', headers } as const);
-      const answer = await ask({ ...common, ...request, path }, signal);
+      const answer = await askServer({ ...common, ...request, path }, signal);
       return await inTurn(async () => read(answer));
     },
   };

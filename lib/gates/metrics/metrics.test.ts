@@ -285,7 +285,7 @@ for (const [why, example, status, body, expected, path] of [
     });
     const context = {
       kube: aKube({ 'api-key': 'a', 'app-key': 'b' }, origin),
-      ask: createAsk(turnedClock(), () => true),
+      askServer: createAsk(turnedClock(), () => true),
       inTurn: pLimit(1),
       podOf: podsAt(null),
     };
@@ -474,7 +474,7 @@ function gate(
   assert.ok(spec);
   return metricsGate(spec, {
     kube,
-    ask: createAsk(turnedClock(), () => true),
+    askServer: createAsk(turnedClock(), () => true),
     inTurn,
     podOf: podsAt(null),
   });

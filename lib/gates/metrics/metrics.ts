@@ -51,7 +51,12 @@ export const metrics: GateRunner<MetricsSpec> = {
     };
   },
   measure: metricsGate,
+  serverAddress,
 };
+
+function serverAddress({ prometheus, json }: MetricsSpec): string {
+  return prometheus?.address ?? json?.url ?? '';
+}
 
 function chooseReader({ prometheus, json }: MetricsSpec, podOf: PodOf): Reader {
   if (json) return (server, measure) => askJson(server, json, measure, podOf);
@@ -66,11 +71,11 @@ function chooseReader({ prometheus, json }: MetricsSpec, podOf: PodOf): Reader {
  */
 export function metricsGate(
   spec: MetricsSpec,
-  context: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf'>,
+  context: Pick<GateContext, 'kube' | 'askServer' | 'inTurn' | 'podOf'>,
 ): Gate {
   const { prometheus, json } = spec;
   const { podOf } = context;
-  const address = prometheus?.address ?? json?.url ?? '';
+  const address = serverAddress(spec);
   const read = chooseReader(spec, podOf);
   return {
     name: spec.name,

@@ -59,7 +59,7 @@ export type StatusInput = {
   readonly unseen: readonly string[];
   /** Sources that change more than 20 times an hour. */
   readonly restless: readonly string[];
-  /** Settings of the workloads that do not fit the policy. */
+  /** Settings of the chart or the workloads that do not fit the policy. */
   readonly warnings?: readonly string[];
   /** Names a policy that runs different content of a shared source. */
   readonly otherVerdict?: string | null;

@@ -3,6 +3,7 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { createAsk } from '../../../lib/http/ask.ts';
+import type { EgressLists } from '../../../lib/http/egress.ts';
 import { createGates } from '../../gates/measuring.ts';
 import { sidecarOf } from '../../../lib/inject/claim.ts';
 import { keyOf, namespaceOf } from '../../../lib/kube/cache.ts';
@@ -43,6 +44,7 @@ export type LeadershipOptions = Pick<
   'kube' | 'namespace' | 'rights' | 'metrics' | 'log' | 'publishCa' | 'traces' | 'revisions'
 > & {
   readonly messages: Messages;
+  readonly egress: EgressLists;
   /** How often the Lease had changed hands when this leadership began. */
   readonly transitions: number;
   readonly watches: Watches;
@@ -73,6 +75,7 @@ export function createLeadership(options: LeadershipOptions) {
     kube,
     podOf: watches.podOf,
     askPod: link.ask,
+    egress: options.egress,
     countersOf: (policy, uid) => findCounters(policy, watches.podOf(uid)?.owner, watches),
     onNews: enqueue,
     clock: machineClock,

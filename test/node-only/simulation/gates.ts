@@ -34,7 +34,7 @@ export function gatesOf(context: Context, self: () => Operator): Gates {
     clock: { now: context.wall, after: context.time.after, every: context.time.after },
     log: logOf(context, self),
   });
-  return { ...measuring, keepBaseline: async () => undefined };
+  return { ...measuring, keepBaseline: async () => undefined, warnOfServers: () => [] };
 }
 
 /**

@@ -93,6 +93,7 @@ export function contextOf(
     gates: {
       keep: gates.keep,
       keepBaseline: gates.keepBaseline,
+      warnOfServers: gates.warnOfServers,
       measured: (uid) => {
         const measured = gates.measured(uid);
         self().observed = { ...self().observed, measured };

@@ -25,7 +25,7 @@ attack(
     const host = operator.leader().status?.podIP ?? '';
     // An open port (9091, the leader's probes) and a closed one (9) must give the same message.
     const open = await probeWithGate(tenant, host, 9091);
-    assert.match(open, /returned an unreadable response/);
+    assert.match(open, /is not allowed: .* the Helm value egress.allow/);
     assert.equal(await probeWithGate(tenant, host, 9), open);
   },
 );
@@ -43,8 +43,8 @@ async function probeWithGate(tenant: Tenant, host: string, port: number): Promis
   let message = '';
   const isHeld = async () => {
     message = (await tenant.policy('web'))?.status?.message ?? '';
-    // A message that only lists the gate means that it has not been measured yet.
-    return message.includes(name) && !message.includes('these gates must pass');
+    // Other messages name the gate before it has been measured.
+    return message.includes(`gate ${name}: Prometheus at`);
   };
   await until(`the gate on ${host}:${port} answers`, isHeld, 60_000);
   return message.replaceAll(name, 'NAME').replaceAll(`:${port}`, ':PORT');

@@ -67,7 +67,8 @@ test('a file is copied into a ConfigMap and a Secret, kept while the server is a
     log: { debug: silent, info: silent, warn: silent, error: silent },
     signal: ending.signal,
     namespaces: [SHOP],
-    allow: [],
+    egressAllow: [],
+    egressDeny: [],
     // Bypass the address rules, which forbid loopback addresses.
     locate: async (url) => ({
       origin: url.origin,

@@ -1,0 +1,61 @@
+/** Opens TCP and TLS connections to a server that lib/http/egress.ts has allowed. */
+
+import { connect as connectPlain, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import {
+  assertMayAsk,
+  isAllowedAddress,
+  lookupOf,
+  type HttpRequest,
+  TOO_SLOW,
+} from '../../lib/http/ask.ts';
+import type { Destination } from '../../lib/http/egress.ts';
+
+/** Returns the socket options for a protocol other than HTTP. The same rules for addresses apply. Throws if the address is not allowed. */
+export function toSocketAddress(
+  { origin, servername, mayAsk = isAllowedAddress }: Destination,
+  tls: HttpRequest['tls'],
+) {
+  assertMayAsk(origin, mayAsk);
+  const { protocol, hostname, port } = new URL(origin);
+  const where = {
+    host: hostname.replace(/^\[|\]$/g, ''),
+    port: Number(port),
+    lookup: lookupOf(mayAsk),
+  };
+  return {
+    isPlain: protocol !== 'tls:',
+    ...where,
+    ...tls,
+    ...(servername !== '' && { servername }),
+  };
+}
+
+export type SocketAddress = ReturnType<typeof toSocketAddress>;
+
+/** Opens a TCP or TLS connection, runs `work` on it for at most `withinMs`, and closes it. */
+export async function withConnection<T>(
+  destination: Destination,
+  tls: HttpRequest['tls'],
+  withinMs: number,
+  signal: AbortSignal,
+  work: (socket: Socket, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(withinMs)]);
+  const { isPlain, ...where } = toSocketAddress(destination, tls);
+  signal.throwIfAborted();
+  const socket = isPlain ? connectPlain(where) : connectTls(where);
+  abortedOrTimedOut.addEventListener('abort', () => socket.destroy(), { once: true });
+  try {
+    return await work(socket, abortedOrTimedOut);
+  } catch (error) {
+    signal.throwIfAborted();
+    if (abortedOrTimedOut.aborted)
+      throw Object.assign(new Error(`no response within ${withinMs / 1000}s`, { cause: error }), {
+        code: TOO_SLOW,
+      });
+    throw error;
+  } finally {
+    socket.destroySoon();
+  }
+}
