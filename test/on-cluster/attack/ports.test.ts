@@ -32,7 +32,7 @@ attack(
 
 let gateCount = 0;
 
-/** Returns the policy's message for a gate with this address, with the port masked. */
+/** Returns the message of a gate with this address, with the port masked. */
 async function probeWithGate(tenant: Tenant, host: string, port: number): Promise<string> {
   const name = `asks-${++gateCount}`;
   const prometheus = { address: `http://${host}:${port}`, query: 'up' };
@@ -42,9 +42,9 @@ async function probeWithGate(tenant: Tenant, host: string, port: number): Promis
   await tenant.apply(aSource('web-config', { a: name }));
   let message = '';
   const isHeld = async () => {
-    message = (await tenant.policy('web'))?.status?.message ?? '';
-    // Other messages name the gate before it has been measured.
-    return message.includes(`gate ${name}: Prometheus at`);
+    const gates = (await tenant.policy('web'))?.status?.gates;
+    message = gates?.find((gate) => gate.name === name)?.message ?? '';
+    return message.includes('Prometheus at');
   };
   await until(`the gate on ${host}:${port} answers`, isHeld, 60_000);
   return message.replaceAll(name, 'NAME').replaceAll(`:${port}`, ':PORT');
