@@ -209,20 +209,22 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
-  # Count log lines for the `errors` gate, and quote the error for a refused edit unless the pod uses a Secret.
-  - apiGroups: [""]
-    resources: [pods/log]
-    verbs: [get]
   # Store the key for the encrypted log of a failed pod that uses a Secret.
   - apiGroups: [fleetreload.dev]
     resources: [logkeys]
     verbs: [create]
-  # The same access for Secret sources. Their copies are also Secrets, so they are protected by the same permissions.
-  # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/send-to annotation,
-  # so policy authors cannot use the gate to read Secrets.
-  - apiGroups: [""]
-    resources: [secrets]
-    verbs: [get, list, watch, create, update, delete]
+  # Grant access to Secrets and logs in each namespace that has opted in. protected.yaml rejects all other RoleBindings.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterroles]
+    resourceNames: ["fleet-reload-protected"]
+    verbs: [get, bind]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    resourceNames: ["fleet-reload-protected"]
+    verbs: [list, watch, delete]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    verbs: [create]
   # Read Node metadata to spread waves across zones.
   - apiGroups: [""]
     resources: [nodes]
@@ -255,6 +257,29 @@ rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadclasses]
     verbs: [get, list, watch]
+---
+# Source: fleet-reload/templates/protected.yaml
+# The chart does not bind this role. The operator binds it to itself in each namespace that has the fleetreload.dev/protect label.
+# The role owns those RoleBindings, so Kubernetes deletes them after an uninstall.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: fleet-reload-protected
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+rules:
+  # Count log lines for the `errors` gate, and quote the error for a refused edit unless the pod uses a Secret.
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  # Read Secret sources. Their copies are also Secrets, so they are protected by the same permissions.
+  # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/send-to annotation,
+  # so policy authors cannot use the gate to read Secrets.
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get, list, watch, create, update, delete]
 ---
 # Source: fleet-reload/templates/roles.yaml
 # Adds Fleet Reload resources to the built-in user roles.
@@ -606,7 +631,8 @@ spec:
             - --lease-duration=15s
             - --renew-deadline=10s
             - --retry-period=2s
-            - --secrets-in=*
+            - --secrets=true
+            - --role=fleet-reload-protected:fleet-reload
             - --link-groups=X25519:P-256
             - --log-level=info
             - --webhook-service=fleet-reload-webhook
@@ -1432,6 +1458,52 @@ spec:
       reason: Forbidden
       messageExpression: "'the key is ' + oldObject.spec.key"
 ---
+# Source: fleet-reload/templates/protected.yaml
+# RBAC cannot limit where a role is bound, or to whom. Without this policy, the operator's token could read every Secret.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-account-bindings
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-operator
+      expression: request.userInfo.username == 'system:serviceaccount:fleet-reload-system:fleet-reload'
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [rbac.authorization.k8s.io], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [rolebindings] }
+  variables:
+    - name: accountByRole
+      expression: '{"fleet-reload-protected":"fleet-reload"}'
+  validations:
+    - expression: "!(request.namespace in ['kube-system', 'fleet-reload-system'])"
+      reason: Forbidden
+      message: kube-system and the operator's namespace cannot opt in; use another namespace
+    - expression: namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') in ['true', 'manual']
+      reason: Forbidden
+      message: the namespace has not opted in with the fleetreload.dev/protect label
+    - expression: >-
+        object.roleRef.kind == 'ClusterRole' && object.roleRef.name in variables.accountByRole && object.metadata.name == object.roleRef.name
+      message: the operator can only bind fleet-reload-protected, in a RoleBinding of the same name
+    - expression: >-
+        object.?subjects.orValue([]).all(subject, subject.kind == 'ServiceAccount' && dyn(subject)['namespace'] == 'fleet-reload-system'
+        && subject.name == variables.accountByRole[?object.roleRef.name].orValue(''))
+      message: the operator can only bind a role to the ServiceAccount that the role is for
+    # A RoleBinding with a finalizer would still grant access after its deletion. Other tools copy RoleBindings to other namespaces
+    # based on labels and annotations.
+    - expression: >-
+        !has(object.metadata.finalizers) && object.metadata.?ownerReferences.orValue([]).map(owner, owner.kind + '/' + owner.name) == ['ClusterRole/' + object.roleRef.name]
+      message: the operator can only create a RoleBinding that is owned by its ClusterRole and has no finalizers
+    - expression: >-
+        [object.metadata.?labels.orValue({}), object.metadata.?annotations.orValue({})].all(some, some.all(key,
+        key in ["app.kubernetes.io/managed-by"]))
+      message: the operator can only give a RoleBinding the labels and annotations listed in the copyLabels Helm value
+---
 # Source: fleet-reload/templates/verbs.yaml
 # Users can only act under their own name: spec.by of a ReloadRequest must match the user who creates it.
 # If by is omitted, the field manager is recorded instead.
@@ -1684,6 +1756,19 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
 spec:
   policyName: fleet-reload-log-keys
+  validationActions: [Deny]
+---
+# Source: fleet-reload/templates/protected.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-account-bindings
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  policyName: fleet-reload-account-bindings
   validationActions: [Deny]
 ---
 # Source: fleet-reload/templates/verbs.yaml

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ALL_RIGHTS } from './observe/rights.ts';
 import { isUsage } from '../lib/process/process.ts';
 import { parseOptions, parseWebhookOptions } from './options.ts';
 
@@ -23,10 +24,7 @@ const wrong: [args: string[], expected: RegExp][] = [
   [['--ca-life', '30m'], /--ca-life must be at least an hour/],
   [['--namespaces', 'shop,Blog'], /--namespaces .* Blog is not a valid name for a namespace/],
   [['--namespaces', ','], /--namespaces .* ',' is invalid. The list names no namespace/],
-  [
-    ['--namespaces', 'shop', '--secrets-in', 'shop,blog'],
-    /--secrets-in names blog, and --namespaces does not/,
-  ],
+  [['--namespaces', 'shop', '--role', 'reader:operator'], /cannot be used with --namespaces/],
   [['--messages', '{"receivers":[{"name":"team"}]}'], /--messages .* receivers.0.kind: /],
   [
     ['--log-level', 'loud'],
@@ -59,22 +57,24 @@ test('omitted options use their defaults, and the pod name and namespace come fr
   );
 });
 
-for (const [args, namespaces, secretsIn, why] of [
-  [[], null, null, 'everything that its Roles allow, by default'],
-  [['--secrets-in='], null, [], 'all namespaces, and no Secrets'],
-  [['--secrets-in=shop'], null, ['shop'], 'all namespaces, and the Secrets of one'],
-  [['--namespaces=shop, blog,shop'], ['shop', 'blog'], null, 'two namespaces, and their Secrets'],
+for (const [args, rights, why] of [
+  [[], {}, 'everything that its Roles allow, by default'],
+  [['--secrets=false'], { usesSecrets: false }, 'all namespaces, and no Secrets'],
   [
-    ['--namespaces', 'shop,blog', '--secrets-in', 'blog'],
-    ['shop', 'blog'],
-    ['blog'],
-    'two namespaces, and the Secrets of one',
+    ['--role=reader:operator'],
+    { role: { name: 'reader', account: 'operator' } },
+    'Secrets where it has bound its role',
+  ],
+  [
+    ['--namespaces=shop, blog,shop'],
+    { namespaces: ['shop', 'blog'] },
+    'two namespaces, and their Secrets',
   ],
 ] as const)
   test(`the operator watches ${why}`, () => {
     const parsed = parseOptions(args, {});
     assert.ok(!isUsage(parsed));
-    assert.deepEqual(parsed.rights, { namespaces, secretsIn });
+    assert.deepEqual(parsed.rights, { ...ALL_RIGHTS, ...rights });
   });
 
 test('--help lists options with their defaults and exits with 0', () => {

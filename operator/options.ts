@@ -6,7 +6,6 @@ import {
   flag,
   type FlagValues,
   isUsage,
-  namespaceList,
   namespacesOrAll,
   parseFlags,
   port,
@@ -16,7 +15,8 @@ import {
 } from '../lib/process/process.ts';
 import { EGRESS_FLAGS } from '../lib/http/egress.ts';
 import { parseMessages } from './report/messages/message.ts';
-import type { Rights } from './observe/rights.ts';
+import type { BoundRole } from '../lib/kube/role-bindings.ts';
+import { boundRoles, type Rights } from './observe/rights.ts';
 import { GROUPS } from '../lib/protocol/protocol.ts';
 
 const FLAGS = {
@@ -63,11 +63,18 @@ const FLAGS = {
     namespacesOrAll,
     'the namespaces with policies, such as shop,web: it needs Roles in them, and sees no others; default: all',
   ),
-  secretsIn: flag(
-    '--secrets-in',
-    '*',
-    (text) => (text === '*' ? null : namespaceList(text)),
-    'the namespaces of which policies may name Secrets: some of them, nothing for none, or * for all',
+  usesSecrets: flag('--secrets', 'true', parseBoolean, 'whether policies may name Secrets'),
+  role: flag(
+    '--role',
+    '',
+    parseRole,
+    'CLUSTERROLE:SERVICEACCOUNT for Secrets and logs, which the operator binds in each labelled namespace; default: its rights are fixed',
+  ),
+  externalRole: flag(
+    '--external-role',
+    '',
+    parseRole,
+    'the same for the ExternalConfig controller',
   ),
   ...EGRESS_FLAGS,
   copyLabels: flag(
@@ -143,16 +150,28 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): O
     args,
   );
   if (isUsage(parsed)) return parsed;
-  const { namespaces, secretsIn, ...flags } = parsed;
+  const { namespaces, usesSecrets, role, externalRole, ...flags } = parsed;
   const options: Options = Object.freeze({
     ...flags,
     namespace: flags.namespace ?? (env['POD_NAMESPACE'] || null),
     podName: flags.podName ?? (env['POD_NAME'] || null),
-    rights: Object.freeze({ namespaces, secretsIn }),
+    rights: Object.freeze({ namespaces, usesSecrets, role, externalRole }),
     metricsToken: readEnvironment(env).metricsToken,
   });
   const errors = validate(options);
   return errors.length === 0 ? options : { text: errors.join('\n'), exitCode: 2 };
+}
+
+function parseBoolean(text: string): boolean {
+  if (text !== 'true' && text !== 'false') throw new Error(`'${text}' is not true or false`);
+  return text === 'true';
+}
+
+function parseRole(text: string): BoundRole | null {
+  if (text === '') return null;
+  const [name, account] = text.split(':');
+  if (!name || !account) throw new Error(`'${text}' is not CLUSTERROLE:SERVICEACCOUNT`);
+  return { name, account };
 }
 
 const MINUTE_MS = 60_000;
@@ -168,11 +187,8 @@ function validate(options: Options): readonly string[] {
   if (options.servingLifeMs < MINUTE_MS) errors.push('--serving-life must be at least a minute');
   // The next CA is made when a third of the life is left, and the two must overlap by ten minutes.
   if (options.caLifeMs < 60 * MINUTE_MS) errors.push('--ca-life must be at least an hour');
-  const { namespaces, secretsIn } = options.rights;
-  const unwatchedNamespace =
-    namespaces === null ? undefined : secretsIn?.find((name) => !namespaces.includes(name));
-  if (unwatchedNamespace !== undefined)
-    errors.push(`--secrets-in names ${unwatchedNamespace}, and --namespaces does not`);
+  if (options.rights.namespaces !== null && boundRoles(options.rights).length > 0)
+    errors.push('--role and --external-role cannot be used with --namespaces');
   return errors;
 }
 

@@ -42,17 +42,15 @@ lease:
 # namespaced resources. If empty, it watches all namespaces. For the limitations, see docs/operations/install.md.
 namespaces: []
 secrets:
-  # Allows policies to use Secrets as sources and in metrics gates. This gives the operator access to Secrets in the namespaces that it watches.
+  # Allows policies to use Secrets as sources and in metrics gates. This gives the operator access to Secrets in namespaces that have the fleetreload.dev/protect label, or in those listed in `namespaces`.
   enabled: true
-  # Restricts Secret access to these namespaces. If empty, all watched namespaces are included.
-  namespaces: []
 
 # Overrides the labels on the operator's copies: `team` always copies that label, `team=shop` adds it, and `team-` never copies it. By default, ConfigMap copies keep all labels except those that would make a known tool prune or load them, and Secret copies keep none.
 copyLabels: []
 
 # Allows the operator to create Jobs for gates.job and preflight.command. Anyone who can write a ReloadPolicy can then run arbitrary pods in its namespace, but without access to the node.
 jobGate: false
-# Allows the operator to read pod logs in the namespaces that it watches. Logs are used by the `errors` and `refusal` gates, and to keep the encrypted log of a failed pod.
+# Allows the operator to read pod logs in namespaces that have the fleetreload.dev/protect label, or in those listed in `namespaces`. Logs are used by the `errors` and `refusal` gates, and to keep the encrypted log of a failed pod.
 podLogs: true
 
 injection:

@@ -1,6 +1,6 @@
 /**
- * Tests how the plugin reads an operator's settings from its Deployment. For `namespaces` and
- * `secretsIn`, null means that there is no restriction.
+ * Tests how the plugin reads an operator's settings from its Deployment. For `namespaces`,
+ * null means that there is no restriction.
  */
 
 import assert from 'node:assert/strict';
@@ -25,7 +25,7 @@ test("the operator is found among the chart's objects, with all the details that
     [operator?.version, operator?.replicas],
     [metadata?.labels?.['app.kubernetes.io/version'], 2],
   );
-  assert.deepEqual([operator?.namespaces, operator?.secretsIn], [null, null]);
+  assert.deepEqual([operator?.namespaces, operator?.usesSecrets], [null, true]);
   assert.match(`${operator?.image} ${operator?.sidecarImage}`, /operator\S* \S*sidecar/);
 });
 
@@ -44,20 +44,20 @@ test("options that are not set have the operator's defaults", () => {
     webhook: 'by-hand',
     webhookReady: 0,
     namespaces: null,
-    secretsIn: null,
+    usesSecrets: true,
     ready: 0,
     replicas: 1,
   });
 });
 
 test("the operator's scope is read from its options", () => {
-  const args = ['--namespaces=shop,blog', '--secrets-in=shop', '--lease=my-lease'];
+  const args = ['--namespaces=shop,blog', '--secrets=false', '--lease=my-lease'];
   const spec = {
     template: { spec: { containers: [{ name: 'proxy' }, { name: 'operator', args }] } },
   };
   const operator = parseOperator({ metadata: { name: 'my', namespace: 'system' }, spec });
   assert.deepEqual(
-    [operator?.namespaces, operator?.secretsIn, operator?.lease],
-    [['shop', 'blog'], ['shop'], 'my-lease'],
+    [operator?.namespaces, operator?.usesSecrets, operator?.lease],
+    [['shop', 'blog'], false, 'my-lease'],
   );
 });

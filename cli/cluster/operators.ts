@@ -39,9 +39,9 @@ export type Operator = {
   /** The names of the leader's Lease and of the MutatingWebhookConfiguration. */
   readonly lease: string;
   readonly webhook: string;
-  /** The namespaces that the operator watches, and those in which it reads Secrets. Null means all. */
+  /** The namespaces that the operator watches. Null means all. */
   readonly namespaces: readonly string[] | null;
-  readonly secretsIn: readonly string[] | null;
+  readonly usesSecrets: boolean;
   /** The number of Ready replicas. */
   readonly ready: number;
   readonly replicas: number;
@@ -108,7 +108,7 @@ export function parseOperator(
     webhook: readFlag(container, 'webhook-configuration') || metadata.name,
     webhookReady: webhook?.status?.readyReplicas ?? 0,
     namespaces: parseNamespaces(readFlag(container, 'namespaces') || '*'),
-    secretsIn: parseNamespaces(readFlag(container, 'secrets-in') ?? '*'),
+    usesSecrets: readFlag(container, 'secrets') !== 'false',
     ready: status?.readyReplicas ?? 0,
     replicas: spec.replicas ?? 1,
   };

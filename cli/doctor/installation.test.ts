@@ -90,11 +90,14 @@ test('doctor names the setting to change if policies use Secrets that the operat
     aPolicy(healthy),
   ];
   assert.match(
-    secretsMissing('shop', policies, [anOperator({ secretsIn: ['blog'] })]) ?? '',
-    /^tls names Secrets, and the operator reads none there: set the chart's value secrets\.enabled, or add shop/,
+    secretsMissing('shop', policies, [anOperator({ usesSecrets: false })]) ?? '',
+    /^tls names Secrets, and the operator reads none there: set the chart's value secrets\.enabled$/,
   );
-  assert.equal(secretsMissing('shop', policies, [anOperator({ secretsIn: ['shop'] })]), null);
-  assert.equal(secretsMissing('shop', policies.slice(1), [anOperator({ secretsIn: [] })]), null);
+  assert.equal(secretsMissing('shop', policies, [anOperator({ usesSecrets: true })]), null);
+  assert.equal(
+    secretsMissing('shop', policies.slice(1), [anOperator({ usesSecrets: false })]),
+    null,
+  );
 });
 
 const OPERATOR = anOperator({ version: '0.2.0', sidecarImage: 'sidecar:2' });

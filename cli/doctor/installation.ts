@@ -129,11 +129,11 @@ export function secretsMissing(
   );
   if (
     policiesWithSecrets.length === 0 ||
-    operators.some((it) => isIn(namespace, it.namespaces) && isIn(namespace, it.secretsIn))
+    operators.some((it) => isIn(namespace, it.namespaces) && it.usesSecrets)
   )
     return null;
   const names = policiesWithSecrets.map(({ metadata }) => metadata.name).join(', ');
-  return `${names} names Secrets, and the operator reads none there: set the chart's value secrets.enabled, or add ${namespace} to secrets.namespaces`;
+  return `${names} names Secrets, and the operator reads none there: set the chart's value secrets.enabled`;
 }
 
 /** Null means all namespaces. */

@@ -10,6 +10,7 @@ import { dataKey } from '../../crds/names.ts';
 import type { InTurn } from '../../lib/http/ask.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
+import { PROTECT_LABEL, SECRETS_ADVICE } from '../../lib/kube/pod-marks.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import {
   type ReadDependencies,
@@ -151,16 +152,17 @@ function withSafeLabels(
 }
 
 function explainKubeError(error: KubeError, config: ExternalConfig): Again | Refused {
-  const { label: targetName } = targetOf(config);
+  const { label: targetName, isSecret } = targetOf(config);
   const { name } = config.metadata;
   // Another client has just written or deleted the target.
   if (error.status === 409 || error.status === 404) return pollAgain(config);
   // The API server's own message is never shown, because it may quote the content of the object.
-  if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
-    return refused(
-      'NotWritten',
-      `permission is missing for ${targetName}: grant access with the chart's value secrets`,
-    );
+  if (error.reason === 'Forbidden') {
+    const advice = isSecret
+      ? SECRETS_ADVICE
+      : `that needs the label ${PROTECT_LABEL} on the namespace, and room in its quota`;
+    return refused('NotWritten', `permission is missing for ${targetName}: ${advice}`);
+  }
   return refused(
     'NotWritten',
     `the API server answered ${error.reason} for what ${name} reads and writes: ${targetName} stays as it is`,

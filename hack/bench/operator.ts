@@ -55,7 +55,7 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
   };
   // The Lease is long, so that the operator keeps it on a busy machine.
   const lease = '--lease-duration 120s --renew-deadline 100s';
-  const flags = `--link-port ${link} --http-port ${metrics} --probe-port ${http} --slot-port 0 ${lease}`;
+  const flags = `--link-port ${link} --http-port ${metrics} --probe-port ${http} --slot-port 0 --role fleet-reload-protected:${ACCOUNT} ${lease}`;
   const program = [
     process.execPath,
     ...IMAGE_FLAGS,

@@ -27,8 +27,10 @@ import {
 import { bySize, type Figure, type Findings, median, p99 } from './findings.ts';
 import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';
 import { operatorsWrites, startOperator } from './operator.ts';
+import { measureNamespaces } from './scale-namespaces.ts';
 
-const SIZES = (process.env.WORKLOADS ?? '500 5000').split(' ').map(Number);
+const SIZES = (process.env.WORKLOADS ?? '500 5000').split(' ').map(Number).filter(Boolean);
+const NAMESPACES = Number(process.env.NAMESPACES ?? 500);
 const WORKLOADS_PER_NAMESPACE = 50;
 const REPLICAS = 10;
 const EDITS = 100;
@@ -45,7 +47,10 @@ const CONTENT = 'key: value\n'.repeat(90);
 export async function scaleBench(): Promise<Findings> {
   const cluster = await createCluster();
   const measured = new Map<string, readonly Figure[]>();
+  let ofNamespaces: Findings = { tables: [], broken: [] };
   try {
+    if (NAMESPACES > 0) ofNamespaces = await measureNamespaces(cluster.kube, NAMESPACES);
+    if (SIZES.length === 0) return ofNamespaces;
     // The operator replaces no pods while the webhook is down, so fake a Ready webhook pod.
     await makePods(SYSTEM, ['webhook'], { 'app.kubernetes.io/name': 'fleet-reload-webhook' });
     for (const size of SIZES) {
@@ -63,7 +68,10 @@ export async function scaleBench(): Promise<Findings> {
   const hasWritten = [...measured.values()]
     .flat()
     .some(([what, , value]) => what === 'writes at rest' && value > 0);
-  return { tables: [table], broken: hasWritten ? ['the operator writes at rest'] : [] };
+  return {
+    tables: [...ofNamespaces.tables, table],
+    broken: hasWritten ? ['the operator writes at rest'] : ofNamespaces.broken,
+  };
 }
 
 /**

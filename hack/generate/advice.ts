@@ -80,6 +80,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   ClassUnusable:
     "The policy's class is missing or wrong, or the policy differs from [a binding class](../guides/protect.md#make-a-class-binding). No edit rolls out. See `kubectl get reloadclasses`.",
   PolicyTooLarge: 'The spec or its selector exceeds [a limit](limits.md#size-limits). Shorten it.',
+  SecretsUnreadable:
+    'The namespace has the label, but the RoleBinding `fleet-reload-protected` is missing or has no effect. Until it works, this policy neither rolls out nor rolls back. Look for `a RoleBinding could not be written` in the log of the operator. Allow the RoleBinding in the quota or admission policy that refuses it, or [repair the release](install.md#repair-the-release).',
   StateUnreadable:
     'A newer operator wrote the status, or someone edited it. Rollouts are halted, new pods start on stable, and a new pod template gets no waves. After ten minutes, a release that was moving continues without waves. Install the newer version again. Or remove the memory: `kubectl patch rp POLICY --subresource=status --type=merge -p \'{"status":{"memory":null}}\'`. The stable and the refused revisions are kept, but the operator forgets which pod templates have failed, so revert those first.',
   RevisionGone:

@@ -48,6 +48,9 @@ export function hasOptInLabel(labels: Labels = {}): boolean {
   return labels[PROTECT_LABEL] === 'true' || labels[PROTECT_LABEL] === 'manual';
 }
 
+/** The end of each message about a missing right to Secrets. */
+export const SECRETS_ADVICE = `that needs the label ${PROTECT_LABEL} on the namespace, and the chart's value secrets.enabled`;
+
 /** The arguments of kubectl that opt a namespace in, without generated policies. */
 export function optInCommand(namespace: string): string {
   return `label namespace ${namespace} ${PROTECT_LABEL}=manual --overwrite`;

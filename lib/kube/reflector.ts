@@ -1,7 +1,7 @@
 /** A reflector lists a collection and then watches it, to keep a local copy up to date, as in client-go. */
 
 import { setTimeout as sleep, setImmediate } from 'node:timers/promises';
-import { backoffMs, isExpired, KubeError, refusalOf, type ApiStatus } from './errors.ts';
+import { backoffMs, isExpired, isKube, KubeError, refusalOf, type ApiStatus } from './errors.ts';
 import { type Change, createCache, keyOf } from './cache.ts';
 import { type KubeObject, type Kube, type Query, listInPages } from './client.ts';
 import type { Log } from '../process/process.ts';
@@ -24,6 +24,8 @@ export type ReflectOptions<R, T> = {
   readonly after?: Promise<unknown>;
   /** Called if access is forbidden before the first list is complete. The reflector retries. */
   readonly onRefused?: () => void;
+  /** The right was just granted, and the API server's authorizer may lag. The first refusals are retried quickly. */
+  readonly hasNewRight?: boolean;
   /** Ends the reflector for good. */
   readonly signal: AbortSignal;
   readonly log: Log;
@@ -41,6 +43,7 @@ const TUNING = {
 };
 export type Tuning = typeof TUNING;
 
+const NEW_RIGHT_RETRIES_MS = [50, 100, 200, 400];
 const PAGE_SIZE = 500;
 /** Options that list by a watch: an ADDED event for each object, then a bookmark. Neither side has the whole list in memory. */
 const WATCH_LIST = { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan' };
@@ -95,6 +98,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   /** The resourceVersion of the copy; null: a list is due. */
   let version: string | null = null;
   let failuresInARow = 0;
+  const quickRetriesMs = options.hasNewRight ? [...NEW_RIGHT_RETRIES_MS] : [];
   let lastResponseAt: number | null = null;
   let failing: string | null = null;
   const synced = Promise.withResolvers<void>();
@@ -126,7 +130,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   async function runUntilAborted(): Promise<void> {
     while (!signal.aborted) {
       const startedAt = performance.now();
-      const waitMs = await listAndWatch().then(
+      const waitMs = await listAndWatchWithNewRight().then(
         () => 0,
         (error: unknown) => (signal.aborted ? 0 : recordFailure(error)),
       );
@@ -134,6 +138,15 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
       // The sleep rejects only when the signal aborts, which ends the loop.
       await sleep(Math.max(waitMs, paceMs, 0), undefined, { signal }).catch(() => {});
     }
+  }
+
+  function listAndWatchWithNewRight(): Promise<void> {
+    return listAndWatch().catch(async (error: unknown) => {
+      const retryMs = isKube(error, 'Forbidden') ? quickRetriesMs.shift() : undefined;
+      if (retryMs === undefined) throw error;
+      await sleep(retryMs, undefined, { signal });
+      await listAndWatchWithNewRight();
+    });
   }
 
   /** Lists if a list is due, and then watches until the stream ends. */

@@ -5,6 +5,7 @@ import type { ApiFields, ApiJson } from './api-types.ts';
 import type { MountedKey } from '../protocol/protocol.ts';
 import { type Kube, pathOf, SECRETS, type Metadata } from './client.ts';
 import { isKube } from './errors.ts';
+import { SECRETS_ADVICE } from './pod-marks.ts';
 import { Problem } from '../text/problem.ts';
 
 /** This annotation of a Secret or ServiceAccount names the origin that its credentials may be sent to. Without it, a policy's author could read any Secret. */
@@ -85,9 +86,7 @@ export async function readSecret(
     return value === '' ? new Problem(`the key ${key} of Secret ${name} is empty`) : { value };
   } catch (error) {
     if (isKube(error, 'Forbidden'))
-      return new Problem(
-        `the operator is not allowed to read Secret ${name}: grant access with the chart's value secrets`,
-      );
+      return new Problem(`the operator is not allowed to read Secret ${name}: ${SECRETS_ADVICE}`);
     throw error;
   }
 }

@@ -67,6 +67,7 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   PodUnpinnable: DOCTOR,
   RightMissing: DOCTOR,
   ClassUnusable: DOCTOR,
+  SecretsUnreadable: DOCTOR,
   StateUnreadable: DOCTOR,
   RevisionGone: DOCTOR,
   RevisionNotKept: DOCTOR,

@@ -289,7 +289,7 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     phase,
     // The planner did not run while the state was unreadable, so that reason is not its own.
     reasons: reasons
-      .filter(({ reason }) => reason !== 'StateUnreadable')
+      .filter(({ reason }) => reason !== 'StateUnreadable' && reason !== 'SecretsUnreadable')
       .map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' }),
   };
 }

@@ -192,7 +192,7 @@ export function list(text: string): readonly string[] {
 }
 
 /** Returns each name once. An empty text is an empty list. */
-export function namespaceList(text: string): readonly string[] {
+function namespaceList(text: string): readonly string[] {
   const names = list(text);
   if (names.length === 0 && text !== '') throw new Error('The list names no namespace.');
   const invalid = names.find((name) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name));

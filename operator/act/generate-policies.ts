@@ -51,7 +51,9 @@ export function createPolicyGenerator(context: GeneratorContext) {
 
   async function updateNamespace(namespace: string): Promise<void> {
     if (!canProtect(namespace, context)) return;
-    const writes = planGeneratedPolicies(await observeProtection(namespace, context));
+    const { retryAt, ...state } = await observeProtection(namespace, context);
+    if (retryAt !== null) queue.addAfter(namespace, retryAt - context.now());
+    const writes = planGeneratedPolicies(state);
     // One refused write does not stop the others.
     const errors: unknown[] = [];
     for (const write of writes) {

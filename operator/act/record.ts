@@ -240,9 +240,9 @@ function collectStatusInput(
     return needsNoPin || hasSidecar || isPinned || isManagedAndBeingRemoved;
   };
   // A policy that names no sources leaves out Secrets that the operator may not see.
-  const unseen = sees.secrets(policy.metadata.namespace)
-    ? []
-    : [...(references ?? [])].filter((ref) => ref.startsWith('Secret/'));
+  const unseen = [...(references ?? [])].filter(
+    (ref) => ref.startsWith('Secret/') && !sees.secrets(policy.metadata.namespace),
+  );
   return {
     serving,
     guarded: new Set(serving.filter(isGuarded).map(({ uid }) => uid)),

@@ -14,6 +14,7 @@ import { policiesIn, policyIn } from '../../lib/policy/read-policy.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { type DeliveryContext, isOnlyPinned, observeDeliveries } from './observe-deliveries.ts';
+import { SecretsUnknownError } from './rights.ts';
 import { isAlive } from './selected-pods.ts';
 
 /** The part of the watches that decides about generated policies. */
@@ -46,14 +47,15 @@ export function isObserving(className: string, { classOf }: ProtectionContext): 
 export async function observeProtection(
   namespace: string,
   context: ProtectionContext,
-): Promise<NamespaceState> {
+): Promise<NamespaceState & { readonly retryAt: number | null }> {
   const workloads = context.workloadsIn(namespace);
-  const fields = await chooseFields(namespace, workloads, context);
+  const { fields, waiting, retryAt } = await chooseFields(namespace, workloads, context);
   // Few runs ask for the pinned pods, so they are listed on demand.
   let pinnedOwners: ReadonlyMap<string, WorkloadId> | undefined;
   return {
     ...context.classesIn(namespace),
-    workloads,
+    workloads: workloads.filter(({ uid }) => !waiting.has(uid)),
+    retryAt,
     policies: policiesIn(context.policies.list(namespace)),
     fieldsOf: ({ uid }) => fields.get(uid) ?? {},
     isObserving: (className) => isObserving(className, context),
@@ -66,15 +68,20 @@ function findPinnedOwners(namespace: string, { pods }: ProtectionContext) {
   return distinctOwners(alive.filter((pod) => pod.slot !== undefined || pod.managed));
 }
 
-/** The delivery fields of each protected workload's policy, by the workload's uid. */
+/**
+ * The delivery fields of each protected workload's policy, by the workload's uid. The policies of
+ * `waiting` workloads stay as they are, because their Secrets cannot be read yet.
+ */
 async function chooseFields(
   namespace: string,
   workloads: readonly Protectable[],
   context: ProtectionContext,
-): Promise<ReadonlyMap<string, DeliveryFields>> {
+) {
   const fields = new Map<string, DeliveryFields>();
+  const waiting = new Set<string>();
+  let retryAt: number | null = null;
   const classes = context.classesIn(namespace);
-  if (classes.className === null) return fields;
+  if (classes.className === null) return { fields, waiting, retryAt };
 
   const withPinnedPods = distinctOwners(context.pods.list(namespace).filter(isOnlyPinned));
   for await (const workload of inBatches(workloads)) {
@@ -82,9 +89,17 @@ async function chooseFields(
     if (className === null) continue;
     const { uid, ref, owner, shape } = workload;
     const policy = policyIn(context.policies.get(`${namespace}/${generatedName(ref)}`));
-    const deliveries = await observeDeliveries({ namespace, owner, className, policy }, context);
-    if (deliveries !== null)
-      fields.set(uid, toPolicyFields(deliveries, shape, withPinnedPods.has(owner.key)));
+    try {
+      const deliveries = await observeDeliveries({ namespace, owner, className, policy }, context);
+      if (deliveries !== null)
+        fields.set(uid, toPolicyFields(deliveries, shape, withPinnedPods.has(owner.key)));
+    } catch (error) {
+      if (!(error instanceof SecretsUnknownError)) throw error;
+      // In the end a new workload gets a policy anyway, so that its status can report the problem.
+      const isEarly = context.now() < error.reportAt;
+      if (isEarly) retryAt = error.reportAt;
+      if (isEarly || policy !== undefined) waiting.add(uid);
+    }
   }
-  return fields;
+  return { fields, waiting, retryAt };
 }

@@ -36,7 +36,7 @@ const cases: readonly (readonly [
     'an optional Secret still needs access to Secrets',
     WITH_SECRET,
     noSecrets,
-    /not allowed to read Secrets in shop, such as the source tls: .*value secrets$/,
+    /not allowed to read Secrets in shop, such as the source tls: .*value secrets\.enabled$/,
   ],
   [
     'a wave over zones needs Nodes',

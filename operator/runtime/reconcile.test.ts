@@ -10,7 +10,7 @@ import { Handle } from '../../crds/handles/handle.ts';
 import type { StableOwner } from '../../lib/sources/stable.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
 import { reconcile } from './reconcile.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../observe/rights.ts';
+import { ALL_RIGHTS, SecretsUnknownError, SEES_ALL } from '../observe/rights.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
@@ -635,6 +635,20 @@ test('a new spec.change is observed only after a fresh read in which no source h
     await reconcileOnce();
     assert.deepEqual([wasFresh, status()?.observedGeneration, status()?.change], expected);
   }
+});
+
+test('while Secrets are unknown, a new policy waits, another one fails, and no status is written', async () => {
+  const error = new SecretsUnknownError('shop', NOW);
+  const secrets = () => {
+    throw error;
+  };
+  const spec = { ...REVERTED.spec, sources: [{ secret: { name: 'db', optional: true } }] };
+  const overrides = { sees: { ...SEES_ALL, secrets } };
+  const fresh = setUp({ ...REVERTED, spec, status: {} }, overrides);
+  const running = setUp({ ...REVERTED, spec }, overrides);
+  assert.equal(await fresh.reconcileOnce(), error.reportAt);
+  await assert.rejects(running.reconcileOnce(), error);
+  assert.deepEqual([fresh.status(), running.status()], [{}, REVERTED.status]);
 });
 
 type Operation = { readonly op: string; readonly path: string; readonly value: unknown };

@@ -36,7 +36,8 @@ import {
 } from './keep-revisions.ts';
 import { writeStableCopies } from './stable-copies.ts';
 import { withoutStaleRequests } from './stale-requests.ts';
-import { holdUnreadable } from './unreadable-state.ts';
+import { SecretsUnknownError } from '../observe/rights.ts';
+import { awaitSecrets, holdUnreadable } from './unreadable-state.ts';
 import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { shieldPods } from '../act/shield-pods.ts';
@@ -63,6 +64,15 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
     await holdUnreadable(entry.policy, entry.stateFault, context);
     return null;
   }
+  try {
+    return await runSteps(key, context);
+  } catch (error) {
+    if (!(error instanceof SecretsUnknownError) || entry?.kind !== 'policy') throw error;
+    return await awaitSecrets(context.cache.newest(entry.policy), error, context);
+  }
+}
+
+async function runSteps(key: string, context: Context): Promise<Millis | null> {
   const seen = await observe(key, context);
   if (seen === null) return null;
   const observed = await withoutStaleRequests(withLogCommands(seen), context);

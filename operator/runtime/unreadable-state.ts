@@ -1,6 +1,7 @@
 /**
  * Replaces the reconcile of a policy whose `status.memory` cannot be parsed, for example after a
  * downgrade of the operator. That field holds the planner's state, so no rollout can continue.
+ * The same goes for a policy whose Secrets cannot be read yet.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -14,28 +15,58 @@ import { cut } from '../../lib/text/cut.ts';
 import { sayNextCommand } from '../../lib/model/next-command.ts';
 import { sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis } from '../../lib/model/situation.ts';
+import type { SecretsUnknownError } from '../observe/rights.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
 import type { Context } from './context.ts';
 import { withoutRenewed } from '../../lib/inject/pin.ts';
 import { toPublicReason } from '../../lib/model/public-reasons.ts';
 
-const REASON = 'StateUnreadable';
+type Fault = { readonly reason: 'StateUnreadable' | 'SecretsUnreadable'; readonly text: string };
+type FaultContext = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now'>;
 
 /** Lets new pods start on stable, and says in the status why nothing else happens. */
 export async function holdUnreadable(
   policy: ReloadPolicy,
   fault: string,
-  { kube, slots, lead, log, now }: Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now'>,
+  context: FaultContext,
 ): Promise<void> {
-  const { namespace, name, uid, resourceVersion } = policy.metadata;
-  slots.offer(uid, stableOffer(policy));
+  const { namespace, name, uid } = policy.metadata;
+  context.slots.offer(uid, stableOffer(policy));
+  const reason = { reason: 'StateUnreadable', text: cut(fault, MESSAGE_MAX) } as const;
+  if (await writeFault(policy, reason, context))
+    context.log.error({ namespace, policy: name, message: fault }, 'status.memory cannot be read');
+}
+
+/**
+ * A new policy waits for the Secrets, and so do its first pods. For any other policy the reconcile
+ * fails, so that the webhook pins pods as it does after other failures. Returns when to try again.
+ */
+export async function awaitSecrets(
+  policy: ReloadPolicy,
+  error: SecretsUnknownError,
+  context: FaultContext,
+): Promise<Millis> {
+  const { metadata, status } = policy;
+  if (context.now() >= error.reportAt)
+    await writeFault(policy, { reason: 'SecretsUnreadable', text: metadata.namespace }, context);
+  else if (status?.stableRevision === undefined) return error.reportAt;
+  throw error;
+}
+
+/** Returns whether the status has changed. */
+async function writeFault(
+  policy: ReloadPolicy,
+  fault: Fault,
+  { kube, lead, now }: FaultContext,
+): Promise<boolean> {
+  const { namespace, name, resourceVersion } = policy.metadata;
   const status = describeFault(policy, fault, now());
   const isWritten = isDeepStrictEqual({ ...policy.status, ...status }, policy.status);
-  if (isWritten || !lead.isLeading()) return;
+  if (isWritten || !lead.isLeading()) return false;
   // A merge patch leaves the memory alone, and also the fields that only a newer version knows.
   const patch = { metadata: { resourceVersion }, status };
   await kube.patch(policiesAt(namespace, name, 'status'), patch, 'merge');
-  log.error({ namespace, policy: name, message: fault }, 'status.memory cannot be read');
+  return true;
 }
 
 /**
@@ -62,10 +93,9 @@ function stableOffer(policy: ReloadPolicy): Offer {
 /** The fields of the status that change. */
 function describeFault(
   { metadata, status = {} }: ReloadPolicy,
-  fault: string,
+  reason: Fault,
   now: Millis,
 ): ReloadPolicyStatus {
-  const reason = { reason: REASON, text: cut(fault, MESSAGE_MAX) } as const;
   const command = sayNextCommand([reason], {
     policy: metadata.name,
     namespace: metadata.namespace,
@@ -74,7 +104,7 @@ function describeFault(
   const isDegraded = status.phase === 'Degraded';
   const trueConditionType = isDegraded ? 'Stalled' : 'Reconciling';
   // The planner reads its earlier reasons again when the memory is readable.
-  const earlierReasons = (status.reasons ?? []).filter((it) => it.reason !== REASON);
+  const earlierReasons = (status.reasons ?? []).filter((it) => it.reason !== reason.reason);
   return {
     phase: isDegraded ? 'Degraded' : 'Paused',
     message,
@@ -85,7 +115,7 @@ function describeFault(
       return {
         type,
         status: value,
-        reason: toPublicReason(REASON),
+        reason: toPublicReason(reason.reason),
         message,
         observedGeneration: metadata.generation ?? 0,
         lastTransitionTime: last?.lastTransitionTime ?? timeOf(now),

@@ -66,12 +66,32 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
         seccompProfile: { type: RuntimeDefault }
 {{- end }}
 
-{{/* The operator option that lists the namespaces with Secret access: a,b for some, * for all, or empty for none. */}}
-{{- define "fleet-reload.secretsIn" -}}
-{{- if .Values.secrets.enabled -}}
-{{- range .Values.secrets.namespaces }}{{ if and $.Values.namespaces (not (has . $.Values.namespaces)) }}{{ fail (printf "secrets.namespaces names %s, and namespaces does not" .) }}{{ end }}{{ end -}}
-{{ .Values.secrets.namespaces | default .Values.namespaces | join "," | default "*" }}
+{{/* The ClusterRoles that the operator binds in labelled namespaces, each with its ServiceAccount, as JSON. With `namespaces`, the chart creates Roles instead. */}}
+{{- define "fleet-reload.boundRoles" -}}
+{{- $name := include "fleet-reload.name" . -}}
+{{- $roles := dict -}}
+{{- if not .Values.namespaces -}}
+{{- if or .Values.secrets.enabled .Values.podLogs }}{{ $_ := set $roles (printf "%s-protected" $name) (include "fleet-reload.account" .) }}{{ end -}}
+{{- if .Values.externalConfig.enabled }}{{ $_ := set $roles (printf "%s-external-protected" $name) (printf "%s-external" $name) }}{{ end -}}
+{{- end -}}
+{{ toJson $roles }}
 {{- end }}
+
+{{/* The keys that the copyLabels value copies or adds, as JSON. */}}
+{{- define "fleet-reload.copyLabelKeys" -}}
+{{- $keys := list -}}
+{{- range .Values.copyLabels }}{{ if not (hasSuffix "-" .) }}{{ $keys = append $keys (splitList "=" . | first) }}{{ end }}{{ end -}}
+{{ toJson $keys }}
+{{- end }}
+
+{{/* Validations that allow a write only in a namespace that has opted in. */}}
+{{- define "fleet-reload.onlyWithLabel" }}
+    - expression: "!(request.namespace in ['kube-system', '{{ .Release.Namespace }}'])"
+      reason: Forbidden
+      message: kube-system and the operator's namespace cannot opt in; use another namespace
+    - expression: namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') in ['true', 'manual']
+      reason: Forbidden
+      message: the namespace has not opted in with the fleetreload.dev/protect label
 {{- end }}
 
 {{/* The operator option that lists notification receivers. Each Secret's mount path is derived from the receiver's name. */}}

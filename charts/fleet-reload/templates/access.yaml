@@ -1,7 +1,6 @@
 {{- $name := include "fleet-reload.name" . }}
 {{- $account := include "fleet-reload.account" . }}
 {{- $labels := include "fleet-reload.labels" . }}
-{{- $secretsIn := include "fleet-reload.secretsIn" . }}
 {{- $subjects := printf "subjects:\n  - kind: ServiceAccount\n    name: %s\n    namespace: %s" $account .Release.Namespace }}
 {{- define "fleet-reload.policyRules" }}
   # Read policies and update their status. account.yaml restricts other writes to generated policies.
@@ -81,23 +80,27 @@
     verbs: [get, create, delete]
   {{- end }}
   {{- if .Values.podLogs }}
-  # Count log lines for the `errors` gate, and quote the error for a refused edit unless the pod uses a Secret.
-  - apiGroups: [""]
-    resources: [pods/log]
-    verbs: [get]
   # Store the key for the encrypted log of a failed pod that uses a Secret.
   - apiGroups: [fleetreload.dev]
     resources: [logkeys]
     verbs: [create]
   {{- end }}
 {{- end }}
-{{- define "fleet-reload.secretRules" }}
-  # The same access for Secret sources. Their copies are also Secrets, so they are protected by the same permissions.
+{{- define "fleet-reload.protectedRules" }}
+  {{- if .Values.podLogs }}
+  # Count log lines for the `errors` gate, and quote the error for a refused edit unless the pod uses a Secret.
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  {{- end }}
+  {{- if .Values.secrets.enabled }}
+  # Read Secret sources. Their copies are also Secrets, so they are protected by the same permissions.
   # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/send-to annotation,
   # so policy authors cannot use the gate to read Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, create, update, delete]
+  {{- end }}
 {{- end }}
 # The operator's permissions. Sidecars have no API access.
 {{- if not .Values.serviceAccount.name }}
@@ -120,8 +123,19 @@ metadata:
 rules:
   {{- if not .Values.namespaces }}
   {{- include "fleet-reload.policyRules" . }}
-  {{- if eq $secretsIn "*" }}
-  {{- include "fleet-reload.secretRules" . }}
+  {{- with include "fleet-reload.boundRoles" . | fromJson | keys | sortAlpha }}
+  # Grant access to Secrets and logs in each namespace that has opted in. protected.yaml rejects all other RoleBindings.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterroles]
+    resourceNames: {{ toJson . }}
+    verbs: [get, bind]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    resourceNames: {{ toJson . }}
+    verbs: [list, watch, delete]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings]
+    verbs: [create]
   {{- end }}
   # Read Node metadata to spread waves across zones.
   - apiGroups: [""]
@@ -212,6 +226,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- include "fleet-reload.policyRules" $ }}
+  {{- include "fleet-reload.protectedRules" $ }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -223,29 +238,5 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
   name: {{ $name }}-policies
-{{ $subjects }}
-{{- end }}
-{{- range without (splitList "," $secretsIn) "" "*" }}
----
-# Allows policies in {{ . }} to use Secrets.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: {{ $name }}-secrets
-  namespace: {{ . | quote }}
-  labels: {{- $labels | nindent 4 }}
-rules:
-  {{- include "fleet-reload.secretRules" $ }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: {{ $name }}-secrets
-  namespace: {{ . | quote }}
-  labels: {{- $labels | nindent 4 }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-secrets
 {{ $subjects }}
 {{- end }}

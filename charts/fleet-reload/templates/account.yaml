@@ -1,10 +1,7 @@
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
 {{- $own := .Release.Namespace }}
-{{- $namedKeys := list }}
-{{- range .Values.copyLabels }}
-{{- if not (hasSuffix "-" .) }}{{ $namedKeys = append $namedKeys (splitList "=" . | first) }}{{ end }}
-{{- end }}
+{{- $namedKeys := include "fleet-reload.copyLabelKeys" . | fromJsonArray }}
 {{- define "fleet-reload.ofTheOperator" }}
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail

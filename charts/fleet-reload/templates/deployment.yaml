@@ -46,7 +46,14 @@ spec:
             {{- with .Values.namespaces }}
             - --namespaces={{ join "," . }}
             {{- end }}
-            - --secrets-in={{ include "fleet-reload.secretsIn" . }}
+            - --secrets={{ .Values.secrets.enabled }}
+            {{- $accounts := include "fleet-reload.boundRoles" . | fromJson }}
+            {{- with get $accounts (printf "%s-protected" $name) }}
+            - --role={{ $name }}-protected:{{ . }}
+            {{- end }}
+            {{- with get $accounts (printf "%s-external-protected" $name) }}
+            - --external-role={{ $name }}-external-protected:{{ . }}
+            {{- end }}
             {{- with .Values.copyLabels }}
             - --copy-labels={{ join "," . }}
             {{- end }}

@@ -5,6 +5,8 @@
   - apiGroups: [fleetreload.dev]
     resources: [externalconfigs/status]
     verbs: [patch]
+{{- end }}
+{{- define "fleet-reload.externalProtectedRules" }}
   # The admission policy below restricts writes to objects that this controller created.
   - apiGroups: [""]
     resources: [configmaps]
@@ -16,17 +18,16 @@
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [list]
-{{- end }}
-{{- define "fleet-reload.externalSecretRules" }}
+  {{- if .Values.secrets.enabled }}
   # Read credentials, which are only sent to the origin in their fleetreload.dev/send-to annotation, and write target Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, update]
+  {{- end }}
 {{- end }}
 {{- if .Values.externalConfig.enabled }}
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
-{{- $secretsIn := include "fleet-reload.secretsIn" . }}
 {{- $subjects := printf "subjects:\n  - kind: ServiceAccount\n    name: %s-external\n    namespace: %s" $name .Release.Namespace }}
 {{- $brokers := dict }}
 {{- range .Values.messages.receivers }}{{ if .broker }}{{ $_ := set $brokers .name .broker }}{{ end }}{{ end }}
@@ -174,9 +175,15 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- include "fleet-reload.externalRules" . }}
-  {{- if eq $secretsIn "*" }}
-  {{- include "fleet-reload.externalSecretRules" . }}
-  {{- end }}
+---
+# The operator binds this role in each namespace that has the fleetreload.dev/protect label: see protected.yaml.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}-external-protected
+  labels: {{- $labels | nindent 4 }}
+rules:
+  {{- include "fleet-reload.externalProtectedRules" . }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -199,6 +206,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- include "fleet-reload.externalRules" $ }}
+  {{- include "fleet-reload.externalProtectedRules" $ }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -210,29 +218,6 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
   name: {{ $name }}-external
-{{ $subjects }}
-{{- end }}
-{{- range without (splitList "," $secretsIn) "" "*" }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: {{ $name }}-external-secrets
-  namespace: {{ . | quote }}
-  labels: {{- $labels | nindent 4 }}
-rules:
-  {{- include "fleet-reload.externalSecretRules" $ }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: {{ $name }}-external-secrets
-  namespace: {{ . | quote }}
-  labels: {{- $labels | nindent 4 }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}-external-secrets
 {{ $subjects }}
 {{- end }}
 ---
@@ -253,7 +238,13 @@ spec:
         apiVersions: [v1]
         operations: [CREATE, UPDATE]
         resources: [configmaps, secrets]
+  variables:
+    - name: labelsBefore
+      expression: "oldObject == null ? {} : oldObject.metadata.?labels.orValue({})"
+    - name: annotationsBefore
+      expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
   validations:
+    {{- include "fleet-reload.onlyWithLabel" . }}
     - expression: >-
         [object, oldObject].all(it, it == null || it.metadata.?ownerReferences.orValue([]).exists(owner,
         owner.kind == 'ExternalConfig' && owner.apiVersion.startsWith('fleetreload.dev/') && owner.?controller.orValue(false)))
@@ -261,6 +252,13 @@ spec:
     # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
     - expression: request.resource.resource != 'secrets' || dyn(object).type == 'Opaque'
       message: this account can only write Secrets of type Opaque
+    # Other tools load or copy objects based on labels and annotations. Those that a user has added can stay.
+    {{- $keys := include "fleet-reload.copyLabelKeys" . | fromJsonArray }}
+    - expression: >-
+        object.metadata.?labels.orValue({}).all(key, {{ with $keys }}key in {{ toJson . }} || {{ end }}variables.labelsBefore[?key] == object.metadata.labels[?key])
+        && object.metadata.?annotations.orValue({}).all(key, key in {{ concat (list "fleetreload.dev/version" "fleetreload.dev/changed-by") $keys | toJson }}
+        || variables.annotationsBefore[?key] == object.metadata.annotations[?key])
+      message: this account can only set its own annotations, and the labels and annotations listed in the copyLabels Helm value
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

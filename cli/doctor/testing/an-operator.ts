@@ -11,7 +11,7 @@ export function anOperator(overrides: Partial<Operator> = {}): Operator {
     lease: 'my-fleet-reload',
     webhook: 'my-fleet-reload',
     namespaces: null,
-    secretsIn: null,
+    usesSecrets: true,
     ready: 2,
     replicas: 2,
     webhookReady: 2,

@@ -3,6 +3,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: from-s3
+  labels: { fleetreload.dev/protect: manual }
 ---
 apiVersion: apps/v1
 kind: Deployment

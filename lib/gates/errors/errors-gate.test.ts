@@ -207,6 +207,18 @@ test('without the right to read logs nothing is judged, and the API server is no
   );
 });
 
+test('a right to read logs that is missing for a moment does not blind the gate', async () => {
+  const usual = failsOn('web-7');
+  let reads = 0;
+  const log: typeof usual = (...args) => {
+    reads += 1;
+    if (reads === 4) throw new KubeError('forbidden', { status: 403, reason: 'Forbidden' });
+    return usual(...args);
+  };
+  assert.equal((await measure(6, { log })).state, 'suspect');
+  assert.ok(reads > 6);
+});
+
 test('a pod is compared only with Ready pods of its own workload', async () => {
   const alone = await measure(5, { control: ['web-unready', 'worker-1'], log: failsOn('web-7') });
   assert.deepEqual(

@@ -380,7 +380,7 @@ const secrets: readonly [string, Record<string, string> | Error | null, string][
   [
     'it may not be read',
     new KubeError('403', { status: 403, reason: 'Forbidden' }),
-    "the operator is not allowed to read Secret prom: grant access with the chart's value secrets",
+    "the operator is not allowed to read Secret prom: that needs the label fleetreload.dev/protect on the namespace, and the chart's value secrets.enabled",
   ],
 ];
 for (const [title, data, expected] of secrets) {

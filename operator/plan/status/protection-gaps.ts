@@ -184,7 +184,7 @@ function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput)
 
 function findUnseenSecrets({ unseen }: StatusInput): readonly Gap[] {
   if (unseen.length === 0) return [];
-  const text = `the operator may not see these Secrets: ${firstThree(unseen)}. Switch the chart's value secrets.enabled on, or name the other sources in spec.sources`;
+  const text = `the operator may not see these Secrets: ${firstThree(unseen)}. Label the namespace and switch the chart's value secrets.enabled on, or name the other sources in spec.sources`;
   return [{ reason: 'SecretsUnseen', text }];
 }
 

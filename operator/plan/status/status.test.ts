@@ -315,7 +315,7 @@ test('the Protected condition lists every gap with its remedy', () => {
   });
   for (const part of [
     '1 of 4 pods are not protected (web-1): kubectl reload doctor web-1 says why',
-    "these Secrets: db. Switch the chart's value secrets.enabled on",
+    "these Secrets: db. Label the namespace and switch the chart's value secrets.enabled on",
     'before the last edit (web-2): kubectl reload pin',
     'read the live objects (web-3): kubectl reload pin',
     'ConfigMap leader changed more than 20 times',

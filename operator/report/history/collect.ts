@@ -108,9 +108,11 @@ export async function collectRevisions(
   forgetDeletedReloads(context);
   const mayBeRestoring = (copy: StoredCopy) =>
     isYoung(copy, context) && context.policies.list(copy.metadata.namespace).length === 0;
-  for (const kind of KINDS)
-    for (const scope of watchedNamespaces(context.rights, kind))
+  for (const kind of KINDS) {
+    const bound = kind === 'Secret' ? context.sees.boundNamespaces() : [];
+    for (const scope of [...watchedNamespaces(context.rights, kind), ...bound])
       await collectFrom({ kind, scope, requeue, isSkipped: mayBeRestoring }, context);
+  }
 }
 
 export async function collectNamespace(

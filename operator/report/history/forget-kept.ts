@@ -13,7 +13,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { reloadsOf } from '../../../lib/policy/policy-reloads.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
-import { isLeaving } from '../../../lib/inject/claim.ts';
+import { isLeaving, takesNoPods } from '../../../lib/inject/claim.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
@@ -102,6 +102,26 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
     return (
       isLastPolicy && !policiesIn(entries).some(({ metadata }) => metadata.name === spec.policy)
     );
+  }
+}
+
+/** Deletes the Secret copies that deleted policies have left behind, before the operator gives up its right to do so. */
+export async function deleteLeftoverSecrets(
+  namespace: string,
+  context: CleanupContext,
+): Promise<void> {
+  const hasPolicy = () =>
+    context.policies.list(namespace).some((it) => it.kind !== 'policy' || !takesNoPods(it.policy));
+  if (hasPolicy()) return;
+  const copies = await listLabelledObjects(namespace, context);
+  const secrets = new Set(copies.filter((ref) => ref.startsWith('Secret/')));
+  if (secrets.size === 0) return;
+  for (const ref of secrets.difference(await mountedIn(namespace, secrets, context))) {
+    const path = sourcePath('Secret', namespace, ref.slice('Secret/'.length));
+    const found = await context.kube.get<SourceData>(path);
+    if (hasPolicy() || !context.lead.isLeading()) return;
+    if (found !== null && isOurs('Secret', found, context))
+      await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
   }
 }
 

@@ -59,6 +59,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
       },
       protectionChanged: (namespace) => leadership?.generatePolicies(namespace),
       copiesChanged: (namespace) => leadership?.collectCopies(namespace),
+      rightsChanged: (namespace) => leadership?.rightsChanged(namespace),
       podGone: (pod) => leadership?.forgetPod(pod),
       podDetached: (key) => leadership?.podDetached(key),
       // A freeze on the operator's own namespace applies to the whole cluster.

@@ -23,6 +23,7 @@ import { createChecks } from '../../../lib/preflight/preflight.ts';
 import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
 import { createSlots } from '../../webhook/slots/slots.ts';
+import { createRoleBinder } from '../../act/bind-roles.ts';
 import { createPolicyGenerator } from '../../act/generate-policies.ts';
 import { countUnprotectedByNamespace } from '../../report/metrics/unprotected-workloads.ts';
 import { createDeferral } from './deferral.ts';
@@ -136,6 +137,7 @@ export function createLeadership(options: LeadershipOptions) {
     onError: (namespace, error) =>
       log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),
   });
+  const roleBinder = createRoleBinder(watches.bindings, context);
   const protectionContext = { ...context, ...watches.protection };
   const policyGenerator = createPolicyGenerator(protectionContext);
   context.metrics.unprotected(() => countUnprotectedByNamespace(protectionContext));
@@ -162,6 +164,11 @@ export function createLeadership(options: LeadershipOptions) {
     rematchPods: rematchQueue.add,
     /** Brings the generated policies of a namespace up to date. */
     generatePolicies: policyGenerator.add,
+    rightsChanged: (namespace: string) => {
+      roleBinder.add(namespace);
+      policyGenerator.add(namespace);
+      enqueueAll(namespace);
+    },
     deferMs: createDeferral(policyGenerator, protectionContext),
     forgetPolicy,
     /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
@@ -212,6 +219,7 @@ export function createLeadership(options: LeadershipOptions) {
       const parts = [
         loop,
         rematchQueue,
+        roleBinder,
         policyGenerator,
         revisionCollector,
         detachedPods,

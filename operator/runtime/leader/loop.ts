@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { isKube, KubeError } from '../../../lib/kube/errors.ts';
 import { createQueue, type Queue } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
+import { SecretsUnknownError } from '../../observe/rights.ts';
 import { reconcile } from '../reconcile.ts';
 import type { Context } from '../context.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
@@ -51,6 +52,8 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
         if (wakeAt !== null) queue.addAfter(key, wakeAt - now());
       } catch (error) {
         if (uid !== null && !cache.failingSince.has(uid)) cache.failingSince.set(uid, now());
+        if (error instanceof SecretsUnknownError && now() < error.reportAt)
+          queue.addAfter(key, error.reportAt - now());
         metrics.reconciled('failed', performance.now() - startedAt);
         throw error;
       } finally {
@@ -69,6 +72,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
         log.debug(fields, 'status was changed concurrently: retrying');
       else if (isKube(error, 'NamespaceTerminating'))
         log.info(fields, 'its namespace is being deleted: nothing more can be created there');
+      else if (error instanceof SecretsUnknownError) log.warn(fields, `${error.message}: retrying`);
       else if (error instanceof KubeError && error.kind === 'outage')
         log.warn({ ...fields, message: error.message }, 'the API server does not answer: retrying');
       else log.error({ ...fields, err: error }, 'the reconcile failed: retrying');

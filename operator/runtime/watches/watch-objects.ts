@@ -67,7 +67,15 @@ import {
   type WatchCache,
   createReflectors,
 } from '../../../lib/kube/reflector-group.ts';
-import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
+import { boundRoles, watchedNamespaces, type Rights } from '../../observe/rights.ts';
+import {
+  type BoundRole,
+  type RawRoleBinding,
+  ROLE_BINDINGS,
+  stripRoleBinding,
+} from '../../../lib/kube/role-bindings.ts';
+import type { WatchedBindings } from '../../act/bind-roles.ts';
+import { createSecretWatches } from './watch-secrets.ts';
 import { type Node, stripNode } from '../../../lib/kube/nodes.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
@@ -89,6 +97,8 @@ export type Listener = {
   readonly podDetached: (key: string) => void;
   /** A freeze of that Namespace begins, ends, or has another reason. */
   readonly freezeChanged: (namespace: string) => void;
+  /** The namespace's label or one of our RoleBindings has changed, or its Secrets have become readable. */
+  readonly rightsChanged: (namespace: string) => void;
 };
 
 export type WatchOptions = {
@@ -193,7 +203,7 @@ export function watchObjects({
     },
   });
 
-  const namespaces = reflectors.watch({
+  const namespaces: WatchCache<typeof DEFAULT_NAMESPACE_STATE> = reflectors.watch({
     name: NAMESPACES.plural,
     in:
       rights.namespaces === null ? [null] : [...new Set([operatorNamespace, ...rights.namespaces])],
@@ -206,7 +216,8 @@ export function watchObjects({
     strip: (raw) => stripNamespace(raw),
     onChange: (change: Change<typeof DEFAULT_NAMESPACE_STATE>) => {
       const before = change.kind === 'changed' ? change.before : DEFAULT_NAMESPACE_STATE;
-      if (isSame(change.object, before)) return;
+      if (isSame(change.object, { ...before, name: change.key })) return;
+      if (change.object.isLabelled !== before.isLabelled) onRightsChange(change.key);
       listener.freezeChanged(change.key);
       listener.protectionChanged(change.key);
     },
@@ -306,6 +317,16 @@ export function watchObjects({
     }),
   );
 
+  const versionHandlers = (kind: Source['kind']) => ({
+    strip: ({ metadata }: KubeObject) =>
+      (metadata.labels?.[COPY_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
+    onChange: enqueueOnChange<string>(({ kind: event, key }) => {
+      // The `<source>-stable` of a deleted policy may now have an old value.
+      const hasStableCopy = event !== 'added' && versions[kind].get(`${key}-stable`) !== undefined;
+      if (hasStableCopy) listener.copiesChanged(namespaceOf(key));
+      return concerned.reading(kind, key);
+    }),
+  });
   /** Watches the metadata of ConfigMaps or Secrets. A cluster has many, so only one string is kept for each. */
   const watchVersions = (kind: Source['kind']): WatchCache<string> =>
     reflectors.watch<KubeObject, string>({
@@ -315,17 +336,52 @@ export function watchObjects({
       ),
       ...(kind === 'Secret' && { ifRefused: 'do without' }),
       metadataOnly: true,
-      strip: ({ metadata }) =>
-        (metadata.labels?.[COPY_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
-      onChange: enqueueOnChange(({ kind: event, key }) => {
-        // The `<source>-stable` of a deleted policy may now have an old value.
-        const hasStableCopy =
-          event !== 'added' && versions[kind].get(`${key}-stable`) !== undefined;
-        if (hasStableCopy) listener.copiesChanged(namespaceOf(key));
-        return concerned.reading(kind, key);
-      }),
+      ...versionHandlers(kind),
     });
-  const versions = { ConfigMap: watchVersions('ConfigMap'), Secret: watchVersions('Secret') };
+
+  const watchBindings = (role: BoundRole) =>
+    reflectors.watch({
+      name: ROLE_BINDINGS.plural,
+      in: [null],
+      at: () => ({
+        path: pathIn(ROLE_BINDINGS, null),
+        query: { fieldSelector: `metadata.name=${role.name}` },
+      }),
+      strip: (raw: RawRoleBinding) => stripRoleBinding(raw, role, operatorNamespace),
+      onChange: ({ key }) => onRightsChange(namespaceOf(key)),
+    });
+  const bindingsByRole = new Map(boundRoles(rights).map((it) => [it.name, watchBindings(it)]));
+  const bindings: WatchedBindings = {
+    get: ({ name }, namespace) => bindingsByRole.get(name)?.get(`${namespace}/${name}`),
+    shouldBeBound: (name) =>
+      namespaces.get(name)?.isLabelled === true &&
+      !['kube-system', operatorNamespace].includes(name),
+    namespaces: () => [
+      ...namespaces.list().flatMap(({ name, isLabelled }) => (isLabelled ? name : [])),
+      ...[...bindingsByRole.values()].flatMap((cache) => cache.list().map((it) => it.namespace)),
+    ],
+  };
+  const secretsRole = rights.usesSecrets ? rights.role : null;
+  /** Null if the operator's right to Secrets is fixed. */
+  const boundSecrets =
+    secretsRole &&
+    createSecretWatches({
+      kube,
+      log,
+      signal,
+      ...versionHandlers('Secret'),
+      isBound: (namespace) => bindings.get(secretsRole, namespace)?.grantsRole === true,
+      shouldBeBound: bindings.shouldBeBound,
+      onSynced: listener.rightsChanged,
+    });
+  const onRightsChange = (namespace: string): void => {
+    boundSecrets?.update(namespace);
+    listener.rightsChanged(namespace);
+  };
+  const versions: Record<Source['kind'], Pick<WatchCache<string>, 'get' | 'health'>> = {
+    ConfigMap: watchVersions('ConfigMap'),
+    Secret: boundSecrets ?? watchVersions('Secret'),
+  };
 
   const classes: WatchCache<ClassEntry> = reflectors.watch({
     ...CLASS_WATCH,
@@ -389,6 +445,8 @@ export function watchObjects({
     workloads,
     templates,
     versions,
+    bindings,
+    boundSecrets,
     classes,
     reflectors,
     concerned,
@@ -402,6 +460,7 @@ type WatchedWorkload = Workload & {
 function stripNamespace({ metadata }: { readonly metadata: Metadata }) {
   const className = classOfNamespace(metadata);
   return {
+    name: metadata.name ?? '',
     freeze: freezeIn(metadata.annotations),
     isLabelled: hasOptInLabel(metadata.labels),
     bindingClass: bindingClassOf(metadata),

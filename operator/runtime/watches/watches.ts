@@ -25,6 +25,8 @@ export function createWatches(options: WatchOptions) {
     workloads,
     templates,
     versions,
+    bindings,
+    boundSecrets,
     classes,
     reflectors,
     concerned,
@@ -33,10 +35,13 @@ export function createWatches(options: WatchOptions) {
   const templatesOf = (namespace?: string) => templates.flatMap((cache) => cache.list(namespace));
   const findVersion = (kind: Source['kind'], namespace: string, name: string) =>
     versions[kind].get(`${namespace}/${name}`);
+  /** Only the start waits for Secrets. A namespace that is labelled later must not make the replica unready. */
+  let isStarting = true;
 
   return {
     ...stores,
     quotas,
+    bindings,
     nodes: {
       get: (name: string) => stores.nodes.get(name)?.labels,
       list: () => stores.nodes.list().map(({ labels }) => labels),
@@ -109,12 +114,22 @@ export function createWatches(options: WatchOptions) {
     /** What the watches can really read. RBAC may refuse some of them. */
     sees: {
       policiesSince: (namespace) => reflectors.seesSince(POLICIES.plural, namespace),
-      secrets: (namespace) => reflectors.seesSince(kinds.Secret.plural, namespace) !== null,
+      secrets: (namespace) =>
+        boundSecrets?.sees(namespace) ??
+        reflectors.seesSince(kinds.Secret.plural, namespace) !== null,
+      boundNamespaces: () => boundSecrets?.namespaces() ?? [],
       nodes: options.rights.namespaces === null,
     } satisfies Sees,
     /** Resolves when every permitted watch has its first list. */
-    known: reflectors.known,
+    known: async (): Promise<void> => {
+      await reflectors.known();
+      await boundSecrets?.known();
+      isStarting = false;
+    },
     /** The watches that still wait for their first list, such as `pods in shop`. */
-    missing: reflectors.missing,
+    missing: (): readonly string[] => [
+      ...reflectors.missing(),
+      ...(isStarting && boundSecrets !== null ? [kinds.Secret.plural] : []),
+    ],
   };
 }

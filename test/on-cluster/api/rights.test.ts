@@ -21,7 +21,6 @@ const MARKER_LABEL = 'rights-marker';
 const MODES: Readonly<Record<string, readonly string[]>> = {
   cluster: ['secrets.enabled=false'],
   'cluster-and-its-secrets': [],
-  'cluster-and-secrets-of-shop': [`secrets.namespaces={${SHOP}}`],
   shop: [`namespaces={${SHOP}}`, 'secrets.enabled=false'],
   'shop-and-its-secrets': [`namespaces={${SHOP}}`],
 };

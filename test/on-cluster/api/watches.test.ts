@@ -37,6 +37,7 @@ before(async () => {
     policyGone: nothing,
     protectionChanged: nothing,
     copiesChanged: nothing,
+    rightsChanged: nothing,
     podGone: nothing,
     podDetached: nothing,
     freezeChanged: (namespace: string) => void frozen.push(namespace),

@@ -83,7 +83,9 @@ async function useRealToken(inside: string, outside: string): Promise<void> {
       /has not opted in/,
     );
     await assert.rejects(thief.patch(set, { spec: { replicas: 9 } }, 'merge'), /has not opted in/);
-    await assert.rejects(createSecret(outside, {}), /account-opt-in' denied/);
+    await assert.rejects(createSecret(outside, {}), { status: 403 });
+    for (const object of ['secrets/db', 'pods/web/log'])
+      await assert.rejects(thief.get(`/api/v1/namespaces/${outside}/${object}`), { status: 403 });
     await assert.rejects(
       createSecret(inside, { 'argocd.argoproj.io/secret-type': 'cluster' }),
       /account-objects' denied/,

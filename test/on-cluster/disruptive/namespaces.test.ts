@@ -21,13 +21,9 @@ const waves = [
 story(
   'an operator that is limited to some namespaces',
   async ({ namespace: here, cluster, operator, t }) => {
-    // The operator manages `here` with Secrets, `beside` without them, and `elsewhere` not at all.
+    // The operator manages `here` and `beside`, and not `elsewhere`.
     const [beside, elsewhere] = [`${here}-beside`, `${here}-elsewhere`];
-    const values = [
-      `namespaces={${here},${beside}}`,
-      'secrets.enabled=true',
-      `secrets.namespaces={${here}}`,
-    ];
+    const values = [`namespaces={${here},${beside}}`];
     await Promise.all([here, beside, elsewhere].map(makeAnew));
     await applyOperator(values);
     await operator.settle();
@@ -116,33 +112,6 @@ story(
     });
 
     await t.test(
-      'a policy with a Secret works where Secrets are enabled, and elsewhere pauses and names the missing permission',
-      async () => {
-        const tls = policyOf('tls', [{ secret: { name: 'tls' } }]);
-        for (const namespace of [here, beside]) await apply(namespace, tls, SECRET);
-        await until(
-          'it is taken up',
-          async () => (await policy(here, 'tls')).status?.stableRevision !== undefined,
-        );
-        await until(
-          'it waits',
-          async () => (await policy(beside, 'tls')).status?.phase === 'Paused',
-        );
-        assert.match(
-          (await policy(beside, 'tls')).status?.message ?? '',
-          new RegExp(
-            `^the operator is not allowed to read Secrets in ${beside}, such as the source tls: grant access with the chart's value secrets`,
-          ),
-        );
-        assert.equal(
-          (await kubectl(['get', 'secrets', '-n', beside, '-o', 'name'])).trim(),
-          'secret/tls',
-          'nothing is kept',
-        );
-      },
-    );
-
-    await t.test(
       'a policy that spreads waves over a node label reports that it may not read Nodes',
       async () => {
         await apply(
@@ -185,6 +154,36 @@ story(
           'it is taken up',
           async () => (await policy(beside, 'late')).status?.phase === 'Healthy',
           60_000,
+        );
+      },
+    );
+
+    await t.test(
+      'a policy with a Secret works while Secrets are enabled, and otherwise pauses and names the missing permission',
+      async () => {
+        const tls = policyOf('tls', [{ secret: { name: 'tls' } }]);
+        await apply(here, tls, SECRET);
+        await until(
+          'it is taken up',
+          async () => (await policy(here, 'tls')).status?.stableRevision !== undefined,
+        );
+        await applyOperator([...values, 'secrets.enabled=false']);
+        await operator.settle();
+        await apply(beside, tls, SECRET);
+        await until(
+          'it waits',
+          async () => (await policy(beside, 'tls')).status?.phase === 'Paused',
+        );
+        assert.match(
+          (await policy(beside, 'tls')).status?.message ?? '',
+          new RegExp(
+            `^the operator is not allowed to read Secrets in ${beside}, such as the source tls: that needs the label fleetreload.dev/protect on the namespace, and the chart's value secrets.enabled`,
+          ),
+        );
+        assert.equal(
+          (await kubectl(['get', 'secrets', '-n', beside, '-o', 'name'])).trim(),
+          'secret/tls',
+          'nothing is kept',
         );
       },
     );

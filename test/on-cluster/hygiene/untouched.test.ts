@@ -102,6 +102,7 @@ function isOurs({ kind, metadata: { name, labels = {} } }: Managed): boolean {
     OUR_KINDS.includes(kind) ||
     'fleetreload.dev/copy' in labels ||
     GENERATED_LABEL in labels ||
+    (kind === 'RoleBinding' && /^fleet-reload-(external-)?protected$/.test(name)) ||
     (kind === 'ConfigMap' && name === 'fleetreload-ca')
   );
 }

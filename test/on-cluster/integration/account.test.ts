@@ -25,6 +25,7 @@ import { RESTRICTED } from '../attack/pods.ts';
 import { applyDefinitions } from '../../support/definitions.ts';
 import { makeAnew, makeUnlabelled } from '../../support/fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { bindRole } from '../../support/role-bindings.ts';
 import { until } from '../../support/until.ts';
 import { workloadId } from '../../../lib/kube/workload-id.ts';
 import { requestManifest } from '../../support/requests.ts';
@@ -59,6 +60,9 @@ before(async () => {
   await Promise.all([...[SHOP, BOUND].map(makeAnew), ...[OWN, OUTSIDE].map(makeUnlabelled)]);
   installed = await renderAccountAndRules();
   await kubectl(['apply', '-f', '-'], installed);
+  // OUTSIDE still has its RoleBinding, like a namespace whose pods are leaving.
+  for (const namespace of [SHOP, OUTSIDE])
+    await bindRole(`${NAME}-protected`, `${OWN}:${NAME}`, namespace);
   admin = await connect({ version: 'test' });
   operator = await connectAsAccount(OWN, NAME);
   for (const namespace of [OWN, SHOP, OUTSIDE])

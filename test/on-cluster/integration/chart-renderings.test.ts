@@ -71,11 +71,6 @@ for (const [broker, expectedError] of [
     );
   });
 
-test('secrets.namespaces must be a subset of namespaces', async () => {
-  const values = ['namespaces={shop}', 'secrets.enabled=true', 'secrets.namespaces={blog}'];
-  await assert.rejects(render(...values), /secrets.namespaces names blog, and namespaces does not/);
-});
-
 test('by default the rendering is test/on-cluster/integration/charts/default.yaml, apart from the CRDs', async () => {
   isGolden(join(import.meta.dirname, 'charts/default.yaml'), await render('crds.install=false'));
 });
@@ -156,7 +151,6 @@ const GOLDEN: Readonly<Record<string, readonly string[]>> = {
     'sidecar.image.tag=',
   ],
   'no-secrets': ['secrets.enabled=false'],
-  'secrets-of-one-namespace': ['secrets.namespaces={shop}'],
   namespaces: ['namespaces={shop,blog}'],
   'crds-go-too': ['crds.keep=false'],
 };

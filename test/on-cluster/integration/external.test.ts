@@ -15,6 +15,7 @@ import { eventually } from '../../support/api-user.ts';
 import { applyDefinitions } from '../../support/definitions.ts';
 import { makeAnew } from '../../support/fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { bindRole } from '../../support/role-bindings.ts';
 import { until } from '../../support/until.ts';
 import { configAt } from '../../../external/copy/poll.ts';
 
@@ -39,6 +40,7 @@ before(async () => {
   await Promise.all([OWN, SHOP].map((name) => makeAnew(name)));
   installed = await renderAccountAndRules();
   await kubectl(['apply', '-f', '-'], installed);
+  await bindRole(`${NAME}-protected`, `${OWN}:${NAME}`, SHOP);
   admin = await connect({ version: 'test' });
   program = await connectAsProgram();
   const make = () =>

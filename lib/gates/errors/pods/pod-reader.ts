@@ -59,6 +59,8 @@ export function createPodReader(
   const readsPages = counter !== undefined || pattern === undefined;
   const readsLogs = pattern !== undefined || counter === undefined;
   let isLogForbidden = false;
+  /** A right that was there may come back, because the operator restores its RoleBinding. */
+  let hasReadLog = false;
   let compiledPattern: RE2JS | undefined;
 
   return {
@@ -181,7 +183,7 @@ export function createPodReader(
     range: object,
     parse: (log: string, limitBytes: number) => LogLines | null,
   ): Promise<readonly Sample[]> {
-    if (!readsLogs || isLogForbidden) return [];
+    if (!readsLogs || (isLogForbidden && !hasReadLog)) return [];
     if (pattern !== undefined) compiledPattern ??= RE2JS.compile(pattern);
     const limitBytes = Math.min(
       MAX_LOG_BYTES,
@@ -207,9 +209,10 @@ export function createPodReader(
       signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
     };
     try {
-      return await text(
-        await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), options),
-      );
+      const log = await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), options);
+      hasReadLog = true;
+      isLogForbidden = false;
+      return await text(log);
     } catch (error) {
       if (isKube(error, 'Forbidden')) isLogForbidden = true;
       return null;

@@ -1,0 +1,94 @@
+/**
+ * Creates the RoleBindings of each namespace that has opted in, and deletes them after it has left.
+ * They let the operator read Secrets and logs, and the ExternalConfig controller write its targets.
+ */
+
+import { type KubeObject, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { isKube, isRefused, nullIf } from '../../lib/kube/errors.ts';
+import { createQueue } from '../../lib/kube/queue.ts';
+import {
+  type BoundRole,
+  buildRoleBinding,
+  CLUSTER_ROLES,
+  ROLE_BINDINGS,
+  type RoleBinding,
+} from '../../lib/kube/role-bindings.ts';
+import { isStillLeaving, planRoleBinding } from '../../lib/policy/plan-role-binding.ts';
+import { policiesIn } from '../../lib/policy/read-policy.ts';
+import type { ObserveContext } from '../observe/observe-context.ts';
+import { boundRoles } from '../observe/rights.ts';
+import { deleteLeftoverSecrets } from '../report/history/forget-kept.ts';
+import type { ReportContext } from '../report/report-context.ts';
+
+/** The part of the watches that decides about RoleBindings. */
+export type WatchedBindings = {
+  readonly get: (role: BoundRole, namespace: string) => RoleBinding | undefined;
+  readonly shouldBeBound: (namespace: string) => boolean;
+  /** The namespaces that have a RoleBinding, or should have one. */
+  readonly namespaces: () => readonly string[];
+};
+
+/** How often the caches are checked while a namespace is leaving. */
+const LEAVING_POLL_MS = 2_000;
+/** Rollbacks wait for the RoleBinding, so the backoff is short. */
+const MAX_RETRY_MS = 10_000;
+/** Limits the writes if another tool keeps deleting a RoleBinding. */
+const REST_MS = 1_000;
+
+/** Returns the queue of namespaces. */
+export function createRoleBinder(
+  bindings: WatchedBindings,
+  context: ReportContext & Pick<ObserveContext, 'namespace'>,
+) {
+  const { kube, rights, policies, pods, lead, log } = context;
+  const queue = createQueue({
+    workers: 4,
+    work: async (namespace) => {
+      for (const role of boundRoles(rights)) await updateBinding(role, namespace);
+    },
+    restMs: (namespace) => (bindings.shouldBeBound(namespace) ? REST_MS : 0),
+    onError: (namespace, error) => {
+      if (isKube(error, 'NamespaceTerminating')) return;
+      queue.addAfter(namespace, MAX_RETRY_MS);
+      log.warn(
+        { namespace, message: String(error) },
+        'a RoleBinding could not be written: trying again',
+      );
+    },
+  });
+  for (const namespace of bindings.namespaces()) queue.add(namespace);
+  return queue;
+
+  async function updateBinding(role: BoundRole, namespace: string): Promise<void> {
+    if (!lead.isLeading()) return;
+    const isOwnRole = role === rights.role;
+    const binding = bindings.get(role, namespace);
+    const step = planRoleBinding({
+      binding,
+      shouldBeBound: bindings.shouldBeBound(namespace),
+      isStillNeeded: () =>
+        isOwnRole && isStillLeaving(policiesIn(policies.list(namespace)), pods.list(namespace)),
+    });
+    if (step === 'nothing') return;
+    if (step === 'wait') return queue.addAfter(namespace, LEAVING_POLL_MS);
+    if (step === 'create') return await createBinding(role, namespace);
+    if (step === 'revoke' && isOwnRole)
+      await deleteLeftoverSecrets(namespace, context).catch((error: unknown) => {
+        // A refused cleanup must not keep the right alive.
+        if (!isRefused(error)) throw error;
+      });
+    const path = pathOf(ROLE_BINDINGS, { namespace, name: role.name });
+    await kube.remove(path, { preconditions: { uid: binding?.uid } }).catch(nullIf('Conflict'));
+    log.info({ namespace, name: role.name }, 'a RoleBinding was deleted');
+  }
+
+  async function createBinding(role: BoundRole, namespace: string): Promise<void> {
+    const { name } = role;
+    // The uid is not cached, because a repair of the release may create the role again.
+    const owner = await kube.get<KubeObject>(pathOf(CLUSTER_ROLES, { name }));
+    if (owner === null) throw new Error(`ClusterRole ${name} does not exist: repair the release`);
+    const body = buildRoleBinding(role, owner.metadata.uid, context.namespace);
+    await kube.create(pathIn(ROLE_BINDINGS, namespace), body).catch(nullIf('AlreadyExists'));
+    log.info({ namespace, name }, 'a RoleBinding was created');
+  }
+}
