@@ -651,6 +651,17 @@ test('while Secrets are unknown, a new policy waits, another one fails, and no s
   assert.deepEqual([fresh.status(), running.status()], [{}, REVERTED.status]);
 });
 
+test('a policy that observes a Secret without the label says that it cannot read it', async () => {
+  const sources = [{ secret: { name: 'db', optional: false } }];
+  const { reconcileOnce, status } = setUp(
+    { ...REVERTED, spec: { ...REVERTED.spec, mode: 'Observe', sources }, status: {} },
+    { sees: { ...SEES_ALL, secrets: () => false }, isLabelled: () => false },
+  );
+  await reconcileOnce();
+  assert.equal(status()?.phase, 'Paused');
+  assert.match(status()?.message ?? '', /that needs the label fleetreload\.dev\/protect/);
+});
+
 type Operation = { readonly op: string; readonly path: string; readonly value: unknown };
 
 /**

@@ -36,8 +36,17 @@ export function observeEdits(situation: PlanInput, before: Progress): Plan {
   const { edits, wakeAt } = judgeLastEdit(situation, withNewEdit(situation, before.edits));
   const [request] = situation.requests;
   const refused = 'the policy only observes (mode)';
+  const { source } = situation;
+  // Without the right to read a source, no edit is recorded at all.
+  const lacksRight = source.kind === 'held' && source.reason === 'RightMissing';
+  const faults = lacksRight ? [{ reason: 'RightMissing', text: source.message } as const] : [];
   return {
-    progress: { ...before, edits, phase: 'Healthy', reasons: [{ reason: 'Observing' }] },
+    progress: {
+      ...before,
+      edits,
+      phase: lacksRight ? 'Paused' : 'Healthy',
+      reasons: [{ reason: 'Observing' }, ...faults],
+    },
     assignments: [],
     ...NO_MOVES,
     exempted: NO_EXEMPTIONS,
