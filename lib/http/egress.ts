@@ -164,6 +164,7 @@ const LIMITS = { maxSize: 2 << 20 };
 /** An EndpointSlice usually has up to 100 pods, and we need only one. */
 const MAX_SLICES = 8;
 
+type EndpointSlice = ApiJson<Partial<V1EndpointSlice>>;
 type Endpoint = { readonly ip: string; readonly port: number; readonly pod: string };
 
 /** Asks the API server and not DNS, because in DNS a Service's name can point anywhere. */
@@ -188,7 +189,7 @@ async function findEndpoint(
   const servicePort = ports.find((it) => it.port === port && (it.protocol ?? 'TCP') === 'TCP');
   if (!isPodPort && servicePort === undefined) return new Problem(`${title} has no port ${port}`);
 
-  const slices = await kube.list<ApiJson<Partial<V1EndpointSlice>>>(
+  const slices = await kube.list<EndpointSlice>(
     pathOf({ apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' }, { namespace }),
     {
       ...LIMITS,
@@ -199,14 +200,18 @@ async function findEndpoint(
     if (!ipFamilies.includes(slice.addressType ?? '')) continue;
     const targetPort = slice.ports?.find((it) => (it.name ?? '') === (servicePort?.name ?? ''));
     const podPort = isPodPort ? port : targetPort?.port;
-    const ready = slice.endpoints?.find(
-      (it) =>
-        it.conditions?.ready !== false && (hostname === undefined || it.hostname === hostname),
-    );
-    const ip = ready?.addresses[0];
-    if (ip && podPort) return { ip, port: podPort, pod: ready.targetRef?.name ?? '' };
+    const ready = findReadyPod(slice, hostname);
+    if (ready && podPort) return { ...ready, port: podPort };
   }
   return new ServiceDown(`${title} has no pod ${hostname ? `${hostname} ` : ''}that is ready`);
+}
+
+function findReadyPod({ endpoints }: EndpointSlice, hostname: string | undefined) {
+  const ready = endpoints?.find(
+    (it) => it.conditions?.ready !== false && (hostname === undefined || it.hostname === hostname),
+  );
+  const ip = ready?.addresses[0];
+  return ip ? { ip, pod: ready.targetRef?.name ?? '' } : null;
 }
 
 /**
