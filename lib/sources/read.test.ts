@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { KubeError } from '../kube/errors.ts';
 import { type Reading, sourceReader } from './read.ts';
 import { extra, start, web } from './testing/a-reader.ts';
-import { aStore, at, key } from './testing/a-store.ts';
+import { aStore, at, keys } from './testing/a-store.ts';
 
 const nameOrMessage = (reading: Reading) =>
   reading.kind === 'present' ? reading.revision.name : reading.message;
@@ -146,7 +146,7 @@ test('a Secret with the mark of a renewing tool is listed as renewed, and a Conf
   const annotations = { 'cert-manager.io/certificate-name': 'web' };
   const readWith = (text: string) => {
     const object = { metadata: { resourceVersion: text, annotations }, data: { a: btoa(text) } };
-    const reader = sourceReader({ get: async <T>() => object as T }, () => text, key);
+    const reader = sourceReader({ get: async <T>() => object as T }, () => text, keys);
     return reader.read('shop/web', [web, { ...web, kind: 'Secret' }]);
   };
   const [first, second] = [await readWith('1'), await readWith('2')];
