@@ -180,10 +180,23 @@ export function indexRevisions(
 }
 
 /** Reads the kept copy of each source. Throws a message for the user if a copy is gone. */
-export function readContents(
-  { kube, namespace }: Cluster,
+export async function readContents(
+  cluster: Cluster,
   sources: readonly SourceRef[],
 ): Promise<readonly SourceContent[]> {
+  const contents = await readRemainingContents(cluster, sources);
+  const gone = contents.find(({ isGone }) => isGone);
+  if (gone === undefined) return contents;
+  throw new Error(
+    `${gone.kind} ${keptName(gone.name, gone.digest ?? '')} is gone: somebody deleted a stored revision`,
+  );
+}
+
+/** Like `readContents`, for a revision in the history. Its Secrets are not kept, and its ConfigMaps give way to a quota. */
+export function readRemainingContents(
+  { kube, namespace }: Cluster,
+  sources: readonly SourceRef[],
+): Promise<readonly (SourceContent & { readonly isGone?: boolean })[]> {
   return Promise.all(
     sources.map(async ({ kind, name, digest }) => {
       // A source that did not exist has no digest and no copy.
@@ -193,8 +206,7 @@ export function readContents(
       const object = await kube.get<SourceData>(
         pathOf({ apiVersion: 'v1', plural }, { namespace, name: copyName }),
       );
-      if (object === null)
-        throw new Error(`${kind} ${copyName} is gone: somebody deleted a stored revision`);
+      if (object === null) return { kind, name, digest, files: [], isGone: true };
       return { kind, name, digest, files: filesOf(object) };
     }),
   );

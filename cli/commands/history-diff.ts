@@ -6,7 +6,7 @@ import {
   expandRevision,
   indexRevisions,
   listReloads,
-  readContents,
+  readRemainingContents,
   readLiveContents,
   readRevisions,
   rolloutsOf,
@@ -120,8 +120,8 @@ export const diff = clusterCommand(
         `revision ${before === undefined ? from : to} is not kept in the namespace ${cluster.namespace}: \`kubectl reload history\` lists the available revisions`,
       );
     const text = renderChanges(
-      await readContents(cluster, before),
-      await readContents(cluster, after),
+      await readRemainingContents(cluster, before),
+      await readRemainingContents(cluster, after),
       screen.paint,
     );
     return done(text === '' ? 'nothing differs' : text);
@@ -156,10 +156,10 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
   // An edit has no copy until its rollout begins.
   const contents = await Promise.all(
     after === undefined
-      ? [readContents(cluster, before), readLiveContents(cluster, policy)]
+      ? [readRemainingContents(cluster, before), readLiveContents(cluster, policy)]
       : [
-          readContents(cluster, changedSources(before, after)),
-          readContents(cluster, changedSources(after, before)),
+          readRemainingContents(cluster, changedSources(before, after)),
+          readRemainingContents(cluster, changedSources(after, before)),
         ],
   );
   const text = renderChanges(...contents, paint);

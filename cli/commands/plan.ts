@@ -14,7 +14,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import {
   listPolicies,
   listReloads,
-  readContents,
+  readRemainingContents,
   indexRevisions,
   rolloutsOf,
 } from '../cluster/objects.ts';
@@ -169,7 +169,9 @@ async function hasSameContent(
   revision: readonly SourceRef[] | undefined,
   contents: readonly SourceContent[],
 ): Promise<boolean> {
-  const revisionContents = await readContents(cluster, revision ?? []).catch(nullIf('Forbidden'));
+  const revisionContents = await readRemainingContents(cluster, revision ?? []).catch(
+    nullIf('Forbidden'),
+  );
   return (
     revisionContents !== null &&
     revisionContents.length > 0 &&

@@ -8,7 +8,7 @@ import type { Colour } from '../show/screen.ts';
 import { createActions } from './actions.ts';
 import { watchCluster, type Live, type LiveView } from './live.ts';
 import { type Dashboard, serve, type ServeOptions, type Site, type Write } from './server.ts';
-import { readContents, indexRevisions } from '../cluster/objects.ts';
+import { readRemainingContents, indexRevisions } from '../cluster/objects.ts';
 
 /** The whole state of the page, sent as one line after each change. `now` is this machine's time in ms: the browser's clock may differ. */
 export type PageUpdate = LiveView & {
@@ -103,7 +103,7 @@ async function diffRevisions(
     if (sources === undefined) throw new Error(`revision ${revision} is no longer kept`);
     return sources;
   });
-  const contentReads = sides.map((sources) => readContents({ kube, namespace }, sources));
+  const contentReads = sides.map((sources) => readRemainingContents({ kube, namespace }, sources));
   const [before = [], after = []] = await Promise.all(contentReads);
   const lines = renderChanges(before, after, (colour, text) => `${colour}\0${text}`).split('\n');
   return { lines: lines.filter((line) => line !== '').map(parseDiffLine) };

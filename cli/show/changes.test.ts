@@ -21,6 +21,15 @@ test('equal revisions have an empty diff', () => {
   assert.equal(renderChanges(config({ a: '1\n' }), config({ a: '1\n' }), plain), '');
 });
 
+test('a Secret whose copy is gone is compared by its digest', () => {
+  const gone = [{ ...source('Secret', {}), digest: '1', isGone: true }];
+  assert.equal(renderChanges(gone, gone, plain), '');
+  assert.equal(
+    renderChanges(gone, [source('Secret', { a: '1' })], plain),
+    'Secret web: changed, and its copy is no longer kept\n',
+  );
+});
+
 test('a ConfigMap diff shows the changed lines with three lines of context', () => {
   const lines = (changed: string) =>
     ['1', '2', '3', '4', '5', `  ${changed}`, '7', '8', '9', '10', '11', '12', ''].join('\n');

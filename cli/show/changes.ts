@@ -15,6 +15,9 @@ export type Comparable = {
   readonly kind: string;
   readonly name: string;
   readonly files: readonly SourceFile[];
+  readonly digest?: string | null;
+  /** The copy was deleted, so only the digest is known. */
+  readonly isGone?: boolean;
 };
 
 /** Renders the differences by source and key. The text is empty if there are none. Secrets show only key names and sizes. */
@@ -23,10 +26,13 @@ export function renderChanges(
   to: readonly Comparable[],
   paint: Paint,
 ): string {
-  const filesOf = (sources: readonly Comparable[], name: string) =>
-    sources.find((it) => nameOf(it) === name)?.files ?? [];
   const lines = [...new Set([...from, ...to].map(nameOf))].flatMap((name) => {
-    const [oldFiles, newFiles] = [filesOf(from, name), filesOf(to, name)];
+    const [older, newer] = [from, to].map((sources) => sources.find((it) => nameOf(it) === name));
+    if (older?.isGone || newer?.isGone)
+      return older?.digest === newer?.digest
+        ? []
+        : paint('bold', `${name}: changed, and its copy is no longer kept`);
+    const [oldFiles, newFiles] = [older?.files ?? [], newer?.files ?? []];
     const keys = [...new Set([...oldFiles, ...newFiles].map(({ key }) => key))].toSorted();
     return keys.flatMap((key) => {
       const [before, after] = [oldFiles, newFiles].map((files) =>
