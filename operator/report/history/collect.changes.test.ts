@@ -96,6 +96,18 @@ for (const [resource, used, hard, left] of [
     assert.equal(shop.values().join(''), left);
   });
 
+test('a full quota leaves the copies that show which change was undone', async () => {
+  const shop = await aNamespace('ConfigMap', '1', '2', '3', '4');
+  const takenBack = [{ base: contentOf('1').name, revision: contentOf('2').name }];
+  shop.state.policy = aPolicy({
+    ...shop.state.policy?.status,
+    memory: { progress: { takenBack } },
+  });
+  shop.state.quota = { hard: { configmaps: '10' }, used: { configmaps: '10' } };
+  await shop.pass(ADMISSION_MS + 3_000);
+  assert.equal(shop.values().join(''), '124');
+});
+
 for (const [why, handle, sourceRevision, copies] of [
   ['stays for sidecars', { fileWatch: {} }, 'r', 2],
   ['stays while an edit is held back', { restart: {} }, 'refused', 2],
@@ -140,6 +152,7 @@ async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
     await revisions.store('shop', source);
     reloads.push(
       aReload(`web-${reloads.length + 1}`, {
+        revision: contentOf(text, kind).name,
         sources: [{ kind, name: 'web', digest: source.digest ?? '' }],
       }),
     );

@@ -29,6 +29,7 @@ import {
   offeredIn,
   recordedIn,
   type StoredCopy,
+  undoneIn,
   watchedReferencesIn,
 } from './copy-references.ts';
 
@@ -227,7 +228,7 @@ function admissionLeftMs(kind: SourceKind, copy: StoredCopy, { cache, now }: Col
 
 /**
  * ConfigMaps stay for an undo while a Reload names them. The Reload of a young copy may not be known yet.
- * The oldest of them give way to a quota.
+ * The oldest of them give way to a quota, unless an approval depends on them.
  */
 function withoutHistory(
   namespace: string,
@@ -239,7 +240,10 @@ function withoutHistory(
     !isStableCopy(copy) && (named.has(`ConfigMap/${copy.metadata.name}`) || isYoung(copy, context));
   const others = copies.filter((copy) => !isHistory(copy));
   const excess = Math.max(0, ...context.quotas.list(namespace).map((it) => it.excessConfigMaps));
-  const oldestFirst = copies.filter(isHistory).toSorted((a, b) => createdAt(a) - createdAt(b));
+  const undone = undoneIn(namespace, context);
+  const oldestFirst = copies
+    .filter((copy) => isHistory(copy) && !undone.has(`ConfigMap/${copy.metadata.name}`))
+    .toSorted((a, b) => createdAt(a) - createdAt(b));
   return [...others, ...oldestFirst.slice(0, excess)];
 }
 

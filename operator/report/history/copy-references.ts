@@ -20,6 +20,8 @@ import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { alwaysReplacesPods, takesNoPods } from '../../../lib/inject/claim.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
+import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import type { SourceKind } from '../../../lib/sources/content.ts';
 
 export type StoredCopy = Pick<SourceData, 'metadata'>;
@@ -96,6 +98,20 @@ export function historyIn(
   { reloads }: Pick<ReportContext, 'reloads'>,
 ): ReadonlySet<string> {
   return new Set(copyNames(sourcesNamedBy([], reloads.list(namespace))));
+}
+
+/** The copies before and after each undone change. They show whether an edit brings that change back. */
+export function undoneIn(
+  namespace: string,
+  { policies, reloads }: Pick<ReportContext, 'policies' | 'reloads'>,
+): ReadonlySet<string> {
+  const sources = policiesIn(policies.list(namespace)).flatMap((policy) => {
+    const names = rememberedIn(policy.status).takenBack.flatMap((it) => [it.base, it.revision]);
+    if (names.length === 0) return [];
+    const kept = keptRevisions(policy, reloads.list(namespace));
+    return names.flatMap((name) => kept.get(name) ?? []);
+  });
+  return new Set(copyNames(sources));
 }
 
 /** The objects that pods refer to, as far as the watch knows. */
