@@ -29,6 +29,7 @@ import {
   KEY_ANNOTATION,
   metadataOf,
   SOURCE_ANNOTATION,
+  type SourceRef,
   stableName,
   stableNameFor,
 } from './revisions.ts';
@@ -56,12 +57,18 @@ export type StoredStable = {
   readonly live: ReadonlyMap<string, string | null>;
   /** Why the live content was being kept from the pods, or null. */
   readonly hold: LiveHold | null;
+  /** The stable values that were revoked. `content` has the live values in their place. */
+  readonly revoked: readonly SourceRef[];
   /** The objects were restored from another namespace or installation. */
   readonly hasOtherKey: boolean;
 };
 
 /** The sources as they are in the cluster now. */
-type LiveContent = { readonly sources: readonly SourceContent[]; readonly hold: LiveHold | null };
+type LiveContent = {
+  readonly sources: readonly SourceContent[];
+  readonly hold: LiveHold | null;
+  readonly revoked?: readonly SourceRef[];
+};
 
 export type StableOwner = {
   readonly namespace: string;
@@ -129,7 +136,13 @@ export function createStables(
     for (const source of sources) {
       const liveSource = findSource(live.sources, source);
       const labels = liveSource?.labels ?? source.labels ?? {};
-      const record = { stable: source.digest, live: liveSource?.digest ?? null, hold: live.hold };
+      const revoked = findSource(live.revoked, source)?.digest ?? undefined;
+      const record = {
+        stable: source.digest,
+        live: liveSource?.digest ?? null,
+        hold: live.hold,
+        revoked,
+      };
       const annotations = {
         [SIGNATURE_ANNOTATION]: signature,
         [RECORD_ANNOTATION]: formatRecord(record),
@@ -265,6 +278,7 @@ export function createStables(
     const contents: SourceContent[] = [];
     const origins: Origin[] = [];
     const live = new Map<string, string | null>();
+    const revoked: SourceRef[] = [];
     let hold: LiveHold | null = null;
     for (const { source, name, version } of objects) {
       const path = sourcePath(source.kind, namespace, name);
@@ -279,6 +293,8 @@ export function createStables(
       const record = parseRecord(object?.metadata.annotations?.[RECORD_ANNOTATION]);
       live.set(`${source.kind}/${source.name}`, record.live);
       hold ??= record.hold;
+      if (record.revoked !== undefined)
+        revoked.push({ kind: source.kind, name: source.name, digest: record.revoked });
     }
     const [origin] = origins;
     if (origin === undefined) return null;
@@ -288,7 +304,14 @@ export function createStables(
       hasOtherKey ||
       origin.signature === signSources(origin, contents, digestKeys(namespace, 'signature'));
     if (!isTrusted) return null;
-    return { policy: origin.policy, content: revisionOf(contents), live, hold, hasOtherKey };
+    return {
+      policy: origin.policy,
+      content: revisionOf(contents),
+      live,
+      hold,
+      revoked,
+      hasOtherKey,
+    };
   }
 
   function contentOf(

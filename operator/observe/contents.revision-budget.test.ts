@@ -49,7 +49,7 @@ function aNamespace(otherPolicies: number, bytes?: Buffer, stored = aRevision('e
   });
   const revisions = {
     load: async () => stored,
-    loadStable: async () => ({ content: stored, live: new Map() }),
+    loadStable: async () => ({ content: stored, live: new Map(), revoked: [] }),
   };
   const context = {
     cache,

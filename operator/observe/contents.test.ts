@@ -50,10 +50,12 @@ type Given = {
   /** The content of the sources when the stable copy was written. */
   live?: RevisionContent;
   pods?: readonly object[];
+  /** The stable revision, if the stable copy has the live content in its place. */
+  revoked?: RevisionContent;
 };
 
 /** A fake revision store that looks up `kept` by digest. */
-function aStore({ kept = [], stableCopy = null, live = r2, pods = [] }: Given = {}) {
+function aStore({ kept = [], stableCopy = null, live = r2, pods = [], revoked }: Given = {}) {
   const loads: string[] = [];
   const revisions: Pick<Context['revisions'], 'load' | 'loadPin' | 'loadStable'> = {
     loadPin: async (_, { digest }) =>
@@ -73,6 +75,7 @@ function aStore({ kept = [], stableCopy = null, live = r2, pods = [] }: Given = 
           content: stableCopy,
           live: digests,
           hold: { kind: 'refused', specs: [] },
+          revoked: revoked?.sources ?? [],
           hasOtherKey: false,
         }
       );
@@ -126,6 +129,18 @@ test('the stable copy is loaded only if the status has no stable revision', asyn
   );
   const known = await loadFor(stableIs(r1), readingOf(r2));
   assert.deepEqual([known.bootable, known.loads.includes('stable')], [null, false]);
+});
+
+test('a value that only replaces a revoked one in the stable copy does not become stable', async () => {
+  const { loadFor } = aStore({ stableCopy: r2, revoked: r1, kept: [r1] });
+  const { bootable, earlier } = await loadFor(aPolicy({}), readingOf(r2));
+  assert.deepEqual([bootable, earlier?.stillValid], [r1.name, []]);
+});
+
+test('without the copy of the revoked value, running pods get no earlier stable revision', async () => {
+  const pods = [{ labels: { app: 'web' }, managed: true, phase: 'Running' }];
+  const { loadFor } = aStore({ stableCopy: r2, revoked: r1, pods });
+  assert.equal((await loadFor(aPolicy({}), readingOf(r2))).bootable, null);
 });
 
 test('a stable copy that equals the sources gets their revision name', async () => {

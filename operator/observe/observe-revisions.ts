@@ -8,6 +8,7 @@ import { progressOf } from '../../lib/policy/policy-status.ts';
 import type { ObserveContext } from './observe-context.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
+import { findSource } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import {
   loadContents,
@@ -58,7 +59,9 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
   const recorded = progressOf(regroupedPolicy.status);
   const named = listNamedSources(listed);
   const isUrgencyBanned = findBans(policy.metadata.namespace, context).urgent !== null;
-  const restored = loaded.earlier?.hold ? [] : (earlierSources ?? []);
+  const restored = (earlierSources ?? []).filter(
+    (it) => !findSource(loaded.earlier?.stillValid, it),
+  );
   return {
     reloads,
     openRequests,

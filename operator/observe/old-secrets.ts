@@ -3,7 +3,7 @@
  * stable. In three cases it is "revoked" sooner, and no further pod gets it:
  * - The Secret was deleted, and the newest pod template names it.
  * - The Secret has an urgent edit.
- * - The policy has lost its status, so we do not know whether the new value was stable already.
+ * - The policy has lost its status, and no record says that the new value was being held back.
  *
  * See docs/design/decisions/0103-secrets-only-move-forward.md.
  */
@@ -28,7 +28,7 @@ export type RevocationInput = {
   readonly isUrgencyBanned?: boolean;
   /** The sources that the newest pod templates name, each with the name of its object. */
   readonly named: readonly (SourceRef & { readonly object: string })[];
-  /** Stable content that an earlier policy left, unless that policy had refused the live content. */
+  /** Stable content that an earlier policy left, unless that policy still used it beside the live content. */
   readonly restored: readonly SourceRef[];
 };
 

@@ -582,6 +582,36 @@ for (const handle of [{ restart: {} }, { fileWatch: {}, restartOn: { variables: 
     assert.match(status()?.message ?? '', /does not match the digest/);
   });
 
+for (const [recorded, revokedCount] of [
+  ['new', 0],
+  ['old', 1],
+] as const)
+  test(`a restore revokes ${revokedCount} values if its record knew the Secret's ${recorded} value`, async () => {
+    const live = new Map([['Secret/web', contentOf(recorded, 'Secret').sources[0]?.digest]]);
+    const stored = {
+      content: contentOf('old', 'Secret'),
+      live,
+      hold: null,
+      revoked: [],
+      hasOtherKey: true,
+    };
+    const reading = {
+      kind: 'present',
+      revision: contentOf('new', 'Secret'),
+      observed: [],
+      editedAt: new Map(),
+    };
+    const spec = { ...REVERTED.spec, paused: true, sources: [{ secret: { name: 'web' } }] };
+    const { reconcileOnce, status } = setUp(
+      ReloadPolicy.parse({ ...REVERTED, spec, status: undefined }),
+      { sources: { read: async () => reading } },
+      { loadStable: async () => stored, withOwnDigest: async (_: string, pin: string) => pin },
+    );
+    await reconcileOnce();
+    assert.equal(status()?.stableRevision, stored.content.name);
+    assert.equal(status()?.memory?.revoked?.length ?? 0, revokedCount);
+  });
+
 function aPausedPolicy(handle: object, stable: typeof r1): ReloadPolicy {
   const spec = { ...REVERTED.spec, paused: true, handle: Handle.parse(handle) };
   return {
