@@ -15,15 +15,16 @@ import type { SourceKind } from '../sources/content.ts';
 import {
   isPin,
   isRevoked,
+  isStableOf,
   pinnedName,
   type SourceRef,
   stableName,
   stableNameFor,
   withoutDigest,
 } from '../sources/revisions.ts';
-import { SLOT_ANNOTATION } from '../kube/pod-marks.ts';
+import { LIVE_SECRET_ANNOTATION, SLOT_ANNOTATION } from '../kube/pod-marks.ts';
 import { type Source, withoutHash } from '../../crds/source.ts';
-import type { Names } from '../sources/names.ts';
+import { type Names, objectFor } from '../sources/names.ts';
 import { sourceIn } from './filled-volumes.ts';
 import { checkVolumeKeys, describeSource } from './eligibility.ts';
 import type { RevokedSecret } from '../../crds/memory.ts';
@@ -35,7 +36,7 @@ export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 export type PinOptions = {
   readonly revision: string;
   readonly sources: readonly SourceRef[];
-  /** The pod gets no copy with one of these values, and keeps its own reference to that Secret. */
+  /** The pod gets no copy with one of these values, and reads the Secret's present object instead. */
   readonly revoked?: readonly RevokedSecret[] | undefined;
   /** The leader's permission for this pod to start on the revision. It is recorded in an annotation. */
   readonly slot: string;
@@ -78,6 +79,7 @@ export function pinPod(
     names: namesOf(source),
     pinPrefix: withoutDigest(pinnedName(source.name, null)),
   }));
+  let hasLiveSecret = false;
   const renamed = withRenamedSources(pod, (kind, name) => {
     const prefix = isPin(name) ? withoutDigest(name) : null;
     const source = candidates.find(
@@ -86,14 +88,20 @@ export function pinPod(
     )?.source;
     if (source === undefined) return null;
     // The pod still gets its slot, or it would seem to have missed the webhook.
-    if (isRevoked(revoked, source)) return name;
+    if (isRevoked(revoked, source)) {
+      hasLiveSecret = true;
+      return isStableOf(source.name, name) ? name : objectFor(aliasesBySource, source);
+    }
     // A required source that is absent keeps its name. The pod then waits for it, and starts as soon as it is created.
     const isRequiredButAbsent = source.digest == null && !optional.has(`${kind}/${name}`);
     return isRequiredButAbsent ? null : pinnedName(source.name, source.digest);
   });
   if (renamed === null) return null;
+  // A mark that came from the template would have each pod replaced again.
+  const { [LIVE_SECRET_ANNOTATION]: _, ...ownAnnotations } = pod.metadata?.annotations ?? {};
   const annotations = {
-    ...pod.metadata?.annotations,
+    ...ownAnnotations,
+    ...(hasLiveSecret ? { [LIVE_SECRET_ANNOTATION]: 'true' } : {}),
     [REVISION_ANNOTATION]: revision,
     [SLOT_ANNOTATION]: slot,
   };

@@ -9,6 +9,7 @@ import {
   MAX_NAME_LENGTH,
   MAX_REASON_LENGTH,
   SAFE_TO_EVICT,
+  LIVE_SECRET_ANNOTATION,
   SLOT_ANNOTATION,
   UNPINNABLE_ANNOTATION,
   REFUSED_ANNOTATION,
@@ -45,6 +46,8 @@ export type PodConfig = FromAnnotations & {
 type FromAnnotations = {
   /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
   readonly slot?: string;
+  /** The pod got a live Secret in place of a revoked value. */
+  readonly hasLiveSecret?: true;
   /**
    * The generation of the pod's StatefulSet or DaemonSet whose template was refused. While the
    * workload has this generation, its controller may not delete the pod.
@@ -100,6 +103,7 @@ function readAnnotations({ annotations = {} }: Metadata): FromAnnotations {
   const isUnpinnable = unpinnable !== undefined && !isPinned;
   return {
     ...(isPinned && { slot }),
+    ...(isPinned && LIVE_SECRET_ANNOTATION in annotations && { hasLiveSecret: true }),
     ...(refusedGeneration > 0 && { refusedGeneration }),
     ...(isUnpinnable && { unpinnable: cut(unpinnable, MAX_REASON_LENGTH) }),
     ...(leftOut !== undefined && { leftOut: cut(leftOut, MAX_REASON_LENGTH) }),

@@ -78,6 +78,8 @@ export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 export const GENERATED_LABEL = 'fleetreload.dev/generated';
 /** A pinned pod refers to immutable copies of its config. This annotation has its slot: the leader's permission to start on them. */
 export const SLOT_ANNOTATION = 'fleetreload.dev/slot';
+/** This annotation is on a pinned pod that got a live Secret in place of a revoked value. */
+export const LIVE_SECRET_ANNOTATION = 'fleetreload.dev/live-secret';
 /** An annotation that says why a pod could not be pinned. */
 export const UNPINNABLE_ANNOTATION = 'fleetreload.dev/unpinnable';
 /** An annotation that says why a pod got no sidecar, with a line for each policy. */

@@ -50,6 +50,7 @@ type ReconcileInput = {
   /** An older policy manages the same pods. */
   readonly hasConflict: boolean;
   readonly isHeldByPreflight: boolean;
+  readonly hasRevoked: boolean;
   readonly now: Millis;
 };
 
@@ -232,7 +233,7 @@ function describeGeneratedPolicy(input: PodInput): Pick<Situation, 'isGenerated'
 
 /** Collects what the conversion of every pod needs. */
 function buildPodInput(
-  { policy, progress, workloads, reading, contents, now }: ReconcileInput,
+  { policy, progress, workloads, reading, contents, now, hasRevoked }: ReconcileInput,
   context: ObserveContext,
 ): PodInput {
   const { uid, namespace } = policy.metadata;
@@ -250,6 +251,7 @@ function buildPodInput(
     topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),
     harm: workloads.deliveries?.harm ?? null,
     isGenerated: isGenerated(policy),
+    hasRevoked,
     unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
     now,
   };

@@ -32,6 +32,8 @@ export type PodInput = {
   /** Why no pod is replaced for an edit. */
   readonly harm?: Harm | null;
   readonly isGenerated?: boolean;
+  /** New pods get a live Secret in place of a revoked value. */
+  readonly hasRevoked?: boolean;
   /** Why the API server refused to replace a pod, by pod uid. */
   readonly unreplaced: ReadonlyMap<string, string>;
   readonly now: Millis;
@@ -261,9 +263,11 @@ function sayTrouble({ cause, message, words }: NonNullable<Pod['trouble']>, pod:
 
 /** The revisions whose objects the pod refers to. A source that the pod reads live counts with its content in stable. Null if the pod has no pin and stable is unknown. */
 function podRevisions(
-  { refersTo = [], slot }: Pod,
-  { contents, stable }: Pick<PodInput, 'contents' | 'stable'>,
+  { refersTo = [], slot, hasLiveSecret }: Pod,
+  { contents, stable, hasRevoked }: PodInput,
 ): readonly Revision[] | null {
+  // We do not know which value this pod has read. It is replaced once its successor can get a copy.
+  if (hasLiveSecret && !hasRevoked) return [];
   const stableSources = contents.find(({ name }) => name === stable)?.sources ?? [];
   if (slot === undefined && stableSources.length === 0) return null;
   const { isLive, pinsOf } = indexReferences(refersTo);

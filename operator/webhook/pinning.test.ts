@@ -209,4 +209,19 @@ for (const hasLeader of [true, false])
     const result = await pin({ policy: { ...policy, status }, pod: { spec }, dryRun: false });
     assert.ok(result.kind === 'pinned');
     assert.deepEqual(result.pod.spec, spec);
+    assert.equal(result.pod.metadata?.annotations?.['fleetreload.dev/live-secret'], 'true');
   });
+
+test('a pod of an old template gets the present object of a renamed Secret whose value is revoked', async () => {
+  const revoked = [{ name: 'db', digest: 'aaaaaaaaaaaaaaaa' }];
+  const sources = revoked.map((it) => ({ ...it, kind: 'Secret' as const }));
+  const names = { 'Secret/db': ['Secret/db-new', 'Secret/db-old'] };
+  const askSlot = async () => ({ ...R2, sources, revoked, names });
+  const specWith = (name: string) => ({
+    containers: [{ name: 'app', envFrom: [{ secretRef: { name } }] }],
+  });
+  const pin = createPinning({ askSlot, newSlot: () => R2.slot });
+  const result = await pin({ policy, pod: { spec: specWith('db-old') }, dryRun: false });
+  assert.ok(result.kind === 'pinned');
+  assert.deepEqual(result.pod.spec, specWith('db-new'));
+});

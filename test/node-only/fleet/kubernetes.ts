@@ -216,6 +216,7 @@ async function makePod(fleet: Fleet, spec: string, name?: string): Promise<void>
         : [`Secret/${readsSecretLive ? 'db' : pinnedName('db', pin.sources[1]?.digest)}`]),
     ],
     ...(pin !== null && { slot: pin.slot }),
+    ...(pin !== null && readsSecretLive && { hasLiveSecret: true }),
     ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
   };
   if (cluster.lateMs > 0) controller.coming.push({ pod, at: now + cluster.lateMs });

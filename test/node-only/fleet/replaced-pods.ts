@@ -7,6 +7,7 @@
  * app.conf at once. Then only a change of listen.conf replaces pods.
  */
 
+import { isRevoked } from '../../../lib/sources/revisions.ts';
 import assert from 'node:assert/strict';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { observeOwners, templateOfPod } from '../../../operator/observe/observe-workloads.ts';
@@ -143,6 +144,10 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const podInput: PodInput = {
     contents,
     isLabelled: true,
+    hasRevoked:
+      fleet.contents
+        .get(progress?.stable ?? '')
+        ?.sources.some((it) => isRevoked(fleet.revoked, it)) === true,
     editedAt: new Map(),
     stable: progress?.stable ?? null,
     workloadOf: () => ({

@@ -25,6 +25,25 @@ test('while a Secret is deleted, not even a pod that missed its pin and fails is
   assert.equal(fleet.controller.made, 4);
 });
 
+test('a pod that got the live Secret is replaced once if the old value is written back', async () => {
+  const fleet = await aLeakingFleet('Deployment', 3);
+  revokeStable(fleet);
+  fleet.freeze = 'a sale';
+  fleet.secret = 'rotated';
+  await fleet.runs(90);
+  fleet.drain(fleet.serving.at(-1)?.uid ?? '');
+  await fleet.runs(600);
+  const values = () => fleet.serving.map(({ uid }) => fleet.startedWith.get(uid));
+  assert.deepEqual(values(), ['leaked', 'leaked', 'rotated']);
+
+  fleet.revoked = [];
+  fleet.freeze = null;
+  fleet.secret = 'leaked';
+  await fleet.runs(600);
+  assert.deepEqual(values(), ['leaked', 'leaked', 'leaked']);
+  assert.equal(fleet.controller.made, 5);
+});
+
 async function playStory(kind: 'Deployment' | 'StatefulSet', seed: number): Promise<void> {
   const random = seeded(seed);
   const replicas = 2 + random.below(5);
