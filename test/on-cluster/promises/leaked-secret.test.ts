@@ -55,6 +55,11 @@ story(
     await until('the new pod has the new value, too', () => crashed().length === 2);
     assert.deepEqual(uidsOf(fleet.pods().filter(isReady)), before);
 
+    const { stableRevision } = fleet.status();
+    await recreatePolicy(fleet);
+    assert.equal(fleet.status().stableRevision, stableRevision);
+    await fleet.until('the value is still revoked', () => hasReason(fleet, 'SecretRevoked'));
+
     await fleet.apply(secretWith('rotated', URGENT));
     await settlesOn(fleet, '1 1 1 rotated', 3);
   },
@@ -90,8 +95,27 @@ story(
     await fleet.waitForReadyPods(3);
     const values = (await fleet.responses(HANG_MS)).map((it) => it.replace('1 1 1 ', ''));
     assert.deepEqual(values.toSorted(), [LEAKED, LEAKED, 'rotated']);
+
+    // The user writes the old value back, and it reaches the new pod too.
+    await fleet.apply(secretWith(LEAKED));
+    await kubectl(['patch', ...policy, '--type=merge', '--patch={"spec":{"paused":false}}']);
+    await settlesOn(fleet, `1 1 1 ${LEAKED}`, 3);
   },
 );
+
+story('a value that was held back stays so if the policy is created again', async (stage) => {
+  const fleet = await createFleet(stage);
+  const run = (...args: string[]) => kubectl([...args, '-n', fleet.namespace]);
+  await run('patch', 'reloadpolicy/web', '--type=merge', '--patch={"spec":{"paused":true}}');
+  await fleet.apply(secretWith('pending'));
+  await until('the edit is recorded', async () =>
+    (await run('get', 'secrets')).includes('db-stable'),
+  );
+  await recreatePolicy(fleet);
+  await run('scale', 'deployment/web', '--replicas=3');
+  await fleet.waitForReadyPods(3);
+  assert.deepEqual(await fleet.responses(HANG_MS), Array(3).fill(`1 1 1 ${LEAKED}`));
+});
 
 const sidecarStory = storiesOf(
   appFleet({
@@ -136,6 +160,19 @@ function createFleet({ namespace, cluster }: Stage): Promise<StartingFleet> {
   return createStartingFleet(namespace, shape, cluster);
 }
 
+/** Returns when the new policy has a stable revision. */
+async function recreatePolicy(fleet: StartingFleet): Promise<void> {
+  const policy = ['reloadpolicy/web', '-n', fleet.namespace];
+  const saved = JSON.parse(await kubectl(['get', ...policy, '-o', 'json'])) as object;
+  await kubectl(['delete', ...policy]);
+  await fleet.apply({ ...saved, metadata: { name: 'web' }, status: undefined });
+  const readStable = () => kubectl(['get', ...policy, '-o=jsonpath={.status.stableRevision}']);
+  await until(
+    'the new policy has a stable revision',
+    async () => (await readStable()) === fleet.status().stableRevision,
+  );
+}
+
 function secretWith(value: string, annotations = {}) {
   const metadata = { name: 'db', annotations };
   return { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { SERVED_SECRET: value } };
@@ -143,8 +180,11 @@ function secretWith(value: string, annotations = {}) {
 
 /** Runs the page's commands in their order. */
 async function followPage(namespace: string): Promise<void> {
-  const patch = JSON.stringify({ stringData: secretWith('rotated').stringData });
-  for (const line of readFileSync(PAGE, 'utf8').match(/^kubectl .*/gm) ?? []) {
+  const page = readFileSync(PAGE, 'utf8');
+  const [, example = ''] = /```yaml\n([^`]*)/.exec(page) ?? [];
+  assert.match(example, /fleetreload.dev\/urgent/, 'the mark comes with the value');
+  const patch = example.replace('password: NEW-VALUE', 'SERVED_SECRET: rotated');
+  for (const line of page.match(/^kubectl .*/gm) ?? []) {
     const [, verb = '', ...args] = (line.match(/(?:[^ ']|'[^']*')+/g) ?? []).map((word) =>
       word.replaceAll("'", '').replace(/^--patch-file=.*/, `--patch=${patch}`),
     );
