@@ -10,7 +10,7 @@ updates:
         update-types: [minor, patch]
     # The images run this Node.js. A person chooses its major version.
     ignore:
-      - { dependency-name: node, update-types: ["version-update:semver-major"] }
+      - { dependency-name: "node-*64", update-types: ["version-update:semver-major"] }
       - { dependency-name: "@types/node", update-types: ["version-update:semver-major"] }
   - package-ecosystem: github-actions
     directory: /

@@ -12,14 +12,11 @@ jobs:
   check:
     uses: ./.github/workflows/check.yaml
 
-  publish:
+  # A build runs the code of our dependencies, so it has no right to sign or to write.
+  build:
     needs: check
     runs-on: ubuntu-24.04
     timeout-minutes: 40
-    permissions:
-      contents: write # the release and its files
-      packages: write # GitHub's own registry
-      id-token: write # keyless signatures
     env:
       REGISTRY: ${{ vars.REGISTRY }}
     steps:
@@ -30,11 +27,32 @@ jobs:
           : "${REGISTRY:?Set the repository variable REGISTRY, such as registry.example.com/team.}"
           version=$(jq -r .version package.json)
           [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "The tag is $GITHUB_REF_NAME, but package.json has the version $version."; exit 1; }
-          echo "VERSION=$version" >>"$GITHUB_ENV"
       - name: Build
         run: |
-          .github/make release REGISTRY="$REGISTRY" DOWNLOADS="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
+          .github/make release PUBLISH=1 REGISTRY="$REGISTRY" DOWNLOADS="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
           sudo chown -R "$USER" dist
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+        with: { name: release, path: dist/release, if-no-files-found: error }
+
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    environment: release
+    permissions:
+      contents: write # the release and its files
+      packages: write # GitHub's own registry
+      id-token: write # keyless signatures
+    env:
+      REGISTRY: ${{ vars.REGISTRY }}
+    steps:
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with: { name: release, path: dist/release }
+      - name: Check the files
+        working-directory: dist/release
+        run: |
+          sha256sum --check --strict SHA256SUMS
+          echo "VERSION=${GITHUB_REF_NAME#v}" >>"$GITHUB_ENV"
       - uses: sigstore/cosign-installer@faadad0cce49287aee09b3a48701e75088a2c6ad # v4.0.0
       - name: Log in
         env:
@@ -66,17 +84,13 @@ jobs:
           cosign sign-blob --yes --bundle SHA256SUMS.bundle SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --notes-file NOTES.md ./*
 
-  site:
+  build-site:
     needs: publish
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
       contents: read
-      pages: write
-      id-token: write
-    environment:
-      name: github-pages
-      url: ${{ steps.deploy.outputs.page_url }}
+      pages: read
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: { persist-credentials: false }
@@ -87,5 +101,17 @@ jobs:
         run: .github/make docs SITE_BASE="$BASE_PATH/" SOURCE_URL="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME"
       - uses: actions/upload-pages-artifact@7b1f4a764d45c48632c6b24a0339c27f5614fb0b # v4.0.0
         with: { path: dist/site }
+
+  publish-site:
+    needs: build-site
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    steps:
       - id: deploy
         uses: actions/deploy-pages@d6db90164ac5ed86f2b6aed7e0febac5b3c0c03e # v4.0.5

@@ -14,7 +14,19 @@ packages() {
   exec 7<&-
   export PATH="$ROOT/node_modules/.bin:$PATH"
 }
-npm_ci() { cd "$ROOT" && npm ci --no-audit --no-fund --loglevel=error 7<&-; }
+
+# npm_ci: runs no install script, because `make install` runs next to an admin's kubeconfig.
+# Node.js is an optional package for each platform, which npm silently skips if its download or its hash fails.
+npm_ci() {
+  cd "$ROOT" && npm ci --ignore-scripts --include=optional --no-audit --no-fund --loglevel=error 7<&- || return
+  local binary
+  for binary in node_modules/node-{linux,darwin,bin-darwin}-*/bin/node; do
+    # All platforms claim this link, so npm may remove it along with a skipped package.
+    [ -f "$binary" ] && ln -sf "../${binary#node_modules/}" node_modules/.bin/node && return
+  done
+  echo 'npm did not install Node.js 24. It needs Linux or macOS, on x64 or arm64. For the cause, run: npm ci --loglevel=verbose' >&2
+  return 1
+}
 
 # binaries: etcd, Kubernetes, CoreDNS and Helm, once on each machine. Sets BIN to their folder.
 # shellcheck disable=SC2034 # cluster.sh reads BIN

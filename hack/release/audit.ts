@@ -1,5 +1,6 @@
 /**
- * Asks npm's registry for known vulnerabilities in the packages that we ship. If the registry does not answer, the check succeeds.
+ * Asks npm's registry for known vulnerabilities in the packages that we ship.
+ * If the registry does not answer, the check warns. With PUBLISH=1, it fails.
  *
  *     node hack/release/audit.ts
  */
@@ -37,8 +38,15 @@ if (import.meta.main) {
   ];
   const { stdout } = spawnSync('npm', ['audit', ...options], { encoding: 'utf8', timeout: 30_000 });
   const faults = listVulnerabilities(stdout ?? '');
-  if (faults === null)
-    console.log('The registry returned no audit report, so vulnerabilities were not checked.');
+  if (faults === null && process.env['PUBLISH']) {
+    console.error(
+      'The registry returned no audit report, so this release cannot be published. Try again, or use a registry that supports `npm audit`.',
+    );
+    process.exitCode = 1;
+  } else if (faults === null)
+    console.log(
+      'Warning: the registry returned no audit report, so vulnerabilities were not checked.',
+    );
   else if (faults.length === 0) console.log('No known vulnerabilities in production dependencies.');
   else {
     console.error(

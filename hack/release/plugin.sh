@@ -8,18 +8,11 @@ rm -rf "$out"
 mkdir -p "$out"
 cd "$out"
 cp "$source" kubectl-reload.mjs
-locked_field() { # locked_field NAME FIELD: a field of that package in the lockfile
-  node -p "require(process.argv[1]).packages['node_modules/@oven/$1'].$2" "$locked/package-lock.json"
-}
-BUN=$(locked_field bun-linux-x64 version)
-fetch() { # fetch NAME: Bun for one platform. `npm ci` would refuse other platforms, and keep no archive for the SBOM.
+BUN=$(node -p "require(process.argv[1]).packages['node_modules/@oven/bun-linux-x64'].version" "$locked/package-lock.json")
+fetch() { # fetch NAME: Bun for one platform
   [ -d "$1" ] || {
     mkdir "$1"
-    integrity=$(npm pack --silent --json "@oven/$1@$BUN" | grep -o 'sha512-[^"]*')
-    [ "$integrity" = "$(locked_field "$1" integrity)" ] || {
-      echo "@oven/$1@$BUN does not match $locked/package-lock.json" >&2
-      exit 1
-    }
+    "$locked/../fetch-locked.sh" "$locked/package-lock.json" "@oven/$1"
     tar xzf "oven-$1-$BUN.tgz" -C "$1" --strip-components=2 package/bin/bun
     chmod +x "$1/bun"
   }
