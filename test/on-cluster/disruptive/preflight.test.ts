@@ -54,7 +54,7 @@ withFleet(
     await fleet.edit('bad');
     assert.match(
       await waitForHoldMessage(fleet),
-      /^preflight blocked the edit: a trial start did not stay up for 10s: container \S+ ended with 1 \(Error\); kubectl logs -n \S+ job\/web-preflight says more; to check the edit, /,
+      /^preflight blocked the edit: a trial start did not stay up for 10s: container \S+ ended with 3 \(Error\); kubectl logs -n \S+ job\/web-preflight says more; to check the edit, /,
     );
     assert.match(
       await kubectl(['logs', '-n', fleet.namespace, 'job/web-preflight']),
