@@ -83,3 +83,35 @@ async function harmFor(kind: WorkloadRef['kind'], spec: object, labels: object, 
   });
   return deliveries?.harm ?? null;
 }
+
+for (const [bindingClass, digest, expected, what] of [
+  ['careful', 'd', 'Restart', 'a stable Secret that becomes a certificate under a binding class'],
+  ['careful', null, 'Live', 'a new certificate under a binding class'],
+  [null, 'd', 'Live', 'a stable certificate without a binding class'],
+] as const)
+  test(`the delivery is ${expected} for ${what}`, async () => {
+    const metadata = { namespace: 'shop', name: 'web', labels: { [GENERATED_LABEL]: 'web' } };
+    const sources = [{ kind: 'Secret', name: 'db', digest }];
+    const policy = {
+      metadata,
+      spec: { targets: { workload: { kind: 'Deployment', name: 'web' } } },
+      status: { stableRevision: 'r1', revisions: [{ name: 'r1', sources }] },
+    };
+    const podSpec = {
+      containers: [{ name: 'app', volumeMounts: [{ name: 'db', mountPath: '/db' }] }],
+      volumes: [{ name: 'db', secret: { secretName: 'db' } }],
+    };
+    const workload = {
+      metadata,
+      spec: { replicas: 3 },
+    } as unknown as RawWorkload;
+    const deliveries = await deliveriesOfPolicy(policy as unknown as ReloadPolicy, {
+      shapeOf: () => readConfigShape({ spec: podSpec }),
+      classOf: () => undefined,
+      bindingClassIn: () => bindingClass,
+      discovery: { stateOf: async () => 'certificate' },
+      workloadOf: () => stripWorkload('Deployment', workload),
+      nodes: { list: () => [] },
+    });
+    assert.equal(deliveries?.sources[0]?.delivery, expected);
+  });

@@ -77,6 +77,7 @@ export async function observeDeliveries(
   const followed = sourcesOf(policy?.spec.sources ?? []).map(keyOfSource);
   const inStable = listStableSources(policy);
   const names = policy?.status?.memory?.names ?? {};
+  const liveBan = findBans(namespace, context).live;
   const sourceStates = new Map<string, SourceState>();
   for (const { source } of shape.uses) {
     const isInStable = inStable.has(sourceFor(names, source)) || inStable.has(withoutHash(source));
@@ -84,7 +85,9 @@ export async function observeDeliveries(
     // A source keeps its delivery while it is deleted and created again. The policy lists it
     // without the hash that kustomize appends to its name.
     const isAwaited = state === 'missing' && followed.includes(withoutHash(source));
-    if (!isAwaited) sourceStates.set(source, state);
+    // Otherwise an editor could make a stable Secret Live, by creating it again with the TLS type.
+    const staysConfig = state === 'certificate' && isInStable && liveBan !== null;
+    if (!isAwaited) sourceStates.set(source, staysConfig ? 'config' : state);
   }
 
   const profiles = profilesOfClass(context.classOf(className));
@@ -94,7 +97,7 @@ export async function observeDeliveries(
     shape,
     profiles,
     categories: sourceStates,
-    liveBan: findBans(namespace, context).live,
+    liveBan,
   });
   return { ...deliveries, canRunTwice: canRunTwice(deliveries, shape) };
 }
