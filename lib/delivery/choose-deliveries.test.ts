@@ -228,3 +228,20 @@ test('a binding class leaves a mounted certificate to the kubelet, and restarts 
   assert.equal(choose({ ...given, category: 'certificate' }).sources[0]?.delivery, 'Live');
   assert.equal(choose({ ...given, workload: SINGLE_POD }).sources[0]?.delivery, 'Watch');
 });
+
+for (const [value, expected, why] of [
+  ['web=Watch, db=Live', ['Watch', 'Restart'], 'the permitted part stays'],
+  ['web=NextStart, db=Live', ['Restart', 'Restart'], 'NextStart beside Restart would be Live'],
+] as const)
+  test(`under a binding class, "${value}" gives ${expected.join(' and ')}: ${why}`, () => {
+    const { sources, mistake } = choose({
+      app: PASSWORD,
+      annotations: deliveryAnnotation(value),
+      liveBan: 'banned',
+    });
+    assert.deepEqual(
+      sources.map(({ delivery }) => delivery),
+      expected,
+    );
+    assert.match(mistake ?? '', /^banned.*Secret\/db/);
+  });

@@ -74,15 +74,28 @@ export function chooseDeliveries(input: DeliveryInput): Deliveries {
   // The results are compared, because Watch, NextStart and an invalid value can end in Live, too.
   const unannotated = { ...shape, deliveryAnnotation: '', profileAnnotation: '' };
   const usual = chooseWithAnnotations({ ...input, shape: unannotated });
-  const banned = annotated.sources.find(
-    ({ delivery }, i) => delivery === 'Live' && usual.sources[i]?.delivery !== 'Live',
-  );
-  if (banned === undefined) return annotated;
-  const mistake = `${liveBan}. The annotations ${DELIVERY_ANNOTATION} and ${PROFILE_ANNOTATION} are ignored until they no longer make ${banned.source} Live`;
+  const listBanned = ({ sources }: Deliveries) =>
+    sources
+      .filter(({ delivery }, i) => delivery === 'Live' && usual.sources[i]?.delivery !== 'Live')
+      .map(({ source }) => source);
+  const banned = listBanned(annotated);
+  if (banned.length === 0) return annotated;
+
+  // Once the banned sources roll out, a source with NextStart becomes Live, so it is banned too.
+  const alsoBanned = listBanned(chooseWithAnnotations(input, banned));
+  const permitted = chooseWithAnnotations(input, [...banned, ...alsoBanned]);
+  if (listBanned(permitted).length === 0) {
+    const mistake = `${liveBan}. The annotation ${DELIVERY_ANNOTATION} is ignored for each source that it would make Live, such as ${banned[0]}`;
+    return { ...permitted, mistake };
+  }
+
+  // The cause is the profile, an invalid value, or the annotation of another source.
+  const mistake = `${liveBan}. The annotations ${DELIVERY_ANNOTATION} and ${PROFILE_ANNOTATION} are ignored until they no longer make ${banned[0]} Live`;
   return { ...usual, mistake };
 }
 
-function chooseWithAnnotations(input: DeliveryInput): Deliveries {
+/** The delivery annotation does not apply to the `banned` sources. */
+function chooseWithAnnotations(input: DeliveryInput, banned: readonly string[] = []): Deliveries {
   const { shape, workload } = input;
   const programs = recognizePrograms(shape, input.profiles);
   const reloaded =
@@ -97,8 +110,10 @@ function chooseWithAnnotations(input: DeliveryInput): Deliveries {
     harmOfReplacing(workload, programs) ?? (mistake === null ? null : 'InvalidAnnotation');
 
   const facts = { ...input, programs, reloaded, asked, harm };
+  const factsFor = ({ source }: SourceUse) =>
+    banned.includes(source) ? { ...facts, asked: NOTHING_ASKED } : facts;
   const sources = withoutMixedWaits(
-    shape.uses.map((use) => ({ source: use.source, ...chooseForSource(use, facts) })),
+    shape.uses.map((use) => ({ source: use.source, ...chooseForSource(use, factsFor(use)) })),
   );
   return {
     sources,
