@@ -34,6 +34,7 @@ const policyWith = (memory: Memory = {}, spec = {}) => ({
 });
 const naming = (object: string) => [{ kind: 'Secret', name: 'web', object } as const];
 const URGENT = reading('new', 'mark');
+const APPROVAL = { waves: [{ upTo: 1 }, { upTo: '100%', approval: 'Required' }] };
 const afterDeletion = policyWith({ revoked: [DELETED] });
 const afterUrgentEdit = policyWith({ revoked: [REVOKED] });
 
@@ -60,6 +61,12 @@ const CASES: readonly (readonly [Partial<RevocationInput>, object | null, string
   ],
   [{ read: URGENT, policy: policyWith({}, { urgentEdits: 'Forbid' }) }, null, 'a forbidden mark'],
   [{ read: URGENT, isUrgencyBanned: true }, null, 'a mark that a binding class ignores'],
+  [{ read: URGENT, policy: policyWith({}, APPROVAL) }, null, 'an urgent edit that needs approval'],
+  [
+    { read: URGENT, policy: policyWith({}, { ...APPROVAL, urgentEdits: 'Allow' }) },
+    REVOKED,
+    'an urgent edit that is allowed despite approvals',
+  ],
   [{ policy: afterUrgentEdit }, REVOKED, 'an urgent edit and an ordinary one'],
   [{ policy: afterUrgentEdit, read: reading('old') }, null, 'an urgent edit and its revert'],
   [{ restored: STABLE.sources }, REVOKED, 'a restore beside a newer value'],

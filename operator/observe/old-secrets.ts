@@ -73,7 +73,14 @@ function findRevocation(
 function hasUrgentEdit(source: SourceRef, policy: ReloadPolicy, read: Reading): boolean {
   const mark = read.kind === 'present' ? read.urgentMarks?.get(keyOfSource(source)) : undefined;
   if (mark === undefined || rememberedIn(policy.status).usedMarks.includes(mark)) return false;
-  return findUrgentMarks(policy, read).includes(mark);
+  return mayRevokeByMark(policy) && findUrgentMarks(policy, read).includes(mark);
+}
+
+/** A revocation gives new pods the edit at once. The editor's own mark must not replace an approval. */
+function mayRevokeByMark({ spec }: ReloadPolicy): boolean {
+  return (
+    spec.urgentEdits === 'Allow' || spec.waves.every(({ approval }) => approval !== 'Required')
+  );
 }
 
 /** Converts the revoked values for the planner. */

@@ -2074,7 +2074,7 @@ spec:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('24h')
                       message: releaseBudget must be a duration between 1m and 24h, in a format such as 30s or 1h30m
                 urgentEdits:
-                  description: With Allow, an edit is urgent if the fleetreload.dev/urgent annotation on its source has a new value. It skips its bakes, and any gate that also fails on the stable revision. An urgent edit of a Secret is never rolled back, and new pods get it without approval. With Forbid, the annotation is ignored. Defaults to Allow, or to Forbid if the class is binding.
+                  description: With Allow, an edit is urgent if the fleetreload.dev/urgent annotation on its source has a new value. It skips its bakes, and any gate that also fails on the stable revision. An urgent edit of a Secret is never rolled back, and new pods get it at once; if a wave requires approval, both apply only when Allow is set explicitly. With Forbid, the annotation is ignored. Defaults to Allow, or to Forbid if the class is binding.
                   type: string
                   enum:
                     - Allow

@@ -30,6 +30,20 @@ const policyOf = (className: string, source: object) => ({
   },
 });
 
+const secretOf = (version: string, metadata: object = { name: 'web' }) => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata,
+  stringData: { version },
+});
+
+function workloadWithSecret() {
+  const web = workloadOf('web', { replicas: 1 });
+  for (const app of web.spec.template.spec.containers)
+    Object.assign(app, { envFrom: [{ secretRef: { name: 'web' } }] });
+  return web;
+}
+
 async function start(shop: Shop, policy: string, ...objects: readonly object[]) {
   await shop.protect();
   await shop.apply(...objects);
@@ -63,24 +77,15 @@ story(
   'a renewed Secret waits for approval with a warning, until the class lets it skip',
   async (stage) => {
     const shop = await createShop(stage, CAREFUL);
-    const secretOf = (version: string) => ({
-      apiVersion: 'v1',
-      kind: 'Secret',
-      metadata: RENEWED,
-      stringData: { version },
-    });
-    const web = workloadOf('web', { replicas: 1 });
-    for (const app of web.spec.template.spec.containers)
-      Object.assign(app, { envFrom: [{ secretRef: { name: 'web' } }] });
     await start(
       shop,
       'web',
-      secretOf('1'),
+      secretOf('1', RENEWED),
       policyOf(stage.namespace, { secret: { name: 'web' } }),
-      web,
+      workloadWithSecret(),
     );
 
-    await shop.apply(secretOf('2'));
+    await shop.apply(secretOf('2', RENEWED));
     await shop.wait('an Event warns', async () =>
       /may expire.*kubectl reload approve/.test(
         await shop.run('get', 'events', '--field-selector=type=Warning,reason=RenewalUnapproved'),
@@ -157,3 +162,20 @@ story('a binding class decides about live and together in a policy', async (stag
   await shop.setClass({ ...CAREFUL, togetherSources: 'Allow' });
   await shop.wait('the edit has succeeded', () => shop.status('web').outcome === 'Succeeded');
 });
+
+story(
+  'no new pod gets an urgent Secret before its approval, unless the class allows it',
+  async (stage) => {
+    const shop = await createShop(stage, CAREFUL);
+    await start(shop, 'deployment-web', secretOf('1'), workloadWithSecret());
+    await shop.apply(
+      secretOf('2', { name: 'web', annotations: { 'fleetreload.dev/urgent': 'now' } }),
+    );
+    await waitForReason(shop, 'deployment-web', 'AwaitingApproval');
+    assert.equal(await versionOfNextPod(shop), '1');
+
+    await shop.setClass({ ...CAREFUL, urgentEdits: 'Allow' });
+    await shop.wait('the old value is revoked', () => shop.status().memory?.revoked?.length === 1);
+    assert.equal(await versionOfNextPod(shop), '2');
+  },
+);
