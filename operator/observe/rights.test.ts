@@ -39,6 +39,12 @@ const cases: readonly (readonly [
     /not allowed to read Secrets in shop, such as the source tls: .*value secrets\.enabled$/,
   ],
   [
+    'a policy that cannot read its Secrets says how to leave',
+    { ...WITH_SECRET, mode: 'Leave' },
+    noSecrets,
+    /kubectl label namespace shop \S+=manual.*remove the label after/,
+  ],
+  [
     'a wave over zones needs Nodes',
     spreadOver('topology.kubernetes.io/zone'),
     noNodes,

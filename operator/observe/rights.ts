@@ -80,8 +80,12 @@ export function missingRight(
   const secrets = sourcesOf(spec.sources).flatMap(({ kind, name }) =>
     kind === 'Secret' ? [name] : [],
   );
+  const wayOut =
+    spec.mode === 'Leave'
+      ? `. To leave, run kubectl ${optInCommand(namespace)}, and remove the label after the policy has left`
+      : '';
   if (secrets.length > 0 && !sees.secrets(namespace))
-    return `the operator is not allowed to read Secrets in ${namespace}, such as the source ${secrets[0]}: ${SECRETS_ADVICE}`;
+    return `the operator is not allowed to read Secrets in ${namespace}, such as the source ${secrets[0]}: ${SECRETS_ADVICE}${wayOut}`;
   const spread = spec.waves.find(
     (wave) => wave.spread !== undefined && wave.spread !== HOSTNAME,
   )?.spread;
