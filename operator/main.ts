@@ -64,6 +64,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     rights,
     messages,
     egress: options,
+    copyLabels: options.copyLabels,
     traces,
     podName,
     publishCa,

@@ -40,13 +40,14 @@ export function buildRoleBinding(
   { name, account }: BoundRole,
   roleUid: string,
   accountNamespace: string,
+  labels: Readonly<Record<string, string>> = {},
 ) {
   return {
     apiVersion: API_VERSION,
     kind: 'RoleBinding',
     metadata: {
       name,
-      labels: { 'app.kubernetes.io/managed-by': FIELD_MANAGER },
+      labels: { 'app.kubernetes.io/managed-by': FIELD_MANAGER, ...labels },
       ownerReferences: [{ apiVersion: API_VERSION, kind: 'ClusterRole', name, uid: roleUid }],
     },
     roleRef: { apiGroup: GROUP, kind: 'ClusterRole', name },

@@ -9,7 +9,7 @@ type BindingInput = {
   readonly binding: Pick<RoleBinding, 'grantsRole'> | undefined;
   /** The namespace has opted in. Elsewhere the API server refuses a new RoleBinding. */
   readonly shouldBeBound: boolean;
-  readonly isStillNeeded: () => boolean;
+  readonly isStillNeeded: boolean;
 };
 
 /** `replace` deletes a RoleBinding that somebody has changed. `wait` keeps one until it can be revoked. */
@@ -17,18 +17,23 @@ export function planRoleBinding({ binding, shouldBeBound, isStillNeeded }: Bindi
   if (binding === undefined) return shouldBeBound ? 'create' : 'nothing';
   if (!binding.grantsRole) return 'replace';
   if (shouldBeBound) return 'nothing';
-  return isStillNeeded() ? 'wait' : 'revoke';
+  return isStillNeeded ? 'wait' : 'revoke';
 }
 
-/** Whether a namespace without the label still has a pod with a pin or our sidecar, or a policy that is about to delete its copies. */
-export function isStillLeaving(
+/**
+ * Names an object for which a namespace without the label keeps its RoleBinding: a pod with a pin
+ * or our sidecar, or a policy that is about to delete its copies. Null if there is none.
+ */
+export function findStillLeaving(
   policies: readonly ReloadPolicy[],
-  pods: readonly Pick<Pod, 'phase' | 'slot' | 'managed' | 'sidecars'>[],
-): boolean {
-  const isCleaningUp = (policy: ReloadPolicy) =>
-    (isGenerated(policy) || policy.spec.mode === 'Leave') && !hasLeft(policy);
-  const hasManagedPod = pods
+  pods: readonly Pick<Pod, 'name' | 'phase' | 'slot' | 'managed' | 'sidecars'>[],
+): string | null {
+  const pod = pods
     .filter(({ phase }) => phase !== 'ended')
-    .some(({ slot, managed, sidecars }) => slot !== undefined || managed || sidecars !== undefined);
-  return hasManagedPod || policies.some(isCleaningUp);
+    .find(({ slot, managed, sidecars }) => slot !== undefined || managed || sidecars !== undefined);
+  if (pod !== undefined) return `pod/${pod.name}`;
+  const policy = policies.find(
+    (it) => (isGenerated(it) || it.spec.mode === 'Leave') && !hasLeft(it),
+  );
+  return policy === undefined ? null : `reloadpolicy/${policy.metadata.name}`;
 }

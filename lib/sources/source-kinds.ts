@@ -172,13 +172,15 @@ export function labelsForCopy(kind: SourceKind, source: Labels, rules: readonly 
     ([key, value]) =>
       rules.includes(key) || !(rules.includes(`${key}-`) || isToolLabel(key, value)),
   );
-  const added = rules
-    .filter((rule) => rule.includes('='))
-    .map((rule) => rule.split('=') as [string, string]);
-  return Object.fromEntries([
-    ...added,
-    ...copied.filter(([key]) => isAllowed(key)).slice(0, MAX_LABELS),
-  ]);
+  const allowed = copied.filter(([key]) => isAllowed(key)).slice(0, MAX_LABELS);
+  return { ...addedLabels(rules), ...Object.fromEntries(allowed) };
+}
+
+/** The labels that --copy-labels gives a value, such as `team=shop`. */
+export function addedLabels(rules: readonly string[]): Labels {
+  return Object.fromEntries(
+    rules.filter((rule) => rule.includes('=')).map((rule) => rule.split('=') as [string, string]),
+  );
 }
 
 /** The labels that a stored copy passes on to the next one. A restore may have added some that a new Secret must not have. */

@@ -13,8 +13,9 @@ import {
   ROLE_BINDINGS,
   type RoleBinding,
 } from '../../lib/kube/role-bindings.ts';
-import { isStillLeaving, planRoleBinding } from '../../lib/policy/plan-role-binding.ts';
+import { findStillLeaving, planRoleBinding } from '../../lib/policy/plan-role-binding.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
+import { addedLabels } from '../../lib/sources/source-kinds.ts';
 import type { ObserveContext } from '../observe/observe-context.ts';
 import { boundRoles } from '../observe/rights.ts';
 import { deleteLeftoverSecrets } from '../report/history/forget-kept.ts';
@@ -38,9 +39,12 @@ const REST_MS = 1_000;
 /** Returns the queue of namespaces. */
 export function createRoleBinder(
   bindings: WatchedBindings,
+  copyLabels: readonly string[],
   context: ReportContext & Pick<ObserveContext, 'namespace'>,
 ) {
   const { kube, rights, policies, pods, lead, log } = context;
+  /** By namespace: the object that the log has last named. */
+  const reportedWaits = new Map<string, string>();
   const queue = createQueue({
     workers: 4,
     work: async (namespace) => {
@@ -63,17 +67,22 @@ export function createRoleBinder(
     if (!lead.isLeading()) return;
     const isOwnRole = role === rights.role;
     const binding = bindings.get(role, namespace);
+    const shouldBeBound = () => bindings.shouldBeBound(namespace);
+    const isLeaving = isOwnRole && binding !== undefined && !shouldBeBound();
+    const waitsFor = isLeaving
+      ? findStillLeaving(policiesIn(policies.list(namespace)), pods.list(namespace))
+      : null;
+    if (isOwnRole) reportWait(namespace, waitsFor);
     const step = planRoleBinding({
       binding,
-      shouldBeBound: bindings.shouldBeBound(namespace),
-      isStillNeeded: () =>
-        isOwnRole && isStillLeaving(policiesIn(policies.list(namespace)), pods.list(namespace)),
+      shouldBeBound: shouldBeBound(),
+      isStillNeeded: waitsFor !== null,
     });
     if (step === 'nothing') return;
     if (step === 'wait') return queue.addAfter(namespace, LEAVING_POLL_MS);
     if (step === 'create') return await createBinding(role, namespace);
     if (step === 'revoke' && isOwnRole)
-      await deleteLeftoverSecrets(namespace, context).catch((error: unknown) => {
+      await deleteLeftoverSecrets(namespace, shouldBeBound, context).catch((error: unknown) => {
         // A refused cleanup must not keep the right alive.
         if (!isRefused(error)) throw error;
       });
@@ -82,12 +91,24 @@ export function createRoleBinder(
     log.info({ namespace, name: role.name }, 'a RoleBinding was deleted');
   }
 
+  function reportWait(namespace: string, waitsFor: string | null): void {
+    if (waitsFor === null) return void reportedWaits.delete(namespace);
+    if (reportedWaits.get(namespace) === waitsFor) return;
+    reportedWaits.set(namespace, waitsFor);
+    log.info({ namespace, waitsFor }, 'the label is gone, but the RoleBinding is still needed');
+  }
+
   async function createBinding(role: BoundRole, namespace: string): Promise<void> {
     const { name } = role;
     // The uid is not cached, because a repair of the release may create the role again.
     const owner = await kube.get<KubeObject>(pathOf(CLUSTER_ROLES, { name }));
     if (owner === null) throw new Error(`ClusterRole ${name} does not exist: repair the release`);
-    const body = buildRoleBinding(role, owner.metadata.uid, context.namespace);
+    const body = buildRoleBinding(
+      role,
+      owner.metadata.uid,
+      context.namespace,
+      addedLabels(copyLabels),
+    );
     await kube.create(pathIn(ROLE_BINDINGS, namespace), body).catch(nullIf('AlreadyExists'));
     log.info({ namespace, name }, 'a RoleBinding was created');
   }

@@ -13,7 +13,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { reloadsOf } from '../../../lib/policy/policy-reloads.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
-import { isLeaving, takesNoPods } from '../../../lib/inject/claim.ts';
+import { isLeaving } from '../../../lib/inject/claim.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
@@ -105,21 +105,22 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
   }
 }
 
-/** Deletes the Secret copies that deleted policies have left behind, before the operator gives up its right to do so. */
+/**
+ * Deletes the Secret copies that no pod uses, before the operator gives up its right to do so. A
+ * remaining policy does not need them, because it pins no pods without the label.
+ */
 export async function deleteLeftoverSecrets(
   namespace: string,
+  isLabelledAgain: () => boolean,
   context: CleanupContext,
 ): Promise<void> {
-  const hasPolicy = () =>
-    context.policies.list(namespace).some((it) => it.kind !== 'policy' || !takesNoPods(it.policy));
-  if (hasPolicy()) return;
   const copies = await listLabelledObjects(namespace, context);
   const secrets = new Set(copies.filter((ref) => ref.startsWith('Secret/')));
   if (secrets.size === 0) return;
   for (const ref of secrets.difference(await mountedIn(namespace, secrets, context))) {
     const path = sourcePath('Secret', namespace, ref.slice('Secret/'.length));
     const found = await context.kube.get<SourceData>(path);
-    if (hasPolicy() || !context.lead.isLeading()) return;
+    if (isLabelledAgain() || !context.lead.isLeading()) return;
     if (found !== null && isOurs('Secret', found, context))
       await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
   }

@@ -17,7 +17,15 @@ import { nullIf } from '../../../lib/kube/errors.ts';
 
 type LeadOptions = Pick<
   LeadershipOptions,
-  'kube' | 'namespace' | 'rights' | 'metrics' | 'messages' | 'egress' | 'traces' | 'log'
+  | 'kube'
+  | 'namespace'
+  | 'rights'
+  | 'metrics'
+  | 'messages'
+  | 'egress'
+  | 'copyLabels'
+  | 'traces'
+  | 'log'
 > & {
   /** The operator's own pod, which gets the leader label. With null, no pod is labelled. */
   readonly podName: string | null;

@@ -46,6 +46,7 @@ export type LeadershipOptions = Pick<
 > & {
   readonly messages: Messages;
   readonly egress: EgressLists;
+  readonly copyLabels: readonly string[];
   /** How often the Lease had changed hands when this leadership began. */
   readonly transitions: number;
   readonly watches: Watches;
@@ -137,7 +138,7 @@ export function createLeadership(options: LeadershipOptions) {
     onError: (namespace, error) =>
       log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),
   });
-  const roleBinder = createRoleBinder(watches.bindings, context);
+  const roleBinder = createRoleBinder(watches.bindings, options.copyLabels, context);
   const protectionContext = { ...context, ...watches.protection };
   const policyGenerator = createPolicyGenerator(protectionContext);
   context.metrics.unprotected(() => countUnprotectedByNamespace(protectionContext));

@@ -5,7 +5,7 @@ import { isKube } from '../../../lib/kube/errors.ts';
 import { connectAsAccount } from '../../support/account-client.ts';
 import type { Pod } from '../../support/containers.ts';
 import { SYSTEM } from '../../support/operator.ts';
-import { configOf, createShop, isPinned, workloadOf } from '../../support/shop.ts';
+import { API, configOf, createShop, isPinned, workloadOf } from '../../support/shop.ts';
 import { story } from '../../support/story.ts';
 
 const BINDING = 'rolebinding/fleet-reload-protected';
@@ -114,7 +114,72 @@ story(
   },
 );
 
-async function refuseBindings(shop: Awaited<ReturnType<typeof createShop>>): Promise<void> {
+story(
+  'a policy that outlives the label keeps no Secret copy, and works when the label returns',
+  async (stage) => {
+    const shop = await createShop(stage);
+    await startWrittenPolicy(shop, stage.namespace);
+    await shop.protect('-');
+    await shop.wait(
+      'the label is missed',
+      () => shop.status('web').reasons?.[0]?.reason === 'RightMissing',
+    );
+    await shop.run('delete', 'pods', '--all');
+    await waitForCleanup(shop);
+
+    await shop.protect('=manual');
+    await shop.wait('the copy is back', async () =>
+      /web-[0-9a-f]{16}/.test(await shop.run('get', 'secrets', '-o', 'name')),
+    );
+    await shop.wait('the policy is Healthy', () => shop.status('web').phase === 'Healthy');
+  },
+);
+
+story('without the label and the RoleBinding, the status says how to leave', async (stage) => {
+  const shop = await createShop(stage);
+  await startWrittenPolicy(shop, stage.namespace);
+  const says = (text: string) => () => JSON.stringify(shop.status('web')).includes(text);
+  await shop.protect('-');
+  await shop.wait('the label is missed', says('has not opted in'));
+  await shop.run('delete', BINDING);
+  await shop.wait('the right is missed', says('not allowed to read Secrets'));
+  await shop.run('patch', 'rp/web', '--type=merge', '-p', '{"spec":{"mode":"Leave"}}');
+  await shop.wait(
+    'the status names the way out',
+    says('remove the label after the policy has left'),
+  );
+
+  await shop.protect('=manual');
+  await shop.wait('the policy has left', () => shop.status('web').reasons?.[0]?.reason === 'Left');
+  await shop.protect('-');
+  await waitForCleanup(shop);
+});
+
+type Shop = Awaited<ReturnType<typeof createShop>>;
+
+async function startWrittenPolicy(shop: Shop, className: string): Promise<void> {
+  const targets = { workload: { kind: 'Deployment', name: 'web' } };
+  const spec = { className, targets, sources: [{ secret: { name: 'web' } }] };
+  await shop.protect();
+  await shop.apply(
+    secretOf('1'),
+    { apiVersion: API, kind: 'ReloadPolicy', metadata: { name: 'web' }, spec },
+    WEB,
+  );
+  await shop.isWhole(2);
+  await shop.wait('the policy is Healthy', () => shop.status('web').phase === 'Healthy');
+  assert.ok(shop.pods().every(readsCopy));
+}
+
+function waitForCleanup(shop: Shop) {
+  return shop.wait(
+    'the copies and the RoleBinding are gone',
+    async () =>
+      (await shop.run('get', 'secrets,rolebindings', '-o', 'name')).trim() === 'secret/web',
+  );
+}
+
+async function refuseBindings(shop: Shop): Promise<void> {
   await shop.apply(NO_BINDINGS);
   await shop.wait('the quota holds', () =>
     shop.run('create', 'rolebinding', 'a', '--clusterrole=view', '--dry-run=server').then(
