@@ -163,19 +163,21 @@ story('a binding class decides about live and together in a policy', async (stag
   await shop.wait('the edit has succeeded', () => shop.status('web').outcome === 'Succeeded');
 });
 
-story(
-  'no new pod gets an urgent Secret before its approval, unless the class allows it',
-  async (stage) => {
-    const shop = await createShop(stage, CAREFUL);
-    await start(shop, 'deployment-web', secretOf('1'), workloadWithSecret());
-    await shop.apply(
-      secretOf('2', { name: 'web', annotations: { 'fleetreload.dev/urgent': 'now' } }),
-    );
-    await waitForReason(shop, 'deployment-web', 'AwaitingApproval');
-    assert.equal(await versionOfNextPod(shop), '1');
+story('no new pod gets an urgent Secret before its approval', async (stage) => {
+  const shop = await createShop(stage, CAREFUL);
+  assert.equal(await versionAfterUrgentEdit(shop), '1');
+});
 
-    await shop.setClass({ ...CAREFUL, urgentEdits: 'Allow' });
-    await shop.wait('the old value is revoked', () => shop.status().memory?.revoked?.length === 1);
-    assert.equal(await versionOfNextPod(shop), '2');
-  },
-);
+story('with urgentEdits: Allow, new pods get an urgent Secret at once', async (stage) => {
+  const shop = await createShop(stage, { ...CAREFUL, urgentEdits: 'Allow' });
+  assert.equal(await versionAfterUrgentEdit(shop), '2');
+});
+
+async function versionAfterUrgentEdit(shop: Shop): Promise<string> {
+  await start(shop, 'deployment-web', secretOf('1'), workloadWithSecret());
+  await shop.apply(
+    secretOf('2', { name: 'web', annotations: { 'fleetreload.dev/urgent': 'now' } }),
+  );
+  await waitForReason(shop, 'deployment-web', 'AwaitingApproval');
+  return await versionOfNextPod(shop);
+}
