@@ -14,6 +14,7 @@ test('a live source is left to the app: it is in no revision, and no pod is repl
   const context = {
     pods: { list: () => [] },
     policies: { list: () => [] },
+    bindingClassIn: () => null,
   } as unknown as ObserveContext;
   const { policy } = await withSources(
     aPolicy({ sources, handle: { restart: {} } }),
