@@ -209,7 +209,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
-  # Store the key for the encrypted log of a failed pod that uses a Secret.
+  # Store the key for the encrypted log of a failed pod.
   - apiGroups: [fleetreload.dev]
     resources: [logkeys]
     verbs: [create]
@@ -270,7 +270,7 @@ metadata:
     app.kubernetes.io/instance: fleet-reload
     app.kubernetes.io/version: "0.1.0"
 rules:
-  # Count log lines for the `errors` gate, and quote the error for a refused edit unless the pod uses a Secret.
+  # Count log lines for the `errors` gate, and keep the encrypted log of a failed pod.
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
@@ -1428,7 +1428,7 @@ spec:
         this name is reserved by Fleet Reload as a placeholder for a missing source; choose a different name
 ---
 # Source: fleet-reload/templates/log-keys.yaml
-# The log of a failed pod that uses a Secret is encrypted in its Reload. `kubectl reload get` requests the key with a dry-run update.
+# The log of a failed pod is encrypted in its Reload. `kubectl reload get` requests the key with a dry-run update.
 # This policy denies the update. Its message contains the key if the user is allowed to read the log of that pod.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

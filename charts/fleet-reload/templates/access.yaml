@@ -80,7 +80,7 @@
     verbs: [get, create, delete]
   {{- end }}
   {{- if .Values.podLogs }}
-  # Store the key for the encrypted log of a failed pod that uses a Secret.
+  # Store the key for the encrypted log of a failed pod.
   - apiGroups: [fleetreload.dev]
     resources: [logkeys]
     verbs: [create]
@@ -88,7 +88,7 @@
 {{- end }}
 {{- define "fleet-reload.protectedRules" }}
   {{- if .Values.podLogs }}
-  # Count log lines for the `errors` gate, and quote the error for a refused edit unless the pod uses a Secret.
+  # Count log lines for the `errors` gate, and keep the encrypted log of a failed pod.
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]

@@ -1,7 +1,7 @@
 {{- if .Values.podLogs }}
 {{- $name := printf "%s-log-keys" (include "fleet-reload.name" .) }}
 {{- $labels := include "fleet-reload.labels" . }}
-# The log of a failed pod that uses a Secret is encrypted in its Reload. `kubectl reload get` requests the key with a dry-run update.
+# The log of a failed pod is encrypted in its Reload. `kubectl reload get` requests the key with a dry-run update.
 # This policy denies the update. Its message contains the key if the user is allowed to read the log of that pod.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
