@@ -102,7 +102,8 @@ export function holdOfRenewal(snapshot: Snapshot): Hold | null {
 }
 
 /** Waits while another policy tries the same edit first, or has refused it. */
-export function holdByOtherPolicy({ turn, harm, now }: Snapshot): Hold | null {
+export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
+  const { turn, harm, releases, now } = snapshot;
   if (turn === null) return null;
   const names = [turn.policy];
   const pollAt = now + (turn.kind === 'claimed' ? CLAIM_POLL_MS : TURN_POLL_MS);
@@ -110,5 +111,7 @@ export function holdByOtherPolicy({ turn, harm, now }: Snapshot): Hold | null {
   // A policy whose pods we must not restart does not wait for its turn. A pod that a person
   // restarts meanwhile would miss the edit, and may never reread its files.
   if (harm !== undefined) return null;
+  // A new template does not wait either. Its pipeline has one timeout for all its workloads.
+  if (releases.some(({ stage }) => stage !== 'passed')) return null;
   return holdUntil({ reason: 'AwaitingTurn', names }, pollAt);
 }

@@ -2,6 +2,7 @@
  * Policies that read the same source take turns with an edit of it. One begins, and the others
  * follow when its first wave has passed. If the edit fails there, they wait for another edit.
  * Without turns, an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
+ * A policy whose workload has a new template does not wait for its turn.
  *
  * operator/observe/other-policies.ts calls this before the plan is made, and holds/pacing.ts turns
  * the result into a hold.
