@@ -14,6 +14,7 @@ import {
   UNREADY_MS,
 } from '../pods/index.ts';
 import { canRestoreStable } from '../releases/index.ts';
+import { excuseByDependencies } from './dependencies.ts';
 import { failedAnswer, readSidecarAnswer } from './reload-answer.ts';
 
 type ReplacedPod = TargetPod & { readonly pin: Pin };
@@ -33,7 +34,7 @@ const IMAGE_TIMEOUT_MS: Millis = 90_000;
 export function readAnswer(snapshot: Snapshot, observed: TargetPod, revision: Revision): PodAnswer {
   const pod = forgetOldRestarts(snapshot, observed);
   const answer = isReplaced(pod)
-    ? judgeReplacedPod(snapshot, pod, revision)
+    ? excuseByDependencies(snapshot, pod, (it) => judgeReplacedPod(snapshot, it, revision))
     : readSidecarAnswer(snapshot, pod, revision);
 
   // Some apps, such as a sealed Vault, are unready until a person acts, whatever their revision.

@@ -289,6 +289,7 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
     (pod.containers[0]?.starts.length ?? 0) < app.failedStarts;
   const failsProbe =
     text.includes('slow') ||
+    !app.passesProbe(text) ||
     !app.dependency ||
     app.stuck.has(pod.uid) ||
     pinned === app.poison ||

@@ -5,6 +5,7 @@
 
 import type { Revision, Situation } from '../../../lib/model/situation.ts';
 import { workloadId } from '../../../lib/kube/workload-id.ts';
+import { describeDependency } from '../../../operator/observe/observe-dependencies.ts';
 import { whoseTurn } from '../../../operator/plan/holds/index.ts';
 import { Fleet } from './fleet.ts';
 import { runControllers, runKubelet } from './kubernetes.ts';
@@ -78,6 +79,7 @@ function shareSource(web: Fleet, api: Fleet): Fleet {
   const observeBeside = (other: Fleet) => (fleet: Fleet) => ({
     ...driver.observe(fleet),
     turn: findTurn(fleet, other),
+    dependencies: findDependencies(fleet, other),
   });
   const reconcileWeb = watch(web, () => api.progress);
   const reconcileApi = watch(api, () => web.progress);
@@ -108,6 +110,13 @@ function findTurn(
     [{ name, progress, hasPods: pods.length > 0, hasClaimed: false, containsEdit }],
     now,
   );
+}
+
+/** As `observeDependencies` does. */
+function findDependencies({ progress: own }: Fleet, { progress, workload, pods }: Fleet) {
+  if (own?.candidate == null || own.candidate === own.stable || workload.wanted !== 1) return [];
+  const hasEdit = (progress?.candidate ?? progress?.stable) === own.candidate;
+  return hasEdit ? [describeDependency(workload.owner.name, pods)] : [];
 }
 
 /** Returns a `reconcileIfDue` that also reconciles after a change of `read()`. */

@@ -105,6 +105,8 @@ export class Cluster {
 export class App {
   /** Whether the app runs with that config and that Secret. */
   fits = (_text: string, _secret: string | null): boolean => true;
+  /** Whether the app's readiness probe passes with that config. */
+  passesProbe = (_text: string): boolean => true;
   /** Config with which no pod is Ready any more. */
   poison: string | null = null;
   /** Uids of pods that are not Ready until they are made again. */

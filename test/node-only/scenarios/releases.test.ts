@@ -37,6 +37,7 @@ async function retell(script: string): Promise<string> {
     if (action === 'Deployment' || action === 'StatefulSet')
       fleet = await createFleet(action, args);
     else if (action === 'beside') api = await createApi(fleet, args);
+    else if (action === 'login' && api) requireLogin(fleet, api, args[0]);
     else if (action === 'run') transcript.push(...(await run(fleet, Number(args[0]), api)));
     else if (action === 'api' && api)
       transcript.push(...((await perform(api, args[0] ?? '', args.slice(1))) ?? []));
@@ -102,6 +103,13 @@ async function createApi(web: Fleet, [kind, replicas, setting]: readonly string[
   );
   await web.runs(10);
   return api;
+}
+
+/** The pods of `web` need a Ready pod of `api` with the same config, as with a shared password. */
+function requireLogin(web: Fleet, api: Fleet, otherwise: string | undefined): void {
+  const canLogIn = (text: string) => api.serving.some((pod) => api.textOf(pod) === text);
+  if (otherwise === 'or-crash') web.app.fits = canLogIn;
+  else web.app.passesProbe = canLogIn;
 }
 
 async function perform(
@@ -183,6 +191,9 @@ async function perform(
       fleet.measured = { rollout, wave, since, measurements: new Map([['errors', [found]]]) };
       return;
     }
+    case 'start':
+      fleet.app.startsInMs = Number(rest) * 1000;
+      return;
     case 'scale':
       fleet.workload = { ...fleet.workload, wanted: Number(rest) };
       return;
