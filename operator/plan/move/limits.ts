@@ -9,13 +9,13 @@
  * | serving    | within the budget of its workload       | detached with a surge, or evicted |
  * | starting   | not yet                                 |                                   |
  *
- * An "early" pod was created before the config of its template arrived, and was never Ready. A
+ * An "early" pod has only the template or only the config of a release, and was never Ready. A
  * "detached" pod is taken out of its ReplicaSet, and serves until its successor is Ready.
  */
 
 import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../state/index.ts';
-import { byOwner, findSpare, isServing, isYetToServe } from '../pods/index.ts';
+import { byOwner, findSpare, isPinnedTo, isServing, isSince, isYetToServe } from '../pods/index.ts';
 import { nextUnhealthy } from './next-unhealthy.ts';
 import { replacementBudget } from './replacement-budget.ts';
 
@@ -38,9 +38,18 @@ export function limitReleaseReplacements(
   snapshot: Snapshot,
   due: readonly TargetPod[],
 ): readonly Replacement[] {
+  const { releases, rollout, candidate, stable } = snapshot;
   // A pod that has the new template can only be due because it lacks the content.
+  const lacksContent = (pod: TargetPod) =>
+    releases.some(({ template }) => template.name === pod.template);
+  // Only a pod from before the release counts, or a successor of the old template could loop.
+  const lacksTemplate = (pod: TargetPod) =>
+    !isSince(pod.bornAt, rollout.startedAt ?? 0) &&
+    isPinnedTo(pod, candidate) &&
+    !isPinnedTo(pod, stable) &&
+    releases.some(({ from }) => from.name === pod.template);
   const isEarly = (pod: TargetPod) =>
-    isYetToServe(pod) && snapshot.releases.some(({ template }) => template.name === pod.template);
+    isYetToServe(pod) && (lacksContent(pod) || lacksTemplate(pod));
   const replacements = applyLimits(snapshot, due, { budgets: [], isEarly });
   return replacements.map((it) => (it.way === 'evict' ? { ...it, way: 'delete' } : it));
 }

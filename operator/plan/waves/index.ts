@@ -5,7 +5,7 @@ export { readAnswer } from './answer.ts';
 export { freshPods } from './order.ts';
 export { allowedInRelease, countOldCanaries, countUnreleased, releasedPods } from './reach.ts';
 export { hasSlot, pickNext } from './reached-pods.ts';
-export { affordableBakeMs } from './time-budget.ts';
+export { affordableBakeMs, isWaveUnaffordable } from './time-budget.ts';
 export { createFacts, createSnapshot, createView, withRollout, withState } from './view.ts';
 export {
   ALL_AT_ONCE,
