@@ -15,7 +15,18 @@ export type KnownFailure = {
 };
 
 /** Cells of `make suite NAME=apps`. */
-export const APPS: readonly KnownFailure[] = [];
+export const APPS: readonly KnownFailure[] = [
+  ...['valkey-1', 'valkey-memory-1', 'prometheus-1'].map((row) => ({
+    name: `${row}: green probes`,
+    breaks: ['false status'],
+    fault: 'The policy is Healthy while requests fail, because no log or counter shows the fault.',
+  })),
+  ...['good change', 'green probes', 'rollback', 'typo'].map((step) => ({
+    name: `vault-1: ${step}`,
+    breaks: ['false status'],
+    fault: 'The policy is Healthy, but Vault has not read the files that were delivered.',
+  })),
+];
 
 /** Stories of `make suite NAME=twin`. */
 export const TWIN: readonly KnownFailure[] = [

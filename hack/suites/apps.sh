@@ -1,6 +1,6 @@
 #!/bin/bash
 ## Compare real programs with and without the label (ONLY=vault, needs Go)
-# apps.sh: real programs with and without the label, on a cluster of its own (KEEP=1 keeps it). ONLY="vault nginx-3" picks rows. PROFILES=none leaves each program to its shape.
+# apps.sh: real programs with and without the label, on a cluster of its own (KEEP=1 keeps it). ONLY="vault nginx-3" picks rows. STEPS=good plays only the good change. PROFILES=none leaves each program to its shape.
 . "$(dirname "$0")/../make/lib.sh"
 needs go
 alone apps
@@ -15,5 +15,5 @@ if [ "${PROFILES:-}" = none ]; then
 fi
 failed=0
 node test/third-party/apps/main.ts || failed=1
-[ -n "${ONLY:-}${PROFILES:-}" ] || node test/third-party/apps/on-call.ts || failed=1
+[ -n "${ONLY:-}${STEPS:-}${PROFILES:-}" ] || node test/third-party/apps/on-call.ts || failed=1
 exit $failed
