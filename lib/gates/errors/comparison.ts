@@ -5,6 +5,7 @@
  * result.
  */
 
+import { addSeen, NOTHING_SEEN, type Seen, type SignalCounts } from './early-pass.ts';
 import { extendStreak, type Streak } from './gross-faults.ts';
 import {
   countAnswers,
@@ -34,6 +35,8 @@ export type Comparison = {
   readonly tests: readonly Test[];
   /** The signals for which most work has failed in every interval so far: see gross-faults.ts. */
   readonly streaks: readonly Streak[];
+  /** The evidence for an early pass. */
+  readonly seen: Seen;
 };
 
 /**
@@ -42,7 +45,12 @@ export type Comparison = {
  */
 export type Round = { readonly canary: Sample; readonly stable: Sample; readonly fresh?: Sample };
 
-export const NEW_COMPARISON: Comparison = { intervals: 0, tests: [], streaks: [] };
+export const NEW_COMPARISON: Comparison = {
+  intervals: 0,
+  tests: [],
+  streaks: [],
+  seen: NOTHING_SEEN,
+};
 
 /** Start from this instead of NEW_COMPARISON if no interval should be skipped as a warm-up. */
 export const AFTER_WARM_UP: Comparison = { ...NEW_COMPARISON, intervals: 1 };
@@ -51,12 +59,16 @@ export const AFTER_WARM_UP: Comparison = { ...NEW_COMPARISON, intervals: 1 };
  * Adds one interval. The tests ignore the first interval, because the app may be warming up.
  * Streaks can begin only in that interval.
  */
-export function addRound({ intervals, tests, streaks }: Comparison, round: Round): Comparison {
+export function addRound(before: Comparison, round: Round): Comparison {
+  const { intervals, tests, streaks } = before;
   const sides = chooseSources(round);
   const signals = listSignals(sides.canary);
+  // A status that the canary has stopped answering is still counted.
+  const known = before.seen.totals.map(({ signal }) => signal);
+  const seen = addSeen(before.seen, countSignals([...known, ...signals], sides));
   if (intervals === 0) {
     const empty = signals.map((signal) => ({ signal, total: sumCounts([]), intervals: 0 }));
-    return { intervals: 1, tests, streaks: extendStreaks(empty, sides) };
+    return { intervals: 1, tests, streaks: extendStreaks(empty, sides), seen };
   }
   const untested = signals.filter(({ verb }) => !tests.some(({ signal }) => signal.verb === verb));
   return {
@@ -67,10 +79,19 @@ export function addRound({ intervals, tests, streaks }: Comparison, round: Round
       return counts === null ? test : addInterval(test, counts);
     }),
     streaks: extendStreaks(streaks, sides),
+    seen,
   };
 }
 
 type Sides = Readonly<Record<keyof Round, Side>>;
+
+function countSignals(signals: readonly Signal[], sides: Sides): readonly SignalCounts[] {
+  const distinct = new Map(signals.map((signal) => [signal.verb, signal]));
+  return [...distinct.values()].flatMap((signal) => {
+    const counts = applies(signal, sides) ? countSides(signal, sides) : null;
+    return counts === null ? [] : { signal, counts };
+  });
+}
 
 function extendStreaks(streaks: readonly Streak[], sides: Sides): readonly Streak[] {
   return streaks.flatMap((streak) => {

@@ -70,11 +70,12 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       );
       podsOfLastRound = chosen;
 
-      const verdict = findWorst(verdicts) ?? NOTHING_TO_COMPARE;
-      const lacksLogs = verdict.state === 'not judged' && reader.isLogForbidden();
-      return lacksLogs
-        ? notJudged('the operator may not read logs: set the Helm value podLogs')
-        : verdict;
+      const { hasSeenEnough: _, ...worst } = findWorst(verdicts) ?? NOTHING_TO_COMPARE;
+      const lacksLogs = worst.state === 'not judged' && reader.isLogForbidden();
+      const hasNothingToRead =
+        lacksLogs && comparisons.values().every(({ seen }) => seen.intervals === 0);
+      const hasSeenEnough = hasNothingToRead || verdicts.every((it) => it.hasSeenEnough);
+      return { ...(lacksLogs ? LOGS_FORBIDDEN : worst), ...(hasSeenEnough && { hasSeenEnough }) };
     },
   };
 
@@ -169,6 +170,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
   }
 }
 
+const LOGS_FORBIDDEN = notJudged('the operator may not read logs: set the Helm value podLogs');
 const NOTHING_TO_COMPARE = notJudged('no Ready pod is on stable, and there is no baseline');
 
 function namesOf(pods: readonly ChosenPod[]): readonly string[] {

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { addRound, AFTER_WARM_UP, NEW_COMPARISON } from './comparison.ts';
 import { sampleLog } from './samples/sample-log.ts';
 import { sampleCounts } from './samples/sample-page.ts';
-import { type Sample, sumSamples } from './samples/sample.ts';
+import { NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
 import { type Circumstances, judgeComparison } from './judge-comparison.ts';
 
 const SIDES = { canary: ['web-7'], stable: ['web-1', 'web-2', 'web-3', 'web-4'] };
@@ -304,3 +304,29 @@ test('a counter that exists only after the first job is reported as idle, and re
   const { message } = judge(lazy, times(9, [0, 0, 0, 160]), { ...BEFORE, mustWork: true });
   assert.match(message, /^not judged: web-7 did almost no work/);
 });
+
+const UNREADABLE: Source = () => NO_SAMPLE;
+const CLEAN: Interval = [0, 40, 0, 160];
+
+// The last interval repeats. Null: the gate needs its whole bake of 11 intervals.
+for (const [why, source, intervals, expected] of [
+  ['a busy canary has no errors', ACCESS_LOG, [CLEAN], 2],
+  ['a canary has little traffic', ACCESS_LOG, [[0, 3, 0, 12]], 4],
+  ['a worker logs no errors', ERROR_LINES, [[0, 9, 0, 36]], 4],
+  ['no pod logs anything', ACCESS_LOG, [[0, 0, 0, 0]], 2],
+  ['all pods have the same errors', COUNTER, [[4, 40, 16, 160]], 2],
+  ['the canary had one stray error', COUNTER, [[1, 40, 0, 160], CLEAN], 5],
+  ['the canary fails 5 % of its requests', COUNTER, [[2, 40, 0, 160]], null],
+  ['a very busy canary fails 1.5 %', COUNTER, [[60, 4000, 0, 16_000]], null],
+  ['a route is gone', REJECTIONS, [[8, 40, 3, 160]], null],
+  ['the only request of each interval fails', ACCESS_LOG, [[1, 1, 0, 4]], null],
+  ['the load balancer has yet to add the canary', ACCESS_LOG, [[0, 0, 0, 160]], null],
+  ['the pods cannot be read', UNREADABLE, [CLEAN], null],
+] satisfies [string, Source, Interval[], number | null][])
+  test(`the gate has seen enough after ${expected ?? 'all'} intervals if ${why}`, () => {
+    const bake = [...intervals, ...times(11 - intervals.length, intervals.at(-1) ?? CLEAN)];
+    const index = bake.findIndex(
+      (_, i) => judge(source, bake.slice(0, i + 1), {}, NEW_COMPARISON).hasSeenEnough,
+    );
+    assert.equal(index < 0 ? null : index + 1, expected);
+  });

@@ -13,6 +13,7 @@
 import type { Comparison as Verdict } from '../../model/situation.ts';
 import { notJudged } from '../gate.ts';
 import type { Comparison } from './comparison.ts';
+import { hasSeenEnough } from './early-pass.ts';
 import { isGross, judgeStart, type Streak } from './gross-faults.ts';
 import { NO_SAMPLE, type Sample } from './samples/sample.ts';
 import {
@@ -64,9 +65,15 @@ const CURE = { stableErrors: 10, canarySuccesses: 3, factor: 10 };
 export function judgeComparison(comparison: Comparison, circumstances: Circumstances): Verdict {
   const fault = findFault(comparison, circumstances);
   if (fault !== undefined) return describeFault(comparison, fault, circumstances);
+  const verdict = judgeWithoutFault(comparison, circumstances);
+  return hasSeenEnough(comparison.seen) ? { ...verdict, hasSeenEnough: true } : verdict;
+}
 
-  // No fault was found. The canary is `alike` only if there was something to compare, so an idle
-  // canary (the topic `work`) without requests is not judged.
+/**
+ * The canary is `alike` only if there was something to compare, so an idle canary (the topic
+ * `work`) without requests is not judged.
+ */
+function judgeWithoutFault(comparison: Comparison, circumstances: Circumstances): Verdict {
   const usable = comparison.tests.filter(hasEnoughData);
   const decidingTests = usable.filter(({ signal }) => signal.topic !== 'work');
   const idle = usable.find(
