@@ -88,6 +88,19 @@ const WaveRecord = z.object({
     .max(180)
     .optional()
     .describe('What the gates measured during the bake, or why they could not evaluate it.'),
+  shortened: z
+    .object({
+      reason: z
+        .enum(['GatesPassed', 'NothingToRead', 'ReleaseBudget'])
+        .describe('Why the bake ended early.'),
+      seconds: z
+        .int()
+        .min(1)
+        .max(86_400)
+        .describe('The time saved, which is added to the last bake.'),
+    })
+    .optional()
+    .describe('Present if the bake ended early.'),
   approvedBy: z
     .string()
     .max(APPROVED_BY_MAX)

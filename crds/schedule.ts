@@ -41,6 +41,11 @@ const Wave = z.object({
     .describe(
       'How long the gates must keep passing after the last pod in the wave is updated. A duration from 0s to 24h.',
     ),
+  minBake: durationField('minBake', { from: '30s', upTo: '24h' })
+    .optional()
+    .describe(
+      'If set, the bake can end after this time, once the gates have seen enough. The time saved is added to the last bake. It has no effect in the last wave, or with 20 pods or more. A duration from 30s to 24h.',
+    ),
   approval: z
     .enum(['Required'])
     .optional()

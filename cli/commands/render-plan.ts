@@ -52,12 +52,12 @@ export function renderPlan(facts: PlanFacts): string {
       : `${name}: nothing would be rolled out: the sources match the stable revision\n`;
   if (hasNoSourceChange && specDiff === '') return noChangeMessage;
   const { waves, maxUnavailable } = toPlannerPolicy(policy.spec);
-  const rows = waves.map(({ upTo, bakeMs, approval }, i) =>
+  const rows = waves.map(({ upTo, bakeMs, minBakeMs = bakeMs, approval }, i) =>
     [
       i + 1,
       upTo,
       countReached(upTo, pods.managed),
-      formatDuration(bakeMs),
+      `${minBakeMs < bakeMs ? 'up to ' : ''}${formatDuration(bakeMs)}`,
       approval ? 'Required' : '',
     ].map(String),
   );

@@ -1,6 +1,7 @@
 /** Turns a policy into the list of waves that the dashboard shows. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { bakeChangeMs } from '../../lib/model/progress.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -48,7 +49,7 @@ export function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveVie
       openTime,
       passTime,
       ...(gates !== undefined && { gates: oneLine(gates) }),
-      bake: { startTime: isCurrent ? bakeStartTime : null, ms: bakeMs },
+      bake: { startTime: isCurrent ? bakeStartTime : null, ms: bakeMs + bakeChangeMs(opened, i) },
     };
   });
 }

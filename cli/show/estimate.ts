@@ -1,6 +1,7 @@
 /** Estimates how long a policy's next rollout will take. */
 
 import type { Reload } from '../../crds/reload.ts';
+import { bakeChangeMs } from '../../lib/model/progress.ts';
 import type { Wave } from '../../lib/model/policy.ts';
 import { formatDuration } from './screen.ts';
 import { countReached } from '../../operator/plan/pods/index.ts';
@@ -71,7 +72,8 @@ function waveOverheads(
     // A wave stays open until the next one is approved, so its time would include that wait.
     if (passTime === undefined || bakeMs === undefined || records[i + 1]?.approvedBy !== undefined)
       return [];
-    return [{ upTo, ms: Math.max(0, Date.parse(passTime) - Date.parse(openTime) - bakeMs) }];
+    const bakedMs = bakeMs + bakeChangeMs(records, i);
+    return [{ upTo, ms: Math.max(0, Date.parse(passTime) - Date.parse(openTime) - bakedMs) }];
   });
 }
 

@@ -3,6 +3,7 @@
  * Stable is the last revision that passed all waves. The candidate is the revision that is rolling out.
  */
 
+import { sayShortened } from '../../lib/model/words.ts';
 import { RATE_UNITS } from '../../lib/model/words.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -152,17 +153,18 @@ type Wave = NonNullable<ReloadPolicyStatus['waves']>[number];
 
 function waveLine(
   number: number,
-  { upTo, pods, openTime, passTime, approvedBy }: Wave,
+  { upTo, pods, openTime, passTime, approvedBy, shortened }: Wave,
   isOpen: boolean,
 ): readonly Piece[] {
   const stateUnlessPassed = isOpen ? 'open' : 'promoted';
   const state = passTime
     ? `done after ${formatDuration(Date.parse(passTime) - Date.parse(openTime))}`
     : stateUnlessPassed;
+  const early = shortened ? `; its bake ${sayShortened(shortened)}` : '';
   const approved = approvedBy ? `, approved by ${oneLine(approvedBy)}` : '';
   return [
     passTime ? ['green', '✓'] : ['cyan', '●'],
-    ` wave ${number}  up to ${upTo}  ${pods} in all, ${state}${approved}`,
+    ` wave ${number}  up to ${upTo}  ${pods} in all, ${state}${approved}${early}`,
   ];
 }
 

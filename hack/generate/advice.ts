@@ -101,6 +101,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingFirstPod: 'Start the app, or correct `spec.targets`.',
   NoPodReady:
     'Run `kubectl describe pod POD`. If pods are Ready, [their sidecars are not connected](#a-sidecar-is-not-connected).',
+  Watching:
+    'The change is live, and you can apply the next one. `kubectl reload wait POLICY` waits for the result.',
   Baking: 'Wait, or run `kubectl reload promote POLICY` to skip this bake and its gates.',
   OnePodFailed:
     'One pod among many has failed in the last bake, so the other pods are watched for longer. Read the log of that pod. Delete the pod if it only needs a restart, or run `kubectl reload abort` if the edit is at fault.',

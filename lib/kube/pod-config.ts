@@ -22,6 +22,7 @@ import {
   referencesIn,
   variablesIn,
 } from './pod-spec.ts';
+import type { ProbeTimes } from '../model/pod.ts';
 import { FIELD_MANAGER, type Metadata } from './client.ts';
 
 export type PodConfig = FromAnnotations & {
@@ -39,9 +40,12 @@ export type PodConfig = FromAnnotations & {
   readonly hasLiveVolumes?: true;
   /** How long its startup probes let an app take to start. Absent where it has none. */
   readonly startupMs?: number;
+  readonly probes?: ProbeTimes;
   /** Somebody else set the annotation SAFE_TO_EVICT, so we leave it alone. */
   readonly hasUsersSafeToEvict?: true;
 };
+
+type Container = PodSpec['containers'][number];
 
 type FromAnnotations = {
   /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
@@ -76,6 +80,7 @@ export function readPodConfig(
     ...(startsOn.length > 0 && { startsOn }),
     ...(optional.length > 0 && { optional }),
     ...(startupMs > 0 && { startupMs }),
+    ...readProbes(spec, hasSidecar),
     ...(variables.length > 0 && { variables }),
     ...readAnnotations(metadata),
     ...(hasUsersSafeToEvict(metadata) && { hasUsersSafeToEvict: true }),
@@ -123,16 +128,41 @@ function startupMsIn({ initContainers = [], containers = [] }: Partial<PodSpec> 
   return initMs + appMs;
 }
 
-/** The defaults are those of Kubernetes. */
-function allowedStartupMs({ name, startupProbe }: PodSpec['containers'][number]): number {
+function allowedStartupMs({ name, startupProbe }: Container): number {
   if (startupProbe === undefined || isSidecar(name)) return 0;
-  const {
-    initialDelaySeconds = 0,
-    periodSeconds = 10,
-    failureThreshold = 3,
-    timeoutSeconds = 1,
-  } = startupProbe;
-  return (initialDelaySeconds + periodSeconds * failureThreshold + timeoutSeconds) * 1000;
+  const { delayMs, failureMs } = timeProbe(startupProbe);
+  return delayMs + failureMs;
+}
+
+/**
+ * The slowest probes that a Ready pod may yet fail. A new pod has passed its readiness probe on its
+ * config. A pod with a sidecar gets new config while it is Ready.
+ */
+function readProbes(
+  { initContainers = [], containers = [] }: Partial<PodSpec>,
+  hasSidecar: boolean,
+): Pick<PodConfig, 'probes'> {
+  const times = [...initContainers, ...containers]
+    .filter(({ name }) => !isSidecar(name))
+    .flatMap((it) => (hasSidecar ? [it.livenessProbe, it.readinessProbe] : [it.livenessProbe]))
+    .filter((probe) => probe !== undefined)
+    .map(timeProbe);
+  if (times.length === 0) return {};
+  const longest = (key: keyof ProbeTimes) => Math.max(...times.map((it) => it[key]));
+  return { probes: { delayMs: longest('delayMs'), failureMs: longest('failureMs') } };
+}
+
+/** The defaults are those of Kubernetes. */
+function timeProbe({
+  initialDelaySeconds = 0,
+  periodSeconds = 10,
+  failureThreshold = 3,
+  timeoutSeconds = 1,
+}: NonNullable<Container['startupProbe']>): ProbeTimes {
+  return {
+    delayMs: initialDelaySeconds * 1000,
+    failureMs: (periodSeconds * failureThreshold + timeoutSeconds) * 1000,
+  };
 }
 
 /** Whether the pod runs to completion, and so needs no reload. Deployments, StatefulSets and DaemonSets create no such pods. */

@@ -40,6 +40,8 @@ export type TargetPod = {
   readonly firstStarts?: number;
   /** The end times of app containers that ran before and do not run now. */
   readonly endedAt: readonly Millis[];
+  /** Absent if the pod has no probe that could fail late. */
+  readonly probes?: ProbeTimes;
   /** The node labels that a wave's `spread` names. Empty without `spread`. */
   readonly topology: Readonly<Record<string, string>>;
   readonly link: Link;
@@ -68,6 +70,9 @@ export type TargetPod = {
   /** Set by the planner. The pod was unhealthy before the rollout, and the candidate has not cured it. */
   readonly isStillFailing?: boolean;
 };
+
+/** A probe begins `delayMs` after its container starts, and then needs `failureMs` to fail. */
+export type ProbeTimes = { readonly delayMs: Millis; readonly failureMs: Millis };
 
 /** A pod that no longer takes part in the waves, but still affects the planner's decisions. */
 export type RemovedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'> & {

@@ -58,6 +58,8 @@ export type Wave = {
   readonly upTo: Share;
   /** The bake: how long the gates must pass before the next wave opens. */
   readonly bakeMs: Millis;
+  /** The bake may end after this time, if the gates have seen enough. */
+  readonly minBakeMs?: Millis;
   /** The wave opens only after a person has approved it. */
   readonly approval: boolean;
   /** A node label. The wave takes pods from each of its values in turn. */

@@ -14,13 +14,13 @@ const aSpec = (changes: object = {}) =>
 test('the defaults are no approval, no quiet period, only the errors gate, and a one-hour deadline', () => {
   const { waves, trigger, deadlineMs, onFailure, onNewRevision, gates } = toPlannerPolicy(aSpec());
   const bakes = [
-    [1, 120_000],
-    ['25%', 30_000],
-    ['100%', 30_000],
-  ] as const;
+    { upTo: 1, bakeMs: 120_000, minBakeMs: 30_000 },
+    { upTo: '25%', bakeMs: 30_000 },
+    { upTo: '100%', bakeMs: 30_000 },
+  ];
   assert.deepEqual(
     waves,
-    bakes.map(([upTo, bakeMs]) => ({ upTo, bakeMs, approval: false, spread: null })),
+    bakes.map((bake) => ({ ...bake, approval: false, spread: null })),
   );
   assert.deepEqual(trigger, {
     quietMs: 0,
@@ -102,4 +102,12 @@ test('the planner gets the names and bounds of gates, but not how they are measu
     { kind: 'job', name: 'job' },
     { kind: 'errors', name: 'gates.errors', dryRun: false },
   ]);
+});
+
+test('bakes that a person wrote never shrink, even if they are as long as the default ones', () => {
+  const releaseBudget = '4m';
+  const waves = [{ upTo: 1, bake: '2m' }, { upTo: '25%' }, { upTo: '100%' }];
+  const written = toPlannerPolicy(aSpec({ releaseBudget, waves }));
+  assert.deepEqual([written.waves[0]?.minBakeMs, written.releaseBudgetMs], [undefined, undefined]);
+  assert.equal(toPlannerPolicy(aSpec({ releaseBudget })).releaseBudgetMs, 240_000);
 });

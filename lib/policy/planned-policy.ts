@@ -25,9 +25,10 @@ const WRITE_MS_PER_FILE = 2;
 /** The planner's policy has durations in ms, and no absent fields. `files`: the file count of the largest revision in use. */
 export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
   return {
-    waves: spec.waves.map(({ upTo, bake, approval, spread }) => ({
+    waves: spec.waves.map(({ upTo, bake, minBake, approval, spread }) => ({
       upTo,
       bakeMs: millis(bake),
+      ...(minBake !== undefined && { minBakeMs: millis(minBake) }),
       approval: approval === 'Required',
       spread: spread ?? null,
     })),
@@ -60,7 +61,11 @@ function readReleaseBudget({
   waves,
 }: ReloadPolicySpec): Pick<Policy, 'releaseBudgetMs'> {
   if (releaseBudget === undefined) return {};
-  const written = waves.map(({ upTo, bake }) => ({ upTo, bake }));
+  const written = waves.map(({ upTo, bake, minBake }) => ({
+    upTo,
+    bake,
+    ...(minBake && { minBake }),
+  }));
   return isDeepStrictEqual(written, DEFAULT_WAVES)
     ? { releaseBudgetMs: millis(releaseBudget) }
     : {};

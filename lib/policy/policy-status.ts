@@ -267,14 +267,17 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     wave: (status.wave ?? 1) - 1,
     startedAt: parseTime(status.startTime),
     bakeStartedAt: parseTime(status.bakeStartTime),
-    waves: (status.waves ?? []).map(({ upTo, pods, openTime, passTime, approvedBy, gates }) => ({
-      upTo: shareOf(upTo),
-      pods,
-      openedAt: Date.parse(openTime),
-      passedAt: parseTime(passTime),
-      approvedBy: approvedBy ?? null,
-      ...(gates !== undefined && { gates }),
-    })),
+    waves: (status.waves ?? []).map(
+      ({ upTo, pods, openTime, passTime, approvedBy, gates, shortened }) => ({
+        upTo: shareOf(upTo),
+        pods,
+        openedAt: Date.parse(openTime),
+        passedAt: parseTime(passTime),
+        ...(shortened && { shortened }),
+        approvedBy: approvedBy ?? null,
+        ...(gates !== undefined && { gates }),
+      }),
+    ),
     quarantined: (status.quarantined ?? []).map(
       ({ failureTime, reason, rollout = 0, final: isFinal, ...entry }) => ({
         ...entry,
@@ -349,14 +352,17 @@ function cutTexts<T>(value: T): T {
 
 export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['waves']> {
   // Repeated edits of a policy can open more waves than the CRD allows.
-  return waves.slice(-WAVES_MAX).map(({ upTo, pods, openedAt, passedAt, approvedBy, gates }) => ({
-    upTo: String(upTo),
-    pods,
-    openTime: timeOf(openedAt),
-    ...(passedAt !== null && { passTime: timeOf(passedAt) }),
-    ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
-    ...(gates !== undefined && { gates }),
-  }));
+  return waves
+    .slice(-WAVES_MAX)
+    .map(({ upTo, pods, openedAt, passedAt, approvedBy, gates, shortened }) => ({
+      upTo: String(upTo),
+      pods,
+      openTime: timeOf(openedAt),
+      ...(passedAt !== null && { passTime: timeOf(passedAt) }),
+      ...(shortened && { shortened }),
+      ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
+      ...(gates !== undefined && { gates }),
+    }));
 }
 
 /** Parses a wave's `upTo`. The status stores both `3` and `25%` as strings. */

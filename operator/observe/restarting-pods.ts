@@ -64,6 +64,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     unreadySince: pod.unreadySince,
     startedAt: listRestarts(pod),
     endedAt: [],
+    ...(pod.probes && { probes: pod.probes }),
     topology: input.topologyOf(pod),
     link: { kind: 'connected' },
     running: null,

@@ -107,6 +107,7 @@ export function sidecarPod(
     startedAt: startTimes(containers),
     ...(containers.length > 1 && { firstStarts: containers.filter(hasStarted).length }),
     endedAt: containers.some(hasEnded) ? containers.flatMap(({ endedAt }) => endedAt ?? []) : NONE,
+    ...(pod.probes && { probes: pod.probes }),
     topology,
     link: report?.link ?? UNREPORTED,
     ...(isAwaySinceLoss(pod, report) && { isLost: true }),

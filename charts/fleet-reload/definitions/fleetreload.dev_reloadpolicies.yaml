@@ -1264,6 +1264,13 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
                             message: bake must be a duration between 0s and 24h, in a format such as 30s or 1h30m
+                      minBake:
+                        description: If set, the bake can end after this time, once the gates have seen enough. The time saved is added to the last bake. It has no effect in the last wave, or with 20 pods or more. A duration from 30s to 24h.
+                        type: string
+                        maxLength: 32
+                        x-kubernetes-validations:
+                          - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('30s') && duration(self) <= duration('24h')
+                            message: minBake must be a duration between 30s and 24h, in a format such as 30s or 1h30m
                       approval:
                         description: If Required, the wave does not start until it is approved by a ReloadRequest. This also works for the first wave.
                         type: string
@@ -2337,6 +2344,26 @@ spec:
                         description: What the gates measured during the bake, or why they could not evaluate it.
                         type: string
                         maxLength: 180
+                      shortened:
+                        description: Present if the bake ended early.
+                        type: object
+                        required:
+                          - reason
+                          - seconds
+                        properties:
+                          reason:
+                            description: Why the bake ended early.
+                            type: string
+                            enum:
+                              - GatesPassed
+                              - NothingToRead
+                              - ReleaseBudget
+                          seconds:
+                            description: The time saved, which is added to the last bake.
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 86400
                       approvedBy:
                         description: Who approved the wave, truncated to 128 characters. Absent if no approval was required.
                         type: string

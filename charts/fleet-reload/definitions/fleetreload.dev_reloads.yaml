@@ -331,6 +331,26 @@ spec:
                         description: What the gates measured during the bake, or why they could not evaluate it.
                         type: string
                         maxLength: 180
+                      shortened:
+                        description: Present if the bake ended early.
+                        type: object
+                        required:
+                          - reason
+                          - seconds
+                        properties:
+                          reason:
+                            description: Why the bake ended early.
+                            type: string
+                            enum:
+                              - GatesPassed
+                              - NothingToRead
+                              - ReleaseBudget
+                          seconds:
+                            description: The time saved, which is added to the last bake.
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 86400
                       approvedBy:
                         description: Who approved the wave, truncated to 128 characters. Absent if no approval was required.
                         type: string

@@ -2,14 +2,25 @@
  * A candidate succeeds before its bake ends if the next change arrives while all pods serve on it.
  * Going back first would replace every pod, and start old code, for nothing.
  *
- * The callers ask only if a pod template is involved. An edit after an edit is simply superseded.
+ * That applies to a pod template, and to the watch after a shortened bake. Any other edit is simply
+ * superseded.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { type ActiveView, causeOf, isInProvedLastWave } from '../state/index.ts';
 import { hasUnknownFiles, isFailing, isPinnedTo, isServing, isYetToServe } from '../pods/index.ts';
 import { recordsOfRollout } from '../releases/index.ts';
+import { makesUpForShortBakes } from '../waves/index.ts';
 import { judgeGates } from './measured-gates.ts';
+
+/**
+ * The watch after a shortened bake does not hold the next change. That change also needs pods on
+ * stable, for its gates to compare with. A candidate under suspicion does not become stable.
+ */
+export function mayEndWatch(view: ActiveView): boolean {
+  if (!makesUpForShortBakes(view) || view.policy.onNewRevision === 'Finish') return false;
+  return maySucceedEarly(view) && judgeGates(view).every(({ kind }) => kind === 'pass');
+}
 
 export function maySucceedEarly(view: ActiveView): boolean {
   const { rollout, answers } = view;

@@ -3,7 +3,7 @@
 export { findAnotherTry, hasOtherTemplate, renewalRetryAt } from './another-try.ts';
 export type { Wait } from './await-pods.ts';
 export { planBaseline } from './before-and-after.ts';
-export { maySucceedEarly } from './early-success.ts';
+export { mayEndWatch, maySucceedEarly } from './early-success.ts';
 export { evictedCanaries } from './evicted.ts';
 export { stableRecoveredAt, weighFailures } from './evidence.ts';
 export { faultIn } from './gate-faults.ts';
@@ -21,3 +21,4 @@ export {
   progressDeadline,
   recordCanaries,
 } from './wave-limits.ts';
+export { describeShortening, LARGE_FLEET_PODS } from './shorten-bake.ts';

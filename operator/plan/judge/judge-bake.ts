@@ -3,11 +3,19 @@
  * bake time is over and all gates have passed. A gate without a result prolongs the bake.
  */
 
-import type { GateVerdict, Reason } from '../../../lib/model/situation.ts';
-import { baking, earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
+import type { GateVerdict, Millis, Reason } from '../../../lib/model/situation.ts';
+import {
+  baking,
+  earliest,
+  formatTime,
+  sayShortBakes,
+  sayVerdict,
+  sentence,
+} from '../../../lib/model/words.ts';
 import { type ActiveView, bakingSince, isPromoted } from '../state/index.ts';
-import { affordableBakeMs, openBakeMs } from '../waves/index.ts';
+import { affordableBakeMs, makesUpForShortBakes, openBakeMs } from '../waves/index.ts';
 import type { Wait } from './await-pods.ts';
+import { sufficientBakeMs } from './shorten-bake.ts';
 import { extraBakeMs, findSingleFailure } from './single-failure.ts';
 
 export function judgeBake(
@@ -17,13 +25,13 @@ export function judgeBake(
   const { policy, now, rollout } = view;
   // If the clock was ahead when the bake began, the bake does not get longer.
   const since = Math.min(bakingSince(rollout) ?? now, now);
-  // The time budget of a release may shorten the bake.
-  const endsAt = since + Math.min(openBakeMs(view), affordableBakeMs(view)) + extraBakeMs(view);
+  const bakeMs = Math.min(openBakeMs(view), sufficientBakeMs(view, since), affordableBakeMs(view));
+  const endsAt = since + bakeMs + extraBakeMs(view);
   const wait = {
     kind: 'wait',
     stage: 'bake',
     bake: { kind: 'running', since },
-    reasons: [explainBake(view)],
+    reasons: [explainBake(view, endsAt)],
   } as const;
   if (now < endsAt) return { ...wait, until: endsAt };
 
@@ -41,11 +49,14 @@ export function judgeBake(
   return { ...wait, until: earliest(gates.map((gate) => gate.until ?? null)) };
 }
 
-function explainBake(view: ActiveView): Reason {
-  const { candidate, rollout, policy } = view;
+function explainBake(view: ActiveView, endsAt: Millis): Reason {
+  const { candidate, rollout, policy, now } = view;
   const failed = findSingleFailure(view);
-  if (failed === null) return baking(candidate, rollout.wave, policy);
-  return { reason: 'OnePodFailed', revision: candidate, text: failed.name };
+  if (failed !== null) return { reason: 'OnePodFailed', revision: candidate, text: failed.name };
+  const isWatching = makesUpForShortBakes(view) && now < endsAt;
+  if (!isWatching) return baking(candidate, rollout.wave, policy);
+  const at = formatTime(1000 * Math.ceil(endsAt / 1000));
+  return { reason: 'Watching', revision: candidate, at, text: sayShortBakes(rollout.waves) };
 }
 
 function sayUnmeasurable(gates: readonly GateVerdict[]): readonly Reason[] {

@@ -27,7 +27,7 @@ export function judgeGates(view: View): readonly GateVerdict[] {
   });
 }
 
-function isDryRun(gate: Gate): boolean {
+export function isDryRun(gate: Gate): boolean {
   return 'dryRun' in gate && gate.dryRun;
 }
 

@@ -22,7 +22,9 @@ export type Cause = {
   readonly skipsWaves: 'never' | 'ifStableBefore' | 'always';
   /** A candidate that only the gate `errors` has refused is tried once more. */
   readonly getsSecondTry: boolean;
-  /** The candidate has failed before. It must prove itself on a pod, and a failure is final. */
+  /** The candidate has failed before, so no bake ends early. */
+  readonly followsFailure: boolean;
+  /** The candidate must prove itself on a pod, and a failure is final. */
   readonly isLastTry: boolean;
   /** The candidate was proved bad once, so its first wave bakes even if it ends an outage. */
   readonly wasRefused: boolean;
@@ -64,6 +66,7 @@ const USUAL: Cause = {
   isStartedByTemplate: false,
   skipsWaves: 'never',
   getsSecondTry: false,
+  followsFailure: false,
   isLastTry: false,
   wasRefused: false,
   comparesFreshPods: false,
@@ -90,11 +93,29 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
    * The first try was inconclusive: pods on stable were unhealthy too, or the canary may only have
    * been warming up.
    */
-  SecondTry: { ...USUAL, waitsForWindow: false, isLastTry: true, comparesFreshPods: true },
+  SecondTry: {
+    ...USUAL,
+    waitsForWindow: false,
+    followsFailure: true,
+    isLastTry: true,
+    comparesFreshPods: true,
+  },
   /** Stable has stopped working, and the refused content may be the password that is valid now. */
-  Rescue: { ...WITHOUT_WAITING, waitsForApproval: true, isLastTry: true, wasRefused: true },
+  Rescue: {
+    ...WITHOUT_WAITING,
+    waitsForApproval: true,
+    followsFailure: true,
+    isLastTry: true,
+    wasRefused: true,
+  },
   /** A person asked for a failed revision again. */
-  Retry: { ...USUAL, waitsForWindow: false, getsSecondTry: true, isNamedByPerson: true },
+  Retry: {
+    ...USUAL,
+    waitsForWindow: false,
+    getsSecondTry: true,
+    followsFailure: true,
+    isNamedByPerson: true,
+  },
   /** A person asked for another revision than the sources have. */
   Undo: {
     ...USUAL,

@@ -24,6 +24,7 @@ import { countReached, isSince } from '../pods/index.ts';
 import { readAnswer, createFacts } from '../waves/index.ts';
 import { NO_EXEMPTIONS } from '../move/index.ts';
 import { weighFailures } from '../judge/index.ts';
+import { LARGE_FLEET_PODS } from '../judge/index.ts';
 
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
 const MAX_EDITS = 30;
@@ -152,10 +153,14 @@ function waveThatStops(
   seen: { readonly size: number; readonly healthy: number; readonly lastedMs: Millis },
 ): number | null {
   let bakedMs = 0;
-  const index = waves.findIndex(({ upTo, bakeMs }) => {
+  let savedMs = 0;
+  const index = waves.findIndex(({ upTo, bakeMs, minBakeMs = bakeMs }) => {
+    // A bake that may end early is assumed to. The last one gets the time saved.
+    const shortestMs = seen.size < LARGE_FLEET_PODS ? Math.min(minBakeMs, bakeMs) : bakeMs;
+    savedMs += bakeMs - shortestMs;
     const includesFailedPod = countReached(upTo, seen.size) > seen.healthy;
     if (!includesFailedPod) return false;
-    bakedMs += bakeMs;
+    bakedMs += upTo === '100%' ? shortestMs + savedMs : shortestMs;
     return seen.lastedMs <= bakedMs;
   });
   return index === -1 ? null : index + 1;

@@ -11,6 +11,8 @@ export {
   ALL_AT_ONCE,
   MIN_POD_AGE_MS,
   nextWave,
+  findOpenWave,
+  makesUpForShortBakes,
   openBakeMs,
   reachesFurther,
   wasJustCreatedInWave,

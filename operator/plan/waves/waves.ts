@@ -3,8 +3,9 @@
  * last entry is the open wave. `policy.waves` may have been edited since then.
  */
 
+import { isLastWave, savedBakeMs } from '../../../lib/model/progress.ts';
 import type { Millis, Share, TargetPod, Wave } from '../../../lib/model/situation.ts';
-import { isActive, type Snapshot } from '../state/index.ts';
+import { bakingSince, isActive, type Snapshot } from '../state/index.ts';
 import { byOwner, countReached, isInWaves, startedPods } from '../pods/index.ts';
 
 export const ALL_AT_ONCE: Wave = { upTo: '100%', bakeMs: 0, approval: false, spread: null };
@@ -40,7 +41,17 @@ export function openBakeMs(snapshot: Snapshot): Millis {
   // `isCure`: pods on stable fail, and the canary does not. `isUrgent`: the edit is marked urgent.
   const skipsBakes = isActive(rollout) && (rollout.isCure || rollout.isUrgent);
   if (skipsBakes) return 0;
-  return (findOpenWave(snapshot) ?? policy.waves.at(-1))?.bakeMs ?? 0;
+  const bakeMs = (findOpenWave(snapshot) ?? policy.waves.at(-1))?.bakeMs ?? 0;
+  if (!makesUpForShortBakes(snapshot)) return bakeMs;
+  // A last wave that adds no pod continues the earlier bake, and its own time may be over already.
+  const openedAt = rollout.waves.at(-1)?.openedAt ?? 0;
+  const continuedMs = openedAt - (bakingSince(rollout) ?? openedAt);
+  return Math.max(bakeMs, continuedMs) + savedBakeMs(rollout.waves);
+}
+
+/** The last wave is open, and bakes longer because earlier bakes ended early. */
+export function makesUpForShortBakes({ rollout }: Snapshot): boolean {
+  return isLastWave(rollout) && savedBakeMs(rollout.waves) > 0;
 }
 
 /**

@@ -38,6 +38,7 @@ export function measureGates(
       kind: 'compared',
       at,
       state: wrong.length > 0 ? 'certain' : 'alike',
+      ...(wrong.length === 0 && { hasSeenEnough: true }),
       message: `${wrong.length} pods fail requests`,
     },
     job: { kind: 'job', at, state: wrong.length > 0 ? 'failed' : 'succeeded', words: '' },

@@ -163,6 +163,10 @@ export function retell(script: string): string {
           fleet.window = { open: true, changesAt: rest ? fleet.now + Number(rest) * 1000 : null };
         else fleet.window = { open: false, changesAt: fleet.now + Number(rest) * 1000 };
         return [];
+      case 'probes':
+        for (const it of fleet.scriptedPods.keys())
+          change(fleet, it, { probes: { delayMs: 0, failureMs: 1000 * Number(name) } });
+        return [];
       case 'zone':
         for (const it of args.slice(1)) change(fleet, it, { topology: { zone: name } });
         return [];

@@ -38,6 +38,8 @@ function parseSetting(policy: Policy, key: string, value: string): Partial<Polic
           bakeMs: Number.parseFloat(value.split(',')[i] ?? '') * 1000,
         })),
       };
+    case 'minBake':
+      return { waves: waves.map((wave, i) => (i === 0 ? { ...wave, minBakeMs: ms } : wave)) };
     case 'approval':
       return {
         waves: waves.map((wave, i) => ({
@@ -140,6 +142,8 @@ export function measurementOf(kind: string, words: readonly string[], at: number
     case 'rising':
     case 'alike':
       return { kind: 'compared', at, state: kind, message: words.join(' ') };
+    case 'enough':
+      return { kind: 'compared', at, state: 'alike', hasSeenEnough: true, message: 'like stable' };
     case 'worse':
       return {
         kind: 'compared',

@@ -1,0 +1,92 @@
+/**
+ * Ends a bake that has nothing more to learn. Only a wave with `minBake` does that, such as the
+ * default first wave. The time saved is added to the last bake, which no pipeline waits for.
+ *
+ * For example, a bake of 120 s ends after 30 s. All pods are then watched for 30 + 90 s.
+ */
+
+import { isLastWave } from '../../../lib/model/progress.ts';
+import type { Gate, Millis, TargetPod, WaveRecord } from '../../../lib/model/situation.ts';
+import { type ActiveView, bakingSince, causeOf } from '../state/index.ts';
+import { startedPods } from '../pods/index.ts';
+import { ALL_AT_ONCE, findOpenWave, openBakeMs, reachesFurther } from '../waves/index.ts';
+import { faultIn } from './gate-faults.ts';
+import { isDryRun, judgeGates } from './measured-gates.ts';
+import { controlPods, measurementsOf } from './measurements.ts';
+
+/** From this size on, a late fault costs most, and the wait matters least. */
+export const LARGE_FLEET_PODS = 20;
+
+/** How long the bake that began at `since` has to last. Infinity unless it may end early. */
+export function sufficientBakeMs(view: ActiveView, since: Millis): Millis {
+  const { policy, reached } = view;
+  const minBakeMs = findOpenWave(view)?.minBakeMs;
+  if (minBakeMs === undefined || needsWholeBake(view) || !keepsPodsWaiting(view)) return Infinity;
+  if (!policy.gates.every((gate) => hasSeenEnough(view, gate))) return Infinity;
+  return Math.max(minBakeMs, ...reached.map((pod) => probesFailAfterMs(pod, since)));
+}
+
+/** Why the bake that passes now has ended early, and by how much. Undefined if it has not. */
+export function describeShortening(view: ActiveView): WaveRecord['shortened'] {
+  const { rollout, now } = view;
+  const since = bakingSince(rollout) ?? now;
+  const bakeMs = openBakeMs(view);
+  const seconds = Math.round(Math.min(since + bakeMs - now, bakeMs) / 1000);
+  if (seconds <= 0) return undefined;
+  if (now < since + sufficientBakeMs(view, since)) return { reason: 'ReleaseBudget', seconds };
+  const isJudged = judgeGates(view).some(({ isUnjudged }) => !isUnjudged);
+  return { reason: isJudged ? 'GatesPassed' : 'NothingToRead', seconds };
+}
+
+function needsWholeBake(view: ActiveView): boolean {
+  // With `Pause`, nothing would roll a late fault back.
+  if (view.policy.onFailure === 'Pause') return true;
+  return countFleet(view) >= LARGE_FLEET_PODS || hasFailedBefore(view);
+}
+
+/** The replicas, without the extra pods of a rolling update. */
+function countFleet({ workloads, pods }: ActiveView): number {
+  const wanted = new Map(workloads.map((it) => [it.name, it.wanted]));
+  const others = startedPods(pods).filter(({ owner = '' }) => !wanted.get(owner));
+  return wanted.values().reduce((sum, count) => sum + count, others.length);
+}
+
+/** Otherwise each new try would bring a late fault to all pods again. */
+function hasFailedBefore({ rollout, state, candidate, stable }: ActiveView): boolean {
+  const isRepeat = state.repeats.some(
+    ({ revision, specs }) =>
+      revision === candidate && (candidate !== stable || specs === rollout.candidate.specs),
+  );
+  return isRepeat || causeOf(rollout).followsFailure;
+}
+
+/** An only pod has the change already. But its release waits while the old pod is kept. */
+function keepsPodsWaiting(view: ActiveView): boolean {
+  if (isLastWave(view.rollout)) return false;
+  if (reachesFurther(view, ALL_AT_ONCE)) return true;
+  return view.releases.some(({ stage }) => stage === 'open') && controlPods(view).length > 0;
+}
+
+function hasSeenEnough(view: ActiveView, gate: Gate): boolean {
+  if (isDryRun(gate)) return true;
+  const measurements = measurementsOf(view, gate.name);
+  const last = measurements.at(-1);
+  switch (gate.kind) {
+    case 'errors':
+      return last?.kind === 'compared' && last.hasSeenEnough === true;
+    // A query may lag behind the pods by minutes.
+    case 'values':
+      return false;
+    // The verdict itself waits until all pods were asked, or the Job has ended.
+    case 'answers':
+    case 'job':
+      return measurements.every((it) => faultIn(gate, it, view) === null);
+  }
+}
+
+/** How long after `since` the pod's probes would have failed, if the candidate broke them. */
+function probesFailAfterMs({ probes, pin }: TargetPod, since: Millis): Millis {
+  if (probes === undefined) return 0;
+  const delayLeftMs = pin?.begunAt == null ? 0 : pin.begunAt + probes.delayMs - since;
+  return Math.max(0, delayLeftMs) + probes.failureMs;
+}
