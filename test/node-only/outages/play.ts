@@ -36,10 +36,10 @@ export const PODS = 20;
 const STEP_MS = 15_000;
 
 /**
- * Rolls the edit out to twenty pods in memory, with the real preflight and planner. `settings` is
+ * Rolls the edit out to that many pods in memory, with the real preflight and planner. `settings` is
  * the policy's spec without its targets, in YAML.
  */
-export function play({ before, after, harm }: Edit, settings = ''): Played {
+export function play({ before, after, harm }: Edit, settings = '', pods = PODS): Played {
   const spec = ReloadPolicySpec.parse({
     targets: { selector: { matchLabels: { app: 'web' } } },
     ...parse(settings),
@@ -49,7 +49,7 @@ export function play({ before, after, harm }: Edit, settings = ''): Played {
   const gates = policy.gates.filter(
     ({ kind }) => kind !== 'errors' || harm?.kind === 'fails requests',
   );
-  const fleet = aFleet(PODS, { ...policy, gates });
+  const fleet = aFleet(pods, { ...policy, gates });
   fleet.source = { kind: 'present', revision: 'good' };
   runFor(fleet, 1, null);
 
@@ -59,7 +59,7 @@ export function play({ before, after, harm }: Edit, settings = ''): Played {
   const had = runFor(fleet, 24, harm);
   return {
     had,
-    isStopped: harm !== null && had < PODS,
+    isStopped: harm !== null && had < pods,
     message: sayReasons(fleet.progress?.reasons ?? []),
   };
 }
