@@ -191,6 +191,16 @@ export function aSource(name: string, data: Readonly<Record<string, string>>): o
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data };
 }
 
+/** The API server ends a request after 60 s, so a busy machine needs several to empty a collection. */
+export async function removeAll({ kube }: Cluster, collection: string): Promise<void> {
+  const remove = () =>
+    kube.remove(collection, { gracePeriodSeconds: 0 }, { timeoutMs: 120_000 }).then(
+      () => true,
+      () => false,
+    );
+  await until(`${collection} is deleted`, remove, 600_000);
+}
+
 /** The memory of a replica's process: the leader's, unless another pod is named. */
 export async function residentMb(
   operator: Operator,

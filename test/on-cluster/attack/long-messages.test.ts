@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RawPod } from '../../../lib/kube/pods.ts';
 import { until } from '../../support/until.ts';
-import { attack, residentMb } from './attack.ts';
+import { attack, removeAll, residentMb } from './attack.ts';
 import { RESTRICTED } from './pods.ts';
 
 const PODS = 150;
@@ -36,6 +36,6 @@ attack(
     const grown = Math.round((await residentMb(operator)) - before);
     say(`the leader has ${grown} MB more after ${PODS} pods`);
     assert.ok(grown < MAX_GROWTH_MB, `${grown} MB`);
-    await cluster.kube.remove(pods, { gracePeriodSeconds: 0 }, { timeoutMs: 120_000 });
+    await removeAll(cluster, pods);
   },
 );

@@ -4,7 +4,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { residentMb, type Scene } from './attack.ts';
+import { removeAll, residentMb, type Scene } from './attack.ts';
 
 const TOTAL = 10_000;
 const BATCH_SIZE = 500;
@@ -30,7 +30,7 @@ export async function makeAndDelete(
     scene,
     kind,
     (i) => kube.create(collection, make(`many-${i}`)),
-    () => kube.remove(collection, { gracePeriodSeconds: 0 }, { timeoutMs: 120_000 }),
+    () => removeAll(scene.cluster, collection),
   );
 }
 
