@@ -126,6 +126,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PromotionHeld: 'Promote does not skip a pause, a freeze or a closed window.',
   RenewalComesAfter: 'Wait. See [renewed Secrets](../guides/renewed-secrets.md).',
   RenewalWaits: '`trigger.renewalInterval` sets this wait.',
+  Unpinning:
+    'Wait. The new pods read the source directly. The condition `Protected` says how to undo that.',
   Pinning:
     'Someone ran `kubectl reload pin`, or pods started while the webhook was unavailable. Wait.',
   Leaving: 'Wait. See [leaving](../guides/leaving.md).',

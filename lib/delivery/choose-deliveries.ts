@@ -44,8 +44,10 @@ export type DeliveryInput = {
   readonly profiles: readonly Profile[];
   /** By `ConfigMap/web`. A source without an entry counts as config. */
   readonly categories: ReadonlyMap<string, SourceState>;
-  /** Why the workload's annotations may not make a source Live. Usually they may. */
+  /** Why neither annotations nor `tooFast` may make a source Live. Usually they may. */
   readonly liveBan?: string | null;
+  /** The sources that change faster than pods can be replaced for them. */
+  readonly tooFast?: readonly string[];
 };
 
 /** `unseen`: a Secret that the operator may not read. */
@@ -162,12 +164,21 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
     return { delivery: 'Restart', reason: 'ReloaderAnnotation' };
 
   if (isMountedCertificate(use, facts)) return { delivery: 'Live', reason: 'Certificate' };
+  if (isLeftToKubelet(use, facts)) return { delivery: 'Live', reason: 'KeepsChanging' };
   if (harm === null) return { delivery: 'Restart', reason: 'Replaceable' };
 
   // A signal would need a shared process namespace, so only an annotation chooses one.
   const hasEndpoint = reloaded?.endpoint != null && readsAsConfig(reloaded, use);
   if (hasEndpoint) return { delivery: 'Reload', reason: harm };
   return { delivery: use.directories.length > 0 ? 'Watch' : 'NextStart', reason: harm };
+}
+
+/** The kubelet never updates a variable or a subPath, so those keep their rollouts. */
+function isLeftToKubelet(
+  { source, isVariable, hasSubPath }: SourceUse,
+  { tooFast = [], liveBan = null }: Facts,
+): boolean {
+  return tooFast.includes(source) && liveBan === null && !isVariable && !hasSubPath;
 }
 
 function isMountedCertificate(

@@ -29,6 +29,7 @@ export const DELIVERY_REASONS = {
   ProgramWatches: 'the program watches these files',
   ReloaderAnnotation: 'it asks Reloader for a restart',
   Certificate: 'the kubelet keeps certificates and renewed files up to date',
+  KeepsChanging: 'the source changed faster than it could roll out',
   Replaceable: 'its pods can be replaced without harm',
   ReadAtStart: 'the next pod reads the source, and edits of other sources must not wait for that',
   NotConfig: 'the source is a credential, a lock, or belongs to a controller',
@@ -54,6 +55,11 @@ export type SourceDelivery = {
 
 export function needsSidecar({ delivery }: Pick<SourceDelivery, 'delivery'>): boolean {
   return delivery === 'Watch' || delivery === 'Reload';
+}
+
+/** `source` has the reason `KeepsChanging`. */
+export function sayHowToUndoLive(source: string): string {
+  return `to roll out ${source} in waves again, add ${source}=Restart to the workload's annotation fleetreload.dev/delivery, and run kubectl reload pin`;
 }
 
 /** Returns the text for a code. An unknown code, as from a newer operator, is returned as it is. */

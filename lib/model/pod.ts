@@ -108,6 +108,8 @@ export type Pin = {
    * edit reaches this pod.
    */
   readonly isLeftover?: boolean;
+  /** The pod has a copy of a source that the operator has since made Live. */
+  readonly needsUnpin?: boolean;
   /** Present if a sidecar delivers the files that the app starts with. `starting`: it is still waiting for them. */
   readonly sidecar?: 'starting' | 'running';
   /** When the first container started. Null: none has. */

@@ -247,6 +247,13 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     skippedGates: fc.array(revision),
     isUrgent: fc.boolean(),
     noRoom: fc.option(fc.constant({ owner: 'Deployment web', until: 1000, message: 'full' })),
+    backlog: fc.constantFrom(null, {
+      since: 1,
+      firstRollout: 1,
+      revision: 'r3',
+      edits: 2,
+      sources: [{ source: 'ConfigMap/web', rollouts: 1 }],
+    }),
     usedMarks: fc.array(fc.stringMatching(/^[0-9a-f]{8}$/), { maxLength: 16 }),
     isAtZero: fc.boolean(),
     actions: fc.array(

@@ -135,7 +135,8 @@ function isReplacedByPolicy(pod: Pod, context: DetachedContext): boolean {
   const canReconcile = (policy: ReloadPolicy) =>
     readable.includes(policy) && !keepsFailing(policy, context);
   const all = policiesIn(entries);
-  const isRestarting = (policy: ReloadPolicy) => isLeaving(policy) || hasReason(policy, 'Pinning');
+  const isRestarting = (policy: ReloadPolicy) =>
+    isLeaving(policy) || hasReason(policy, 'Pinning', 'Unpinning');
   const restarting = all.filter((it) => isRestarting(it) && selects(it.spec.targets, pod));
   if (restarting.some(canReconcile)) return true;
   const policy = replacingPolicy(pod, all);

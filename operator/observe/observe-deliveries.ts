@@ -15,7 +15,7 @@ import {
 } from '../../lib/delivery/choose-deliveries.ts';
 import { canRunTwice } from '../../lib/delivery/delivery-fields.ts';
 import { profilesOfClass, recognizePrograms } from '../../lib/delivery/recognize-programs.ts';
-import { isGenerated } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods, isGenerated } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { matchesNodeLabels } from '../../lib/kube/selector.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
@@ -24,6 +24,8 @@ import type { Template } from '../../lib/kube/templates.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { findBans } from '../../lib/policy/binding-bans.ts';
 import { sourceFor } from '../../lib/sources/names.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { findTooFastSources } from '../plan/holds/index.ts';
 import { type Discovery, listStableSources } from './discover.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { isAlive } from './selected-pods.ts';
@@ -98,8 +100,23 @@ export async function observeDeliveries(
     profiles,
     categories: sourceStates,
     liveBan,
+    tooFast: policy === undefined ? [] : listTooFast(policy),
   });
   return { ...deliveries, canRunTwice: canRunTwice(deliveries, shape) };
+}
+
+/**
+ * A source that was made Live stays so. Another one joins only between two rollouts, and only if the
+ * pods have no sidecar, which would go on serving its files.
+ */
+function listTooFast(policy: ReloadPolicy): readonly string[] {
+  const { deliveries = [], candidateRevision } = policy.status ?? {};
+  const found = findTooFastSources(rememberedIn(policy.status).backlog);
+  const joins = (source: string) =>
+    found.includes(source) && candidateRevision === undefined && alwaysReplacesPods(policy);
+  return deliveries
+    .filter((it) => it.reason === 'KeepsChanging' || joins(keyOfSource(it)))
+    .map(keyOfSource);
 }
 
 /** The number of pods for which deliveries are chosen, even if the workload now wants none. */

@@ -2,6 +2,7 @@
 
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { parseSourceKey } from '../../crds/source.ts';
 import { isGenerated, ownedBy } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { findSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
@@ -241,6 +242,14 @@ function buildPodInput(
   const spreadKeys = [...new Set(policy.spec.waves.flatMap(({ spread }) => spread ?? []))];
   const newest = newestTemplates(templates);
   const isLiveStable = progress?.candidate == null && reading.kind === 'present';
+  const madeLive = (workloads.deliveries?.sources ?? [])
+    .filter(({ reason }) => reason === 'KeepsChanging')
+    .map(({ source }) => parseSourceKey(source))
+    // While stable still has the source, a pod's successor would get a copy again.
+    .filter(
+      (source) =>
+        !findSource(contents.find(({ name }) => name === progress?.stable)?.sources, source),
+    );
   return {
     contents,
     isLabelled: context.isLabelled(namespace),
@@ -251,6 +260,7 @@ function buildPodInput(
     topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),
     harm: workloads.deliveries?.harm ?? null,
     isGenerated: isGenerated(policy),
+    madeLive,
     hasRevoked,
     unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
     now,

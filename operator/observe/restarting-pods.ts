@@ -32,6 +32,8 @@ export type PodInput = {
   /** Why no pod is replaced for an edit. */
   readonly harm?: Harm | null;
   readonly isGenerated?: boolean;
+  /** The sources that have become Live because they keep changing. */
+  readonly madeLive?: readonly Pick<SourceRef, 'kind' | 'name'>[];
   /** New pods get a live Secret in place of a revoked value. */
   readonly hasRevoked?: boolean;
   /** Why the API server refused to replace a pod, by pod uid. */
@@ -73,6 +75,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     pin: {
       isPinned: slot !== undefined || readsNoSource(pod, input),
       ...(hasLeftoverPin(pod, input) && { isLeftover: true }),
+      ...(needsUnpin(pod, input) && { needsUnpin: true }),
       unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
       on: podRevisions(pod, input),
       ...(isOlderThanEdit(pod, input) && { mayBeOlder: true }),
@@ -299,6 +302,10 @@ function hasLeftoverPin(
   const isOurs = slot !== undefined || managed;
   if (!isGenerated || !isOurs) return false;
   return contents.find(({ name }) => name === stable)?.sources.length === 0;
+}
+
+function needsUnpin({ refersTo = [] }: Pod, { madeLive = [], harm }: PodInput): boolean {
+  return harm == null && madeLive.some((it) => indexReferences(refersTo).pinsOf(it).length > 0);
 }
 
 /** Why the operator must not replace the pod, or null if it may. */

@@ -3,6 +3,7 @@
  * In a progress, `actions` lists the acknowledged actions of people, and `verb` is the action: pause, abort, approve or promote.
  */
 
+import { DELIVERY_REASONS, sayHowToUndoLive } from '../../lib/model/delivery.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { emitEvent, type Event } from '../../lib/kube/kube-events.ts';
 import type { Acknowledged, Millis, Plan, Progress } from '../../lib/model/situation.ts';
@@ -296,4 +297,23 @@ export function mistakeEvents(
     status?.conditions?.find(({ reason }) => reason === 'InvalidDelivery');
   const mistake = findMistake(after);
   return mistake && !findMistake(before) ? [warning(mistake.reason, mistake.message)] : [];
+}
+
+/** Warns once of each source that loses its protection because it keeps changing. */
+export function madeLiveEvents(
+  before: ReloadPolicyStatus | undefined,
+  after: ReloadPolicyStatus,
+): readonly Event[] {
+  const listMadeLive = ({ deliveries = [] }: ReloadPolicyStatus = {}) =>
+    deliveries.flatMap(({ kind, name, reason }) =>
+      reason === 'KeepsChanging' ? `${kind}/${name}` : [],
+    );
+  return listMadeLive(after)
+    .filter((source) => !listMadeLive(before).includes(source))
+    .map((source) =>
+      warning(
+        'ReadsLive',
+        `${source} is now read live, because ${DELIVERY_REASONS.KeepsChanging}; ${sayHowToUndoLive(source)}`,
+      ),
+    );
 }

@@ -15,6 +15,7 @@ import {
   emitLeftOut,
   emitOnEditedSources,
   alarmEvents,
+  madeLiveEvents,
   mistakeEvents,
   newlyAcknowledged,
   transitionsOf,
@@ -265,6 +266,7 @@ async function reportChange(
   const events = [
     ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)),
     ...alarmEvents(policy.status, status),
+    ...madeLiveEvents(policy.status, status),
     ...mistakeEvents(policy.status, status),
   ];
   // A new reason to wait gets no Event, so it is only logged.

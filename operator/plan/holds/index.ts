@@ -1,5 +1,6 @@
 /** May the rollout move forward now? */
 
+export { findTooFastSources, isLongBacklog, trackBacklog } from './backlog.ts';
 export { holdsOnlyTheEdit } from './fault-holds.ts';
 export { currentHold, currentStop, holdBeforeStart } from './holds.ts';
 export { isHeldBy, keepWaiting } from './keep-waiting.ts';

@@ -7,6 +7,7 @@ import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
 import type { Revision } from '../../../lib/model/situation.ts';
 import { type ActiveSnapshot, causeOf, liveRevision } from '../state/index.ts';
 import { recordsOfRollout, waitingReleases } from '../releases/index.ts';
+import { mustCatchUp } from './backlog.ts';
 
 /**
  * The sources' revision, if it is a new edit. It is not new if it is in quarantine, is the
@@ -20,7 +21,7 @@ export function newerRevision(snapshot: ActiveSnapshot): Revision | null {
 
 /**
  * Whether the next edit waits for the end of the rollout, instead of superseding it. The policy's
- * `onNewRevision` decides that, with four exceptions.
+ * `onNewRevision` decides that, with five exceptions.
  */
 export function finishesFirst(snapshot: ActiveSnapshot): boolean {
   const { policy, rollout } = snapshot;
@@ -29,6 +30,7 @@ export function finishesFirst(snapshot: ActiveSnapshot): boolean {
   if (causeOf(rollout).restart !== null) return false;
   if (wouldReverseUndo(snapshot)) return true;
   if (isTemplatePastFirstWave(snapshot)) return true;
+  if (mustCatchUp(snapshot)) return true;
   return policy.onNewRevision === 'Finish';
 }
 

@@ -159,6 +159,19 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       reason: { reason: 'Pinning' },
     },
   },
+  /** A source has become Live (see backlog.ts), so the pods that have its copy are replaced. */
+  Unpin: {
+    ...USUAL,
+    takesTemplates: false,
+    restart: {
+      isWanted: ({ harm, isLeaving = false, pods }) =>
+        harm === undefined && !isLeaving && !areAllUnmanaged(pods),
+      concerns: ({ managed }) => managed,
+      isBehind: ({ managed, pin }) => managed && pin?.needsUnpin === true,
+      leaves: false,
+      reason: { reason: 'Unpinning' },
+    },
+  },
 };
 
 /** Looks up the rollout's entry in `CAUSES`. This also works after the rollout has ended. */

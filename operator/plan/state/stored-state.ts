@@ -28,6 +28,7 @@ export function loadState(progress: Progress): State {
     rollout: loadRollout(progress),
     releases,
     takenBack,
+    backlog: progress.backlog,
     renewedAt,
     usedMarks,
     request,

@@ -3,15 +3,20 @@
  * why a bad edit might not be stopped. protection-gaps.ts finds the gaps.
  */
 
-import { DELIVERY_REASONS } from '../../../lib/model/delivery.ts';
+import { DELIVERY_REASONS, sayHowToUndoLive } from '../../../lib/model/delivery.ts';
 import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
-import type { Reason } from '../../../lib/model/situation.ts';
+import type { Progress, Reason } from '../../../lib/model/situation.ts';
 import type { Condition } from '../../../lib/model/verdict.ts';
+import { isLongBacklog } from '../holds/index.ts';
 import { firstThree, type Gap, isUnprotected, type StatusInput } from './protection-gaps.ts';
 
-export function sayProtection(gaps: readonly Gap[], input: StatusInput): Condition {
+export function sayProtection(
+  gaps: readonly Gap[],
+  input: StatusInput,
+  progress: Progress,
+): Condition {
   const [gap] = gaps;
-  const notes = sideNotes(input);
+  const notes = [...sideNotes(input), ...sayTooFast(input, progress)];
   if (gap !== undefined) {
     const message = [...gaps.map(({ text }) => text), ...notes].join('; ');
     return { type: 'Protected', status: 'False', reason: gap.reason, message };
@@ -44,6 +49,18 @@ function sideNotes({
     notes.push(`${firstThree(oftenChanged)} changed more than 20 times within an hour: ${remedy}`);
   }
   return [...notes, ...warnings.slice(0, 1)];
+}
+
+/** Warns of edits that come faster than they roll out, or says how to undo our remedy. */
+function sayTooFast({ deliveries = [] }: StatusInput, { backlog }: Progress): readonly string[] {
+  const madeLive = deliveries.find(({ reason }) => reason === 'KeepsChanging');
+  const notes = madeLive ? [sayHowToUndoLive(madeLive.source)] : [];
+  if (!isLongBacklog(backlog)) return notes;
+  const isGenerated = deliveries.length > 0;
+  const advice = isGenerated
+    ? 'each rollout finishes first, and the annotation fleetreload.dev/delivery can choose a delivery without restarts'
+    : 'some pods may get none, unless the policy has onNewRevision: Finish';
+  return [...notes, `edits are coming faster than they roll out: ${advice}`];
 }
 
 /** For a policy that looks after no pod, for example because it only observes. */

@@ -115,7 +115,7 @@ function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): reado
     reason: 'ReadsLive',
     text: `edits arrive as without Fleet Reload, because ${DELIVERY_REASONS[reason]}`,
   };
-  const pinned = sortedNames(pods.filter(({ pin }) => pin?.isLeftover === true));
+  const pinned = sortedNames(pods.filter(({ pin }) => pin?.isLeftover && !pin.needsUnpin));
   if (pinned.length === 0) return [readsLive];
   const text = `no edit reaches pods that are still pinned (${firstThree(pinned)}): delete them when a restart is safe`;
   return [{ reason: 'PinLeftOver', text }, readsLive];

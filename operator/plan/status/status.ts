@@ -29,7 +29,9 @@ export function judgeStatus(situation: Situation, progress: Progress, input: Sta
   const checked = checkPhase(situation, progress, health, gaps, input.lastRead);
   const ownSummary = checkServing(checked, situation, progress, input.serving);
   const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
-  const protection = isInForce ? sayProtection(gaps, input) : sayInactive(inactiveReasons);
+  const protection = isInForce
+    ? sayProtection(gaps, input, progress)
+    : sayInactive(inactiveReasons);
   const conditions = [...conditionsOfPhase(summary), protection];
   const protectedCount = isInForce ? countProtectedPods(input) : 0;
   const { phase, findings, message } = summary;

@@ -24,6 +24,7 @@ import { reportIdle } from './between-rollouts.ts';
 /** Each plan derives these again. */
 const DERIVED: readonly ReasonCode[] = [
   'Pinning',
+  'Unpinning',
   'Leaving',
   'NoWaves',
   'TemplateRefused',

@@ -29,7 +29,7 @@ import {
   pairingTimes,
   waitingReleases,
 } from '../releases/index.ts';
-import { currentStop } from '../holds/index.ts';
+import { currentStop, trackBacklog } from '../holds/index.ts';
 import { createSnapshot, createView, withState } from '../waves/index.ts';
 import {
   assignRevisions,
@@ -78,7 +78,7 @@ export function plan(situation: Situation): Plan {
   // The step changes the state. All that follows reads `view`, which has the state after the step.
   const before = createView(input, loadState(recorded));
   const { state: advanced, wakeAt, answer } = advance(before);
-  const state = markWithdrawn(before, advanced);
+  const state = trackBacklog(before, markWithdrawn(before, advanced));
   const view = withState(before, state);
 
   const assignments = assignRevisions(view);

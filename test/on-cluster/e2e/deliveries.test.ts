@@ -106,6 +106,46 @@ suite('deliveries', { concurrency: 4 }, () => {
     },
   );
 
+  story(
+    'a source that keeps changing becomes Live, and an annotation undoes that',
+    async (stage) => {
+      const waves = [
+        { upTo: 1, bake: '20s' },
+        { upTo: '100%', bake: '1s' },
+      ];
+      const shop = await openShop(stage, mountingWorkload({}), { waves });
+      const isLive = () => shop.status().deliveries?.[0]?.reason === 'KeepsChanging';
+
+      // Each rollout meets the next edit in its first bake, however slow the machine is.
+      let version = 2;
+      await shop.apply(configOf('files', '2'));
+      for (let rollout = 1; ; rollout++) {
+        assert.ok(rollout < 50, 'the source never became Live');
+        const isBaking = () =>
+          shop.status().rollout === rollout && shop.status().bakeStartTime !== undefined;
+        await shop.wait(`rollout ${rollout} is baking`, () => isLive() || isBaking());
+        if (isLive()) break;
+        await shop.apply(configOf('files', `${++version}`));
+      }
+      await shop.haveFiles(`${version},${version}`);
+      await shop.wait('the last restart has ended', () => shop.status().outcome === 'Succeeded');
+      assert.equal(protectionOf(shop.status()), 'ReadsLive');
+      assert.match(await shop.run('get', 'events'), /ReadsLive .*ConfigMap\/files=Restart/);
+
+      const created = shop.seen.size;
+      await shop.apply(configOf('files', '100'));
+      // A change of a pod makes the kubelet refresh its files at once.
+      await shop.run('annotate', 'pods', '--all', 'refresh=now');
+      await shop.haveFiles('100,100');
+      assert.equal(shop.seen.size, created);
+
+      await shop.annotate('ConfigMap/files=Restart');
+      await shop.wait('the source is followed again', () => !isLive());
+      await shop.apply(configOf('files', '101'));
+      await shop.wait('the pods are protected', () => protectionOf(shop.status()) === 'Protected');
+    },
+  );
+
   story('a change of delivery replaces no pod, and the next edit still arrives', async (stage) => {
     const shop = await openShop(stage, mountingWorkload({}));
     const edit = async (version: number, podsEverCreated: number) => {
