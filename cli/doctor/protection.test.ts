@@ -164,3 +164,18 @@ test('a workload without config is listed only while it is broken, and does not 
   );
   assert.equal((await checkProtection(cluster)).problem, null);
 });
+
+for (const [phase, reason, message] of [
+  ['Paused', 'SourceMissing', 'Secret db does not exist'],
+  ['Progressing', 'SecretRevoked', 'the old value of Secret db is revoked'],
+] as const)
+  test(`${reason} is a problem although all pods are Ready`, () => {
+    const policies = [aPolicy({ ...healthy, phase, message, reasons: [{ reason }] })];
+    const containers = [{ name: 'app', ready: true, id: null, starts: [], endedAt: null }];
+    const pods = [{ ...pinnedTo('web'), containers, readySince: 1, unreadySince: null }];
+    assert.deepEqual(describeWorkload({ ...fullyProtected, policies, pods, wanted: 1 }).problem, {
+      isDown: false,
+      message: `is at risk (1 of 1 pods are Ready): ${message}`,
+      command: 'kubectl reload get web -n shop',
+    });
+  });

@@ -15,6 +15,7 @@ import { sourcesIn } from '../../lib/gates/errors/pods/pod-sources.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import {
+  hasReason,
   isGenerated,
   alwaysReplacesPods,
   ownedBy,
@@ -276,14 +277,18 @@ function findProblem(
   const ready = pods.filter(isReady).length;
   const isDown = wanted > 0 && ready === 0;
   const degraded = policies.find(({ status }) => status?.phase === 'Degraded');
-  const cause = degraded?.status?.message ?? pods.find((it) => it.trouble)?.trouble?.message;
+  const reporting =
+    degraded ?? policies.find((it) => hasReason(it, 'SourceMissing', 'SecretRevoked'));
+  const cause = reporting?.status?.message ?? pods.find((it) => it.trouble)?.trouble?.message;
   // A few unready pods are normal during a rolling update.
   const areMostUnready = ready < wanted / 2;
   if (!areMostUnready && cause === undefined) return null;
-  const state = `is ${isDown ? 'down' : 'degraded'} (${ready} of ${wanted} pods are Ready)`;
+  const isOnlyAtRisk = degraded === undefined && reporting !== undefined && ready >= wanted;
+  const health = isOnlyAtRisk ? 'at risk' : 'degraded';
+  const state = `is ${isDown ? 'down' : health} (${ready} of ${wanted} pods are Ready)`;
   const pod = pods.find((it) => !isReady(it));
   const object = pod ? `pod/${pod.name}` : name;
-  const command = degraded ? `reload get ${degraded.metadata.name}` : `describe ${object}`;
+  const command = reporting ? `reload get ${reporting.metadata.name}` : `describe ${object}`;
   return { isDown, ...gapIn(namespace)(cause ? `${state}: ${cause}` : state, command) };
 }
 
