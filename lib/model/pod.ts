@@ -90,6 +90,14 @@ export type RemovedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'>
   readonly unreplaced?: string;
 };
 
+/** Any pod of the policy's namespace. A canary may depend on it, as on a database. */
+export type NamespacePod = Pick<TargetPod, 'owner'> & {
+  /** The pod is not Ready, is terminating, or is running a Job. */
+  readonly isBusy: boolean;
+  /** When its readiness last changed. */
+  readonly changedAt: Millis;
+};
+
 /** The state of a pod that gets new config by being replaced. The webhook "pins" such a pod: it points the pod at immutable copies of its config. */
 export type Pin = {
   /** The webhook pinned the config when the pod was created. Otherwise the pod reads the live objects. */
@@ -114,6 +122,8 @@ export type Pin = {
   readonly sidecar?: 'starting' | 'running';
   /** When the first container started. Null: none has. */
   readonly begunAt: Millis | null;
+  /** The most exits of any app container. Init containers do not count. Absent if none has exited. */
+  readonly exits?: number;
   /** How long the pod's startup probes let the app take to start. 0 where it has none. */
   readonly startupMs: Millis;
   /** When the pod was Ready for the first time. Null where it never was, as far as this leader saw. */

@@ -98,5 +98,27 @@ for (const [what, phase, restartPolicy] of [
     const restarts = [2_000, 12_000, 32_000];
     const pod = restarts.reduce(afterCrash, afterCrash(undefined, 1_000));
     assert.deepEqual(restartingPod(pod, INPUT).startedAt, restarts);
+    assert.equal(restartingPod(pod, INPUT).pin?.exits, undefined, 'no app container has exited');
     assert.deepEqual(restartingPod({ ...pod, firstReadyAt: 1_500 }, INPUT).startedAt, []);
+  });
+
+for (const [restartCounts, exits, why] of [
+  [[0, 0, 0], 1, 'the exits of several containers do not add up'],
+  [[2], 3, 'starts within one second all count'],
+] as const)
+  test(`a pod has ${exits} exits: ${why}`, () => {
+    const at = new Date(1_000).toISOString();
+    const state = { terminated: { exitCode: 1, startedAt: at, finishedAt: at } };
+    const containerStatuses = restartCounts.map((restartCount, i) => ({
+      name: `app-${i}`,
+      restartCount,
+      state,
+      lastState: state,
+    }));
+    const pod = stripPod({
+      metadata: { name: 'web-1', uid: 'u', resourceVersion: '1' },
+      spec: { containers: containerStatuses.map(({ name }) => ({ name })) },
+      status: { phase: 'Running', containerStatuses },
+    });
+    assert.equal(restartingPod(pod, INPUT).pin?.exits, exits);
   });

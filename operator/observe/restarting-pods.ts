@@ -3,6 +3,7 @@
  * immutable copies of its sources, and records a `slot` on it. A pod without a slot reads the live objects.
  */
 
+import type { Container } from '../../lib/kube/containers.ts';
 import { MESSAGE_MAX } from '../../crds/kind.ts';
 import { type Harm, HARMS } from '../../lib/model/delivery.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
@@ -55,6 +56,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
   } = pod;
   const workload = owner === null ? undefined : input.workloadOf(owner.key);
   const readyAt = readySince === undefined ? null : readySince + (workload?.minReadyMs ?? 0);
+  const exits = pod.containers.reduce((most, it) => Math.max(most, countExits(it)), 0);
   return {
     uid: pod.uid,
     name: pod.name,
@@ -81,6 +83,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
       ...(isOlderThanEdit(pod, input) && { mayBeOlder: true }),
       // The clock of its node may be behind: no container starts before its pod is made.
       begunAt: begunAt === undefined ? null : Math.max(begunAt, pod.bornAt),
+      ...(exits > 0 && { exits }),
       startupMs,
       firstReadyAt,
       readyAt,
@@ -101,6 +104,12 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
 function isPinnedOrPinnable({ slot, unpinnable, labels }: Pod, { isLabelled }: PodInput): boolean {
   if (slot !== undefined) return true;
   return unpinnable === undefined && hasOptedIn(labels, isLabelled);
+}
+
+function countExits({ starts, endedAt, lastRunMs }: Container): number {
+  // `starts` misses a start in the same second as another. `lastRunMs` proves two restarts.
+  const restarts = Math.max(starts.length - 1, lastRunMs === undefined ? 0 : 2);
+  return restarts + (endedAt === null ? 0 : 1);
 }
 
 /** Until the pod is first Ready, the init containers that it waits for count like the app's. */

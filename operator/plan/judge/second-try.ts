@@ -15,6 +15,7 @@ import {
   type State,
 } from '../state/index.ts';
 import { isServing, startedPods, UNREADY_MS, wasUnhealthyBefore } from '../pods/index.ts';
+import { findExitOnStable } from '../waves/index.ts';
 import { findLostNodeFailure } from '../move/index.ts';
 import { findPersistingFailure } from './before-and-after.ts';
 import { findOtherCause } from './other-cause.ts';
@@ -28,11 +29,14 @@ const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
 /**
  * Changes the last failure to `Undecided` if it may have another cause, so that the target gets a
  * second try. Null for no change. The other causes are, in this order: pods on stable are unhealthy
- * too, the rollback did not help, or a node was lost.
+ * too, a new one exits too, the rollback did not help, or a node was lost.
  */
 export function reconsiderFailure(snapshot: Snapshot): State | null {
   const otherCause =
-    findOtherCause(snapshot) ?? findPersistingFailure(snapshot) ?? findLostNodeFailure(snapshot);
+    findOtherCause(snapshot) ??
+    findExitOnStable(snapshot) ??
+    findPersistingFailure(snapshot) ??
+    findLostNodeFailure(snapshot);
   const last = lastFailure(snapshot);
   if (otherCause === null || last === undefined) return null;
   const failure = cutFailure({ ...otherCause, reason: 'Undecided' });

@@ -11,7 +11,7 @@ import {
   type Snapshot,
   type View,
 } from '../state/index.ts';
-import { runsCandidate, sayNextStart } from '../pods/index.ts';
+import { isYetToServe, runsCandidate, sayNextStart } from '../pods/index.ts';
 import { sayPaused } from '../holds/index.ts';
 import {
   findObstacles,
@@ -66,7 +66,7 @@ export function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Rea
 /** The bake has not begun. The reason names the most useful cause of the wait. */
 export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
   const { rollout, candidate, policy } = view;
-  const failing = awaited.filter(({ pod }) => runsCandidate(pod, view) && pod.pin?.trouble != null);
+  const failing = awaited.filter(({ pod }) => runsCandidate(pod, view) && isInTrouble(pod));
   if (failing.length > 0)
     return { reason: 'CanaryFailing', revision: candidate, text: sayAll(failing) };
 
@@ -76,6 +76,12 @@ export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Re
   if (rolling.length > 0) return { reason: 'ReleaseInProgress', names: firstNames(rolling) };
   const yetToBeAsked = next.filter(({ asked }) => asked === null);
   return whyReloadsWait(view, yetToBeAsked) ?? awaitingPods(candidate, rollout.wave, policy);
+}
+
+/** A container that is running again after an exit has no `trouble`, but has not recovered yet. */
+function isInTrouble(pod: TargetPod): boolean {
+  const isTryingAgain = pod.pin?.exits !== undefined && isYetToServe(pod);
+  return isTryingAgain || pod.pin?.trouble != null;
 }
 
 function withoutCandidate(view: View, awaited: readonly AwaitedPod[]): readonly TargetPod[] {

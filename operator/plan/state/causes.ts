@@ -24,6 +24,8 @@ export type Cause = {
   readonly getsSecondTry: boolean;
   /** The candidate has failed before, so no bake ends early. */
   readonly followsFailure: boolean;
+  /** A canary that exits at every start may get one start fewer: see early-refusal.ts. */
+  readonly refusesEarly: boolean;
   /** The candidate must prove itself on a pod, and a failure is final. */
   readonly isLastTry: boolean;
   /** The candidate was proved bad once, so its first wave bakes even if it ends an outage. */
@@ -67,6 +69,7 @@ const USUAL: Cause = {
   skipsWaves: 'never',
   getsSecondTry: false,
   followsFailure: false,
+  refusesEarly: false,
   isLastTry: false,
   wasRefused: false,
   comparesFreshPods: false,
@@ -84,7 +87,7 @@ const WITHOUT_WAITING = {
 
 export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** The sources changed. */
-  Edit: { ...USUAL, getsSecondTry: true },
+  Edit: { ...USUAL, getsSecondTry: true, refusesEarly: true },
   /** A workload has a new pod template. Its own controller is held to the waves. */
   Release: { ...USUAL, isStartedByTemplate: true },
   /** A machine renewed a Secret: see renewals.ts. The policy may waive approvals. */

@@ -9,12 +9,14 @@ import type { PodAnswer, Snapshot } from '../state/index.ts';
 import {
   awaitsPerson,
   hasLostReadiness,
+  isYetToServe,
   reloadsInPlace,
   timeoutMs,
   UNREADY_MS,
 } from '../pods/index.ts';
 import { canRestoreStable } from '../releases/index.ts';
 import { excuseByDependencies } from './dependencies.ts';
+import { mayRefuseEarly } from './early-refusal.ts';
 import { failedAnswer, readSidecarAnswer } from './reload-answer.ts';
 
 type ReplacedPod = TargetPod & { readonly pin: Pin };
@@ -24,6 +26,9 @@ type ReplacedPod = TargetPod & { readonly pin: Pin };
  * or database is available.
  */
 const MAX_FAILED_STARTS = 3;
+
+/** If only the edit explains a canary's exits, it fails at this exit of one container. */
+const EARLY_REFUSAL_EXITS = 3;
 
 /** If stable cannot be restored, a restart counts against a Ready pod only for this long. */
 const FORGET_RESTART_MS: Millis = 300_000;
@@ -66,20 +71,34 @@ function judgeReplacedPod(snapshot: Snapshot, pod: ReplacedPod, revision: Revisi
     return { kind: 'awaited', until: null, message: `${pod.name} is yet to be replaced` };
   }
   return (
-    judgeFirstStart(pod, revision) ??
+    judgeFirstStart(snapshot, pod, revision) ??
     judgeCrashes(snapshot, pod, revision) ??
     judgeReadiness(snapshot, pod, revision)
   );
 }
 
-/** Fails a pod that cannot start, or has tried too often. Otherwise null. */
-function judgeFirstStart(pod: ReplacedPod, revision: Revision): PodAnswer | null {
+/** Judges a pod that cannot start, has tried too often, or is still trying. Otherwise null. */
+function judgeFirstStart(
+  snapshot: Snapshot,
+  pod: ReplacedPod,
+  revision: Revision,
+): PodAnswer | null {
   const { name, pin, ready } = pod;
   const message = `${name} failed on ${revision}: ${sayTrouble(pin)}`;
   // The pod refers to immutable objects, so a container that cannot start now will never start.
   if (!ready && pin.trouble?.cause === 'config') return failedAnswer('PodNotReady', message);
   const { failedStarts } = countExits(pod);
-  return failedStarts > MAX_FAILED_STARTS ? failedAnswer('PodRestarted', message) : null;
+  if (failedStarts > MAX_FAILED_STARTS) return failedAnswer('PodRestarted', message);
+  if (failedStarts === 0 || !isYetToServe(pod) || pin.trouble?.cause === 'outside') return null;
+
+  const isEarly = mayRefuseEarly(snapshot, pod);
+  const hasUsedItsStarts = pin.trouble !== null && (pin.exits ?? 0) >= EARLY_REFUSAL_EXITS;
+  if (isEarly && hasUsedItsStarts) return failedAnswer('PodRestarted', message);
+
+  const answer = judgeReadiness(snapshot, pod, revision);
+  if (answer.kind !== 'awaited') return answer;
+  const limit = isEarly ? EARLY_REFUSAL_EXITS : MAX_FAILED_STARTS + 1;
+  return { ...answer, message: `${answer.message} (we give up after ${limit} failed starts)` };
 }
 
 /** Null unless the pod has crashed more often than the policy allows since it was first Ready. */

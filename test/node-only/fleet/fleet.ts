@@ -25,6 +25,7 @@ import {
 import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
 import { isSameData } from './same-data.ts';
 import type { RevokedSecret } from '../../../crds/memory.ts';
+import { describeNamespacePods } from '../../../operator/observe/namespace-pods.ts';
 import { describeRevoked } from '../../../operator/observe/old-secrets.ts';
 import { renewalFirst } from '../../../operator/observe/renewal-first.ts';
 
@@ -119,6 +120,8 @@ export class Fleet {
   readonly startedOn = new Map<string, string>();
   /** Values of Secret db that no further pod may get. */
   revoked: readonly RevokedSecret[] = [];
+  /** The pods of other workloads in the namespace. */
+  listNeighbours: () => readonly Pod[] = () => [];
   /** By uid: the content of the Secret that the pod was created with. */
   readonly startedWith = new Map<string, string | null>();
 
@@ -150,6 +153,7 @@ export class Fleet {
       isGenerated: this.isGenerated,
       expiries: this.expiries,
     };
+    const observed = this.driver.observe(this);
     return {
       ...operator,
       source,
@@ -160,7 +164,8 @@ export class Fleet {
       freeze,
       window,
       measured,
-      ...this.driver.observe(this),
+      ...observed,
+      ...describeNamespacePods(observed.pods, () => [...this.pods, ...this.listNeighbours()], now),
       ...(this.revoked.length > 0 && describeRevoked(this.revoked, [...this.contents.values()])),
     };
   }

@@ -285,6 +285,7 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   const isRefused = text.includes('bad') || !app.fits(text, fleet.startedWith.get(pod.uid) ?? null);
   const crashes =
     isRefused ||
+    (app.newPodsExit && pod.firstReadyAt === undefined) ||
     (app.endsAlone && !app.dependency) ||
     (pod.containers[0]?.starts.length ?? 0) < app.failedStarts;
   const failsProbe =

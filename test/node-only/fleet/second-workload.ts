@@ -26,7 +26,10 @@ export function addSecondWorkload(
   const api = new Fleet(web.driver, web.policy, { ...aWorkload(kind, replicas), owner });
   api.templates = [aTemplate(owner, 'a1', 1)];
   api.app.startsInMs = web.app.startsInMs;
-  return policies === 'one policy' ? sharePolicy(web, api) : shareSource(web, api);
+  const added = policies === 'one policy' ? sharePolicy(web, api) : shareSource(web, api);
+  web.listNeighbours = () => added.pods;
+  added.listNeighbours = () => web.pods;
+  return added;
 }
 
 function sharePolicy(web: Fleet, { workload, templates, pods, controller, app }: Fleet): Fleet {

@@ -115,6 +115,8 @@ export class App {
   readonly needs = new Map<string, string>();
   /** How many times the app crashes before it starts successfully. */
   failedStarts = 0;
+  /** A dependency is away that apps need only to start. */
+  newPodsExit = false;
   /** From the start of the container until it is Ready. */
   startsInMs = 0;
   /** False while a shared dependency is down, such as a database. The pods are then unready. */

@@ -74,6 +74,7 @@ async function createFleet(
   fleet.isGenerated = given.has('label');
   if (given.has('fits'))
     fleet.policy = { ...fleet.policy, releaseBudgetMs: Number(given.get('fits')) * 1000 };
+  fleet.app.failedStarts = Number(given.get('exits') ?? 0);
   fleet.app.startsInMs = Number(given.get('start') ?? 2) * 1000;
   fleet.reconcile();
   await fleet.runs(10);
@@ -251,6 +252,18 @@ async function perform(
       // Apps crash while it is away.
       Object.assign(fleet.app, { dependency: rest !== 'away', endsAlone: true });
       return;
+    case 'exits':
+      fleet.app.newPodsExit = rest === 'begin';
+      return;
+    case 'neighbour': {
+      const { readySince: _, ...pod } = fleet.pods[0] ?? assert.fail('there is no pod');
+      const readiness =
+        rest === 'away'
+          ? { unreadySince: fleet.now }
+          : { unreadySince: null, readySince: fleet.now };
+      fleet.listNeighbours = () => [{ ...pod, owner: null, ...readiness }];
+      return;
+    }
     case 'status-lost':
       fleet.bootable = fleet.progress?.stable ?? null;
       fleet.progress = null;

@@ -65,6 +65,10 @@ suite('restarts', { concurrency: 2 }, () => {
       await fleet.waitForReadyPods(3);
       assert.deepEqual(await fleet.responses(), Array(3).fill('1 1 1'));
       assert.equal(fleet.seen().size, first + 2, 'the canary, and the pod that comes after it');
+      const restarts = [...fleet.seen().values()].map(
+        ({ status }) => status?.containerStatuses?.[0]?.restartCount ?? 0,
+      );
+      assert.equal(Math.max(...restarts), 2, 'the canary is refused before its fourth start');
     },
   );
 
