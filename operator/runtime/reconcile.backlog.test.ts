@@ -61,7 +61,7 @@ for (const [replicas, every, others] of [
 for (const [edits, every] of [
   [4, 60],
   [8, 120],
-  [30, 5],
+  [40, 5],
 ] as const)
   test(`${edits} corrections that are ${every} s apart keep their protection`, async () => {
     const app = createApp({});
@@ -97,7 +97,7 @@ test('a writer whose file was refused within the hour keeps its waves', async ()
 
 test('a written policy only warns', async () => {
   const app = createApp({ isWritten: true });
-  await app.edit(16, 60);
+  await app.edit(16, 20);
   assert.deepEqual([app.countPinned(), app.status()?.rollout], [3, 16]);
   assert.match(app.protection(), /onNewRevision: Finish/);
 });
