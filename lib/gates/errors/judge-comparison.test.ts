@@ -330,3 +330,12 @@ for (const [why, source, intervals, expected] of [
     );
     assert.equal(index < 0 ? null : index + 1, expected);
   });
+
+for (const [rejected, state, why] of [
+  [22, 'alike', 'a scanner that briefly outnumbers the users is no fault'],
+  [40, 'certain', 'late rejections of all requests are a fault'],
+] as const)
+  test(`against a baseline, ${why}`, () => {
+    const intervals = [...times(7, [10, 40, 3, 160]), ...times(3, [rejected, 40, 3, 160])];
+    assert.equal(judge(REJECTIONS, intervals, { stable: 'before' }).state, state);
+  });

@@ -54,6 +54,8 @@ const WORST_FIRST = ['certain', 'suspect', 'rising', 'alike', 'not judged'];
 const CONCLUSIVE_STREAK = { intervals: 2, errors: 10 };
 /** After a rollback, a queue's consumers or a new leader may need this many intervals to resume. */
 const RESUME_INTERVALS = 5;
+/** A scanner with more of the requests shows as extra traffic: see failing-status.ts. */
+const MAX_SCANNER_SHARE = 0.75;
 /** A rollback has not helped if this share of the error rate remains. */
 const UNCURED_SHARE = 0.25;
 /**
@@ -139,13 +141,22 @@ export function findWorst<It extends Pick<Verdict, 'state'>>(all: readonly It[])
 function judgeTest(test: Test, { stable }: Circumstances): TestState {
   const { signal, total } = test;
   const recent = recentCounts(test);
-  // Traffic and dependencies also change over time. So against a baseline, a fault counts only if
-  // it is gross in the most recent intervals.
-  const isClear = stable === 'before' ? isGross(signal, recent) : hasLead(signal, total);
+  const isClear = stable === 'before' ? isClearAgainstBaseline(test) : hasLead(signal, total);
   // Slowness and idleness must show both recently and over the whole bake. Otherwise the likely
   // cause is a warm-up, or traffic that has ended.
   const isSteady = signal.isFailure || (hasLead(signal, recent) && hasLead(signal, total));
   return isClear && isSteady ? weighEvidence(test) : 'alike';
+}
+
+/**
+ * Traffic and dependencies also change over time, so a fault counts only if it is gross in the most
+ * recent intervals. In a long bake, a scanner will outnumber the users at some point.
+ */
+function isClearAgainstBaseline(test: Test): boolean {
+  const { signal, total } = test;
+  const recent = recentCounts(test);
+  const mayBeScanner = signal.blamesClient && rateOf(signal, recent.canary) < MAX_SCANNER_SHARE;
+  return isGross(signal, recent) && (!mayBeScanner || isGross(signal, total));
 }
 
 /**

@@ -24,6 +24,7 @@ export function rejections(status: string): Signal {
   return {
     ...serverErrors,
     verb: `answered ${status} to`,
+    blamesClient: true,
     minLead: PARTIAL_FAULTS.includes(status) ? 0.1 : 0.25,
     appliesTo: (canary, stable) => !hasExtraClient(canary, stable),
     count: countStatus(status),

@@ -19,6 +19,8 @@ export type Signal = {
    * True if an error is a failed request or job. Only then can gross-faults.ts stop an edit early.
    */
   readonly isFailure: boolean;
+  /** One client, such as a scanner, can cause these errors. */
+  readonly blamesClient?: true;
   /** The signal to use instead when checking how a pod on stable behaved at startup. */
   readonly atStart?: Signal;
   /** Without this function, the signal counts in every interval. */
