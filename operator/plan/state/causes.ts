@@ -89,7 +89,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** The sources changed. */
   Edit: { ...USUAL, getsSecondTry: true, refusesEarly: true },
   /** A workload has a new pod template. Its own controller is held to the waves. */
-  Release: { ...USUAL, isStartedByTemplate: true },
+  Release: { ...USUAL, isStartedByTemplate: true, refusesEarly: true },
   /** A machine renewed a Secret: see renewals.ts. The policy may waive approvals. */
   Renewal: { ...WITHOUT_WAITING, waitsForApproval: true, waitsForResume: false, renews: true },
   /**

@@ -4,7 +4,8 @@
  * if only the edit explains the exits.
  *
  * We cannot see a dependency outside the namespace. So the canary's successor on stable checks the
- * refusal: if that pod exits too and then recovers, the edit gets a second try.
+ * refusal: if that pod exits too and then recovers, the edit gets a second try. The rollback of
+ * a release may start no such pod.
  */
 
 import type { Failure, Millis, TargetPod } from '../../../lib/model/situation.ts';
@@ -18,17 +19,17 @@ const MAX_START_MS: Millis = 300_000;
 
 /** `canary` has never been Ready. */
 export function mayRefuseEarly(snapshot: Snapshot, canary: TargetPod): boolean {
-  if (!hasExited(canary) || !willSuccessorCheck(snapshot)) return false;
+  if (!hasExited(canary) || !isFirstTryWithRollback(snapshot)) return false;
   const isPeer = ({ uid, owner }: TargetPod) => owner === canary.owner && uid !== canary.uid;
   const peers = startedPods(snapshot.pods).filter(isPeer);
   return startCleanly(snapshot, peers) && !mayAwaitNeighbour(snapshot, canary);
 }
 
-/** The rollback of an edit starts a pod on stable. The rollback of a release may start none. */
-function willSuccessorCheck(snapshot: Snapshot): boolean {
+/** Without a rollback, an early refusal would gain nothing. */
+function isFirstTryWithRollback(snapshot: Snapshot): boolean {
   const { rollout, releases, policy } = snapshot;
   if (!hasCandidate(snapshot) || !isFirstWaveOfEdit(snapshot)) return false;
-  if (rollout.noWaves !== null || releases.some(({ stage }) => stage === 'open')) return false;
+  if (rollout.noWaves !== null || releases.some(({ noWaves }) => noWaves !== null)) return false;
   return policy.onFailure === 'Rollback' && canRestoreStable(snapshot);
 }
 
