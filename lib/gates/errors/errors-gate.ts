@@ -72,9 +72,11 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
 
       const { hasSeenEnough: _, ...worst } = findWorst(verdicts) ?? NOTHING_TO_COMPARE;
       const lacksLogs = worst.state === 'not judged' && reader.isLogForbidden();
-      const hasNothingToRead =
-        lacksLogs && comparisons.values().every(({ seen }) => seen.intervals === 0);
-      const hasSeenEnough = hasNothingToRead || verdicts.every((it) => it.hasSeenEnough);
+      // A round without pods, as while one is briefly unready, does not outweigh earlier rounds.
+      const hasReadNothing = comparisons.values().every(({ seen }) => seen.intervals === 0);
+      const cannotRead = hasReadNothing && (lacksLogs || verdicts.length === 0);
+      const haveAllPassed = verdicts.length > 0 && verdicts.every((it) => it.hasSeenEnough);
+      const hasSeenEnough = cannotRead || haveAllPassed;
       return { ...(lacksLogs ? LOGS_FORBIDDEN : worst), ...(hasSeenEnough && { hasSeenEnough }) };
     },
   };
