@@ -66,6 +66,9 @@ export type Wave = {
   readonly spread: string | null;
 };
 
+/** From this size on, `minBake` does not apply: a late fault costs most, and the wait matters least. */
+export const LARGE_FLEET_PODS = 20;
+
 /** A number of pods, or a percentage of all pods. */
 export type Share = number | `${number}%`;
 

@@ -59,7 +59,15 @@ function aPolicy(name: string, status: ReloadPolicyStatus, namespace: string) {
 
 type Case = [what: string, status: ReloadPolicyStatus, expected: ReturnType<typeof askForTurn>];
 
+const SHORT_WAVE = { upTo: '1', passTime: 'now', shortened: { seconds: 90 } } as never;
+
 const cases: Case[] = [
+  ['has passed a short bake: this one follows', { ...ROLLING, waves: [SHORT_WAVE] }, null],
+  [
+    'has passed a short bake, and 20 pods read the source: this one waits',
+    { ...ROLLING, waves: [SHORT_WAVE], pods: { managed: 17 } as never },
+    { kind: 'begun', policy: 'api' },
+  ],
   ['has not begun: this one begins', AT_REST, null],
   [
     'rolls it out, and its first wave has not passed: this one waits',

@@ -117,6 +117,9 @@ export function waitForTurn(
   const { turns } = context.cache;
   const keys = edited.map(({ kind, name, digest }) => `${namespace}/${kind}/${name}/${digest}`);
   const claimants = keys.flatMap((key) => turns.get(key) ?? []);
+  const policies = policiesIn(context.policies.list(namespace));
+  let readers: number | undefined;
+  const countReaders = () => (readers ??= countPodsThatRead(edited, policies));
   const describe = (other: ReloadPolicy): readonly OtherPolicy[] => {
     let kept: ReadonlyMap<string, readonly SourceRef[]> | undefined;
     const sourcesIn = (revision: string) =>
@@ -133,10 +136,12 @@ export function waitForTurn(
 
     const progress = progressOf(other.status) ?? INITIAL_PROGRESS;
     const hasPods = (pods?.managed ?? 0) > 0;
-    return [{ name: other.metadata.name, progress, hasPods, hasClaimed, containsEdit }];
+    return [
+      { name: other.metadata.name, progress, hasPods, hasClaimed, containsEdit, countReaders },
+    ];
   };
   // The iterator is lazy, so the search ends at the first policy where the edit has passed.
-  const others = policiesIn(context.policies.list(namespace))
+  const others = policies
     .values()
     .filter(({ metadata }) => metadata.uid !== uid)
     .flatMap((other) => describe(context.cache.newest(other)));
@@ -144,6 +149,15 @@ export function waitForTurn(
   if (turn !== null) return turn;
   for (const key of keys) turns.set(key, uid, now + CLAIM_MS);
   return null;
+}
+
+function countPodsThatRead(
+  sources: readonly SourceRef[],
+  policies: readonly ReloadPolicy[],
+): number {
+  return policies
+    .filter(({ status }) => sources.some((it) => findSource(stableIn(status)?.sources, it)))
+    .reduce((sum, { status }) => sum + (status?.pods?.managed ?? 0), 0);
 }
 
 /**

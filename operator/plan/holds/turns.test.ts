@@ -14,6 +14,7 @@ test('an edit whose failure is waiting for a person is not tried by other polici
     name: 'api',
     progress: { ...INITIAL_PROGRESS, stable: 'r1', candidate: 'r2', phase: 'Degraded', failed },
     hasPods: true,
+    countReaders: () => 6,
     hasClaimed: false,
     containsEdit: (revision) => revision === 'r2',
   };

@@ -8,6 +8,7 @@
  * the result into a hold.
  */
 
+import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { isUnproved } from '../../../lib/model/reasons.ts';
 import type { Millis, Progress, Revision, Situation } from '../../../lib/model/situation.ts';
 
@@ -21,6 +22,8 @@ export type OtherPolicy = {
   readonly name: string;
   readonly progress: Progress;
   readonly hasPods: boolean;
+  /** Counts the pods of all policies that read an edited source. */
+  readonly countReaders: () => number;
   /** The policy is about to begin with the edit, and its status does not show that yet. */
   readonly hasClaimed: boolean;
   /** Whether that revision of the policy contains the edit. */
@@ -64,11 +67,13 @@ function editState(other: OtherPolicy, now: Millis): EditState {
   return awaitsSecondTry ? 'begun' : 'away';
 }
 
-function stateInRollout({ progress, hasPods }: OtherPolicy, now: Millis): EditState {
+function stateInRollout({ progress, hasPods, countReaders }: OtherPolicy, now: Millis): EditState {
   // With `onFailure: Pause`, a failed edit stays the candidate until a person decides.
   if (progress.failed !== null) return 'refused';
   const [firstWave] = progress.waves;
-  if (firstWave?.passedAt != null) return 'passed';
+  // Many small apps are a large fleet. After a short bake, they wait until the edit is stable there.
+  const isTooEarly = firstWave?.shortened !== undefined && countReaders() >= LARGE_FLEET_PODS;
+  if (firstWave?.passedAt != null && !isTooEarly) return 'passed';
 
   // Its pods get the edit only when they next start, which may take any time.
   if (progress.reasons.some(({ reason }) => reason === 'AwaitingNextStart')) return 'away';

@@ -13,6 +13,7 @@ import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts'
 import { earliest } from '../../../lib/model/words.ts';
 import type { ActiveView, Snapshot } from '../state/index.ts';
 import { runsCandidate, isLate } from '../pods/index.ts';
+import { makesUpForShortBakes } from '../waves/index.ts';
 import { settleDeadlines } from '../move/index.ts';
 import {
   appliedBeforeBake,
@@ -39,6 +40,9 @@ export function waitForAnswers(view: ActiveView): Wait {
     answer.kind === 'awaited' ? [{ pod, ...answer }] : [],
   );
   const blocker = findBlocker(view, awaited);
+  // A new pod that waits for a node does not end the watch over all others.
+  if (blocker !== null && makesUpForShortBakes(view) && keepsBaking(view, awaited))
+    return waitAndKeepBake(view, blocker, null);
   if (blocker !== null) return waitAndResetBake(blocker);
 
   const deadlines = awaited.map(({ until }) => until);

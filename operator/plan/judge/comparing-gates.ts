@@ -22,7 +22,7 @@ import type {
   Millis,
 } from '../../../lib/model/situation.ts';
 import { bakingSince, causeOf, type View } from '../state/index.ts';
-import { openBakeMs } from '../waves/index.ts';
+import { findOpenWave, openBakeMs } from '../waves/index.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
 import { isOnAllPods, lastComparison, watchedSince } from './measurements.ts';
 import { wouldGetSecondTry } from './suspected-edits.ts';
@@ -44,6 +44,8 @@ export function judgeComparison(
   const { leaderSince, now } = view;
   const verdict = judgeLastComparison(view, gate, measurements);
   if (verdict.kind !== 'pass' || !mustMeasureAgain(view)) return verdict;
+  const mayEndEarly = findOpenWave(view)?.minBakeMs !== undefined;
+  if (mayEndEarly && lastComparison(measurements)?.hasSeenEnough) return verdict;
 
   // A comparison gathers its evidence over a whole bake, so the new leader needs that long.
   // The pass becomes a wait, without `isUnjudged`, which only a pass may have.

@@ -21,4 +21,4 @@ export {
   progressDeadline,
   recordCanaries,
 } from './wave-limits.ts';
-export { describeShortening, LARGE_FLEET_PODS } from './shorten-bake.ts';
+export { describeShortening } from './shorten-bake.ts';

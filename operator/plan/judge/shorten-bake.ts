@@ -5,6 +5,7 @@
  * For example, a bake of 120 s ends after 30 s. All pods are then watched for 30 + 90 s.
  */
 
+import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Gate, Millis, TargetPod, WaveRecord } from '../../../lib/model/situation.ts';
 import { type ActiveView, bakingSince, causeOf } from '../state/index.ts';
@@ -13,9 +14,6 @@ import { ALL_AT_ONCE, findOpenWave, openBakeMs, reachesFurther } from '../waves/
 import { faultIn } from './gate-faults.ts';
 import { isDryRun, judgeGates } from './measured-gates.ts';
 import { controlPods, measurementsOf } from './measurements.ts';
-
-/** From this size on, a late fault costs most, and the wait matters least. */
-export const LARGE_FLEET_PODS = 20;
 
 /** How long the bake that began at `since` has to last. Infinity unless it may end early. */
 export function sufficientBakeMs(view: ActiveView, since: Millis): Millis {
@@ -39,9 +37,15 @@ export function describeShortening(view: ActiveView): WaveRecord['shortened'] {
 }
 
 function needsWholeBake(view: ActiveView): boolean {
-  // With `Pause`, nothing would roll a late fault back.
-  if (view.policy.onFailure === 'Pause') return true;
-  return countFleet(view) >= LARGE_FLEET_PODS || hasFailedBefore(view);
+  return countFleet(view) >= LARGE_FLEET_PODS || hasFailedBefore(view) || wouldLateFaultStay(view);
+}
+
+/** A StatefulSet or DaemonSet cannot create pods of its old spec, once the last one is gone. */
+function wouldLateFaultStay({ policy, releases }: ActiveView): boolean {
+  const losesOldSpec = releases.some(
+    ({ stage, driver, isSameSpec }) => stage === 'open' && !driver.keepsOldTemplate && !isSameSpec,
+  );
+  return losesOldSpec || policy.onFailure === 'Pause';
 }
 
 /** The replicas, without the extra pods of a rolling update. */

@@ -3,6 +3,7 @@
  * wave would have stopped the edit.
  */
 
+import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type {
   Millis,
@@ -24,7 +25,6 @@ import { countReached, isSince } from '../pods/index.ts';
 import { readAnswer, createFacts } from '../waves/index.ts';
 import { NO_EXEMPTIONS } from '../move/index.ts';
 import { weighFailures } from '../judge/index.ts';
-import { LARGE_FLEET_PODS } from '../judge/index.ts';
 
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
 const MAX_EDITS = 30;

@@ -110,7 +110,16 @@ function findTurn(
   const containsEdit = (revision: Revision | null) => revision === source.revision;
   const { name } = workload.owner;
   return whoseTurn(
-    [{ name, progress, hasPods: pods.length > 0, hasClaimed: false, containsEdit }],
+    [
+      {
+        name,
+        progress,
+        hasPods: pods.length > 0,
+        hasClaimed: false,
+        containsEdit,
+        countReaders: () => pods.length,
+      },
+    ],
     now,
   );
 }
