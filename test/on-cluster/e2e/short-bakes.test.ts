@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
-import { importImage } from '../../support/kubectl.ts';
+import { importImage, kubectl } from '../../support/kubectl.ts';
 import { configOf, containerOf, createShop, workloadOf } from '../../support/shop.ts';
 import { type Stage, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
@@ -39,15 +39,13 @@ async function releaseToAllPods(stage: Stage, app: object = {}) {
 suite('short bakes', { concurrency: 3 }, () => {
   story('a late fault is rolled back after the pipeline has gone on', async (stage) => {
     const shop = await releaseToAllPods(stage, {
-      command: ['sh', '-c', 'httpd -f -p 8080; exit 1'],
+      command: ['sh', '-c', 'httpd -f -p 8080; sleep 3; exit 1'],
     });
     assert.equal(shop.status().waves?.[0]?.shortened?.reason, 'NothingToRead');
     await shop.run('rollout', 'status', 'deployment/web');
     assert.ok(shop.isWatching(), 'the watch does not hold the Deployment');
 
-    // The command's own process may end with the container.
-    const [pod] = shop.pods();
-    await shop.run('exec', pod?.metadata.name ?? '', '--', 'killall', 'httpd').catch(() => '');
+    await kubectl(['exec', '-n', stage.namespace, 'deployment/web', '--', 'killall', 'httpd']);
     await until('all pods are back', async () => (await shop.versions()) === '1,1,1', HANG_MS);
   });
 
