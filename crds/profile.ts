@@ -72,6 +72,11 @@ export const Profile = z.object({
     .describe(
       'The config files and directories that the program uses if none of pathFlags is set. List the main file first.',
     ),
+  apiConfigMaps: texts(8)
+    .optional()
+    .describe(
+      'The names of the ConfigMaps that the program reads through the Kubernetes API. Their edits reach all pods at once, so kubectl reload status lists them as a gap.',
+    ),
   watches: z
     .boolean()
     .optional()

@@ -1110,6 +1110,15 @@ spec:
                           minLength: 1
                           maxLength: 256
                         x-kubernetes-list-type: atomic
+                      apiConfigMaps:
+                        description: The names of the ConfigMaps that the program reads through the Kubernetes API. Their edits reach all pods at once, so kubectl reload status lists them as a gap.
+                        type: array
+                        maxItems: 8
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                        x-kubernetes-list-type: atomic
                       watches:
                         description: Whether the program rereads these paths automatically.
                         type: boolean
