@@ -6,7 +6,7 @@
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { TargetPod, Progress } from '../../lib/model/situation.ts';
+import type { Measured, TargetPod, Progress } from '../../lib/model/situation.ts';
 import type { Context } from './context.ts';
 import { readFailedLog } from '../../lib/kube/pod-log.ts';
 import { encryptLog } from '../../lib/policy/encrypted-log.ts';
@@ -53,7 +53,16 @@ export async function keepFailedLog(
   const pod = chosen && pods.get(chosen.uid);
   const log = pod && (await readFailedLog(kube, pod).catch(() => null));
   if (!log || log.lines.length === 0) return;
-  cache.logsToEncrypt.set(policy.metadata.uid, { rollout, log });
+  const lines = [...quoteShapes(situation.measured), ...log.lines];
+  cache.logsToEncrypt.set(policy.metadata.uid, { rollout, log: { ...log, lines } });
+}
+
+/** The log lines that a gate has found too often. Its verdict may not quote them. */
+function quoteShapes(measured: Measured | null): readonly string[] {
+  return [...(measured?.measurements ?? [])].flatMap(([gate, measurements]) => {
+    const shape = measurements.findLast((it) => it.kind === 'compared')?.shape;
+    return shape === undefined ? [] : `(gate ${gate} counted lines like: ${shape})`;
+  });
 }
 
 /** Encrypts the failed log. It runs after the rollback has begun, and an error only loses the log. */

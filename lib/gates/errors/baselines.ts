@@ -113,12 +113,12 @@ function hasWork({ tallies }: Sample): boolean {
  * Clears the counts of each counter or log that saw too few requests. The same baseline is counted
  * again in every interval, so a few requests would soon add up to what looks like solid evidence.
  */
-function clearSparseTallies({ tallies, lines }: Sample): Sample {
+function clearSparseTallies(sample: Sample): Sample {
   const isSparse = (tally: Tally) =>
     Math.max(countAnswers(tally), countTimed(tally)) < MIN_REQUESTS;
   const { answers, durations } = NO_TALLY;
   return {
-    tallies: tallies.map((it) => (isSparse(it) ? { ...it, answers, durations } : it)),
-    lines,
+    ...sample,
+    tallies: sample.tallies.map((it) => (isSparse(it) ? { ...it, answers, durations } : it)),
   };
 }

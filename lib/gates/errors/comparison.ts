@@ -25,7 +25,7 @@ import {
   MIN_REQUESTS,
   skipInterval,
 } from './sequential-test.ts';
-import type { Side, Signal } from './signals/signal-kind.ts';
+import { isSameSignal, type Side, type Signal } from './signals/signal-kind.ts';
 import { listSignals } from './signals/list-signals.ts';
 import { ACCESS_LOG } from './samples/sample-log.ts';
 
@@ -52,6 +52,9 @@ export const NEW_COMPARISON: Comparison = {
   seen: NOTHING_SEEN,
 };
 
+/** A hostile page can name new counters in each round. All statuses together need about 120. */
+const MAX_TESTS = 200;
+
 /** Start from this instead of NEW_COMPARISON if no interval should be skipped as a warm-up. */
 export const AFTER_WARM_UP: Comparison = { ...NEW_COMPARISON, intervals: 1 };
 
@@ -62,18 +65,19 @@ export const AFTER_WARM_UP: Comparison = { ...NEW_COMPARISON, intervals: 1 };
 export function addRound(before: Comparison, round: Round): Comparison {
   const { intervals, tests, streaks } = before;
   const sides = chooseSources(round);
-  const signals = listSignals(sides.canary);
+  const signals = listSignals(sides.canary, sides.stable);
   // A status that the canary has stopped answering is still counted.
   const known = before.seen.totals.map(({ signal }) => signal);
-  const seen = addSeen(before.seen, countSignals([...known, ...signals], sides));
+  const specific = signals.filter(({ isGeneral }) => !isGeneral);
+  const seen = addSeen(before.seen, countSignals([...known, ...specific], sides));
   if (intervals === 0) {
     const empty = signals.map((signal) => ({ signal, total: sumCounts([]), intervals: 0 }));
     return { intervals: 1, tests, streaks: extendStreaks(empty, sides), seen };
   }
-  const untested = signals.filter(({ verb }) => !tests.some(({ signal }) => signal.verb === verb));
+  const untested = signals.filter((it) => !tests.some(({ signal }) => isSameSignal(signal, it)));
   return {
     intervals: intervals + 1,
-    tests: [...tests, ...untested.map(startTest)].map((test) => {
+    tests: [...tests, ...untested.map(startTest)].slice(0, MAX_TESTS).map((test) => {
       if (!applies(test.signal, sides)) return skipInterval(test);
       const counts = countSides(test.signal, sides);
       return counts === null ? test : addInterval(test, counts);
@@ -127,6 +131,8 @@ function chooseSources({ canary, stable, fresh = NO_SAMPLE }: Round): Sides {
     timed: findTally(sample, timed),
     work: findTally(sample, work),
     lines: sample.lines,
+    shapes: sample.shapes,
+    counters: sample.counters,
   });
   return { canary: sideOf(canary), stable: sideOf(stable), fresh: sideOf(fresh) };
 }

@@ -320,6 +320,6 @@ test('a profile names the counters of its program', async (t) => {
     counters((pod, read) => (pod === 'web-7' ? 90 * read : 0), 'jobs_total'),
   );
   const profile = { requests: 'jobs_total', errors: 'jobs_total{code="500"}' };
-  assert.equal((await measure(2, { port })).state, 'not judged');
+  assert.equal((await measure(2, { port })).state, 'suspect', 'it is only a failure counter');
   assert.equal((await measure(2, { port, profile })).state, 'certain');
 });

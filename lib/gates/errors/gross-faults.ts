@@ -65,7 +65,7 @@ export function judgeStart(streak: Streak, start: Sample): 'clean' | 'failed' | 
   const logged = findTally(start, ACCESS_LOG);
   const statuses = countAnswers(logged) > 0 ? logged : findTally(start, total.canary.source);
   // There is only one sample here, so it also serves as the reference that `count` expects.
-  const side = { statuses, timed: NO_TALLY, work: NO_TALLY, lines: start.lines };
+  const side = { ...start, statuses, timed: NO_TALLY, work: NO_TALLY };
   const count = signal.count(side, side, side);
   const hasData = signal.per === 'requests' ? count.requests >= MIN_REQUESTS : count.seconds > 0;
   if (!hasData) return 'unknown';

@@ -27,7 +27,7 @@ import {
   type TestState,
   weighEvidence,
 } from './sequential-test.ts';
-import { rateOf, type Signal } from './signals/signal-kind.ts';
+import { isSameSignal, rateOf, type Signal } from './signals/signal-kind.ts';
 import { chartRates, type PodNames, sayAlike, sayFault, sayNoData } from './verdict-words.ts';
 
 export type Circumstances = PodNames & {
@@ -77,7 +77,7 @@ export function judgeComparison(comparison: Comparison, circumstances: Circumsta
  */
 function judgeWithoutFault(comparison: Comparison, circumstances: Circumstances): Verdict {
   const usable = comparison.tests.filter(hasEnoughData);
-  const decidingTests = usable.filter(({ signal }) => signal.topic !== 'work');
+  const decidingTests = usable.filter(({ signal }) => signal.topic !== 'work' && !signal.isGeneral);
   const idle = usable.find(
     ({ signal, total }) => signal.topic === 'work' && isGross(signal, total),
   );
@@ -120,7 +120,7 @@ export function findFault(
 
 /** After a rollback: `certain` if the fault that caused it is still there, so the edit was not its cause. */
 export function judgeReturn(comparison: Comparison, blamed: Finding, names: PodNames): Verdict {
-  const test = comparison.tests.find(({ signal }) => signal.verb === blamed.signal.verb);
+  const test = comparison.tests.find(({ signal }) => isSameSignal(signal, blamed.signal));
   if (test === undefined || !isStillThere(test, blamed))
     return notJudged('the fault was not seen again');
   return describeFault(comparison, { ...test, state: 'certain' }, names);
@@ -190,12 +190,14 @@ function isHarmlessIdling({ signal, total }: Finding, { mustWork }: Circumstance
   return signal.topic === 'work' && (!mustWork || total.canary.isLog);
 }
 
-function describeFault({ tests }: Comparison, fault: Finding, names: PodNames): Verdict {
-  const test = tests.find(({ signal }) => signal.verb === fault.signal.verb);
+export function describeFault({ tests }: Comparison, fault: Finding, names: PodNames): Verdict {
+  const { shape } = fault.total.canary;
+  const test = tests.find(({ signal }) => isSameSignal(signal, fault.signal));
   return {
     kind: 'compared',
     state: fault.state,
     message: sayFault(fault, names),
+    ...(shape !== undefined && { shape }),
     ...(test && { rates: chartRates(test) }),
     ...(names.stable === 'before' && { isAgainstBefore: true }),
   };

@@ -10,6 +10,7 @@ export type ChosenPod = {
   readonly name: string;
   readonly ip: string | null;
   readonly firstReadyAt: number;
+  readonly readySince: number;
 };
 
 /** `isWhole`: `pods` has all Ready pods of this workload on this side. */
@@ -69,8 +70,15 @@ function readyByOwner(uids: readonly string[], podOf: PodOf): Map<string, readon
   const pods = uids.flatMap((uid) => {
     const pod = podOf(uid);
     if (pod?.readySince === undefined) return [];
-    const { name, ip, firstReadyAt = pod.readySince } = pod;
-    return { uid, name, ip, firstReadyAt, owner: pod.owner?.key ?? pod.controller?.name ?? '' };
+    const { name, ip, readySince, firstReadyAt = readySince } = pod;
+    return {
+      uid,
+      name,
+      ip,
+      firstReadyAt,
+      readySince,
+      owner: pod.owner?.key ?? pod.controller?.name ?? '',
+    };
   });
   return Map.groupBy(pods, ({ owner }) => owner);
 }

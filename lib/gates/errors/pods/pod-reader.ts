@@ -1,6 +1,6 @@
 /**
- * Reads the metrics pages and logs of pods for the gate `errors`, and reduces them to samples,
- * which hold only counts. A failed read gives an empty sample. Counters are cumulative, so the
+ * Reads the metrics pages and logs of pods for the gate `errors`, and reduces them to samples.
+ * A failed read gives an empty sample. Counters are cumulative, so the
  * reader remembers each pod's last pages to compute their increase. Call `select` before reading a
  * pod.
  */
@@ -119,10 +119,11 @@ export function createPodReader(
       if (first === undefined || last === undefined) return logs;
       const seconds = (last.at - first.at) / 1000;
       const isRecent = seconds >= INTERVAL_SECONDS && seconds < STALE_SECONDS;
-      return sumSamples([
-        isRecent ? increase(first.totals, last.totals, seconds) : last.totals,
-        logs,
-      ]);
+      if (isRecent) return sumSamples([increase(first.totals, last.totals, seconds), logs]);
+      // The counters are at least as old as the pod's readiness, so this rate is not too low.
+      const age = Math.max(INTERVAL_SECONDS, (now() - pod.readySince) / 1000);
+      const counters = { ...last.totals.counters, seconds: age };
+      return sumSamples([{ ...last.totals, counters }, logs]);
     },
 
     /** What the youngest pod showed at its start. Its log is the least likely to be rotated. */

@@ -1,11 +1,13 @@
 /**
  * Reduces log lines to counts for the gate `errors`: responses ("answers") by status and duration,
- * and entries at error level. To support another log format, add a row to the tables below. Logs
- * are untrusted input, so each regular expression must run in linear time.
+ * entries at error level, and failures by their shape. The tables below have the known access logs.
+ * Logs are untrusted input, so each regular expression must run in linear time.
  */
 
-import { addTo, type Lines, type Sample, type Tally } from './sample.ts';
-import { groupStatus, PROBE } from './statuses.ts';
+import { firstMatch, levelOf, type LineLevel } from './log-levels.ts';
+import { saysFailure, shapeOf } from './log-shapes.ts';
+import { addTo, type Failures, NO_SAMPLE, type Lines, type Sample, type Tally } from './sample.ts';
+import { GOOD, groupStatus, PROBE } from './statuses.ts';
 
 /** Formats of access logs. The group is the answer's status. The first row that matches counts. */
 const STATUS_IN_LINE: readonly RegExp[] = [
@@ -38,28 +40,17 @@ const DURATION_IN_LINE: readonly (readonly [format: RegExp, unit: string])[] = [
 const SECONDS_IN: Readonly<Record<string, number>> = { ns: 1e-9, µs: 1e-6, ms: 1e-3, s: 1 };
 const DURATION_BOUNDS = [0.1, 0.25, 0.5, 0.75, 1, 1.5, 2, 3, 5, 10, 15, 30, 60, 180, Infinity];
 
-/** Formats of log levels. The group is the level. The first row that matches counts, so `INFO retry after ERROR` is not an error. */
-const LEVEL_IN_LINE: readonly RegExp[] = [
-  /"(?:level|lvl|severity|severity_?text|level_?name|log[._]?level|@l|@level)": ?"?([a-z]+|[1-6]0\b)/i, // zap, slog, pino, bunyan, Logstash
-  /(?:^| )(?:level|lvl|severity)="?([a-z]+)/i, // logfmt: logrus, slog, go-kit
-  /^([IWEF])(?:\d{4} \d\d:|, \[\d)/, // klog, Ruby
-  /^(?:[\d:.,+/TZ -]{8,35} )?(?:\[[^\]]{1,40}\] )?(trce|dbug|debug|info|warn|fail|error|crit): /, // .NET, winston
-  // nginx, Apache, Envoy, zap, structlog
-  /^.{0,80}?[[\t](?:\w{1,20}:)?(debug|info|notice|warn|warning|error|crit|critical|alert|emerg|fatal|panic) {0,8}[\]\t]/i,
-  // Python, Logback, Log4j, Serilog, zerolog, PostgreSQL
-  /^.{0,120}?\b(TRACE|DEBUG|DBG|INFO|INF|LOG|NOTICE|WARN|WARNING|WRN|ERROR|ERRO|ERR|SEVERE|CRITICAL|FATAL|FTL|PANIC)\b/,
-];
-const ERROR_LEVEL =
-  /^(e|f|[56]0|err|erro|error|eror|fail|severe|crit|critical|alert|emerg|emergency|fatal|ftl|d?panic)$/i;
-const WARNING_LEVEL = /^(w|40|wrn|warn|warning)$/i;
-/** An edit often switches these levels on. Their lines quote other servers' answers, and errors that the app has handled. */
-const DEBUG_LEVEL = /^([12]0|dbg|dbug|debug|trce|trace|verbose)$/i;
 /** The first line of a stack trace that was printed without a logger. */
 const TRACE_START =
   /^(?:Traceback \(most recent|Exception in thread |panic: |[\w.$]{0,120}(?:Error|Exception)(?::| \[|$))/;
 
 const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}m`, 'g');
 const MAX_LINE_LENGTH = 4096;
+/** A line that belongs to the entry above it. */
+const CONTINUATION = /^(\s|$|Caused by: )/;
+/** Further shapes of one read are counted as one, so a hostile log cannot fill the memory. */
+const MAX_SHAPES = 50;
+const FURTHER_SHAPES = '(many different lines)';
 
 export const ACCESS_LOG = 'the access log';
 /**
@@ -68,22 +59,50 @@ export const ACCESS_LOG = 'the access log';
  */
 export const ACCESS_LOG_RANK = 100;
 
-type Entry = { readonly line: string; readonly level: string };
+type Entry = {
+  readonly line: string;
+  readonly level: LineLevel | null;
+  readonly status: string | undefined;
+};
 
 /** Counts the lines that one container wrote in `seconds`. */
 export function sampleLog(rawLines: readonly string[], seconds: number): Sample {
   const entries = rawLines.map((raw) => {
     const line = raw.slice(0, MAX_LINE_LENGTH).replaceAll(COLOUR, '');
-    return { line, level: firstMatch(LEVEL_IN_LINE, line) ?? '' };
+    const level = levelOf(line);
+    return {
+      line,
+      level,
+      status: level === 'debug' ? undefined : firstMatch(STATUS_IN_LINE, line),
+    };
   });
-  return { tallies: [tallyAnswers(entries, seconds)], lines: countLevels(entries, seconds) };
+  return {
+    ...NO_SAMPLE,
+    tallies: [tallyAnswers(entries, seconds)],
+    lines: countLevels(entries, seconds),
+    shapes: countShapes(entries, seconds),
+  };
+}
+
+function countShapes(entries: readonly Entry[], seconds: number): Failures {
+  const counts = new Map<string, number>();
+  let others = 0;
+  for (const { line, level, status } of entries) {
+    if (CONTINUATION.test(line) || PROBE.test(line)) continue;
+    const isFailure =
+      status === undefined ? saysFailure(line, level) : groupStatus(status) !== GOOD;
+    if (isFailure) {
+      const shape = shapeOf(line);
+      addTo(counts, counts.has(shape) || counts.size < MAX_SHAPES ? shape : FURTHER_SHAPES, 1);
+    } else others += 1;
+  }
+  return { counts, others, seconds };
 }
 
 function tallyAnswers(entries: readonly Entry[], seconds: number): Tally {
   const answers = new Map<string, number>();
   const times: number[] = [];
-  for (const { line, level } of entries) {
-    const status = DEBUG_LEVEL.test(level) ? undefined : firstMatch(STATUS_IN_LINE, line);
+  for (const { line, status } of entries) {
     if (status === undefined || PROBE.test(line)) continue;
     addTo(answers, groupStatus(NO_ROUTE.test(line) ? '404' : status), 1);
     const time = findSeconds(line);
@@ -121,26 +140,16 @@ function countLevels(entries: readonly Entry[], seconds: number): Lines {
    */
   let isTraceExpected = false;
   for (const { line, level } of entries) {
-    if (/^(\s|$|Caused by: )/.test(line)) continue;
+    if (CONTINUATION.test(line)) continue;
     if (TRACE_START.test(line)) {
       if (!isTraceExpected) errors += 1;
       // Python names the exception once more, below the trace.
       isTraceExpected = line.startsWith('Traceback');
       continue;
     }
-    if (ERROR_LEVEL.test(level)) errors += 1;
-    else if (level !== '' && !PROBE.test(line)) calm += 1;
-    isTraceExpected = [ERROR_LEVEL, WARNING_LEVEL, DEBUG_LEVEL].some((levels) =>
-      levels.test(level),
-    );
+    if (level === 'error') errors += 1;
+    else if (level !== null && !PROBE.test(line)) calm += 1;
+    isTraceExpected = level !== null && level !== 'info';
   }
   return { errors, calm, seconds };
-}
-
-function firstMatch(formats: readonly RegExp[], line: string): string | undefined {
-  for (const format of formats) {
-    const found = format.exec(line)?.[1];
-    if (found !== undefined) return found;
-  }
-  return undefined;
 }

@@ -4,6 +4,7 @@
  * untrusted input, so each regular expression must run in linear time.
  */
 
+import { type Series, sumFailureSeries } from './failure-series.ts';
 import { addTo, NO_SAMPLE, NO_TALLY, type Sample, type Tally } from './sample.ts';
 import { GOOD, groupStatus, PROBE, SERVER_ERROR } from './statuses.ts';
 import { ACCESS_LOG_RANK } from './sample-log.ts';
@@ -11,13 +12,14 @@ import { ACCESS_LOG_RANK } from './sample-log.ts';
 /**
  * - `name` is shown in verdicts, and `series` matches the metric's name on the page.
  * - `only` matches the labels of inbound requests, for a proxy that also counts others.
- * - `hasOnlyClasses`: the metric has `4xx` instead of `404`, so the access log is preferred.
+ * - `isVague`: the access log is preferred, because the metric has `4xx` instead of `404`, or may
+ *   count other requests.
  */
 type Metric = {
   readonly name: string;
   readonly series: RegExp;
   readonly only?: RegExp;
-  readonly hasOnlyClasses?: true;
+  readonly isVague?: true;
 };
 
 const ISTIO_INBOUND = /reporter="destination"/;
@@ -43,7 +45,7 @@ const COUNTERS: readonly Metric[] = [
   {
     name: 'haproxy_frontend_http_responses_total',
     series: /^haproxy_frontend_http_responses_total$/,
-    hasOnlyClasses: true,
+    isVague: true,
   },
   { name: 'coredns_dns_responses_total', series: /^coredns_dns_responses_total$/ },
   {
@@ -55,8 +57,15 @@ const COUNTERS: readonly Metric[] = [
   {
     name: 'envoy_http_downstream_rq_xx',
     series: /^envoy_http_downstream_rq_xx$/,
-    hasOnlyClasses: true,
+    isVague: true,
     only: ENVOY_INBOUND,
+  },
+  {
+    name: 'the request counter',
+    series:
+      /^(?!promhttp_|istio_|.*(client|upstream|backend|outgoing))\w+_(requests|responses|request_duration_seconds)_(total|count)$/,
+    isVague: true,
+    only: /[{,](?:code|status|status_code)="[1-5]\d\d"/,
   },
 ];
 
@@ -103,17 +112,16 @@ const STATUS_LABEL = /[{,](?:\w{0,20}_)?(?:r?code|status|statusCode|code_class)=
 const FAILED_IN_MESH = /grpc_response_status="(2|4|12|13|14|15)"|classification="failure"/;
 const BOUND_LABEL = /[{,]le="([\w.+-]{1,30})"/;
 
-type Series = { readonly name: string; readonly labels: string; readonly value: number };
-
-/** The totals of the known counters and histograms. */
+/** The totals of the known counters and histograms, and of any counter that says failure. */
 export function samplePage(page: string): Sample {
-  const byName = [...Map.groupBy(readSeries(page), ({ name }) => name)];
+  const allSeries = readSeries(page);
+  const byName = [...Map.groupBy(allSeries, ({ name }) => name)];
   const tallyEach = (
     metrics: readonly Metric[],
     read: (all: readonly Series[]) => Partial<Tally>,
   ) =>
-    metrics.flatMap(({ name: source, series, only, hasOnlyClasses }, index) => {
-      const rank = hasOnlyClasses ? ACCESS_LOG_RANK + index : index;
+    metrics.flatMap(({ name: source, series, only, isVague }, index) => {
+      const rank = isVague ? ACCESS_LOG_RANK + index : index;
       const found = byName.flatMap(([name, all]) => (series.test(name) ? all : []));
       const inbound = found.filter(({ labels }) => only?.test(labels) ?? true);
       if (inbound.length === 0) return [];
@@ -127,6 +135,7 @@ export function samplePage(page: string): Sample {
   return {
     ...NO_SAMPLE,
     tallies: [...tallyEach(COUNTERS, readAnswers), ...tallyEach(HISTOGRAMS, readDurations)],
+    counters: sumFailureSeries(page, allSeries),
   };
 }
 
@@ -179,7 +188,7 @@ export function sampleCounts(
   requests?: number,
   seconds = 0,
 ): Sample {
-  if (requests === undefined) return { tallies: [], lines: { source, errors, calm: 0, seconds } };
+  if (requests === undefined) return { ...NO_SAMPLE, lines: { source, errors, calm: 0, seconds } };
   const answers = new Map([
     [SERVER_ERROR, errors],
     [GOOD, requests - errors],

@@ -1,11 +1,27 @@
 /**
  * A sample has the counts of responses ("answers"), durations and error lines of one or more pods
- * over a period. It never holds the text of a log. This file adds and subtracts samples.
+ * over a period. Only `shapes` holds text of a log. This file adds and subtracts samples.
  */
 
 import { GOOD } from './statuses.ts';
 
-export type Sample = { readonly tallies: readonly Tally[]; readonly lines: Lines };
+export type Sample = {
+  readonly tallies: readonly Tally[];
+  readonly lines: Lines;
+  /** The log lines that say failure, by their shape: see log-shapes.ts. */
+  readonly shapes: Failures;
+  /** The counters that say failure, by their name and the labels that say so. */
+  readonly counters: Failures;
+};
+
+/** Failures in a format that we do not know. */
+export type Failures = {
+  readonly counts: ReadonlyMap<string, number>;
+  /** The log entries that say no failure. */
+  readonly others: number;
+  /** The sum over the pods. It is 0 if nothing was read, and for the totals of counters. */
+  readonly seconds: number;
+};
 
 /** The answers that one source has counted. A source is a counter, a histogram or the access log. */
 export type Tally = {
@@ -39,11 +55,21 @@ export const NO_TALLY: Tally = {
   answers: new Map(),
   durations: new Map(),
 };
-export const NO_SAMPLE: Sample = { tallies: [], lines: { errors: 0, calm: 0, seconds: 0 } };
+const NO_FAILURES: Failures = { counts: new Map(), others: 0, seconds: 0 };
+export const NO_SAMPLE: Sample = {
+  tallies: [],
+  lines: { errors: 0, calm: 0, seconds: 0 },
+  shapes: NO_FAILURES,
+  counters: NO_FAILURES,
+};
 
 export function countAnswers({ answers }: Tally): number {
+  return sumValues(answers);
+}
+
+export function sumValues(counts: ReadonlyMap<string, number>): number {
   let sum = 0;
-  for (const count of answers.values()) sum += count;
+  for (const count of counts.values()) sum += count;
   return sum;
 }
 
@@ -67,14 +93,21 @@ export function sumSamples(samples: readonly Sample[]): Sample {
   return {
     tallies: [...bySource.values()].map((same) => same.reduce((a, b) => combine(a, b, 1))),
     lines: samples.map(({ lines }) => lines).reduce(addLines, NO_SAMPLE.lines),
+    shapes: samples.map(({ shapes }) => shapes).reduce(addFailures, NO_FAILURES),
+    counters: samples.map(({ counters }) => counters).reduce(addFailures, NO_FAILURES),
   };
 }
 
 /** The logs of one pod's containers cover the same time, so that time counts once. */
 export function sumContainers(logs: readonly Sample[]): Sample {
-  const { tallies, lines } = sumSamples(logs);
+  const { tallies, lines, shapes } = sumSamples(logs);
   const seconds = lines.seconds / Math.max(1, logs.filter((it) => it !== NO_SAMPLE).length);
-  return { tallies: tallies.map((tally) => ({ ...tally, seconds })), lines: { ...lines, seconds } };
+  return {
+    ...NO_SAMPLE,
+    tallies: tallies.map((tally) => ({ ...tally, seconds })),
+    lines: { ...lines, seconds },
+    shapes: shapes.seconds === 0 ? shapes : { ...shapes, seconds },
+  };
 }
 
 /** How much a pod's counters rose in `seconds`. A counter that fell was reset, and is left out. */
@@ -85,9 +118,21 @@ export function increase(before: Sample, after: Sample, seconds: number): Sample
   const errors = after.lines.errors - before.lines.errors;
   const hasErrorCounter = after.lines.source !== undefined && errors >= 0;
   return {
+    ...NO_SAMPLE,
     tallies,
     lines: hasErrorCounter ? { ...after.lines, errors, seconds } : NO_SAMPLE.lines,
+    counters: { ...NO_FAILURES, counts: findRises(before.counters, after.counters), seconds },
   };
+}
+
+/** Many counters appear only with their first failure, so a missing one counts as zero. */
+function findRises(before: Failures, after: Failures): Failures['counts'] {
+  const rises = new Map<string, number>();
+  for (const [name, total] of after.counts) {
+    const rise = total - (before.counts.get(name) ?? 0);
+    if (rise > 0) rises.set(name, rise);
+  }
+  return rises;
 }
 
 /**
@@ -117,4 +162,11 @@ function addLines(a: Lines, b: Lines): Lines {
     calm: a.calm + b.calm,
     seconds: a.seconds + b.seconds,
   };
+}
+
+function addFailures(a: Failures, b: Failures): Failures {
+  if (a === NO_FAILURES) return b;
+  const counts = new Map(a.counts);
+  for (const [name, count] of b.counts) addTo(counts, name, count);
+  return { counts, others: a.others + b.others, seconds: a.seconds + b.seconds };
 }

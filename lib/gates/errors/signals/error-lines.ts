@@ -3,15 +3,10 @@
  * pattern or error counter reports. The canary's request rate decides which one applies.
  */
 
-import { countAnswers } from '../samples/sample.ts';
+import { countAnswers, sumValues } from '../samples/sample.ts';
 import { GOOD } from '../samples/statuses.ts';
-import {
-  type Count,
-  countIn,
-  MIN_REQUESTS_PER_SECOND,
-  type Side,
-  type Signal,
-} from './signal-kind.ts';
+import { GENERAL_SIGNAL, isMoreVerbose } from './general-signal.ts';
+import { type Count, countIn, isBusy, type Side, type Signal } from './signal-kind.ts';
 
 /** For a pod that shows few requests or none, such as a queue worker. */
 export const errorLines: Signal = {
@@ -20,8 +15,8 @@ export const errorLines: Signal = {
   per: 'seconds',
   minLead: 0,
   isFailure: true,
-  appliesTo: (canary) => !isBusy(canary),
-  count: countLines,
+  appliesTo: (canary, stable) => !isBusy(canary) && !areRevealedByEdit(canary, stable),
+  count: countAcrossFormats,
 };
 
 /**
@@ -65,6 +60,17 @@ function countLines({ lines: { source, errors, calm, seconds } }: Side): Count {
   };
 }
 
-function isBusy({ statuses }: Side): boolean {
-  return countAnswers(statuses) / statuses.seconds >= MIN_REQUESTS_PER_SECOND;
+/** A program may log the mistakes of its clients only in its verbose mode. */
+function areRevealedByEdit(canary: Side, stable: Side): boolean {
+  const { errors, seconds } = canary.lines;
+  return errors / seconds < GENERAL_SIGNAL.minLead && isMoreVerbose(errors, canary, stable);
+}
+
+/** An edit may change the format to one whose levels we know. Stable's failures then have none. */
+function countAcrossFormats(side: Side, _stable: Side, canary: Side): Count {
+  const count = countLines(side);
+  const hasUnknownFormat = side !== canary && count.requests === 0 && canary.lines.errors > 0;
+  if (!hasUnknownFormat) return count;
+  const errors = sumValues(side.shapes.counts);
+  return { ...count, errors, requests: errors };
 }

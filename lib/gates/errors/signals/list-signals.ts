@@ -3,19 +3,25 @@
 import { GOOD, SERVER_ERROR } from '../samples/statuses.ts';
 import { errorLines, errorsBesideAnswers } from './error-lines.ts';
 import { rejections, serverErrors, allRejections } from './failing-status.ts';
+import { failureCounters } from './failure-counters.ts';
+import { failureShapes } from './failure-shapes.ts';
 import type { Side, Signal } from './signal-kind.ts';
 import { slowAnswers } from './slow-answers.ts';
 import { stoppedWork } from './stopped-work.ts';
 
 /** The order matters: if two signals reach the same state, the verdict names the earlier one. */
-export function listSignals({ statuses }: Side): readonly Signal[] {
-  const rejected = [...statuses.answers.keys()].filter((it) => it !== GOOD && it !== SERVER_ERROR);
+export function listSignals(canary: Side, stable: Side): readonly Signal[] {
+  const rejected = [...canary.statuses.answers.keys()].filter(
+    (it) => it !== GOOD && it !== SERVER_ERROR,
+  );
   return [
     serverErrors,
     ...rejected.map(rejections),
     allRejections,
     errorLines,
     errorsBesideAnswers,
+    failureShapes,
+    ...failureCounters(canary, stable),
     slowAnswers,
     stoppedWork,
   ];

@@ -4,11 +4,18 @@
  * sequential-test.ts then decides whether the canary has significantly more.
  */
 
-import type { Lines, Tally } from '../samples/sample.ts';
+import { countAnswers, type Sample, type Tally } from '../samples/sample.ts';
 
 export type Signal = {
-  /** Completes "web-7 … 212 of 640 requests", and identifies the signal. */
+  /** Completes "web-7 … 212 of 640 requests". */
   readonly verb: string;
+  /** Tells signals of the same verb apart. */
+  readonly key?: string;
+  /**
+   * The signal knows no format. It can find a fault, but its silence proves nothing: the app may
+   * never report its failures in this way.
+   */
+  readonly isGeneral?: true;
   /** How a verdict names the signal. */
   readonly topic: 'errors' | 'latency' | 'work';
   /** Whether errors are compared as a share of the requests, or per second. */
@@ -32,23 +39,32 @@ export type Signal = {
 };
 
 /** What the pods of one side showed, by the best source for statuses, for durations and for work. */
-export type Side = {
+export type Side = Omit<Sample, 'tallies'> & {
   readonly statuses: Tally;
   readonly timed: Tally;
   readonly work: Tally;
-  readonly lines: Lines;
 };
 
 /** `errors` of `requests` were bad, in the sense of one signal. For log lines, `requests` counts all entries. */
 export type Count = Pick<Tally, 'source' | 'isLog' | 'seconds'> & {
   readonly errors: number;
   readonly requests: number;
+  /** The most frequent shape of these errors. It is log text, so no message may quote it. */
+  readonly shape?: string;
 };
 
 export const NO_COUNT: Count = { source: '', isLog: false, seconds: 0, errors: 0, requests: 0 };
 
 /** A pod below this rate is not busy: its requests may all be probes that we do not recognize. */
 export const MIN_REQUESTS_PER_SECOND = 0.5;
+
+export function isBusy({ statuses }: Side): boolean {
+  return countAnswers(statuses) / statuses.seconds >= MIN_REQUESTS_PER_SECOND;
+}
+
+export function isSameSignal(a: Signal, b: Signal): boolean {
+  return a.verb === b.verb && a.key === b.key;
+}
 
 export function countIn(
   { source, isLog, seconds }: Pick<Tally, 'source' | 'isLog' | 'seconds'>,
@@ -60,6 +76,7 @@ export function countIn(
 
 export function addCounts(a: Count, b: Count): Count {
   return {
+    ...(a.shape !== undefined && { shape: a.shape }),
     ...b,
     errors: a.errors + b.errors,
     requests: a.requests + b.requests,

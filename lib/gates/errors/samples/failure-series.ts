@@ -1,0 +1,56 @@
+/** Finds the counters that say failure on a metrics page of any program. The page is untrusted. */
+
+import { hasFailureWord } from './failure-words.ts';
+import { addTo, type Failures } from './sample.ts';
+import { GOOD, groupStatus, PROBE } from './statuses.ts';
+
+export type Series = { readonly name: string; readonly labels: string; readonly value: number };
+
+const MAX_COUNTERS = 200;
+const COUNTER_TYPE = /^# TYPE ([\w:]{1,200}) counter/gm;
+const GAUGE_TYPE = /^# TYPE ([\w:]{1,200}) gauge/gm;
+/** These count time or size, and not events. */
+const AMOUNT = /(?:seconds|_ms|bytes|_time)(?:_total)?$/;
+/** An edit may add a filter, which drops data on purpose. */
+const ON_PURPOSE = /filter|relabel|sampl(?:ing|er)|intentional="true"/;
+const LABEL = /[{,](\w{1,40})="([^"]{1,80})"/g;
+/** Other labels name a handler, a queue or a table, which may well be called `errors`. */
+const OUTCOME_LABEL =
+  /code|status|result|outcome|reason|state|type|class|level|err|exception|event/i;
+const STATUS_LABEL = /code|status/i;
+const FAILED_FLAG = /^(?:(?:success(?:ful)?|ok)="(?:false|0)"|(?:error|failed)="(?:true|1)")$/;
+
+/**
+ * The totals of the counters that are above zero. Only the label that says failure is kept, so a
+ * pod's own address in a label does not make its series differ from those of other pods.
+ */
+export function sumFailureSeries(page: string, series: readonly Series[]): Failures {
+  const namesOf = (type: RegExp) => new Set(page.matchAll(type).map(([, name]) => name));
+  const [counters, gauges] = [namesOf(COUNTER_TYPE), namesOf(GAUGE_TYPE)];
+  const countsEvents = (name: string) =>
+    (counters.has(name) || /_(?:total|count)$/.test(name)) &&
+    !gauges.has(name) &&
+    !AMOUNT.test(name);
+
+  const counts = new Map<string, number>();
+  for (const { name, labels, value } of series) {
+    if (value === 0 || !countsEvents(name)) continue;
+    const label = findFailureLabel(labels);
+    if (label === undefined && !hasFailureWord(name)) continue;
+    if (PROBE.test(labels) || ON_PURPOSE.test(name + labels)) continue;
+    // The copy lets go of the page, which a substring would keep in memory.
+    const key = Buffer.from(label === undefined ? name : `${name}{${label}}`).toString();
+    if (counts.has(key) || counts.size < MAX_COUNTERS) addTo(counts, key, value);
+  }
+  return { counts, others: 0, seconds: 0 };
+}
+
+function findFailureLabel(labels: string): string | undefined {
+  for (const [, key = '', value = ''] of labels.matchAll(LABEL)) {
+    const label = `${key}="${value}"`;
+    const isBadStatus = STATUS_LABEL.test(key) && groupStatus(value) !== GOOD;
+    const isBadOutcome = OUTCOME_LABEL.test(key) && hasFailureWord(value);
+    if (isBadStatus || isBadOutcome || FAILED_FLAG.test(label)) return label;
+  }
+  return undefined;
+}

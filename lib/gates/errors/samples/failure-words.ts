@@ -1,0 +1,31 @@
+/** The English words by which a log line or a metric says that something has failed. */
+
+const anyOf = (...rows: readonly string[]) => new RegExp(`\\b(?:${rows.join('|')})\\b`);
+
+const FAILURE = anyOf(
+  'errs?|errors?|errored|fail(?:s|ed|ing|ures?)?|servfail|fatal|panic|exceptions?|unsuccessful',
+  'refus(?:ed|ing)|den(?:y|ied|ying)|reject(?:s|ed|ing|ions?)?|abort(?:s|ed|ing)|forbidden',
+  'unauthori[sz]ed|unauthenticated|not (?:authori[sz]ed|allowed|permitted)|violation',
+  "unable|cannot|can't|can not|could not|couldn't|invalid|illegal|incorrect|malformed",
+  'timeouts?|timed out|unavailable|unreachable|no route|out of memory|oom|[45]xx',
+  'exceed(?:s|ed)|exhausted|too (?:large|many|big|long)|limit reached|drop(?:s|ped|ping)|discard(?:ed|ing)',
+);
+const DOUBT = anyOf(
+  'not (?:found|exist|available|supported)|no such|unknown|missing|unsupported|unexpected',
+  'bad|wrong|mismatch|blocked|throttled|overflow|retry(?:ing)?|nxdomain',
+);
+const NEGATION = /\b(?:no|0|zero|without) (?:errors?|fail(?:ed|ures?)|dropped|timeouts?)\b/g;
+
+/** `AccessDenied` and `ACCESS_DENIED` both count. `0 errors` does not. */
+export function hasFailureWord(text: string): boolean {
+  return FAILURE.test(splitWords(text).replaceAll(NEGATION, ''));
+}
+
+/** These words are also used for ordinary events, such as a key that is missing from a cache. */
+export function hasDoubtfulWord(text: string): boolean {
+  return DOUBT.test(splitWords(text));
+}
+
+function splitWords(text: string): string {
+  return text.replaceAll(/_|(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase();
+}

@@ -1,0 +1,41 @@
+/** The rules that log shapes and failure counters share. Neither knows how much work succeeds. */
+
+import { countAnswers } from '../samples/sample.ts';
+import { GOOD } from '../samples/statuses.ts';
+import { isBusy, type Side, type Signal } from './signal-kind.ts';
+
+export const GENERAL_SIGNAL = {
+  topic: 'errors',
+  per: 'seconds',
+  // Probes and the mistakes of a few clients stay below 30 a minute.
+  minLead: 0.5,
+  isFailure: true,
+  isGeneral: true,
+} as const satisfies Partial<Signal>;
+
+/** From this share of failed requests, the statuses explain the failures. */
+const EXPLAINED_SHARE = 0.1;
+const MIN_FAILURES_PER_GOOD_ANSWER = 0.5;
+
+/**
+ * Known statuses are better evidence: failing-status.ts can tell a scanner from a fault. Beside
+ * them, a general signal counts only failures that they do not show, and that concern most requests.
+ */
+export function addsToStatuses(failuresPerSecond: number, canary: Side, stable: Side): boolean {
+  if (!isBusy(canary)) return true;
+  const { statuses } = canary;
+  const good = statuses.answers.get(GOOD) ?? 0;
+  const isExplained = isBusy(stable) && 1 - good / countAnswers(statuses) >= EXPLAINED_SHARE;
+  return (
+    !isExplained && failuresPerSecond >= (MIN_FAILURES_PER_GOOD_ANSWER * good) / statuses.seconds
+  );
+}
+
+/** A failure may bring this many lines of context with it. */
+const CONTEXT_LINES = 3;
+
+/** The canary logs far more of everything, so a new log level may only have revealed `failures`. */
+export function isMoreVerbose(failures: number, { shapes }: Side, stable: Side): boolean {
+  const usual = (stable.shapes.others * shapes.seconds) / stable.shapes.seconds;
+  return failures > 0 && shapes.others > 2 * usual + CONTEXT_LINES * failures;
+}
