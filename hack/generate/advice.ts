@@ -13,7 +13,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PodRestarted: `A container restarted with the edit. Read \`kubectl logs POD --previous\`. ${FIX_OR_RETRY}`,
   PodNotReady: `A pod with the edit is not Ready. Read its log, and check its readiness probe. ${FIX_OR_RETRY}`,
   GateFailed: `The message names the gate and its result. If the gate is wrong, correct the policy. ${FIX_OR_RETRY}`,
-  WorseThanBefore: `The pods have been performing much worse since the change, and no stable pod was left for comparison. They are rolled back, unless that would stop a single replica or start an old image. In that case, revert the change or accept it with \`kubectl reload promote\`. If the rollback does not help, the change is tried once more.`,
+  WorseThanBefore: `The pods have been performing much worse since the change, and no healthy stable pod was left for comparison. They are rolled back, unless that would stop a single replica or start an old image. In that case, revert the change or accept it with \`kubectl reload promote\`. If the rollback does not help, the change is tried once more.`,
   DeadlineExceeded:
     'The rollout made no progress within `spec.deadline`. The message says what it was waiting for. Fix that, then [retry the edit](#an-edit-failed).',
   Aborted: 'Someone aborted the rollout. Revert the edit, which is still in the source.',

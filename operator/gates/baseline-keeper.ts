@@ -1,7 +1,7 @@
 /**
  * Keeps each policy's baselines for the gate `errors`, for as long as the plan asks for them.
  * That gate compares pods on the new config with pods on the old one. A *baseline* records the
- * errors of the old pods just before a rollout reaches the last of them.
+ * errors of the old pods just before a rollout reaches the first and the last of them.
  */
 
 import { errors } from '../../crds/gates/errors.ts';
@@ -22,8 +22,8 @@ type Entry = {
   /** The stable revision and the gate's settings. A change of either discards the baselines. */
   readonly key: string;
   readonly baselines: Baselines;
-  /** The last rollout in which the pods were read. They are read once per rollout. */
-  readInRollout: number | null;
+  /** The plan for which the pods were last read. Each baseline is read once. */
+  lastRead: Pick<BaselinePlan, 'rollout' | 'isEarly'> | null;
 };
 
 export function createBaselineKeeper(
@@ -42,15 +42,17 @@ export function createBaselineKeeper(
       const { uid, namespace, name } = policy.metadata;
       if (plan === null) return void byUid.delete(uid);
       const entry = findOrCreate(policy, plan);
-      if (plan.pods.length === 0 || entry.readInRollout === plan.rollout) return;
-      entry.readInRollout = plan.rollout;
+      const { rollout, isEarly } = plan;
+      const isRead = entry.lastRead?.rollout === rollout && (isEarly || !entry.lastRead.isEarly);
+      if (plan.pods.length === 0 || isRead) return;
+      entry.lastRead = { rollout, isEarly };
 
       const { promise: waitEnded, resolve: endWait } = Promise.withResolvers<void>();
       const cancelTimer = clock.after(MAX_WAIT_MS, endWait);
       const signal = AbortSignal.timeout(TIMEOUT_MS);
       const read = async () => {
         signal.throwIfAborted();
-        await entry.baselines.take(policy, plan.pods, signal);
+        await entry.baselines.take(policy, plan.pods, signal, isEarly);
       };
       void withLimit(namespace, read)
         .catch((err: unknown) =>
@@ -68,7 +70,7 @@ export function createBaselineKeeper(
     const found = byUid.get(metadata.uid);
     if (found?.key === key) return found;
     const baselines = createBaselines(gate, contextOf(metadata.namespace), () => clock.now());
-    const entry = { key, baselines, readInRollout: null };
+    const entry = { key, baselines, lastRead: null };
     byUid.set(metadata.uid, entry);
     return entry;
   }

@@ -1,12 +1,14 @@
 /**
  * Keeps the baselines of the gate `errors` between the bakes of a rollout. A baseline is a sample
  * of a workload's pods, taken just before the change reaches the last of them. The gate compares
- * with it once no pod is left on stable. Baselines are kept in memory, so a new leader has none.
+ * with it once no pod is left on stable. An early baseline, from before the first wave, serves
+ * shared-fault.ts. Baselines are kept in memory, so a new leader has none.
  */
 
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Measure } from '../../model/situation.ts';
 import type { GateContext } from '../gate.ts';
 import type { Finding } from './judge-comparison.ts';
 import { chooseGroups, type Group } from './pods/choose-pods.ts';
@@ -16,6 +18,7 @@ import {
   type Sample,
   sumSamples,
   countTimed,
+  NO_SAMPLE,
   NO_TALLY,
   type Tally,
 } from './samples/sample.ts';
@@ -26,6 +29,7 @@ export type Baselines = ReturnType<typeof createBaselines>;
 
 type Baseline = {
   readonly at: number;
+  readonly isEarly: boolean;
   /** The pods' requests and errors before the change. */
   readonly sample: Sample;
   /** How the youngest of these pods behaved at startup. */
@@ -53,11 +57,18 @@ export function createBaselines(
     reader,
     get: (owner: string): Baseline | undefined => byOwner.get(owner),
 
+    /** An early baseline may be days old in a later wave, so it only rechecks its own fault. */
+    canReplaceStable: (owner: string, { isAfterRollback }: Measure): boolean => {
+      const baseline = byOwner.get(owner);
+      return baseline !== undefined && (!baseline.isEarly || isAfterRollback === true);
+    },
+
     /** Reads the recent past of these pods, which are on stable. Rejects if the API server fails. */
     take: async (
       policy: ReloadPolicy,
       uids: readonly string[],
       signal: AbortSignal,
+      isEarly = false,
     ): Promise<void> => {
       if (spec.pattern !== undefined && isSlowToCompile(spec.pattern)) return;
       const groups = chooseGroups(uids, context.podOf);
@@ -65,7 +76,7 @@ export function createBaselines(
         policy,
         groups.flatMap(({ pods }) => pods),
       );
-      await Promise.all(groups.map((group) => takeBaseline(group, signal)));
+      await Promise.all(groups.map((group) => takeBaseline(group, isEarly, signal)));
     },
 
     /** Records that the candidate is able to do work, if one of these pods was busy. */
@@ -86,15 +97,20 @@ export function createBaselines(
     },
   };
 
-  async function takeBaseline({ owner, pods }: Group, signal: AbortSignal): Promise<void> {
+  async function takeBaseline(
+    { owner, pods }: Group,
+    isEarly: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
     const containers = reader.commonContainers(pods);
     const samples = await Promise.all(
       pods.map((pod) => reader.readRecentPast(pod, { containers, signal })),
     );
-    const start = await reader.readStart(pods, { containers, signal });
+    const start = isEarly ? NO_SAMPLE : await reader.readStart(pods, { containers, signal });
     const isWorkShared = pods.length >= MIN_SHARING_PODS && samples.every(hasWork);
     byOwner.set(owner, {
       at: now(),
+      isEarly,
       sample: clearSparseTallies(sumSamples(samples)),
       start,
       containers,

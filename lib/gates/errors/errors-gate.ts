@@ -5,11 +5,12 @@
  * 1. pods/ reads the metrics and logs of at most 10 pods, and samples/ reduces them to counts.
  * 2. comparison.ts adds up these counts for each kind of fault in signals/, such as 5xx responses.
  * 3. judge-comparison.ts turns the totals into a verdict.
+ * In the first wave, shared-fault.ts also compares both sides with their past.
  */
 
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
-import type { Measure, Comparison as Verdict } from '../../model/situation.ts';
+import type { Measure, SignalSource, Comparison as Verdict } from '../../model/situation.ts';
 import { type Gate, type GateRunner, notJudged, type PodOf } from '../gate.ts';
 import { type Baselines, createBaselines } from './baselines.ts';
 import {
@@ -23,6 +24,8 @@ import { type ChosenPod, chooseWorkloads, type Group, type Workload } from './po
 import { INTERVAL_SECONDS, type Scope } from './pods/pod-reader.ts';
 import { NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
 import { findFault, findWorst, judgeComparison, judgeReturn } from './judge-comparison.ts';
+import { listSources } from './list-sources.ts';
+import { describeSharedFault, findSharedFault } from './shared-fault.ts';
 
 /** The first interval begins this late. Two intervals then end before a bake of 30 s does. */
 const FIRST_ROUND_MS = 5_000;
@@ -37,13 +40,14 @@ export const errors: GateRunner<ErrorsEntry> = {
 /** The gate of one bake. `baselines` may outlive it. */
 export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines): Gate {
   const { reader } = baselines;
-  /** By workload. A comparison with a baseline has the key `before WORKLOAD`. */
+  /** By workload. A comparison with a baseline has a prefix, as in `before WORKLOAD`. */
   const comparisons = new Map<string, Comparison>();
   /**
    * By workload: how a pod on stable behaved at startup. It is read once, when most of the canary's
    * work fails, to see whether the app always fails while it starts.
    */
   const startsByOwner = new Map<string, Sample>();
+  const sources = new Set<SignalSource>();
   let podsOfLastRound: readonly ChosenPod[] = [];
 
   return {
@@ -54,10 +58,8 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     measure: async ({ policy, measure }, signal) => {
       if (spec.pattern !== undefined && isSlowToCompile(spec.pattern))
         return notJudged('gates.errors.pattern takes too long to read: shorten it');
-      const workloads = chooseWorkloads(
-        measure,
-        podOf,
-        (owner) => baselines.get(owner) !== undefined,
+      const workloads = chooseWorkloads(measure, podOf, (owner) =>
+        baselines.canReplaceStable(owner, measure),
       );
       const chosen = workloads.flatMap(({ canary, stable }) => [...canary.pods, ...stable]);
       await reader.select(policy, chosen);
@@ -77,7 +79,11 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       const cannotRead = hasReadNothing && (lacksLogs || verdicts.length === 0);
       const haveAllPassed = verdicts.length > 0 && verdicts.every((it) => it.hasSeenEnough);
       const hasSeenEnough = cannotRead || haveAllPassed;
-      return { ...(lacksLogs ? LOGS_FORBIDDEN : worst), ...(hasSeenEnough && { hasSeenEnough }) };
+      return {
+        ...(lacksLogs ? LOGS_FORBIDDEN : worst),
+        ...(hasSeenEnough && { hasSeenEnough }),
+        signals: [...sources],
+      };
     },
   };
 
@@ -96,7 +102,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     const freshSamples = stableSamples.filter((_, i) =>
       measure.fresh?.includes(stable[i]?.uid ?? ''),
     );
-    baselines.noteWork(owner, measure.rollout, canarySamples);
+    noteCanary(owner, measure.rollout, canarySamples);
     const comparison = extendComparison(owner, canarySamples, {
       stable: sumSamples(stableSamples),
       fresh: sumSamples(freshSamples),
@@ -105,12 +111,39 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     const isFailingGrossly = comparison.streaks.some((streak) => streak.signal.isFailure);
     if (isFailingGrossly && !startsByOwner.has(owner))
       startsByOwner.set(owner, await reader.readStart(stable, scope));
-    return judgeComparison(comparison, {
+    const verdict = judgeComparison(comparison, {
       canary: namesOf(pods),
       stable: namesOf(stable),
       start: startsByOwner.get(owner),
       isLastTry: measure.isLastTry,
     });
+    if (measure.wave > 0) return verdict;
+
+    const shared = compareBothWithBaseline({ canary, stable }, canarySamples, stableSamples);
+    if (shared === undefined) return verdict;
+    // Without a rollback, a failure would keep a split cluster split. An urgent edit is the cure.
+    const isReportOnly = measure.isReportOnly || measure.alsoOn !== undefined;
+    if (!isReportOnly) return findWorst([shared, verdict]) ?? verdict;
+    return verdict.state === 'alike'
+      ? { ...verdict, message: `tolerated: ${shared.message}` }
+      : verdict;
+  }
+
+  /** Returns the fault that both sides have, and remembers it for the check after the rollback. */
+  function compareBothWithBaseline(
+    { canary: { owner }, stable }: Workload,
+    canarySamples: readonly Sample[],
+    stableSamples: readonly Sample[],
+  ): Verdict | undefined {
+    const baseline = baselines.get(owner);
+    if (baseline === undefined) return undefined;
+    const before = { stable: baseline.sample };
+    const sides = {
+      canary: extendComparison(`canary-before ${owner}`, canarySamples, before),
+      stable: extendComparison(`stable-before ${owner}`, stableSamples, before),
+    };
+    baseline.blamed = findSharedFault(sides);
+    return baseline.blamed && describeSharedFault(sides, baseline.blamed, namesOf(stable));
   }
 
   /**
@@ -139,13 +172,18 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     if (isAfterRollback)
       return baseline.blamed ? judgeReturn(comparison, baseline.blamed, names) : NOTHING_TO_COMPARE;
 
-    baselines.noteWork(owner, rollout, samples);
+    noteCanary(owner, rollout, samples);
     // Pods may be idle because the traffic has ended, which only a rollback can show. So idleness
     // is a fault only if the edit would be rolled back and could then be tried again.
     const mustWork = !isLastTry && !isReportOnly && baselines.mustWork(group, rollout);
     const circumstances = { ...names, start: baseline.start, isLastTry, mustWork };
     baseline.blamed = findFault(comparison, circumstances);
     return judgeComparison(comparison, circumstances);
+  }
+
+  function noteCanary(owner: string, rollout: number, samples: readonly Sample[]): void {
+    baselines.noteWork(owner, rollout, samples);
+    for (const source of samples.flatMap(listSources)) sources.add(source);
   }
 
   /** A newly chosen pod gives NO_SAMPLE: its first read only records where its counters start. */

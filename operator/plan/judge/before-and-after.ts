@@ -3,6 +3,7 @@
  * the last wave, no such pod is left. The gate then compares the pods with a "baseline": what they
  * showed just before the change. Something else may have broken at the same time, so the pods are
  * measured again after the rollback. If they still fail, the change is not blamed.
+ * The same holds if the pods on stable begin to fail together with the first canary.
  *
  * 1. `planBaseline` measures the pods before they get the candidate.
  * 2. The gate fails with the reason `WorseThanBefore`, and the pods go back.
@@ -28,8 +29,9 @@ const FORGET_MS: Millis = 900_000;
 export function planBaseline(snapshot: Snapshot): BaselinePlan | null {
   const { rollout, stable } = snapshot;
   if (stable === null || !needsBaseline(snapshot)) return null;
-  const pods = isTimeToTakeBaseline(snapshot) ? controlPods(snapshot) : [];
-  return { stable, rollout: rollout.number, pods };
+  const isDue = isTimeToTakeBaseline(snapshot);
+  const pods = isDue ? controlPods(snapshot) : [];
+  return { stable, rollout: rollout.number, pods, isEarly: isDue && !reachesAllPods(snapshot) };
 }
 
 function needsBaseline(snapshot: Snapshot): boolean {
@@ -39,12 +41,16 @@ function needsBaseline(snapshot: Snapshot): boolean {
   return isActive(rollout) || findDoubtfulFailure(snapshot) !== undefined;
 }
 
-/** The open wave is about to take the last pods off stable, and the gate will judge its bake. */
+/** The open wave takes the first or the last pods off stable, and the gate will judge its bake. */
 function isTimeToTakeBaseline(snapshot: Snapshot): boolean {
   if (snapshot.rollout.kind !== 'Rolling') return false;
-  // A wave of 100% would add no pod to the open one.
-  const reachesAllPods = !reachesFurther(snapshot, ALL_AT_ONCE);
-  return reachesAllPods && openBakeMs(snapshot) >= MIN_JUDGED_BAKE_MS;
+  const isFirstOrLast = snapshot.rollout.wave === 0 || reachesAllPods(snapshot);
+  return isFirstOrLast && openBakeMs(snapshot) >= MIN_JUDGED_BAKE_MS;
+}
+
+/** A wave of 100% would add no pod to the open one. */
+function reachesAllPods(snapshot: Snapshot): boolean {
+  return !reachesFurther(snapshot, ALL_AT_ONCE);
 }
 
 /** Measures the pods that have gone back. Null if there is nothing to find out. */

@@ -12,7 +12,7 @@ import { canRollBack } from '../releases/index.ts';
 import { freshPods } from '../waves/index.ts';
 import { canaryPods } from './measurements.ts';
 
-/** `WorseThanBefore`: no pod is left on stable, so the pods were compared with their own past. */
+/** `WorseThanBefore`: the pods were compared with their own past. */
 export function reasonOfFailedGates(
   view: View,
   failed: readonly GateVerdict[],
