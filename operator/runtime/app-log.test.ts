@@ -17,6 +17,7 @@ function aRefusal(handle: object): Observed {
     situation: {
       pods: [{ ...pod, refused: { revision: 'r2', message: 'no' } }],
       progress: ROLLING,
+      measured: { measurements: new Map([['errors', [{ kind: 'compared', shape: 'wrong <_>' }]]]) },
     },
   } as unknown as Observed;
 }
@@ -45,6 +46,7 @@ test('the log of a failed canary is encrypted, even if its pod uses no Secret', 
     context,
   );
   assert.equal(context.cache.failedLogs.size, 0);
+  assert.match(context.cache.logsToEncrypt.get('p')?.log.lines[0] ?? '', /lines like: wrong <_>/);
   await encryptFailedLog(observed, context);
   const kept = context.cache.failedLogs.get('p');
   assert.equal(kept?.log.encrypted.keyName, 'key');

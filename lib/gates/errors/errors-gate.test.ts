@@ -13,6 +13,7 @@ import { test } from 'node:test';
 import type { Profile } from '../../../crds/profile.ts';
 import { createAsk } from '../../http/ask.ts';
 import { KubeError } from '../../kube/errors.ts';
+import type { Measure } from '../../model/situation.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
 import type { GateContext } from '../gate.ts';
 import { mapGates } from '../table.ts';
@@ -32,6 +33,9 @@ type Given = {
   readonly profile?: Profile['counters'];
   /** The pods of the baseline, and those after a rollback. */
   readonly before?: readonly string[];
+  /** The baseline is from before the first wave. */
+  readonly isEarly?: true;
+  readonly plan?: Partial<Measure>;
   readonly returned?: readonly string[];
   readonly containers?: (pod: string) => readonly string[];
   readonly log?: (pod: string, container: string) => string;
@@ -78,7 +82,10 @@ async function measure(rounds: number, given: Given) {
     owner: workloadId('Deployment', name.split('-')[0] ?? ''),
     ...(!/unready/.test(name) && { readySince: 1 }),
   });
-  const bake = aBake({ gates: { errors }, measure: { canary, control, ...given.secondTry } });
+  const bake = aBake({
+    gates: { errors },
+    measure: { canary, control, ...given.secondTry, ...given.plan },
+  });
   const spec = { ...(bake.policy.spec.gates.errors ?? assert.fail()), name: 'errors' };
   const baselines = createBaselines(
     spec,
@@ -92,7 +99,7 @@ async function measure(rounds: number, given: Given) {
     turnedClock().now,
   );
   const { signal } = new AbortController();
-  await baselines.take(bake.policy, given.before ?? [], signal);
+  await baselines.take(bake.policy, given.before ?? [], signal, given.isEarly);
   const run = async (measure: typeof bake.measure) => {
     const gate = errorsGate(spec, podOf, baselines);
     // One round begins the first interval, and one is the warm-up.
@@ -102,7 +109,7 @@ async function measure(rounds: number, given: Given) {
   };
   const ofBake = await run(bake.measure);
   const outcome = given.returned
-    ? await run({ ...bake.measure, canary: given.returned, isAfterRollback: true })
+    ? await run({ ...bake.measure, canary: given.returned, control: [], isAfterRollback: true })
     : ofBake;
   assert.equal(outcome.kind, 'compared');
   return { ...outcome, logsRead };
@@ -322,4 +329,72 @@ test('a profile names the counters of its program', async (t) => {
   const profile = { requests: 'jobs_total', errors: 'jobs_total{code="500"}' };
   assert.equal((await measure(2, { port })).state, 'suspect', 'it is only a failure counter');
   assert.equal((await measure(2, { port, profile })).state, 'certain');
+});
+
+const logs = (onCanary: string, onStable: string) => (pod: string) =>
+  pod === 'web-7' ? onCanary : onStable;
+const REFUSED = 'link 17 refused for swordfish\n';
+const NOISE = 'handshake failed\n'.repeat(200);
+
+test('failures in an unknown format stop a canary, and only the shape quotes them', async () => {
+  const { state, message, shape, signals } = await measure(2, {
+    log: logs(REFUSED.repeat(20), ''),
+  });
+  assert.deepEqual(
+    [state, shape, signals],
+    ['certain', 'link <_> refused for swordfish', ['LogLines']],
+  );
+  assert.match(message, /^web-7 logged 40 errors .* by log lines that say failure$/);
+});
+
+for (const [why, onCanary, onStable, isFault] of [
+  ['noise hides no new failure', NOISE + REFUSED.repeat(20), NOISE, true],
+  ['the usual failures may be reworded', 'tls: unable to agree\n'.repeat(200), NOISE, false],
+  ['the usual failures may get a level', 'ERROR handshake\n'.repeat(200), NOISE, false],
+  ['a verbose log may reveal failures', `${'step\n'.repeat(9)}${REFUSED}`.repeat(20), '', false],
+  ['a verbose log may reveal rare errors', `${'step\n'.repeat(40)}ERROR a\nERROR b\n`, '', false],
+  ['a verbose log hides no frequent errors', `${'step\n'.repeat(9)}ERROR a\n`.repeat(20), '', true],
+  ['a few failures without a level are tolerated', REFUSED.repeat(3), '', false],
+] as const)
+  test(why, async () => {
+    const { state } = await measure(12, { log: logs(onCanary, onStable) });
+    assert.equal(['rising', 'suspect', 'certain'].includes(state), isFault, state);
+  });
+
+test('an unknown counter can stop a canary, but its silence proves nothing', async (t) => {
+  const rising = counters((pod, read) => (pod === 'web-7' ? 50 * read : 0), 'puts_total');
+  const { port } = await aServer(t, rising);
+  assert.match((await measure(5, { port })).message, /^web-7 counted .* by puts_total$/);
+  const { state, signals } = await measure(5, { port, canary: ['web-8'] });
+  assert.deepEqual([state, signals], ['not judged', []]);
+});
+
+/** web-0 stands for the pods before the edit and after a rollback that has cured them. */
+const SPLIT: Given = {
+  before: ['web-0'],
+  isEarly: true,
+  log: (pod) => (pod === 'web-0' ? 'INFO fine\n' : 'ERROR peer\n'.repeat(20)),
+};
+
+test('a fault that begins on both sides with the canary fails after four intervals', async () => {
+  const early = await measure(3, SPLIT);
+  assert.deepEqual([early.state, early.hasSeenEnough], ['rising', undefined]);
+  const { state, isAgainstBefore, message } = await measure(4, SPLIT);
+  assert.deepEqual([state, isAgainstBefore], ['certain', true]);
+  assert.match(message, /all at once/);
+});
+
+test('a shared fault is checked again after the rollback', async () => {
+  assert.equal((await measure(4, { ...SPLIT, returned: ['web-0'] })).state, 'not judged');
+  assert.equal((await measure(4, { ...SPLIT, returned: ['web-1'] })).state, 'certain');
+});
+
+test('a fault from before the canary is not shared', async () => {
+  assert.equal((await measure(4, { ...SPLIT, before: ['web-1'] })).state, 'alike');
+});
+
+test('a shared fault does not hold a rollout that cannot go back', async () => {
+  const { state, message } = await measure(4, { ...SPLIT, plan: { isReportOnly: true } });
+  assert.equal(state, 'alike');
+  assert.match(message, /^tolerated: pods on stable fail like the canary/);
 });
