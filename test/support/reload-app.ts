@@ -60,6 +60,10 @@ const server = createServer((request, response) => {
       console.log(`GET /orders ${status} ${delayMs} ms`);
       return void setTimeout(answer, delayMs, status, '');
     }
+    case 'GET /stranger':
+      // This line has no level and no status.
+      console.log(`peer ${request.socket.remotePort} was refused by swordfish`);
+      return answer(200, '');
     case 'GET /metrics': {
       const series = Object.entries({ ...totals, app_errors: config.errors ?? 0 });
       return answer(

@@ -15,6 +15,7 @@ import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import type { Fleet } from '../../support/fleet.ts';
 import { gated, GATED_FLEET } from '../../support/gated-fleet.ts';
 import { importImage, kubectl } from '../../support/kubectl.ts';
+import { plugin } from '../../support/plugin.ts';
 import { prometheus } from '../../support/prometheus.ts';
 import { ask } from '../../support/starting-fleet.ts';
 import { storiesOf } from '../../support/story.ts';
@@ -178,5 +179,41 @@ suite('signals and baselines', { concurrency: true }, () => {
     path = '/orders?outage';
     await waitForMessage(fleet, /the rollback did not help/);
     await waitForMessage(fleet, /is stable: .*not judged: .* failed/);
+  });
+});
+
+/** Makes a pod log failures in an unknown format, depending on its version and on those of all pods. */
+function sendStrangers(fleet: Fleet, fails: (own: string, all: string[]) => boolean): Disposable {
+  const send = async () => {
+    const ips = fleet.pods().map(({ status }) => status?.podIP ?? '');
+    const versions = await Promise.all(ips.map((ip) => GATED_FLEET.serves(ip)));
+    const failing = ips.filter((_, i) => fails(versions[i] ?? '', versions));
+    await Promise.all(failing.map((ip) => ask(`http://${ip}:8080/stranger`)));
+  };
+  return setInterval(() => void send(), 200);
+}
+
+suite('unknown formats', { concurrency: true }, () => {
+  twoWaveStory('a log shape stops an edit, and only readers of logs see it', async (fleet) => {
+    using _ = sendStrangers(fleet, (version) => version === 'v2');
+    assert.match(await refusal(fleet, {}), /by log lines that say failure/);
+    const inNamespace = ['-n', fleet.namespace];
+    await until('the plugin quotes the shape', async () =>
+      (await plugin(['get', 'web', ...inNamespace])).stdout.includes('like: peer <_> was refused'),
+    );
+    assert.doesNotMatch(
+      await kubectl(['get', 'rp,reloads,events', '-o', 'json', ...inNamespace]),
+      /swordfish/,
+    );
+  });
+
+  twoWaveStory('an edit that splits a cluster goes back, and its advice works', async (fleet) => {
+    using _ = sendStrangers(fleet, (_own, all) => all.includes('v1') && all.includes('v2'));
+    await fleet.patch(waves('2m'));
+    assert.match(await refusal(fleet, {}), /all at once: .*fleetreload.dev\/urgent, and retry/);
+    const inNamespace = ['-n', fleet.namespace];
+    await kubectl(['annotate', 'cm/web-config', 'fleetreload.dev/urgent=split', ...inNamespace]);
+    await plugin(['retry', 'web', ...inNamespace]);
+    await waitForMessage(fleet, /is stable: .*urgent/);
   });
 });
