@@ -1911,6 +1911,9 @@ spec:
                             - Observe
                             - Disabled
                           default: Enforce
+                        tryPorts:
+                          description: Unless this is false, the gate looks for a metrics page on the HTTP ports of a pod that names none.
+                          type: boolean
                         counter:
                           description: Custom counters to use instead of the well-known counters and log formats.
                           type: object

@@ -46,6 +46,12 @@ const ErrorsGate = z.object({
     .describe(
       'Enforce stops a rollout that fails the gate. Observe only shows the result. Disabled does not read any logs or metrics.',
     ),
+  tryPorts: z
+    .boolean()
+    .optional()
+    .describe(
+      'Unless this is false, the gate looks for a metrics page on the HTTP ports of a pod that names none.',
+    ),
   counter: Counter.optional().describe(
     'Custom counters to use instead of the well-known counters and log formats.',
   ),

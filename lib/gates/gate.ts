@@ -14,6 +14,7 @@ import type {
   Millis,
 } from '../model/situation.ts';
 import type { Kube } from '../kube/client.ts';
+import type { PodManifest } from '../kube/pod-spec.ts';
 import type { Pod } from '../kube/pods.ts';
 import type { Ask, InTurn } from '../http/ask.ts';
 
@@ -66,6 +67,32 @@ export type GateContext = {
   readonly askPod: AskPod;
   /** The counters that a profile names for the program of this pod. */
   readonly countersOf?: (policy: ReloadPolicy, uid: string) => Profile['counters'];
+  readonly pages?: PageFinder;
+};
+
+/** Finds the metrics pages that pods do not name: see errors/pods/page-finder.ts. */
+export type PageFinder = {
+  /** Tries the ports of these pods on stable, one of each workload. It waits briefly, and never rejects. */
+  readonly search: (
+    policy: ReloadPolicy,
+    uids: readonly string[],
+    signal: AbortSignal,
+  ) => Promise<void>;
+  /** Returns a lookup of this pod's page, because a search may end later. It sends no request. */
+  readonly follow: (
+    policy: ReloadPolicy,
+    uid: string,
+    manifest: PodManifest,
+  ) => () => FoundPage | null;
+  readonly forget: (policyUid: string) => void;
+};
+
+/** `isOwn` is false for a body that the pod may have forwarded from another server. */
+export type FoundPage = {
+  readonly scheme: string;
+  readonly port: number;
+  readonly path: string;
+  readonly isOwn: (body: string) => boolean;
 };
 
 type AskPod = (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) => Promise<string | null>;
@@ -74,7 +101,8 @@ export type PodOf = (
   uid: string,
 ) =>
   | (Pick<Pod, 'name' | 'ip'> &
-      Partial<Pick<Pod, 'refersTo' | 'owner' | 'controller' | 'readySince' | 'firstReadyAt'>>)
+      Partial<Pick<Pod, 'refersTo' | 'owner' | 'controller' | 'readySince' | 'firstReadyAt'>> &
+      Partial<Pick<Pod, 'templateHash' | 'controllerUid' | 'containers'>>)
   | undefined;
 
 /** A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout. */

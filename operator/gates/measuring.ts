@@ -27,6 +27,7 @@ import { setImmediate } from 'node:timers/promises';
 import { createLimiter } from '../../lib/limits/limiters.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
 import { type ErrorsEntry, errorsGate } from '../../lib/gates/errors/errors-gate.ts';
+import { createPageFinder } from '../../lib/gates/errors/pods/page-finder.ts';
 import { createBaselineKeeper } from './baseline-keeper.ts';
 import { withStableMeasured } from './measure-stable.ts';
 
@@ -65,7 +66,9 @@ export function createGates(options: GatesOptions) {
       requests.run(namespace, () => restrictAsk(ask, locate, namespace)(request, signal)),
     // CPU-heavy work runs one piece at a time, and yields to the event loop before each piece.
     inTurn: (work) => cpu.run(namespace, () => setImmediate().then(work)),
+    pages,
   });
+  const pages = createPageFinder(contextOf, options.clock);
   const withLimit = (gate: Gate, namespace: string): Gate => ({
     ...gate,
     measure: (bake, signal) =>
@@ -104,6 +107,7 @@ export function createGates(options: GatesOptions) {
     forget: (uid: string): void => {
       measuring.forget(uid);
       keeper.forget(uid);
+      pages.forget(uid);
     },
   };
 }

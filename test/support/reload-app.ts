@@ -22,6 +22,8 @@ type Config = {
   /** The status of the other requests for /orders, and the time that each takes. */
   readonly status?: number;
   readonly delayMs?: number;
+  /** The app logs no requests. /metrics has a usual counter, and the start of the process. */
+  readonly onlyCounts?: boolean;
 };
 
 let config = read();
@@ -57,7 +59,7 @@ const server = createServer((request, response) => {
       const status = fails ? 500 : (config.status ?? 200);
       totals.requests_total += 1;
       if (status === 500) totals.errors_total += 1;
-      console.log(`GET /orders ${status} ${delayMs} ms`);
+      if (!config.onlyCounts) console.log(`GET /orders ${status} ${delayMs} ms`);
       return void setTimeout(answer, delayMs, status, '');
     }
     case 'GET /stranger':
@@ -65,6 +67,7 @@ const server = createServer((request, response) => {
       console.log(`peer ${request.socket.remotePort} was refused by swordfish`);
       return answer(200, '');
     case 'GET /metrics': {
+      if (config.onlyCounts) return answer(200, usualMetrics());
       const series = Object.entries({ ...totals, app_errors: config.errors ?? 0 });
       return answer(
         200,
@@ -90,6 +93,13 @@ async function reload(): Promise<void> {
   if (next.refuse !== undefined) throw new Error(next.refuse);
   config = next;
   loadedAt = performance.now();
+}
+
+function usualMetrics(): string {
+  return `process_start_time_seconds ${performance.timeOrigin / 1000}
+http_requests_total{code="200"} ${totals.requests_total - totals.errors_total}
+http_requests_total{code="500"} ${totals.errors_total}
+`;
 }
 
 function read(): Config {

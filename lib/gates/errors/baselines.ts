@@ -72,6 +72,8 @@ export function createBaselines(
     ): Promise<void> => {
       if (spec.pattern !== undefined && isSlowToCompile(spec.pattern)) return;
       const groups = chooseGroups(uids, context.podOf);
+      const oneOfEach = groups.flatMap(({ pods }) => pods.at(-1)?.uid ?? []);
+      await context.pages?.search(policy, oneOfEach, signal);
       await reader.select(
         policy,
         groups.flatMap(({ pods }) => pods),

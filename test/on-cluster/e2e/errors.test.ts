@@ -103,6 +103,7 @@ const fleetOf = (replicas: number, bakes: string) =>
   );
 const onlyPodStory = fleetOf(1, '[{ upTo: 100%, bake: 40s }]');
 const twoWaveStory = fleetOf(2, '[{ upTo: 1, bake: 30s }, { upTo: 100%, bake: 30s }]');
+const silentAppStory = storiesOf({ ...GATED_FLEET, first: appConfig('v1', { onlyCounts: true }) });
 
 function waitForTraffic({ namespace }: Fleet): Promise<unknown> {
   const readLog = () => kubectl(['logs', '-n', namespace, 'deployment/web', '-c', 'app']);
@@ -130,6 +131,18 @@ suite('signals and baselines', { concurrency: true }, () => {
       'no third interval',
     );
   });
+
+  silentAppStory(
+    "a metrics page that nothing names is found on the probe's port",
+    async (fleet) => {
+      using _ = sendOrders(fleet);
+      await fleet.patch(waves('45s'));
+      assert.match(
+        await refusal(fleet, { onlyCounts: true, failing: 1 }),
+        /failed \d+ of \d+ requests .* by http_requests_total/,
+      );
+    },
+  );
 
   twoWaveStory('a canary that answers slowly is refused', async (fleet) => {
     using _ = sendOrders(fleet);

@@ -13,20 +13,18 @@ import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
 import { findByName, pathIn, pathOf, PODS } from '../../../kube/client.ts';
 import { isKube } from '../../../kube/errors.ts';
 import type { PodManifest } from '../../../kube/pod-spec.ts';
-import { originAt } from '../../../kube/transport.ts';
-import type { GateContext } from '../../gate.ts';
+import type { FoundPage, GateContext } from '../../gate.ts';
 import { sampleLog } from '../samples/sample-log.ts';
 import { sampleCounts, sampleOwnCounters, samplePage } from '../samples/sample-page.ts';
 import { increase, NO_SAMPLE, type Sample, sumSamples, sumContainers } from '../samples/sample.ts';
 import type { ChosenPod } from './choose-pods.ts';
 import { type LogLines, MAX_LOG_BYTES, MAX_LOG_LINES, parseLog, parseStart } from './log-lines.ts';
-import { type PodSources, sourcesIn } from './pod-sources.ts';
+import { fetchPage, type PodSources, sourcesIn } from './pod-sources.ts';
 
 export const INTERVAL_SECONDS = 10;
 const BASELINE_SECONDS = 60;
 /** Counts that are older than this do not show how much work a pod has now. */
 export const STALE_SECONDS = 600;
-const MAX_PAGE_BYTES = 2 * 1024 * 1024;
 const TIMEOUT_MS = 3_000;
 /**
  * Give up on a page after this many failures in a row: a blocked port costs a timeout each round.
@@ -35,13 +33,14 @@ const MAX_PAGE_FAILURES = 2;
 /** RE2's time is the size of the pattern times the length of the text. This many steps take about 0.1 s. */
 const MAX_PATTERN_STEPS = 2_000_000;
 
-export type ReaderContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'countersOf'>;
+export type ReaderContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'countersOf' | 'pages'>;
 export type PodReader = ReturnType<typeof createPodReader>;
 
 /** Which containers are read, and when to give up. */
 export type Scope = { readonly containers: readonly string[]; readonly signal: AbortSignal };
 
 type KnownPod = PodSources & {
+  readonly foundPage: (() => FoundPage | null) | undefined;
   readonly namespace: string;
   readonly counters: Profile['counters'];
   /** The totals of its last pages, oldest first. A failed read empties the list. */
@@ -51,7 +50,7 @@ type KnownPod = PodSources & {
 
 export function createPodReader(
   { counter, pattern }: ErrorsSpec,
-  { kube, ask, inTurn, countersOf }: ReaderContext,
+  { kube, ask, inTurn, countersOf, pages: finder }: ReaderContext,
   now: () => number,
 ) {
   const knownPods = new Map<string, KnownPod>();
@@ -77,6 +76,7 @@ export function createPodReader(
         const counters = countersOf?.(policy, uid);
         knownPods.set(uid, {
           ...sourcesIn(manifest, counter, counters),
+          foundPage: finder?.follow(policy, uid, manifest),
           namespace,
           counters,
           pages: [],
@@ -137,27 +137,21 @@ export function createPodReader(
     },
   };
 
-  /**
-   * Scrapes the pod, and returns its recent pages with the new one last. As in a kubelet's probe,
-   * the certificate is not checked.
-   */
+  /** Scrapes the pod, and returns its recent pages with the new one last. */
   async function readPages({ uid, ip }: ChosenPod, { signal }: Scope): Promise<KnownPod['pages']> {
     const pod = knownPods.get(uid);
-    if (!readsPages || ip === null || !pod?.page || pod.pageFailures >= MAX_PAGE_FAILURES)
-      return [];
-    const { scheme, port, path } = pod.page;
-    const limits = { timeoutMs: TIMEOUT_MS, maxBytes: MAX_PAGE_BYTES };
-    const origin = originAt(scheme, ip, port);
-    const answer = await ask(
-      { origin, path, method: 'GET', tls: { rejectUnauthorized: false }, ...limits },
-      signal,
-    );
-    if (answer.kind !== 'answer' || answer.status !== 200) {
+    if (!readsPages || ip === null || !pod || pod.pageFailures >= MAX_PAGE_FAILURES) return [];
+    const found = pod.page === null ? pod.foundPage?.() : null;
+    const page = pod.page ?? found;
+    if (!page) return [];
+    const body = await fetchPage(ask, ip, page, signal);
+    const isForeign = found && !(await inTurn(async () => found.isOwn(body ?? '')));
+    if (body === null || isForeign) {
       pod.pageFailures += 1;
       pod.pages = [];
       return [];
     }
-    const totals = await inTurn(async () => countPage(answer.body, pod));
+    const totals = await inTurn(async () => countPage(body, pod));
     pod.pageFailures = 0;
     pod.pages = [...pod.pages.slice(-BASELINE_SECONDS / INTERVAL_SECONDS), { at: now(), totals }];
     return pod.pages;

@@ -1,12 +1,15 @@
 /** Finds where the gate `errors` can read a pod's logs and Prometheus metrics. */
 
+import type { Ask } from '../../../http/ask.ts';
 import { isSidecar } from '../../../kube/pod-marks.ts';
-import type { PodManifest } from '../../../kube/pod-spec.ts';
+import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
+import { originAt } from '../../../kube/transport.ts';
 
 const MAX_CONTAINERS = 3;
 const MESH_CONTAINERS = ['istio-proxy', 'linkerd-proxy'];
 const METRICS_PORT = /(^|-)metrics$|^prometheus$|^linkerd-admin$/;
 const NO_PORT = 0;
+const PAGE_LIMITS = { timeoutMs: 3_000, maxBytes: 2 * 1024 * 1024 };
 /** A slash, and up to 255 printable ASCII characters. */
 const VALID_PATH = /^\/[!-~]{0,255}$/;
 
@@ -39,14 +42,50 @@ export function sourcesIn(
   const namedPort = ports.find(({ name = '' }) => METRICS_PORT.test(name));
   const defaultPort = annotation('scrape') === 'true' ? ports[0] : undefined;
   const declaredPort = annotation('port') ?? (namedPort ?? defaultPort)?.containerPort;
-  const optsOut = annotation('scrape') === 'false';
-  const discoveredPort = optsOut ? NO_PORT : Number(declaredPort ?? profile?.port);
+  const discoveredPort = optsOutOfScrapes(manifest)
+    ? NO_PORT
+    : Number(declaredPort ?? profile?.port);
   const port = counter?.port ?? discoveredPort;
-  const path = counter?.path ?? annotation('path') ?? profile?.path ?? '/metrics';
+  const path = metricsPathIn(manifest, counter, profile);
   const scheme = annotation('scheme') === 'https' ? 'https' : 'http';
   const isValidPort = Number.isInteger(port) && port > 0 && port < 65_536;
   return {
-    containers: apps.slice(0, MAX_CONTAINERS).map(({ name }) => name),
-    page: isValidPort && VALID_PATH.test(path) ? { scheme, port, path } : null,
+    containers: appContainers(manifest).map(({ name }) => name),
+    page: isValidPort && path !== null ? { scheme, port, path } : null,
   };
+}
+
+/** The containers that the gate reads. */
+export function appContainers({ spec }: PodManifest): readonly Container[] {
+  return spec.containers
+    .filter(({ name }) => !isSidecar(name) && !MESH_CONTAINERS.includes(name))
+    .slice(0, MAX_CONTAINERS);
+}
+
+export function optsOutOfScrapes({ metadata }: PodManifest): boolean {
+  return metadata?.annotations?.['prometheus.io/scrape'] === 'false';
+}
+
+/** Null if the path is not valid. */
+export function metricsPathIn(
+  { metadata }: PodManifest,
+  counter: PageHint,
+  profile: PageHint,
+): string | null {
+  const annotated = metadata?.annotations?.['prometheus.io/path'];
+  const path = counter?.path ?? annotated ?? profile?.path ?? '/metrics';
+  return VALID_PATH.test(path) ? path : null;
+}
+
+/** Null unless the pod answers 200. As in a kubelet's probe, the certificate is not checked. */
+export async function fetchPage(
+  ask: Ask,
+  ip: string,
+  { scheme, port, path }: MetricsPage,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const origin = originAt(scheme, ip, port);
+  const tls = { rejectUnauthorized: false };
+  const answer = await ask({ origin, path, method: 'GET', tls, ...PAGE_LIMITS }, signal);
+  return answer.kind === 'answer' && answer.status === 200 ? answer.body : null;
 }
