@@ -52,6 +52,12 @@ const ErrorsGate = z.object({
     .describe(
       'Unless this is false, the gate looks for a metrics page on the HTTP ports of a pod that names none.',
     ),
+  rejectedReloads: z
+    .enum(['Detect', 'Ignore'])
+    .optional()
+    .describe(
+      'Detect fails the gate if an app logs a new error about its config right after its files are swapped. Defaults to Detect.',
+    ),
   counter: Counter.optional().describe(
     'Custom counters to use instead of the well-known counters and log formats.',
   ),

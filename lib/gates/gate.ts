@@ -102,7 +102,7 @@ export type PodOf = (
 ) =>
   | (Pick<Pod, 'name' | 'ip'> &
       Partial<Pick<Pod, 'refersTo' | 'owner' | 'controller' | 'readySince' | 'firstReadyAt'>> &
-      Partial<Pick<Pod, 'templateHash' | 'controllerUid' | 'containers'>>)
+      Partial<Pick<Pod, 'templateHash' | 'controllerUid' | 'containers' | 'managed' | 'sidecars'>>)
   | undefined;
 
 /** A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout. */

@@ -28,6 +28,7 @@ import { createLimiter } from '../../lib/limits/limiters.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
 import { type ErrorsEntry, errorsGate } from '../../lib/gates/errors/errors-gate.ts';
 import { createPageFinder } from '../../lib/gates/errors/pods/page-finder.ts';
+import { withRejectedReloads } from '../../lib/gates/refusal/rejected-reloads.ts';
 import { createBaselineKeeper } from './baseline-keeper.ts';
 import { withStableMeasured } from './measure-stable.ts';
 
@@ -89,7 +90,8 @@ export function createGates(options: GatesOptions) {
               () => kind.measure(entry, contextOf(namespace)),
               () => options.clock.now(),
             );
-        return withLimit(gate, namespace);
+        const whole = name === 'errors' ? withRejectedReloads(gate, contextOf(namespace)) : gate;
+        return withLimit(whole, namespace);
       }),
   });
   return {

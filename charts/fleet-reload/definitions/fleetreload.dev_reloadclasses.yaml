@@ -860,6 +860,12 @@ spec:
                         tryPorts:
                           description: Unless this is false, the gate looks for a metrics page on the HTTP ports of a pod that names none.
                           type: boolean
+                        rejectedReloads:
+                          description: Detect fails the gate if an app logs a new error about its config right after its files are swapped. Defaults to Detect.
+                          type: string
+                          enum:
+                            - Detect
+                            - Ignore
                         counter:
                           description: Custom counters to use instead of the well-known counters and log formats.
                           type: object

@@ -127,7 +127,7 @@ const AGE_MARGIN_MS = 2_000;
  * more during an update. If that copy has a typo, the error must not roll back the edit that fixes it.
  * Only durations are compared, so the node's clock may differ from ours.
  */
-function isAboutOldFiles(line: string, rolloutAgeMs: number): boolean {
+export function isAboutOldFiles(line: string, rolloutAgeMs: number): boolean {
   const loggedAt = Date.parse(line.slice(0, line.indexOf(' ')));
   const ages = [...line.matchAll(COPY_FOLDER)].map(
     ([name]) => loggedAt - Date.parse(name.replace(COPY_FOLDER, '$1-$2-$3T$4:$5:$6Z')),

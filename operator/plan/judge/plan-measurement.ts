@@ -12,6 +12,7 @@ import {
   measurementsOf,
   watchedSince,
 } from './measurements.ts';
+import { planSwaps } from './plan-swaps.ts';
 import { planSecondTry } from './suspected-edits.ts';
 
 /**
@@ -42,6 +43,7 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     ...(isReportOnly(view) && { isReportOnly: true }),
     // A second try adds reference pods, to distinguish real errors from those of a warm-up.
     ...planSecondTry(view),
+    ...planSwaps(view),
     ...gatesToStopMeasuring(view),
   };
 }

@@ -16,13 +16,21 @@ import { canaryPods } from './measurements.ts';
 export function reasonOfFailedGates(
   view: View,
   failed: readonly GateVerdict[],
-): 'WorseThanBefore' | 'Suspected' | 'GateFailed' {
+): 'WorseThanBefore' | 'Suspected' | 'Undecided' | 'GateFailed' {
+  // One log line may be chance. `Undecided` waits before its second try, so that the app has
+  // reloaded stable by then. Otherwise an only pod might see no change, and log nothing.
+  const mayTryAgain = wouldGetSecondTry(view) || isRenewalRolledBack(view);
+  if (mayTryAgain && failed.every(({ isRejection }) => isRejection)) return 'Undecided';
   if (failed.every(({ isAgainstBefore }) => isAgainstBefore)) return 'WorseThanBefore';
   // However clear the errors are, a warm-up may be their cause.
   const hasOnlyErrorsGateFailed = failed.every(({ gate }) =>
     view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'),
   );
   return hasOnlyErrorsGateFailed && wouldGetSecondTry(view) ? 'Suspected' : 'GateFailed';
+}
+
+function isRenewalRolledBack(view: View): boolean {
+  return causeOf(view.rollout).renews && view.policy.onFailure === 'Rollback' && canRollBack(view);
 }
 
 /**

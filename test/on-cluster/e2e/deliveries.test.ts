@@ -239,6 +239,51 @@ suite('deliveries', { concurrency: 4 }, () => {
     },
   );
 
+  story(
+    'an app without a profile rejects a typo, and its next pod starts on the last good files',
+    async (stage) => {
+      // The app exits on a typo at its start. Later it only logs one line.
+      const script = `
+      seen=$(cat /files/version); echo "started on $seen"
+      case $seen in typo*) exit 1;; esac
+      httpd -p 8080
+      while sleep 1; do
+        next=$(cat /files/version) || continue
+        [ "$next" = "$seen" ] && continue
+        seen=$next
+        echo "[ERR] client 7 was disconnected"
+        case $seen in typo*) echo "[ERR] Failed to reload configuration: hunter2";; esac
+      done`;
+      const workload = mountingWorkload({ kind: 'StatefulSet', replicas: 1 });
+      Object.assign(workload.spec.template.spec.containers[0] ?? {}, {
+        command: ['sh', '-c', script],
+      });
+      const shop = await openShop(stage, workload, { waves: [{ upTo: '100%', bake: '20s' }] });
+      const status = () => shop.status('statefulset-web');
+      const ends = (rollout: number, outcome: string) =>
+        shop.wait(
+          `rollout ${rollout} is ${outcome}`,
+          () => status().rollout === rollout && status().outcome === outcome,
+        );
+      await shop.wait('the protection', () => protectionOf(status()) === 'Protected');
+
+      await shop.apply(configOf('files', 'typo'));
+      await ends(1, 'RolledBack');
+      await ends(2, 'RolledBack');
+      assert.equal(status().phase, 'Degraded');
+      assert.match(status().message ?? '', /web-0 logged an error about its config/);
+      assert.doesNotMatch(JSON.stringify(status()) + (await shop.run('get', 'events')), /hunter2/);
+
+      await shop.deleteFirst();
+      await shop.haveFiles('1');
+      await shop.isWhole(1);
+      assert.match(await shop.firstLog(), /started on 1/);
+
+      await shop.apply(configOf('files', '2'));
+      await ends(3, 'Succeeded');
+    },
+  );
+
   story('an only pod stays when the label is removed, and still gets its edits', async (stage) => {
     const shop = await openShop(stage, mountingWorkload(RECREATE));
     await shop.protect('-');

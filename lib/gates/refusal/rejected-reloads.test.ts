@@ -1,0 +1,132 @@
+/** web-1 gets r2 at second 0, and web-3 is on r1. Times are seconds on the node's clock, which is years behind. */
+
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { test } from 'node:test';
+import { notJudged } from '../gate.ts';
+import { aBake, podsAt } from '../testing/a-bake.ts';
+import { withRejectedReloads } from './rejected-reloads.ts';
+
+type Entries = readonly (readonly [second: number, text: string])[];
+type Given = {
+  readonly assigned?: Entries;
+  /** The canary's log, before its last line. */
+  readonly before?: Entries;
+  readonly last?: Entries[number];
+  /** Null if the log cannot be read. */
+  readonly peer?: Entries | null;
+  readonly gates?: object;
+};
+type Query = { container: string; sinceTime?: string; limitBytes: number };
+
+const TYPO = '[ERR] Failed to reload server configuration: unknown field "hunter2"';
+const BLIND = { ...notJudged('too few requests'), hasSeenEnough: true } as const;
+const stamp = (second: number) =>
+  new Date(Date.UTC(2020, 0, 2) + 500 + second * 1000).toISOString();
+const times = (count: number, entry: (i: number) => Entries[number]) =>
+  Array.from({ length: count }, (_, i) => entry(i));
+
+function createGate({
+  assigned = [[0, 'r2']],
+  before = [],
+  last = [1, TYPO],
+  peer = [],
+  gates = {},
+}: Given) {
+  const reads: string[] = [];
+  const sidecar: Entries = assigned.map(([at, revision]) => [
+    at,
+    JSON.stringify({ ts: stamp(at), event: 'Assigned', revision }),
+  ]);
+  const watch = async (path: string, { query }: { query: Query }) => {
+    reads.push(path);
+    const [ofApp, ofSidecar] = path.includes('web-1') ? [[...before, last], sidecar] : [peer, []];
+    const log = ((query.container === 'app' ? ofApp : ofSidecar) ?? assert.fail('forbidden'))
+      .filter(([at]) => Date.parse(stamp(at)) >= Date.parse(query.sinceTime ?? '1970'))
+      .map(([at, text]) => `${stamp(at)} ${text}\n`);
+    return Readable.from([log.join('').slice(0, query.limitBytes)]);
+  };
+  const context = {
+    kube: { watch, list: async () => ({ items: [{ spec: { containers: [{ name: 'app' }] } }] }) },
+    podOf: (uid: string) => ({ ...podsAt(null)(uid), managed: true }),
+    inTurn: (work: () => unknown) => work(),
+  };
+  const errors = { name: 'errors', spec: {}, firstMs: 0, everyMs: 0, measure: async () => BLIND };
+  const gate = withRejectedReloads(errors, context as never);
+  const swaps = [{ uid: 'uid-1', stable: 'r1', peers: ['uid-3'] }];
+  const bake = aBake({ gates, measure: { candidate: 'r2', swaps } });
+  return { reads, measure: () => gate.measure(bake, new AbortController().signal) };
+}
+
+const after = (revision: string): Entries => [
+  [-65, revision],
+  [-60, 'r1'],
+  [0, 'r2'],
+];
+
+for (const [when, given] of Object.entries<Given>({
+  'in a quiet log': {},
+  'in a busy log with other errors': {
+    before: times(20_000, (i) => [i / 100 - 200, 'ERROR order failed']),
+  },
+  'again in the second try': { assigned: after('r2'), before: [[-64, TYPO]] },
+  'after another typo was rolled back': { assigned: after('r9'), before: [[-64, TYPO]] },
+  'after the sidecar has reconnected': {
+    assigned: [
+      [0, 'r2'],
+      [3, 'r2'],
+    ],
+  },
+  'beside another complaint on stable': { peer: [[-9, 'ERROR bad config of a plugin']] },
+}))
+  test(`a rejection is found ${when}, and its line is not quoted`, async () => {
+    const { measure } = createGate(given);
+    for (let round = 0; round < 6; round++)
+      assert.deepEqual(await measure(), {
+        kind: 'compared',
+        state: 'certain',
+        isRejection: true,
+        message:
+          'web-1 logged an error about its config right after the edit. See kubectl logs -n shop web-1 -c app --since-time=2020-01-02T00:00:00Z',
+      });
+  });
+
+for (const [why, given] of Object.entries<Given>({
+  'the reload is good': { last: [1, '[INF] Reloaded server configuration'] },
+  'stable complains too': { peer: [[2, TYPO]] },
+  'the pod complained before': { before: [[-900, TYPO]] },
+  'the app complains at every reload': {
+    assigned: [
+      [-90_000, 'r1'],
+      [0, 'r2'],
+    ],
+    before: [[-89_999, TYPO]],
+  },
+  'a client keeps writing other complaints': {
+    peer: times(3, (i) => [i - 50, 'ERROR no user "bad config"']),
+  },
+  'the edit repairs a typo': {
+    assigned: [
+      [-1, 'r9'],
+      [0, 'r2'],
+    ],
+    last: [-0.2, TYPO],
+  },
+  'the line is about the old files': { last: [1, `${TYPO} in /etc/..2020_01_01_23_00_00.a1/a`] },
+  'the line comes late': { last: [31, TYPO] },
+  'the pod has another revision': { assigned: [[0, 'r9']] },
+  'stable cannot be read': { peer: null },
+  'the policy turns the search off': { gates: { errors: { rejectedReloads: 'Ignore' } } },
+  'the gate refusal reads that container': {
+    gates: { refusal: { container: 'app', phrases: ['no'] } },
+  },
+}))
+  test(`the gate's own result stands if ${why}`, async () => {
+    assert.equal(await createGate(given).measure(), BLIND);
+  });
+
+test('a long bake of a good edit costs eight reads of logs', async () => {
+  const { measure, reads } = createGate({ last: [1, 'fine'] });
+  for (let round = 0; round < 20; round++) await measure();
+  assert.equal(reads.length, 8);
+});

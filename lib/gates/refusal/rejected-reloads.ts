@@ -1,0 +1,170 @@
+/**
+ * Lets the gate `errors` notice a rejected reload in an app whose phrases we do not know: the app
+ * complains about its config right after the swap, and does not on stable.
+ *
+ * The sidecar's log says which revision a pod had at each moment, by the same clock as the app's
+ * log. So the complaint about an earlier typo does not excuse the next typo.
+ */
+
+import { text } from 'node:stream/consumers';
+import { sidecarOf } from '../../inject/claim.ts';
+import { findByName, pathIn, pathOf, PODS } from '../../kube/client.ts';
+import type { PodManifest } from '../../kube/pod-spec.ts';
+import type { Millis, Swap } from '../../model/situation.ts';
+import { isObject, parseJson } from '../../text/json.ts';
+import { sourcesIn } from '../errors/pods/pod-sources.ts';
+import type { Bake, Gate, GateContext } from '../gate.ts';
+import { findComplaint } from './complaints.ts';
+import { isAboutOldFiles } from './refusal-gate.ts';
+
+/** A later complaint is not blamed on the swap. */
+const WINDOW_MS = 30_000;
+/** The fourth measurement of the gate `errors` is the first one after that window. */
+const MAX_ROUNDS = 4;
+/** A read of a busy log covers only seconds. So stable is read from several times before the swap. */
+const LOOK_BACK_MS = [0, 60_000, 3_600_000];
+/** With this many complaints on stable, in any words, one more proves nothing. */
+const NOISY_COMPLAINTS = 3;
+const MAX_LOG_BYTES = 256 * 1024;
+const MAX_SIDECAR_LINES = 500;
+const TIMEOUT_MS = 4_000;
+
+type Context = Pick<GateContext, 'kube' | 'podOf' | 'inTurn'>;
+type Search = Context & Bake & { readonly signal: AbortSignal };
+/** `periods` has the revisions that the pod was assigned, oldest first. */
+type PodHistory = {
+  readonly name: string;
+  readonly periods: readonly { readonly revision: unknown; readonly from: Millis }[];
+};
+type Complaint = { readonly at: Millis; readonly words: string; readonly line: string };
+
+/** Without a rejection, the gate's own result stands. A quiet or unreadable log proves nothing. */
+export function withRejectedReloads(gate: Gate, context: Context): Gate {
+  let rounds = 0;
+  let message: string | undefined;
+
+  return {
+    ...gate,
+    measure: async (bake, signal) => {
+      const { swaps = [] } = bake.measure;
+      const isEnabled = bake.policy.spec.gates.errors?.rejectedReloads !== 'Ignore';
+      if (!isEnabled || swaps.length === 0) return await gate.measure(bake, signal);
+
+      rounds += 1;
+      const due = message === undefined && rounds <= MAX_ROUNDS ? swaps : [];
+      const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+      const search = { ...context, ...bake, signal: limited };
+      const [outcome, ...found] = await Promise.all([
+        gate.measure(bake, signal),
+        ...due.map((swap) => findRejection(search, swap).catch(() => undefined)),
+      ]);
+      message ??= found.find((it) => it !== undefined);
+      if (message === undefined) return outcome;
+      return { kind: 'compared', state: 'certain', isRejection: true, message };
+    },
+  };
+}
+
+/** The verdict's message. It does not quote the line, which may contain a Secret. */
+async function findRejection(search: Search, swap: Swap): Promise<string | undefined> {
+  const { policy, measure } = search;
+  const { name, periods } = await readHistory(search, swap.uid);
+  const current = periods.at(-1);
+  if (current?.revision !== measure.candidate) return undefined;
+  const swappedAt = current.from;
+
+  for (const container of await listContainers(search, name)) {
+    const complaints = (await readComplaints(search, name, container, swappedAt)).filter(
+      ({ at, line }) => at <= swappedAt + WINDOW_MS && !isAboutOldFiles(line, at - swappedAt),
+    );
+    if (complaints.length === 0) continue;
+
+    const onStable = await Promise.all(
+      [swap.uid, ...swap.peers].map((uid) =>
+        readOnStable(search, uid, { container, swappedAt, stable: swap.stable }),
+      ),
+    );
+    const isNoisy = onStable.some(({ length }) => length >= NOISY_COMPLAINTS);
+    const usual = new Set(onStable.flat().map(({ words }) => words));
+    if (isNoisy || complaints.every(({ words }) => usual.has(words))) continue;
+    return `${name} logged an error about its config right after the edit. See kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} --since-time=${toSinceTime(swappedAt)}`;
+  }
+  return undefined;
+}
+
+/** The gate `refusal` knows its own container better. */
+async function listContainers({ kube, policy }: Search, pod: string): Promise<readonly string[]> {
+  const manifest = await findByName<PodManifest>(
+    kube,
+    pathIn(PODS, policy.metadata.namespace),
+    pod,
+  );
+  const all = manifest === undefined ? [] : sourcesIn(manifest, undefined).containers;
+  return all.filter((name) => name !== policy.spec.gates.refusal?.container);
+}
+
+/** A pod's complaints while it had stable, including those at its last reload of stable. */
+async function readOnStable(
+  search: Search,
+  uid: string,
+  { container, swappedAt, stable }: { container: string; swappedAt: Millis; stable: string },
+): Promise<readonly Complaint[]> {
+  const { name, periods } = await readHistory(search, uid);
+  const reloads = periods.filter(({ revision }) => revision === stable).map(({ from }) => from);
+  const starts = [...reloads.slice(-1), ...LOOK_BACK_MS.map((ms) => swappedAt - ms)];
+  const byLine = new Map<string, Complaint>();
+  for (const start of starts)
+    for (const it of await readComplaints(search, name, container, start)) byLine.set(it.line, it);
+  const revisionAt = (at: Millis) => periods.findLast(({ from }) => from <= at)?.revision ?? stable;
+  return [...byLine.values()].filter(({ at }) => revisionAt(at) === stable);
+}
+
+async function readHistory(search: Search, uid: string): Promise<PodHistory> {
+  const pod = search.podOf(uid);
+  if (pod === undefined) throw new Error('the pod is gone');
+  const container = sidecarOf(search.policy)({ managed: false, ...pod });
+  if (container === null) return { name: pod.name, periods: [] };
+
+  const lines = await readLines(search, pod.name, { container, tailLines: MAX_SIDECAR_LINES });
+  const assignments = lines.flatMap((line) => {
+    const entry = parseJson(withoutStamp(line));
+    if (!isObject(entry) || entry['event'] !== 'Assigned') return [];
+    // The kubelet may stamp this line later than the app's answer, so the sidecar's time counts.
+    return { revision: entry['revision'], from: Date.parse(String(entry['ts'])) };
+  });
+  // The operator repeats the assignment on each reconnect.
+  const periods = assignments.filter((it, i) => it.revision !== assignments[i - 1]?.revision);
+  return { name: pod.name, periods };
+}
+
+async function readComplaints(
+  search: Search,
+  pod: string,
+  container: string,
+  since: Millis,
+): Promise<readonly Complaint[]> {
+  const lines = await readLines(search, pod, { container, sinceTime: toSinceTime(since) });
+  return await search.inTurn(async () =>
+    lines.flatMap((line) => {
+      const at = Date.parse(line.slice(0, line.indexOf(' ')));
+      const words = at >= since ? findComplaint(withoutStamp(line)) : null;
+      return words === null ? [] : { at, words, line };
+    }),
+  );
+}
+
+/** Whole lines, each of which begins with the node's time. */
+async function readLines({ kube, policy, signal }: Search, name: string, range: object) {
+  const path = pathOf(PODS, { namespace: policy.metadata.namespace, name, subresource: 'log' });
+  // `kube.watch` is used for its raw stream. `watch: undefined` keeps this a plain GET.
+  const query = { ...range, watch: undefined, timestamps: true, limitBytes: MAX_LOG_BYTES };
+  return (await text(await kube.watch(path, { query, signal }))).split('\n').slice(0, -1);
+}
+
+function withoutStamp(line: string): string {
+  return line.slice(line.indexOf(' ') + 1);
+}
+
+function toSinceTime(at: Millis): string {
+  return `${new Date(at).toISOString().slice(0, 19)}Z`;
+}

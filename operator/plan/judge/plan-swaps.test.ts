@@ -1,0 +1,86 @@
+/** Which pods are searched for a rejected reload, and what follows from one. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Running } from '../../../lib/model/situation.ts';
+import {
+  aFleet,
+  aPolicy,
+  askedPods,
+  change,
+  recordMeasurement,
+} from '../../../test/node-only/fleet/index.ts';
+
+/** Rolls out r2, which the app rejects in the first `rejections` tries. */
+function rollOut(size: number, rejections: number, proof: Running['proof'] = 'Delivered') {
+  const waves = ([1, '100%'] as const).map((upTo) => ({
+    upTo,
+    bakeMs: 30_000,
+    approval: false,
+    spread: null,
+  }));
+  const fleet = aFleet(
+    size,
+    aPolicy({ waves, gates: [{ kind: 'errors', name: 'errors', dryRun: false }] }),
+  );
+  for (const name of fleet.scriptedPods.keys())
+    change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
+  fleet.reconcile();
+  fleet.source = { kind: 'present', revision: 'r2' };
+  const reloads: { uid: string; revision: string; at: number }[] = [];
+  const searches = new Map<string, readonly string[]>();
+  for (let second = 0; second < 300; second++) {
+    fleet.now += 1000;
+    const { measure } = fleet.reconcile();
+    const at = fleet.now;
+    for (const { uid, name, asked } of askedPods(fleet)) {
+      const revision = asked?.revision ?? '';
+      reloads.push({ uid, revision, at });
+      change(fleet, name, {
+        asked: null,
+        running: { revision, at, proof },
+      });
+    }
+    if (measure?.swaps === undefined) continue;
+    searches.set(
+      `${measure.rollout}.${measure.wave}`,
+      measure.swaps.flatMap(({ peers }) => peers),
+    );
+    if (measure.rollout <= rejections)
+      recordMeasurement(fleet, 'errors', {
+        kind: 'compared',
+        at,
+        state: 'certain',
+        isRejection: true,
+        message: 'rejected',
+      });
+  }
+  return { progress: fleet.progress, reloads, searches };
+}
+
+for (const size of [1, 6]) {
+  test(`with ${size} pods, a typo is refused at its second rejection, after a pause on stable`, () => {
+    const { progress, reloads } = rollOut(size, Infinity);
+    assert.equal(reloads.map(({ revision }) => revision).join(), 'r2,r1,r2,r1');
+    assert.ok((reloads[2]?.at ?? 0) - (reloads[1]?.at ?? 0) >= 25_000);
+    assert.equal(progress?.quarantined.at(-1)?.reason, 'GateFailed');
+  });
+
+  test(`with ${size} pods, one stray line refuses nothing`, () => {
+    assert.equal(rollOut(size, 1).progress?.outcome, 'Succeeded');
+  });
+}
+
+test('the second try is compared with the pod that was rolled back', () => {
+  const { reloads, searches } = rollOut(6, Infinity);
+  assert.equal(searches.get('2.0')?.[0], reloads[0]?.uid);
+});
+
+test('only the first wave is searched', () => {
+  assert.deepEqual([...rollOut(6, 0).searches.keys()], ['1.0']);
+});
+
+test('a pod that has confirmed its files, or started with them, is not searched', () => {
+  for (const proof of ['Confirmed', 'Booted', 'Adopted'] as const)
+    assert.equal(rollOut(2, 0, proof).searches.size, 0);
+});

@@ -1,0 +1,53 @@
+/**
+ * An app may reject the files that the sidecar has swapped, log one error, and keep running. This
+ * file chooses the pods in which the gate `errors` looks for that line.
+ */
+
+import type { Measure, Millis, TargetPod } from '../../../lib/model/situation.ts';
+import type { View } from '../state/index.ts';
+import { canRollBack } from '../releases/index.ts';
+import { canaryPods, controlPods } from './measurements.ts';
+
+const MAX_WORKLOADS = 3;
+const MAX_PEERS = 2;
+/** The gate `errors` has measured a pod that has baked for this long. */
+const MEASURED_AFTER_MS: Millis = 6_000;
+
+/**
+ * All pods of a workload reject the same files. So only the first one is read, and only in one
+ * wave: each further pod would add a chance of a false alarm.
+ */
+export function planSwaps(view: View): Pick<Measure, 'swaps'> {
+  const { stable, candidate, rollout, pods } = view;
+  const swapped = canaryPods(view).filter(hasUnconfirmedSwap);
+  if (swapped.length === 0 || stable === null || stable === candidate) return {};
+  // A logged line never goes away, so without a rollback it would hold the rollout for good.
+  if (!canRollBack(view)) return {};
+
+  const hasPassed = (pod: TargetPod) =>
+    rollout.waves.some(({ passedAt }) => (passedAt ?? 0) >= swappedAt(pod) + MEASURED_AFTER_MS);
+  const firstPods = [...Map.groupBy(swapped, ({ owner }) => owner).values()]
+    .map((group) => group.reduce((a, b) => (swappedAt(b) < swappedAt(a) ? b : a)))
+    .filter((pod) => !hasPassed(pod));
+  if (firstPods.length === 0) return {};
+
+  // A pod that was just rolled back comes first. It shows what the app logs at a good reload.
+  const control = new Set(controlPods(view));
+  const onStable = pods
+    .filter(({ uid, ready }) => ready && control.has(uid))
+    .toSorted((a, b) => swappedAt(b) - swappedAt(a));
+  const swaps = firstPods.slice(0, MAX_WORKLOADS).map(({ uid, owner }) => {
+    const peers = onStable.filter((pod) => pod.owner === owner).slice(0, MAX_PEERS);
+    return { uid, stable, peers: peers.map((pod) => pod.uid) };
+  });
+  return { swaps };
+}
+
+function hasUnconfirmedSwap({ pin, running }: TargetPod): boolean {
+  return pin === undefined && running?.proof === 'Delivered';
+}
+
+/** 0 if the pod started with its files, or had them already. */
+function swappedAt({ running }: TargetPod): Millis {
+  return running?.proof === 'Delivered' ? running.at : 0;
+}
