@@ -1101,6 +1101,9 @@ spec:
                           minLength: 1
                           maxLength: 256
                         x-kubernetes-list-type: atomic
+                      ignoredAsSidecar:
+                        description: Whether the profile applies only if the pod's other containers are reloaders. Set it for an agent that often runs beside an app.
+                        type: boolean
                       pathFlags:
                         description: The flags whose value is a config file or directory, such as --config.file.
                         type: array
@@ -1112,6 +1115,15 @@ spec:
                         x-kubernetes-list-type: atomic
                       paths:
                         description: The config files and directories that the program uses if none of pathFlags is set. List the main file first.
+                        type: array
+                        maxItems: 8
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                        x-kubernetes-list-type: atomic
+                      trustPaths:
+                        description: The directories of trusted keys and certificates, which the program rereads automatically. A source that is mounted there is treated like a certificate.
                         type: array
                         maxItems: 8
                         items:
@@ -1196,6 +1208,15 @@ spec:
                         description: Phrases that the program logs when it refuses new config.
                         type: array
                         maxItems: 8
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                        x-kubernetes-list-type: atomic
+                      notRefusals:
+                        description: A log line is not a refusal if it also contains one of these phrases.
+                        type: array
+                        maxItems: 7
                         items:
                           type: string
                           minLength: 1

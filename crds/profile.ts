@@ -64,6 +64,12 @@ export const Profile = z.object({
     .describe(
       "The program's executable names, which are matched against the first word of a container's command.",
     ),
+  ignoredAsSidecar: z
+    .boolean()
+    .optional()
+    .describe(
+      "Whether the profile applies only if the pod's other containers are reloaders. Set it for an agent that often runs beside an app.",
+    ),
   pathFlags: texts(8)
     .optional()
     .describe('The flags whose value is a config file or directory, such as --config.file.'),
@@ -71,6 +77,11 @@ export const Profile = z.object({
     .optional()
     .describe(
       'The config files and directories that the program uses if none of pathFlags is set. List the main file first.',
+    ),
+  trustPaths: texts(8)
+    .optional()
+    .describe(
+      'The directories of trusted keys and certificates, which the program rereads automatically. A source that is mounted there is treated like a certificate.',
     ),
   apiConfigMaps: texts(8)
     .optional()
@@ -88,6 +99,9 @@ export const Profile = z.object({
   refusals: texts(8)
     .optional()
     .describe('Phrases that the program logs when it refuses new config.'),
+  notRefusals: texts(7)
+    .optional()
+    .describe('A log line is not a refusal if it also contains one of these phrases.'),
   scansDirectories: z
     .boolean()
     .optional()

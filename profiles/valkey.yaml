@@ -1,4 +1,4 @@
 name: valkey
-images: [valkey, redis]
-commands: [valkey-server, redis-server]
+images: [valkey]
+commands: [valkey-server]
 holdsState: true

@@ -38,6 +38,12 @@ const prometheus = (...flags: string[]) => ({
   image: 'prom/prometheus',
   args: ['--config.file=/etc/app/p.yml', ...flags],
 });
+const argoCd = (mountPath: string, component = 'repo-server') => ({
+  image: 'argoproj/argocd:v3',
+  args: [`/usr/local/bin/argocd-${component}`],
+  volumeMounts: [{ ...MOUNT, mountPath }],
+});
+const KNOWN_HOSTS = argoCd('/app/config/ssh');
 const deliveryAnnotation = (value: string) => ({ 'fleetreload.dev/delivery': value });
 /** Asks Stakater's Reloader to restart the pods after each edit. */
 const RELOADER = { 'reloader.stakater.com/auto': 'true' };
@@ -118,6 +124,14 @@ const CASES: readonly (readonly [title: string, given: Given, deliveries: string
   ['a certificate', { category: 'certificate' }, 'Live'],
   ['a certificate with a subPath', { category: 'certificate', app: SUB_PATH }, 'Restart'],
   ['a certificate and Reloader', { category: 'certificate', annotations: RELOADER }, 'Restart'],
+  ['known hosts and a password', { app: { ...KNOWN_HOSTS, ...PASSWORD } }, 'Live Restart'],
+  ['known hosts under a binding class', { app: KNOWN_HOSTS, liveBan: 'banned' }, 'Watch'],
+  ['known hosts that another program reads, too', { app: KNOWN_HOSTS, second: {} }, 'Live'],
+  ['known hosts that are also read by subPath', { app: KNOWN_HOSTS, second: SUB_PATH }, 'Restart'],
+  ['GPG keys of Argo CD', { app: argoCd('/app/config/gpg/source') }, 'Live'],
+  ['other files of Argo CD', { app: argoCd('/app/config') }, 'Restart'],
+  ['a single Redis', { workload: { wanted: 1 }, app: { image: 'redis-stack-server' } }, 'Watch'],
+  ['a single NATS', { workload: { wanted: 1 }, app: { image: 'nats' } }, 'Watch'],
   ['a single pod and Reloader', { workload: SINGLE_POD, annotations: RELOADER }, 'Restart'],
   ['OnDelete and Reloader', { workload: { isOnDelete: true }, annotations: RELOADER }, 'Watch'],
   ['a single pod', { workload: SINGLE_POD }, 'Watch'],
@@ -244,4 +258,30 @@ for (const [value, expected, why] of [
       expected,
     );
     assert.match(mistake ?? '', /^banned.*Secret\/db/);
+  });
+
+test('an edit that NATS can only apply at its next start is no refusal', () => {
+  const given = { app: { image: 'nats:2-alpine' }, second: { name: 'reloader' } };
+  assert.ok(choose(given).fields.gates?.refusal.ignore?.includes('config reload not supported'));
+});
+
+for (const image of ['fluent-bit', 'opentelemetry-collector'])
+  test(`the counters and checks of ${image} do not replace those of an app beside it`, () => {
+    const listProfiles = (second: object) =>
+      choose({ app: { image }, second }).programs.map(({ profile }) => profile.name);
+    assert.deepEqual(listProfiles(NGINX), ['nginx']);
+    assert.deepEqual(listProfiles({ image: 'shop' }), []);
+    assert.deepEqual(listProfiles({ name: 'reloader' }), [image]);
+  });
+
+for (const [component, expected] of [
+  ['server', ['argocd-cm', 'argocd-rbac-cm']],
+  ['applicationset-controller', ['argocd-cm']],
+  ['notifications', ['argocd-notifications-cm']],
+  ['repo-server', undefined],
+] as const)
+  test(`argocd-${component} has its own API ConfigMaps, and no certificate restarts it`, () => {
+    const { programs, sources } = choose({ app: argoCd('/app/config/tls', component) });
+    assert.deepEqual(programs[0]?.profile.apiConfigMaps, expected);
+    assert.equal(sources[0]?.delivery, 'Live');
   });

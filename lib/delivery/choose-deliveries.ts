@@ -31,6 +31,7 @@ import {
   hasReloader,
   type KnownProgram,
   readsAsConfig,
+  readsAsTrusted,
   recognizePrograms,
 } from './recognize-programs.ts';
 import type { Category } from './source-category.ts';
@@ -164,6 +165,11 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
     return { delivery: 'Restart', reason: 'ReloaderAnnotation' };
 
   if (isMountedCertificate(use, facts)) return { delivery: 'Live', reason: 'Certificate' };
+  // A rollback would restore a revoked key. But an image's name must not evade a binding class.
+  if (isMountedTrust(use, facts))
+    return facts.liveBan
+      ? { delivery: 'Watch', reason: 'ProgramWatches' }
+      : { delivery: 'Live', reason: 'Certificate' };
   if (isLeftToKubelet(use, facts)) return { delivery: 'Live', reason: 'KeepsChanging' };
   if (harm === null) return { delivery: 'Restart', reason: 'Replaceable' };
 
@@ -188,6 +194,10 @@ function isMountedCertificate(
   const category = categories.get(source);
   const expires = category === 'certificate' || category === 'renewed';
   return expires && !isVariable && !hasSubPath;
+}
+
+function isMountedTrust(use: SourceUse, { programs }: Facts): boolean {
+  return programs.some((it) => readsAsTrusted(it, use)) && !use.isVariable && !use.hasSubPath;
 }
 
 /** Why replacing the workload's pods for an edit would do harm, or null if none is known. */

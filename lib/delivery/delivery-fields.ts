@@ -75,14 +75,15 @@ function findRefusalGate(
 }
 
 function toRefusalGate(program: KnownProgram, uses: readonly SourceUse[]): RefusalSpec | undefined {
-  const { refusals = [], scansDirectories } = program.profile;
+  const { refusals = [], notRefusals = [], scansDirectories } = program.profile;
   if (refusals.length === 0) return undefined;
   // An update removes files that a scan has just listed. The program logs that, and scans again.
   const toleratesMissingFiles = scansDirectories && !uses.some((use) => needsPathIn(program, use));
+  const ignore = [...notRefusals, ...(toleratesMissingFiles ? ['no such file or directory'] : [])];
   return {
     container: program.container,
     phrases: refusals,
-    ...(toleratesMissingFiles && { ignore: ['no such file or directory'] }),
+    ...(ignore.length > 0 && { ignore }),
   };
 }
 

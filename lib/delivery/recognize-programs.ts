@@ -43,6 +43,8 @@ export function recognizePrograms(
     const override = index === 0 ? annotatedProfile : undefined;
     const profile = override ?? findProfile(program.image, words, profiles);
     if (profile === undefined) return [];
+    const isBesideApp = shape.programs.some((it) => it !== program && !isNamedAsReloader(it));
+    if (profile.ignoredAsSidecar && isBesideApp && override === undefined) return [];
     return {
       container: program.container,
       profile,
@@ -102,6 +104,16 @@ export function needsPathIn(program: KnownProgram, { directories }: SourceUse): 
   );
 }
 
+/** Whether the program has the source in one of its directories of trusted keys and certificates. */
+export function readsAsTrusted(program: KnownProgram, { directories }: SourceUse): boolean {
+  const own = directories.filter(({ container }) => container === program.container);
+  return own.some(({ path }) => program.profile.trustPaths?.some((it) => isWithin(path, it)));
+}
+
+function isNamedAsReloader({ container, image }: Program): boolean {
+  return RELOADER_NAME.test(`${container} ${image}`);
+}
+
 function isWithin(path: string, directory: string): boolean {
   return posix.join(path, '/').startsWith(posix.join(directory, '/'));
 }
@@ -115,8 +127,7 @@ export function hasReloader({ programs }: ConfigShape, { directories }: SourceUs
   const mounting = programs.filter((it) =>
     directories.some(({ container }) => container === it.container),
   );
-  if (mounting.some(({ container, image }) => RELOADER_NAME.test(`${container} ${image}`)))
-    return true;
+  if (mounting.some(isNamedAsReloader)) return true;
 
   // Arguments are a weaker hint, so they count only if another container mounts the source, too.
   return (
