@@ -14,7 +14,12 @@ import {
   getPolicy,
   findReload,
 } from '../cluster/objects.ts';
-import { previewProtection, type ProtectionRow, readProtection } from '../doctor/protection.ts';
+import {
+  needsLabel,
+  previewProtection,
+  type ProtectionRow,
+  readProtection,
+} from '../doctor/protection.ts';
 import { readFailure } from '../cluster/failure.ts';
 import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
 import { renderFailure } from '../show/failure.ts';
@@ -146,9 +151,14 @@ function selectRows(
   typed: string | undefined,
 ): readonly ProtectionRow[] {
   if (typed === undefined) return rows;
+  const exact = rows.filter(({ workload }) => workload === typed);
+  if (exact.length > 0) return exact;
   const names = parseWorkload(typed).map(({ kind, name }) => formatWorkload(kind, name));
   const selected = rows.filter(
-    (row) => names.includes(row.workload) || row.policies.includes(typed),
+    (row) =>
+      names.includes(row.workload) ||
+      row.workload.endsWith(`/${typed}`) ||
+      row.policies.includes(typed),
   );
   if (selected.length === 0) throw new Error(`there is no workload ${typed} that reads config`);
   return selected;
@@ -185,16 +195,14 @@ function showProtection(
       row.filter((_, i) => !hiddenColumns.includes(heads[i] ?? ''));
     return cells.length === 0 ? [] : [renderTable(shown(heads), cells.map(shown)).trimEnd()];
   };
-  const workloads = rows.map(
-    ({ namespace, workload, policies, protectedPods, pods, judgedBy, gap }) => [
-      namespace,
-      workload,
-      policies.join(),
-      `${protectedPods}/${pods}`,
-      judgedBy.join(', ') || 'nothing',
-      [gap?.message, gap?.command].filter(Boolean).join(': '),
-    ],
-  );
+  const workloads = rows.map((row) => [
+    row.namespace,
+    row.workload,
+    row.policies.join(),
+    `${row.protectedPods}/${row.pods}`,
+    row.isExamined ? row.judgedBy.join(', ') || 'nothing' : 'unknown',
+    sayGaps(row),
+  ]);
   const sources = rows.flatMap(({ namespace, workload, deliveries }) =>
     deliveries.map(({ source, delivery, why }) => [
       namespace,
@@ -204,9 +212,8 @@ function showProtection(
       why,
     ]),
   );
-  // A gap is the reason why a workload is unprotected. `isChosen` marks an intended gap, such as an
-  // opt-out. "The label" is `fleetreload.dev/protect=true` on the Namespace.
-  const isPreview = rows.some(({ policies, gap }) => policies.length === 0 && !gap?.isChosen);
+  // "The label" is `fleetreload.dev/protect=true` on the Namespace.
+  const isPreview = rows.some(needsLabel);
 
   return done(
     [
@@ -218,6 +225,12 @@ function showProtection(
         : []),
     ].join('\n\n'),
   );
+}
+
+/** The command comes last, so that it is easy to copy. */
+function sayGaps({ blindSpots, gap }: ProtectionRow): string {
+  const withCommand = [gap?.message, gap?.command].filter(Boolean).join(': ');
+  return [...blindSpots, withCommand].filter(Boolean).join('; ');
 }
 
 type GetOptions = ListOptions & { readonly watch?: true };

@@ -33,7 +33,7 @@ test("the manifests are enough to show each source's delivery, checks and protec
     row?.deliveries.map(({ delivery }) => delivery),
     ['Watch', 'Live'],
   );
-  assert.deepEqual(row.judgedBy, ['crashes', 'gross errors in logs', 'refusal gate']);
+  assert.deepEqual(row.judgedBy, ['crashes', 'gross errors (not tried yet)', 'refusal gate']);
   assert.match(row.gap?.message ?? '', /Secret\/tls/);
 });
 
@@ -42,4 +42,59 @@ test('a broken manifest is named, with its field', () => {
     () => previewProtection([aProxy({})]),
     /Deployment proxy is not valid: .*containers/,
   );
+});
+
+for (const [args, name, why] of [
+  ['--configmap=$(POD_NAMESPACE)/routes', 'routes', 'the namespace is a variable'],
+  ['-nginx-configmaps shop/routes', 'routes', 'the name is the next word'],
+  ['--config-map-name=$(NAME)', 'from-env', 'the name is a variable'],
+  ['--configmap=$(UNSET)', undefined, 'the name is unknown'],
+  ['--configmap= serve', undefined, 'the value is empty'],
+  ['--watch-configmaps=true --configmaps --quiet', undefined, 'the flag is a switch'],
+  ['--configmap-namespace=shop --configmap=/etc/app', undefined, 'the value is not a name'],
+  ['--status-config-map-name=state --lock-configmap=a', undefined, 'the app only writes it'],
+] as const)
+  test(`a flag names ${name ? 'a' : 'no'} ConfigMap that is read through the API: ${why}`, () => {
+    const env = [{ name: 'NAME', value: 'from-env' }];
+    const [row] = previewProtection([
+      aProxy({ containers: [{ name: 'app', args: args.split(' '), env }] }),
+    ]);
+    assert.equal(/ConfigMap\/(.*), which/.exec(row?.blindSpots.join() ?? '')?.[1], name);
+  });
+
+test("a class's profile names such a ConfigMap, even for a workload without other config", () => {
+  const profiles = [{ name: 'shop', images: ['shop'], apiConfigMaps: ['prices'] }];
+  const [row] = previewProtection([
+    {
+      apiVersion: 'fleetreload.dev/v1alpha1',
+      kind: 'ReloadClass',
+      metadata: { name: 'default' },
+      spec: { profiles },
+    },
+    aProxy({ containers: [{ name: 'app', image: 'shop' }] }),
+  ]);
+  assert.match(row?.blindSpots.join() ?? '', /ConfigMap\/prices/);
+  assert.deepEqual(row?.judgedBy, []);
+});
+
+test('other kinds that keep pods running are listed as not examined', () => {
+  const pod = { containers: [{ name: 'app' }] };
+  const specs = {
+    Rollout: { template: { spec: pod } },
+    Prometheus: {},
+    Cluster: { instances: 3 },
+    Pod: pod,
+    Job: { template: { spec: { ...pod, restartPolicy: 'Never' } } },
+    Service: { ports: [] },
+    SealedSecret: { template: {} },
+    ConfigMap: null,
+  };
+  const rows = previewProtection(
+    Object.entries(specs).map(([kind, spec]) => ({ kind, metadata: { name: 'a' }, spec })),
+  );
+  assert.deepEqual(
+    rows.map(({ workload }) => workload),
+    ['rollout/a', 'prometheus/a', 'cluster/a', 'pod/a'],
+  );
+  assert.ok(rows.every(({ gap }) => gap?.message.startsWith('not examined')));
 });

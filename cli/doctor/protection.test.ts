@@ -121,18 +121,109 @@ for (const [state, command, why] of CASES)
       command,
     ));
 
-test('a row lists the checks that would apply to an edit', () => {
-  assert.deepEqual(describeWorkload(fullyProtected).judgedBy, ['readiness', 'errors in logs']);
+const HTTP_GATE = { gates: { http: [{ name: 'health', port: 80, path: '/' }] } };
+
+test('before a rollout, a row promises no signal, even if the pod names a metrics port', () => {
   const scraped = {
     metadata: { annotations: { 'prometheus.io/port': '9090' } },
     spec: { containers: [{ name: 'app' }] },
   };
-  const policies = [policyOf({ gates: { http: [{ name: 'health', port: 80, path: '/' }] } })];
-  assert.deepEqual(describeWorkload({ ...fullyProtected, template: scraped, policies }).judgedBy, [
+  const row = describeWorkload({
+    ...fullyProtected,
+    template: scraped,
+    policies: [policyOf(HTTP_GATE)],
+  });
+  assert.deepEqual(row.judgedBy, [
     'crashes',
-    'errors in metrics',
-    'http gate',
+    'http gate (not tried yet)',
+    'errors (not tried yet)',
   ]);
+  assert.deepEqual(row.blindSpots, []);
+});
+
+for (const [spec, seen, judges, remedy, why] of [
+  [{}, { sources: ['AccessLog'] }, 'errors (access log)', /^$/, 'requests were compared'],
+  [
+    {},
+    { sources: ['LogLines'] },
+    'errors (log lines)',
+    /^blind .* access log/,
+    'no request was seen',
+  ],
+  [
+    {},
+    { sources: ['FailureCounters'] },
+    'errors (failure counters)',
+    /errors.counter/,
+    'the page has no known requests',
+  ],
+  [{}, null, 'errors (not tried yet)', /^$/, 'the bakes were skipped'],
+  [
+    { waves: [{ upTo: '100%', bake: '1s' }] },
+    null,
+    'errors (not tried yet)',
+    /30s/,
+    'the bakes are too short',
+  ],
+  [HTTP_GATE, { gates: ['health'] }, 'http gate', /^$/, 'another gate has judged'],
+  [HTTP_GATE, {}, 'http gate (no result yet)', /gate health/, 'another gate has not judged'],
+  [{}, { gates: ['health'] }, '', /add an http gate/, 'that gate was removed'],
+  [
+    { gates: { errors: { mode: 'Observe' } } },
+    { sources: ['AccessLog'] },
+    '',
+    /Enforce/,
+    'the gate only observes',
+  ],
+] as const)
+  test(`after a rollout, a row names what was read: ${why}`, () => {
+    const policy = policyOf(spec);
+    const signals = seen && { rollout: 1, sources: [], gates: [], ...seen };
+    const status = { ...policy.status, rollout: 1, memory: { progress: { signals } } };
+    const row = describeWorkload({ ...fullyProtected, policies: [{ ...policy, status }] });
+    assert.equal(row.judgedBy.slice(1).join(), judges);
+    assert.match(row.blindSpots.join(), remedy);
+    assert.equal(row.gap, null, 'kubectl reload pin has nothing left to do');
+  });
+
+test('pods of other owners are listed as not examined, and doctor asks for no policy', async () => {
+  const aPod = (name: string, metadata = {}, spec = {}) => ({
+    metadata: { name, namespace: 'shop', ...metadata },
+    spec: { ...template.spec, ...spec },
+  });
+  const ofRollout = (hash: string) =>
+    aPod(`web-${hash}-x`, {
+      labels: { app: 'web', 'rollouts-pod-template-hash': hash },
+      ownerReferences: [
+        { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: `web-${hash}`, controller: true },
+      ],
+    });
+  const objects: Record<string, readonly object[]> = {
+    reloadpolicies: [policyOf()],
+    pods: [
+      ofRollout('a'),
+      ofRollout('b'),
+      aPod('bare'),
+      aPod('job', {}, { restartPolicy: 'Never' }),
+      aPod('no-config', {}, { containers: [{ name: 'app' }] }),
+    ],
+  };
+  const list = async (path: string) => ({
+    metadata: {},
+    items: objects[path.split('/shop/')[1] ?? ''] ?? [],
+  });
+  const cluster = {
+    namespace: 'shop',
+    kube: { list, get: async () => null },
+  } as unknown as Cluster;
+  assert.deepEqual(
+    (await readProtection(cluster)).map((row) => [row.workload, row.pods, row.gap?.command]),
+    [
+      ['pod/bare', 1, ''],
+      ['rollout/web', 2, 'kubectl reload get web -n shop'],
+    ],
+  );
+  assert.equal((await checkProtection(cluster)).problem, null);
 });
 
 test('the metric counts the same gaps', () => {

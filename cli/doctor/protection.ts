@@ -8,10 +8,9 @@
  */
 
 import { z } from 'zod';
-import { gatesIn } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
-import { sourcesIn } from '../../lib/gates/errors/pods/pod-sources.ts';
+import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import {
@@ -33,6 +32,7 @@ import {
   readProtectable,
   whyUnprotected,
 } from '../../lib/policy/protection.ts';
+import type { ClassLookup } from '../../lib/policy/read-policy.ts';
 import { isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { describeIssues, isObject } from '../../lib/text/json.ts';
@@ -45,13 +45,17 @@ import {
   type AnyObject,
   findSurroundings,
   type LabelPreview,
+  listClasses,
   NO_SURROUNDINGS,
   previewLabel,
   readSurroundings,
   type Surroundings,
 } from '../preview/label.ts';
 import { Misuse } from '../terminal/outcome.ts';
+import { findApiConfigMaps } from './api-config-maps.ts';
 import { type Finding, runCheck } from './checks.ts';
+import { findBlindness, listJudges } from './judges.ts';
+import { hasOtherWorkload, nameOtherWorkload, readsConfig, runsPods } from './other-workloads.ts';
 
 /**
  * `gap` says what is missing, and has the command that fixes it. `isChosen` marks a deliberate gap,
@@ -84,6 +88,10 @@ export type ProtectionRow = {
     readonly isChosen?: true;
     readonly awaitsPolicy?: true;
   } | null;
+  /** The gaps that stay even if every pod is pinned or has the sidecar. */
+  readonly blindSpots: readonly string[];
+  /** False for other kinds than Deployments, StatefulSets and DaemonSets. */
+  readonly isExamined: boolean;
 };
 
 /** `namespaceLabels` is null if the user may not read the Namespace. */
@@ -98,6 +106,7 @@ export type WorkloadState = {
   readonly wanted?: number;
   /** What the label would do. Set only for a workload without a policy. */
   readonly preview?: LabelPreview | undefined;
+  readonly classOf?: ClassLookup;
 };
 
 const PAGE_SIZE = 500;
@@ -124,10 +133,13 @@ export async function readProtection(
     listAll({ apiVersion: 'apps/v1', plural }, (raw: RawWorkload) => readWorkload(kind, raw)),
   );
   const [pods, operatorNamespace, ...workloads] = await Promise.all([
-    listAll(PODS, (raw: RawPod) => stripPod(raw)),
+    listAll(PODS, (raw: RawPod) => ({ ...stripPod(raw), hasConfig: readsConfig(raw.spec) })),
     findOperatorNamespace(cluster),
     ...workloadLists,
   ]);
+  const { classOf } = findSurroundings(await listClasses(cluster));
+  const canBeProtected = (namespace: string) =>
+    namespace !== 'kube-system' && namespace !== operatorNamespace;
   const livePods = pods.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
   const podsByOwner = Map.groupBy(livePods, (pod) => `${pod.namespace} ${pod.owner?.key}`);
   const podsOf = ({ namespace, workload }: Pick<WorkloadState, 'namespace' | 'workload'>) =>
@@ -138,11 +150,15 @@ export async function readProtection(
     .filter(
       (it) =>
         it.workload.readsConfig ||
+        findApiReads({ ...it, policies: [], classOf }).length > 0 ||
         findProblem({ ...it, policies: [], pods: podsOf(it) }, it.workload.ref.name) !== null,
     );
-  const rows: ProtectionRow[] = [];
+  const otherPods = livePods.filter(
+    (pod) => pod.hasConfig && hasOtherWorkload(pod) && canBeProtected(pod.namespace),
+  );
+  const rows = describeOtherWorkloads(otherPods, policies);
   for (const [namespace, found] of Map.groupBy(shown, (it) => it.namespace)) {
-    if (namespace === 'kube-system' || namespace === operatorNamespace) continue;
+    if (!canBeProtected(namespace)) continue;
     const namespaceObject = await getNamespace(cluster, namespace).catch(() => null);
     const namespaceLabels = namespaceObject && (namespaceObject.metadata.labels ?? {});
     const policiesOf = indexPolicies(
@@ -158,6 +174,7 @@ export async function readProtection(
         describeWorkload({
           ...it,
           namespaceLabels,
+          classOf,
           policies: policiesOf(it.workload),
           pods: podsOf(it),
           preview: needsPreview(it) ? it.previewIn(surroundings) : undefined,
@@ -170,6 +187,50 @@ export async function readProtection(
   );
 }
 
+/** The label generates no policy for these pods, but a policy with a selector may protect them. */
+function describeOtherWorkloads(
+  allPods: readonly Pod[],
+  allPolicies: readonly ReloadPolicy[],
+): ProtectionRow[] {
+  return [...Map.groupBy(allPods, (pod) => pod.namespace)].flatMap(([namespace, inNamespace]) => {
+    const policiesOf = indexPolicies(
+      allPolicies.filter(({ metadata }) => metadata.namespace === namespace),
+    );
+    return [...Map.groupBy(inNamespace, nameOtherWorkload)].map(([workload, pods]) => {
+      const policies = [...new Set(pods.flatMap(policiesOf))];
+      const enforcing = policies.filter(isEnforcing);
+      const names = policies.map(({ metadata }) => metadata.name);
+      return {
+        ...describeUnexamined(namespace, workload),
+        policies: names,
+        pods: pods.length,
+        protectedPods: countProtected(pods, enforcing),
+        blindSpots: [...new Set(enforcing.flatMap(findBlindness))],
+        ...(names.length > 0 && {
+          gap: gapIn(namespace)('not examined', `reload get ${names[0]}`),
+        }),
+      };
+    });
+  });
+}
+
+function describeUnexamined(namespace: string, workload: string): ProtectionRow {
+  const message = 'not examined: the label covers only Deployments, StatefulSets and DaemonSets';
+  return {
+    namespace,
+    workload,
+    policies: [],
+    pods: 0,
+    protectedPods: 0,
+    judgedBy: [],
+    deliveries: [],
+    problem: null,
+    gap: { message, command: '' },
+    blindSpots: [],
+    isExamined: false,
+  };
+}
+
 /** The rows for rendered manifests, as if they were applied to a namespace with the label. */
 export function previewProtection(manifests: readonly unknown[]): readonly ProtectionRow[] {
   const objects = manifests.filter((it) => isObject(it) && isObject(it['metadata'])) as AnyObject[];
@@ -178,15 +239,21 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
 
   return objects.flatMap((object) => {
     const kind = WORKLOADS.find((it) => it.kind === object.kind)?.kind;
-    if (kind === undefined) return [];
+    const { namespace = '', name }: Partial<AnyObject['metadata']> = object.metadata;
+    if (kind === undefined)
+      return runsPods(object)
+        ? describeUnexamined(namespace, `${object.kind.toLowerCase()}/${name}`)
+        : [];
     checkWorkload(object);
-    const found = readWorkload(kind, object as RawWorkload);
-    if (!found.workload.readsConfig) return [];
+    const found = { ...readWorkload(kind, object as RawWorkload), classOf: surroundings.classOf };
+    const { workload } = found;
+    if (!workload.readsConfig && findApiReads({ ...found, policies: [] }).length === 0) return [];
 
-    const policies = policiesOf(found.workload).filter((it) =>
+    const policies = policiesOf(workload).filter((it) =>
       sameNamespace(it, object.metadata.namespace),
     );
-    const preview = policies.length === 0 ? found.previewIn(surroundings) : undefined;
+    const needsPreview = workload.readsConfig && policies.length === 0;
+    const preview = needsPreview ? found.previewIn(surroundings) : undefined;
     const row = describeWorkload({ ...found, namespaceLabels: null, policies, pods: [], preview });
     return { ...row, problem: null, gap: findGapInManifest(row, preview) };
   });
@@ -239,29 +306,49 @@ function readWorkload(kind: WorkloadRef['kind'], raw: RawWorkload) {
 
 export function describeWorkload(state: WorkloadState): ProtectionRow {
   const { namespace, workload, policies, pods, preview } = state;
-  // The other policies only observe, are leaving, or leave edits to Kubernetes.
-  const enforcing = policies.filter((policy) => !takesNoPods(policy) && !readsLive(policy));
-  const isOwnedByEach = enforcing.map(protectedBy);
+  const enforcing = policies.filter(isEnforcing);
   const deliveries = describeDeliveries(state);
   const isAllLive =
     deliveries.length > 0 && deliveries.every(({ delivery }) => delivery === 'Live');
   const judging = preview?.policy && !isAllLive ? [preview.policy] : enforcing;
   const name = `${workload.ref.kind.toLowerCase()}/${workload.ref.name}`;
-  const protectedPods =
-    enforcing.length === 0
-      ? 0
-      : pods.filter((pod) => isOwnedByEach.every((isOwned) => isOwned(pod))).length;
   return {
     namespace,
     workload: name,
     policies: policies.map(({ metadata }) => metadata.name),
     pods: pods.length,
-    protectedPods,
-    judgedBy: [...new Set(judging.flatMap((policy) => judgesOf(policy, state)))],
+    protectedPods: countProtected(pods, enforcing),
+    judgedBy: [
+      ...new Set(judging.flatMap((policy) => listJudges(policy, state.template, state.wanted))),
+    ],
     deliveries,
     gap: findGap(state, name, enforcing),
+    blindSpots: [...findApiReads(state), ...new Set(enforcing.flatMap(findBlindness))],
+    isExamined: true,
     problem: findProblem(state, name),
   };
+}
+
+/** The other policies only observe, are leaving, or leave edits to Kubernetes. */
+function isEnforcing(policy: ReloadPolicy): boolean {
+  return !takesNoPods(policy) && !readsLive(policy);
+}
+
+function countProtected(pods: readonly Pod[], enforcing: readonly ReloadPolicy[]): number {
+  if (enforcing.length === 0) return 0;
+  const isOwnedByEach = enforcing.map(protectedBy);
+  return pods.filter((pod) => isOwnedByEach.every((isOwned) => isOwned(pod))).length;
+}
+
+/** The gap of an app that reads ConfigMaps through the API. */
+function findApiReads(state: Omit<WorkloadState, 'namespaceLabels' | 'pods'>): readonly string[] {
+  const { workload, template, policies, preview, classOf } = state;
+  const className =
+    preview?.className ?? policies[0]?.spec.className ?? workload.className ?? 'default';
+  const names = findApiConfigMaps(template, workload.shape, profilesOfClass(classOf?.(className)));
+  if (names.length === 0) return [];
+  const sources = names.map((name) => `ConfigMap/${name}`).join(', ');
+  return [`nothing stops a bad edit of ${sources}, which it reads through the API`];
 }
 
 /** The pods are read directly, because a policy reports failing pods only after a while, and may not exist. */
@@ -328,31 +415,6 @@ function deliveryByHandle({ spec: { handle } }: ReloadPolicy, source: Source): D
   return handle.fileWatch ? 'Watch' : 'Reload';
 }
 
-/**
- * The checks that would detect a bad edit. Without a readiness probe, only a crash makes a pod
- * unready.
- */
-function judgesOf(
-  { spec: { gates, handle } }: ReloadPolicy,
-  { template, wanted }: WorkloadState,
-): readonly string[] {
-  const { mode = 'Enforce', counter, pattern } = gates.errors ?? {};
-  const comparesErrors = mode === 'Enforce';
-  // A single replica may have no peer, and is then compared only with its own earlier errors.
-  const errors = wanted === 1 ? 'gross errors' : 'errors';
-  const hasCounters = pattern === undefined && sourcesIn(template, counter).page !== null;
-  return [
-    template.spec.containers.some((container) => 'readinessProbe' in container)
-      ? 'readiness'
-      : 'crashes',
-    ...(comparesErrors ? [`${errors} in ${hasCounters ? 'metrics' : 'logs'}`] : []),
-    ...(handle.verify ? ['verify'] : []),
-    ...new Set(
-      gatesIn(gates, (_kind, _entry, kind) => (kind === 'errors' ? [] : `${kind} gate`)).flat(),
-    ),
-  ];
-}
-
 /** The first thing that is missing. The checks are in the order in which a user must mend them. */
 function findGap(
   state: WorkloadState,
@@ -407,13 +469,15 @@ function gapIn(namespace: string) {
   });
 }
 
-function explainMissingPolicy(
-  { namespace, namespaceLabels, workload }: WorkloadState,
-  name: string,
-): ProtectionRow['gap'] {
+function explainMissingPolicy(state: WorkloadState, name: string): ProtectionRow['gap'] {
+  const { namespace, namespaceLabels, workload } = state;
   const gap = gapIn(namespace);
   const protect = `label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
-  if (!workload.readsConfig) return { message: 'it reads no config', command: '', isChosen: true };
+  if (!workload.readsConfig) {
+    const message =
+      findApiReads(state).length > 0 ? 'it reads no other config' : 'it reads no config';
+    return { message, command: '', isChosen: true };
+  }
   if (workload.isOptedOut) return { ...gap('it opts out', `edit ${name}`), isChosen: true };
   if (namespaceLabels?.[PROTECT_LABEL] === 'false')
     return { ...gap('its namespace opts out', protect), isChosen: true };
@@ -454,12 +518,15 @@ function findGapInPods(
   return null;
 }
 
+/** The workload has no policy, and the label would give it one. */
+export function needsLabel({ isExamined, policies, gap }: ProtectionRow): boolean {
+  return isExamined && policies.length === 0 && !gap?.isChosen;
+}
+
 export function checkProtection(cluster: Cluster): Promise<Finding> {
   return runCheck('each workload that reads config has a policy', async () => {
     const rows = await readProtection(cluster);
-    const [first, ...others] = rows.filter(
-      ({ policies, gap }) => policies.length === 0 && gap?.isChosen !== true,
-    );
+    const [first, ...others] = rows.filter(needsLabel);
     if (first === undefined) return null;
     return `${first.workload}${others.length > 0 ? ` and ${others.length} more have` : ' has'} none, so a bad edit reaches all pods: see kubectl reload status`;
   });

@@ -118,9 +118,8 @@ export async function readSurroundings(cluster: Cluster, namespace: string): Pro
     return items.map((item) => ({ ...item, kind, ...(type && { type }) }));
   };
 
-  const classes = await list(pathOf(CLASSES), {});
   const surroundings = findSurroundings([
-    ...classes.map((item) => ({ ...item, kind: 'ReloadClass' })),
+    ...(await listClasses(cluster)),
     ...(await listSources('ConfigMap')),
     ...(await listSources('Secret')),
     // Metadata lacks a Secret's type, so TLS Secrets are listed again. The later entry wins.
@@ -132,6 +131,14 @@ export async function readSurroundings(cluster: Cluster, namespace: string): Pro
     className: namespaceObject && classNamedBy(namespaceObject.metadata),
     bindingClass: namespaceObject && bindingClassOf(namespaceObject.metadata),
   };
+}
+
+/** Empty if the user may not list classes, or if the operator is not installed. */
+export async function listClasses({ kube }: Cluster): Promise<readonly AnyObject[]> {
+  const list = await kube
+    .list<SourceData>(pathOf(CLASSES), {})
+    .catch(nullIf('Forbidden', 'UnknownKind'));
+  return (list?.items ?? []).map((item) => ({ ...item, kind: 'ReloadClass' }));
 }
 
 export type AnyObject = SourceData & {

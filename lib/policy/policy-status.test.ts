@@ -268,6 +268,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
       { maxLength: 4 },
     ),
     undone: fc.option(revision),
+    signals: fc.option(fc.constant({ rollout: 3, sources: ['AccessLog'], gates: ['health'] })),
     renewedAt: fc.option(at),
     hasLeft: fc.boolean(),
     stableSpecs: fc.option(revision),

@@ -10,9 +10,11 @@ export { faultIn } from './gate-faults.ts';
 export { sayGates } from './gate-summary.ts';
 export { judgeWave, type WaveVerdict } from './judge.ts';
 export { judgeGates } from './measured-gates.ts';
+export { MIN_JUDGED_BAKE_MS } from './measurements.ts';
 export { nextRecoveryDeadline } from './other-cause.ts';
 export { planMeasurement } from './plan-measurement.ts';
 export { reconsiderFailure, secondTryAt } from './second-try.ts';
+export { recordSignals } from './seen-signals.ts';
 export { sayChecked } from './success-message.ts';
 export { findSkippedGates } from './urgent-gates.ts';
 export {

@@ -7,6 +7,7 @@ import { isPinnedTo } from '../pods/index.ts';
 import { NO_WAVES, recordsOfRollout } from '../releases/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { judgeGates } from './measured-gates.ts';
+import { wasRolloutBlind } from './seen-signals.ts';
 
 /** Says what was checked or skipped, for example "3 pods stayed Ready for 30s". */
 export function sayChecked(view: ActiveView): string {
@@ -34,6 +35,7 @@ export function sayChecked(view: ActiveView): string {
   const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));
   return [
     `${pods} stayed Ready for ${baked}`,
+    ...(wasRolloutBlind(view) ? ['no gate could see whether requests fail'] : []),
     ...sayGatesOfWaves(rollout.waves),
     ...sayUnfinishedGates(view),
   ].join('; ');

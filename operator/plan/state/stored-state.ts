@@ -29,6 +29,7 @@ export function loadState(progress: Progress): State {
     releases,
     takenBack,
     backlog: progress.backlog,
+    signals: progress.signals,
     renewedAt,
     usedMarks,
     request,

@@ -45,6 +45,7 @@ import {
   planBaseline,
   planMeasurement,
   reconsiderFailure,
+  recordSignals,
   renewalRetryAt,
   maySucceedEarly,
 } from '../judge/index.ts';
@@ -78,7 +79,7 @@ export function plan(situation: Situation): Plan {
   // The step changes the state. All that follows reads `view`, which has the state after the step.
   const before = createView(input, loadState(recorded));
   const { state: advanced, wakeAt, answer } = advance(before);
-  const state = trackBacklog(before, markWithdrawn(before, advanced));
+  const state = trackBacklog(before, markWithdrawn(before, recordSignals(before, advanced)));
   const view = withState(before, state);
 
   const assignments = assignRevisions(view);

@@ -39,6 +39,7 @@ export function measureGates(
       at,
       state: wrong.length > 0 ? 'certain' : 'alike',
       ...(wrong.length === 0 && { hasSeenEnough: true }),
+      signals: ['AccessLog'],
       message: `${wrong.length} pods fail requests`,
     },
     job: { kind: 'job', at, state: wrong.length > 0 ? 'failed' : 'succeeded', words: '' },

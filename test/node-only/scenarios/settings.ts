@@ -141,9 +141,22 @@ export function measurementOf(kind: string, words: readonly string[], at: number
     case 'suspect':
     case 'rising':
     case 'alike':
-      return { kind: 'compared', at, state: kind, message: words.join(' ') };
+      return {
+        kind: 'compared',
+        at,
+        state: kind,
+        signals: ['AccessLog'],
+        message: words.join(' '),
+      };
     case 'enough':
-      return { kind: 'compared', at, state: 'alike', hasSeenEnough: true, message: 'like stable' };
+      return {
+        kind: 'compared',
+        at,
+        state: 'alike',
+        signals: ['AccessLog'],
+        hasSeenEnough: true,
+        message: 'like stable',
+      };
     case 'worse':
       return {
         kind: 'compared',

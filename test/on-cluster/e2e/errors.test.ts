@@ -64,6 +64,8 @@ story(
   async (fleet) => {
     using _ = sendOrders(fleet);
     await fleet.patch(waves('45s'));
+    const table = async () => (await plugin(['status', '-n', fleet.namespace])).stdout;
+    assert.match(await table(), /errors \(not tried yet\)/);
     const message = await refusal(fleet);
     assert.match(
       message,
@@ -73,6 +75,8 @@ story(
       fleet.statuses().some(({ gates }) => (gates?.[0]?.rates?.canary.length ?? 0) > 1),
       'the status showed the rates',
     );
+    assert.match(await table(), /errors \(access log/);
+    assert.doesNotMatch(await table(), /blind/);
   },
 );
 

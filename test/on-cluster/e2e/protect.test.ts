@@ -111,8 +111,18 @@ story(
     assert.equal(shop.seen.size, 22, 'each pod was replaced once');
     await shop.wait('the metric shows no gap', async () => (await metric()) === '');
     const rows = await table();
-    assert.equal(rows.match(/ 2\/2 +readiness, errors in logs +-$/gm)?.length, 1);
-    assert.equal(rows.match(/ 1\/1 +readiness, gross errors in logs +-$/gm)?.length, 9);
+    assert.equal(
+      rows.match(
+        / 2\/2 +readiness, errors \(not tried yet\) +blind [^;\n]* 30s, or add an http gate$/gm,
+      )?.length,
+      1,
+    );
+    assert.equal(
+      rows.match(
+        / 1\/1 +readiness, gross errors \(not tried yet\) +blind [^;\n]* 30s, or add an http gate$/gm,
+      )?.length,
+      9,
+    );
 
     await shop.apply(configOf('web', 'bad'));
     await shop.wait('the edit is rolled back', () => shop.status().outcome === 'RolledBack');

@@ -1,0 +1,96 @@
+/** Says what has judged a policy's edits, and whether failed requests would go unseen. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { mapGates } from '../../lib/gates/table.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import type { SeenSignals } from '../../lib/model/progress.ts';
+import { canJudgeRequests, isBlind } from '../../lib/model/signal-sources.ts';
+import type { SignalSource } from '../../lib/model/situation.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { MIN_JUDGED_BAKE_MS } from '../../operator/plan/judge/index.ts';
+
+const SOURCE_NAMES: Readonly<Record<string, string>> = {
+  OwnSignal: 'own counter or pattern',
+  RequestMetrics: 'request metrics',
+  AccessLog: 'access log',
+  FailureCounters: 'failure counters',
+  LogLines: 'log lines',
+} satisfies Record<SignalSource, string>;
+
+/** The checks that detect a bad edit. Without a readiness probe, only a crash makes a pod unready. */
+export function listJudges(
+  policy: ReloadPolicy,
+  template: PodManifest,
+  replicas: number | undefined,
+): readonly string[] {
+  const seen = readSignals(policy);
+  const hasProbe = template.spec.containers.some((container) => 'readinessProbe' in container);
+  const gates = listGates(policy).flatMap(({ field, gate }) => {
+    if ('dryRun' in gate && gate.dryRun) return [];
+    if (gate.kind === 'errors') return sayErrorSources(seen, replicas);
+    if (!canJudgeRequests(gate) || seen?.gates.includes(gate.name)) return `${field} gate`;
+    return `${field} gate (${seen === null ? 'not tried yet' : 'no result yet'})`;
+  });
+  return [
+    hasProbe ? 'readiness' : 'crashes',
+    ...(policy.spec.handle.verify ? ['verify'] : []),
+    ...gates,
+  ];
+}
+
+function sayErrorSources(seen: SeenSignals | null, replicas: number | undefined) {
+  // A single replica may have no peer, and is then compared only with its own earlier errors.
+  const errors = replicas === 1 ? 'gross errors' : 'errors';
+  if (seen === null) return [`${errors} (not tried yet)`];
+  const names = seen.sources.map((source) => SOURCE_NAMES[source] ?? source);
+  return names.length === 0 ? [] : [`${errors} (${names.join(', ')})`];
+}
+
+/** The gap of a policy whose gates could not see failed requests, with the smallest remedy. */
+export function findBlindness(policy: ReloadPolicy): readonly string[] {
+  const seen = readSignals(policy);
+  const hasHadRollout = (policy.status?.rollout ?? 0) > 0;
+  if (!hasHadRollout || (seen !== null && !isBlind(seen))) return [];
+  const remedy = findRemedy(policy, seen);
+  return remedy === null ? [] : [`blind to failed requests: ${remedy}`];
+}
+
+/** Null if the gates may see requests once they are tried. */
+function findRemedy(policy: ReloadPolicy, seen: SeenSignals | null): string | null {
+  const { gates, waves } = toPlannerPolicy(policy.spec);
+  const judging = gates.filter(canJudgeRequests);
+  if (judging.length === 0) return 'set gates.errors.mode to Enforce, or add an http gate';
+  const other = judging.find(({ kind }) => kind !== 'errors');
+  if (other !== undefined) return seen && `check that gate ${other.name} gets data`;
+  if (waves.every(({ bakeMs }) => bakeMs < MIN_JUDGED_BAKE_MS))
+    return 'let a wave bake for 30s, or add an http gate';
+  if (seen === null) return null;
+
+  const { counter, pattern } = policy.spec.gates.errors ?? {};
+  const orGate = 'or add an http gate, which needs no traffic';
+  if (counter !== undefined || pattern !== undefined)
+    return `check gates.errors.${counter === undefined ? 'pattern' : 'counter'}, ${orGate}`;
+  return seen.sources.includes('FailureCounters')
+    ? `name a request counter in gates.errors.counter, ${orGate}`
+    : `turn on an access log or request metrics, ${orGate}`;
+}
+
+/** The operator's record, without the gates that the policy has since removed or switched off. */
+function readSignals(policy: ReloadPolicy): SeenSignals | null {
+  const { signals } = rememberedIn(policy.status);
+  if (signals === null) return null;
+  const gates = listGates(policy)
+    .map(({ gate }) => gate)
+    .filter(canJudgeRequests);
+  return {
+    ...signals,
+    sources: gates.some(({ kind }) => kind === 'errors') ? signals.sources : [],
+    gates: signals.gates.filter((gate) => gates.some(({ name }) => name === gate)),
+  };
+}
+
+/** `field` is the gate's key in `spec.gates`, such as `http`. */
+function listGates({ spec }: ReloadPolicy) {
+  return mapGates(spec.gates, (kind, entry, field) => ({ field, gate: kind.plan(entry) }));
+}

@@ -1,0 +1,66 @@
+/**
+ * Remembers what the gates have really read from the app, for `kubectl reload status`.
+ *
+ * The first whole bake that passes in a rollout replaces the record, because the app may have lost
+ * a signal. Any other bake only adds to it: it was too brief, or its edit was rolled back.
+ */
+
+import type { SeenSignals } from '../../../lib/model/progress.ts';
+import { canJudgeRequests, isBlind } from '../../../lib/model/signal-sources.ts';
+import { type ActiveView, hasCandidate, type State, type View } from '../state/index.ts';
+import { openBakeMs } from '../waves/index.ts';
+import { judgeGates } from './measured-gates.ts';
+import { measurementsOf, MIN_JUDGED_BAKE_MS, watchedSince } from './measurements.ts';
+
+/** The record changes only when a bake ends, because the status is then written anyway. */
+export function recordSignals(before: View, after: State): State {
+  if (!hasCandidate(before) || before.rollout.kind !== 'Baking') return after;
+  const { number, wave, waves } = before.rollout;
+  const { rollout } = after;
+  const isSameRollout = rollout.number === number;
+  if (isSameRollout && rollout.kind === 'Baking' && rollout.wave === wave) return after;
+  const hasPassed = isSameRollout && rollout.waves[waves.length - 1]?.passedAt != null;
+  return { ...after, signals: addBake(before, hasPassed) };
+}
+
+/** Whether the gates had time to judge the rollout that succeeds now, and saw no request. */
+export function wasRolloutBlind(view: ActiveView): boolean {
+  const signals = addBake(view, true);
+  return signals?.rollout === view.rollout.number && isBlind(signals);
+}
+
+function addBake(view: ActiveView, hasPassed: boolean): SeenSignals | null {
+  const known = view.state.signals;
+  const gates = view.policy.gates.filter(canJudgeRequests);
+  if (gates.length === 0) return known;
+
+  const decided = judgeGates(view).filter(
+    ({ kind, isUnjudged, isRejection }) =>
+      (kind === 'fail' && !isRejection) || (kind === 'pass' && !isUnjudged),
+  );
+  const judging = gates.filter(({ name }) => decided.some(({ gate }) => gate === name));
+  const isConclusive = hasPassed && wasWholeBake(view);
+  if (known === null && !isConclusive && judging.length === 0) return null;
+
+  const sources = gates
+    .flatMap(({ name }) => measurementsOf(view, name))
+    .flatMap((it) => (it.kind === 'compared' ? (it.signals ?? []) : []));
+  const otherGates = judging.filter(({ kind }) => kind !== 'errors').map(({ name }) => name);
+  const kept = isConclusive && known?.rollout !== view.rollout.number ? null : known;
+  const keptGates = kept?.gates.filter((gate) => gates.some(({ name }) => name === gate));
+  return {
+    rollout: kept?.rollout ?? view.rollout.number,
+    sources: union(sources, kept?.sources),
+    gates: union(otherGates, keptGates),
+  };
+}
+
+/** This leader has measured this wave for long enough to find the app's signals. */
+function wasWholeBake(view: ActiveView): boolean {
+  const since = Math.max(watchedSince(view), view.rollout.waves.at(-1)?.openedAt ?? 0);
+  return Math.min(openBakeMs(view), view.now - since) >= MIN_JUDGED_BAKE_MS;
+}
+
+function union(some: readonly string[], others: readonly string[] = []): readonly string[] {
+  return [...new Set([...some, ...others])].toSorted();
+}
