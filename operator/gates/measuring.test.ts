@@ -108,7 +108,7 @@ test('only 16 baselines of a namespace are read at once, and no wave waits over 
     clock,
     log: { warn: () => {} },
   });
-  const plan = { stable: 'r1', rollout: 1, pods: ['web-1'] };
+  const plan = { stable: 'r1', rollout: 1, pods: ['web-1'], isEarly: false };
   const waves = Array.from({ length: 40 }, (_, i) =>
     gates.keepBaseline(aBake({ metadata: { uid: `${i}` } }).policy, plan),
   );

@@ -24,7 +24,7 @@ import { type ChosenPod, chooseWorkloads, type Group, type Workload } from './po
 import { INTERVAL_SECONDS, type Scope } from './pods/pod-reader.ts';
 import { NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
 import { findFault, findWorst, judgeComparison, judgeReturn } from './judge-comparison.ts';
-import { listSources } from './list-sources.ts';
+import { sourcesInSample } from './sources-in-sample.ts';
 import { describeSharedFault, findSharedFault } from './shared-fault.ts';
 
 /** The first interval begins this late. Two intervals then end before a bake of 30 s does. */
@@ -183,7 +183,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
 
   function noteCanary(owner: string, rollout: number, samples: readonly Sample[]): void {
     baselines.noteWork(owner, rollout, samples);
-    for (const source of samples.flatMap(listSources)) sources.add(source);
+    for (const source of samples.flatMap(sourcesInSample)) sources.add(source);
   }
 
   /** A newly chosen pod gives NO_SAMPLE: its first read only records where its counters start. */

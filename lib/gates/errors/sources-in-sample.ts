@@ -5,7 +5,12 @@ import { countAnswers, type Sample, sumValues } from './samples/sample.ts';
 import { MIN_REQUESTS_PER_SECOND } from './signals/signal-kind.ts';
 
 /** The sources in one interval. A few requests do not count, because they may all be probes. */
-export function listSources({ tallies, lines, shapes, counters }: Sample): readonly SignalSource[] {
+export function sourcesInSample({
+  tallies,
+  lines,
+  shapes,
+  counters,
+}: Sample): readonly SignalSource[] {
   const busy = tallies.filter((it) => countAnswers(it) >= MIN_REQUESTS_PER_SECOND * it.seconds);
   const isRead: Record<SignalSource, boolean> = {
     OwnSignal: lines.source !== undefined,
