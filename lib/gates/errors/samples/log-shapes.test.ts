@@ -39,3 +39,8 @@ test('a log of ever new failures keeps few short shapes, and loses no count', ()
   assert.deepEqual([counts.size, sumValues(counts)], [51, 1000]);
   assert.ok(counts.keys().every((shape) => shape.length <= 280));
 });
+
+test('a failure with a stack trace counts once', () => {
+  const lines = ['ERROR no order', 'Traceback (most recent call last):', '  at 1', 'KeyError: 7'];
+  assert.equal(sumValues(sampleLog(lines, 10).shapes.counts), 1);
+});

@@ -87,10 +87,12 @@ export function sampleLog(rawLines: readonly string[], seconds: number): Sample 
 function countShapes(entries: readonly Entry[], seconds: number): Failures {
   const counts = new Map<string, number>();
   let others = 0;
+  let isFailure = false;
   for (const { line, level, status } of entries) {
     if (CONTINUATION.test(line) || PROBE.test(line)) continue;
-    const isFailure =
-      status === undefined ? saysFailure(line, level) : groupStatus(status) !== GOOD;
+    const isTraceOfFailure: boolean = isFailure && TRACE_START.test(line);
+    if (isTraceOfFailure) continue;
+    isFailure = status === undefined ? saysFailure(line, level) : groupStatus(status) !== GOOD;
     if (isFailure) {
       const shape = shapeOf(line);
       addTo(counts, counts.has(shape) || counts.size < MAX_SHAPES ? shape : FURTHER_SHAPES, 1);
