@@ -350,7 +350,10 @@ test('failures in an unknown format stop a canary, and only the shape quotes the
 for (const [why, onCanary, onStable, isFault] of [
   ['noise hides no new failure', NOISE + REFUSED.repeat(20), NOISE, true],
   ['the usual failures may be reworded', 'tls: unable to agree\n'.repeat(200), NOISE, false],
-  ['the usual failures may get a level', 'ERROR handshake\n'.repeat(200), NOISE, false],
+  ['the usual failures may get a level', 'ERROR link\n'.repeat(3), REFUSED.repeat(3), false],
+  ['noise without a level hides no errors', NOISE + 'ERROR a\n'.repeat(4), NOISE, true],
+  ['retries hide no errors', `${'INFO again\n'.repeat(6)}ERROR a\n`.repeat(4), '', true],
+  ['a new access log may show the usual 404s', 'GET /a 200 \nGET /b 404 \n'.repeat(20), '', false],
   ['a verbose log may reveal failures', `${'step\n'.repeat(9)}${REFUSED}`.repeat(20), '', false],
   ['a verbose log may reveal rare errors', `${'step\n'.repeat(40)}ERROR a\nERROR b\n`, '', false],
   ['a verbose log hides no frequent errors', `${'step\n'.repeat(9)}ERROR a\n`.repeat(20), '', true],
@@ -393,8 +396,16 @@ test('a fault from before the canary is not shared', async () => {
   assert.equal((await measure(4, { ...SPLIT, before: ['web-1'] })).state, 'alike');
 });
 
-test('a shared fault does not hold a rollout that cannot go back', async () => {
-  const { state, message } = await measure(4, { ...SPLIT, plan: { isReportOnly: true } });
-  assert.equal(state, 'alike');
-  assert.match(message, /^tolerated: pods on stable fail like the canary/);
+for (const plan of [{ isReportOnly: true }, { isLastTry: true }] as const)
+  test(`a shared fault is only reported with ${Object.keys(plan).join()}`, async () => {
+    const log = (pod: string) => (pod === 'web-0' ? '' : NOISE);
+    const { state, message } = await measure(4, { ...SPLIT, log, plan });
+    assert.equal(state, 'not judged');
+    assert.match(message, /^tolerated: pods on stable fail like the canary/);
+  });
+
+test('a signal is named only if each workload shows it', async () => {
+  const log = (pod: string) => (pod.startsWith('web') ? 'GET /a 200 \n' : 'done\n').repeat(20);
+  const pods = { canary: ['web-7', 'worker-7'], control: ['web-1', 'worker-1'] };
+  assert.deepEqual((await measure(2, { ...pods, log })).signals, ['LogLines']);
 });

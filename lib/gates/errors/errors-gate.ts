@@ -25,7 +25,7 @@ import { INTERVAL_SECONDS, type Scope } from './pods/pod-reader.ts';
 import { NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
 import { findFault, findWorst, judgeComparison, judgeReturn } from './judge-comparison.ts';
 import { sourcesInSample } from './sources-in-sample.ts';
-import { describeSharedFault, findSharedFault } from './shared-fault.ts';
+import { describeSharedFault, findSharedFault, withAdvice } from './shared-fault.ts';
 
 /** The first interval begins this late. Two intervals then end before a bake of 30 s does. */
 const FIRST_ROUND_MS = 5_000;
@@ -47,7 +47,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
    * work fails, to see whether the app always fails while it starts.
    */
   const startsByOwner = new Map<string, Sample>();
-  const sources = new Set<SignalSource>();
+  const sourcesByOwner = new Map<string, readonly SignalSource[]>();
   let podsOfLastRound: readonly ChosenPod[] = [];
 
   return {
@@ -79,10 +79,13 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       const cannotRead = hasReadNothing && (lacksLogs || verdicts.length === 0);
       const haveAllPassed = verdicts.length > 0 && verdicts.every((it) => it.hasSeenEnough);
       const hasSeenEnough = cannotRead || haveAllPassed;
+      // The status has one list for all workloads, so it names only what each of them shows.
+      const [first, ...others] = sourcesByOwner.values();
+      const signals = first?.filter((source) => others.every((it) => it.includes(source)));
       return {
         ...(lacksLogs ? LOGS_FORBIDDEN : worst),
         ...(hasSeenEnough && { hasSeenEnough }),
-        signals: [...sources],
+        ...(signals && { signals }),
       };
     },
   };
@@ -122,11 +125,11 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     const shared = compareBothWithBaseline({ canary, stable }, canarySamples, stableSamples);
     if (shared === undefined) return verdict;
     // Without a rollback, a failure would keep a split cluster split. An urgent edit is the cure.
-    const isReportOnly = measure.isReportOnly || measure.alsoOn !== undefined;
-    if (!isReportOnly) return findWorst([shared, verdict]) ?? verdict;
-    return verdict.state === 'alike'
-      ? { ...verdict, message: `tolerated: ${shared.message}` }
-      : verdict;
+    // A last try has no check after its rollback, and any restart may upset the cluster.
+    const isReportOnly = measure.isReportOnly || measure.alsoOn !== undefined || measure.isLastTry;
+    if (!isReportOnly) return findWorst([withAdvice(shared), verdict]) ?? verdict;
+    const hasOwnFault = verdict.state !== 'alike' && verdict.state !== 'not judged';
+    return hasOwnFault ? verdict : { ...verdict, message: `tolerated: ${shared.message}` };
   }
 
   /** Returns the fault that both sides have, and remembers it for the check after the rollback. */
@@ -136,7 +139,8 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     stableSamples: readonly Sample[],
   ): Verdict | undefined {
     const baseline = baselines.get(owner);
-    if (baseline === undefined) return undefined;
+    const isRuledOut = comparisons.get(`stable-before ${owner}`)?.streaks.length === 0;
+    if (baseline === undefined || isRuledOut) return undefined;
     const before = { stable: baseline.sample };
     const sides = {
       canary: extendComparison(`canary-before ${owner}`, canarySamples, before),
@@ -183,7 +187,8 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
 
   function noteCanary(owner: string, rollout: number, samples: readonly Sample[]): void {
     baselines.noteWork(owner, rollout, samples);
-    for (const source of samples.flatMap(sourcesInSample)) sources.add(source);
+    const known = sourcesByOwner.get(owner) ?? [];
+    sourcesByOwner.set(owner, [...new Set([...known, ...samples.flatMap(sourcesInSample)])]);
   }
 
   /** A newly chosen pod gives NO_SAMPLE: its first read only records where its counters start. */

@@ -39,6 +39,14 @@ export function describeSharedFault(
   podsOnStable: readonly string[],
 ): Verdict {
   const verdict = describeFault(stable, fault, { canary: podsOnStable, stable: 'before' });
-  const found = `pods on stable fail like the canary since it started: ${verdict.message}`;
-  return { ...verdict, message: fault.state === 'certain' ? `${found}. ${ADVICE}` : found };
+  return {
+    ...verdict,
+    message: `pods on stable fail like the canary since it started: ${verdict.message}`,
+  };
+}
+
+export function withAdvice(verdict: Verdict): Verdict {
+  return verdict.state === 'certain'
+    ? { ...verdict, message: `${verdict.message}. ${ADVICE}` }
+    : verdict;
 }

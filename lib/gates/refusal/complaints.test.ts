@@ -23,6 +23,8 @@ for (const [why, line] of Object.entries({
     'ERROR read failed during reload: connection reset by peer',
   'a success': 'config reloaded without error',
   'a count of errors': 'config has no error',
+  'an empty error': 'reload done with error: null',
+  'a page for errors': 'reloading error pages',
   'a warning': 'WARN invalid config key is ignored',
   'the name of a logger': 'level=error caller=config.go:12 component=config msg="query failed"',
   'a level beside the name of a logger': '12:00:01 ERROR config - the cache is full',

@@ -4,6 +4,7 @@
  */
 
 import { levelOf } from '../errors/samples/log-levels.ts';
+import { saysFailure } from '../errors/samples/log-shapes.ts';
 
 const MAX_LINE_LENGTH = 1024;
 const COLOUR = /\p{Cc}\[[0-9;]{0,32}m/gu;
@@ -37,6 +38,9 @@ export function findComplaint(wholeLine: string): string | null {
   const words = (SENTENCE.exec(sentence) ?? POSITION.exec(text))?.[0];
   if (words === undefined || REQUEST.test(text) || OTHER_CAUSE.test(text)) return null;
   const level = levelOf(line);
-  const isError = level === null ? /\b(?:error|failed)\b/.test(text) : level === 'error';
+  const isError =
+    level === null
+      ? /\b(?:error|failed)\b(?! pages?\b)/.test(text) && saysFailure(line)
+      : level === 'error';
   return isError ? words : null;
 }

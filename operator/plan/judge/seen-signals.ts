@@ -39,12 +39,16 @@ function addBake(view: ActiveView, hasPassed: boolean): SeenSignals | null {
       (kind === 'fail' && !isRejection) || (kind === 'pass' && !isUnjudged),
   );
   const judging = gates.filter(({ name }) => decided.some(({ gate }) => gate === name));
-  const isConclusive = hasPassed && wasWholeBake(view);
+  const comparisons = gates
+    .filter(({ kind }) => kind === 'errors')
+    .flatMap(({ name }) => measurementsOf(view, name))
+    .filter((it) => it.kind === 'compared');
+  // A new leader has no baseline, so it reads nothing from an only pod.
+  const hasReadNoPod = comparisons.length > 0 && comparisons.every((it) => !it.signals);
+  const isConclusive = hasPassed && wasWholeBake(view) && (known === null || !hasReadNoPod);
   if (known === null && !isConclusive && judging.length === 0) return null;
 
-  const sources = gates
-    .flatMap(({ name }) => measurementsOf(view, name))
-    .flatMap((it) => (it.kind === 'compared' ? (it.signals ?? []) : []));
+  const sources = comparisons.flatMap(({ signals = [] }) => signals);
   const otherGates = judging.filter(({ kind }) => kind !== 'errors').map(({ name }) => name);
   const kept = isConclusive && known?.rollout !== view.rollout.number ? null : known;
   const keptGates = kept?.gates.filter((gate) => gates.some(({ name }) => name === gate));

@@ -12,7 +12,12 @@ const START_TIME =
  */
 export function findOwnStart(page: string, containerStartedAt: number | undefined): number | null {
   if (containerStartedAt === undefined) return null;
-  const starts = Array.from(page.matchAll(START_TIME), ([, seconds]) => Number(seconds) * 1000);
+  const starts = listStartTimes(page);
   const isOwn = starts.every((at) => Math.abs(at - containerStartedAt) <= MAX_START_GAP_MS);
   return isOwn ? (starts[0] ?? null) : null;
+}
+
+/** The start of each process that the page names, in milliseconds since 1970. */
+export function listStartTimes(page: string): readonly number[] {
+  return Array.from(page.matchAll(START_TIME), ([, seconds]) => Number(seconds) * 1000);
 }

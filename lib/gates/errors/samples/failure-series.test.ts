@@ -12,7 +12,8 @@ for (const [page, keys, why] of [
   ['jobs_total{queue="errors"} 3', [], 'the name of a queue'],
   ['# TYPE failed_count gauge\nfailed_count 3', [], 'a gauge'],
   ['timeout_seconds_total 3', [], 'a time'],
-  ['filter_dropped_total 3', [], 'what a filter drops'],
+  ['samples_dropped_total 3', [], 'dropped data alone'],
+  ['filter_rejected_total 3', [], 'what a filter rejects'],
 ] as const)
   test(`a counter ${keys.length > 0 ? 'says' : 'does not say'} failure by ${why}`, () => {
     assert.deepEqual([...samplePage(page).counters.counts.keys()], keys);

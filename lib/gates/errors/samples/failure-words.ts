@@ -8,17 +8,19 @@ const FAILURE = anyOf(
   'unauthori[sz]ed|unauthenticated|not (?:authori[sz]ed|allowed|permitted)|violation',
   "unable|cannot|can't|can not|could not|couldn't|invalid|illegal|incorrect|malformed",
   'timeouts?|timed out|unavailable|unreachable|no route|out of memory|oom|[45]xx',
-  'exceed(?:s|ed)|exhausted|too (?:large|many|big|long)|limit reached|drop(?:s|ped|ping)|discard(?:ed|ing)',
+  'exceed(?:s|ed)|exhausted|too (?:large|many|big|long)|limit reached|discard(?:ed|ing)',
 );
 const DOUBT = anyOf(
   'not (?:found|exist|available|supported)|no such|unknown|missing|unsupported|unexpected',
-  'bad|wrong|mismatch|blocked|throttled|overflow|retry(?:ing)?|nxdomain',
+  'bad|wrong|mismatch|blocked|throttled|overflow|retry(?:ing)?|nxdomain|dropp(?:ed|ing)',
 );
-const NEGATION = /\b(?:no|0|zero|without) (?:errors?|fail(?:ed|ures?)|dropped|timeouts?)\b/g;
+/** A count of zero, or the setting of a timeout. */
+const NO_FAILURE =
+  /\b(?:no|0|zero|without) (?:errors?|fail(?:ed|ures?)|dropped|timeouts?)\b|\b(?:errors?|fail(?:ed|ures?)|dropped|timeouts?):? (?:0|<?nil>?|null|none)(?![\w.:])|\btimeout:? \d{1,9}m?s?\b(?![.:])/g;
 
 /** `AccessDenied` and `ACCESS_DENIED` both count. `0 errors` does not. */
 export function hasFailureWord(text: string): boolean {
-  return FAILURE.test(splitWords(text).replaceAll(NEGATION, ''));
+  return FAILURE.test(splitWords(text));
 }
 
 /** These words are also used for ordinary events, such as a key that is missing from a cache. */
@@ -27,5 +29,8 @@ export function hasDoubtfulWord(text: string): boolean {
 }
 
 function splitWords(text: string): string {
-  return text.replaceAll(/_|(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase();
+  return text
+    .replaceAll(/_|(?<=[a-z])(?=[A-Z])/g, ' ')
+    .toLowerCase()
+    .replaceAll(NO_FAILURE, '');
 }

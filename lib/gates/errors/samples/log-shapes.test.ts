@@ -17,6 +17,9 @@ for (const [line, isFailure, why] of [
   ['alice GET "/a" "curl" 200 502', false, 'a size after the status'],
   ['sent timeout=5s err=<nil> error=""', false, 'empty fields'],
   ['{"error":"","failed":false,"errors":[],"timeout":"5s"}', false, 'empty JSON fields'],
+  ['job done (timeout 30s), errors: 0', false, 'a setting and a zero'],
+  ['GET upstream took 450', false, 'a duration'],
+  ['INFO dropped 3 records', false, 'what a filter drops'],
   ['served /pages/error', false, 'a path, which a client chooses'],
   ['INFO server.error: connection open', false, 'the name of a logger'],
 ] as const)

@@ -30,7 +30,7 @@ const EXCEPTION_NAME = /(?:Exception|Error):?$/;
 /** A number is taken for a status only in a line about HTTP, so `read 512 rows` has none. */
 const ABOUT_HTTP = /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|CONNECT|HTTP)\b/;
 const STATUS =
-  /(?:[\s|]|[A-Z]\/|(?:[sS]tatus|[cC]ode)"?[=:]"?)([1-5]\d\d)(?=$|[\s,}"|])(?! (?:[num]?s|bytes?|[kKM]?B)\b)/;
+  /(?<! took| in| after)(?:[\s|]|[A-Z]\/|(?:[sS]tatus|[cC]ode)"?[=:]"?)([1-5]\d\d)(?=$|[\s,}"|])(?! (?:[num]?s|bytes?|[kKM]?B)\b)/;
 
 /** `10:02 dial 10.0.0.7:80: refused` becomes `<_> dial <_> refused`. It can still hold a secret. */
 export function shapeOf(line: string): string {

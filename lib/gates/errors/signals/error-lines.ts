@@ -3,9 +3,9 @@
  * pattern or error counter reports. The canary's request rate decides which one applies.
  */
 
-import { countAnswers, sumValues } from '../samples/sample.ts';
+import { countAnswers } from '../samples/sample.ts';
 import { GOOD } from '../samples/statuses.ts';
-import { GENERAL_SIGNAL, isMoreVerbose } from './general-signal.ts';
+import { countExtraLines, GENERAL_SIGNAL } from './general-signal.ts';
 import { type Count, countIn, isBusy, type Side, type Signal } from './signal-kind.ts';
 
 /** For a pod that shows few requests or none, such as a queue worker. */
@@ -60,17 +60,25 @@ function countLines({ lines: { source, errors, calm, seconds } }: Side): Count {
   };
 }
 
-/** A program may log the mistakes of its clients only in its verbose mode. */
-function areRevealedByEdit(canary: Side, stable: Side): boolean {
-  const { errors, seconds } = canary.lines;
-  return errors / seconds < GENERAL_SIGNAL.minLead && isMoreVerbose(errors, canary, stable);
+/** An edit of the log's settings can explain only errors that are as rare as clients' mistakes. */
+function hasFewErrors({ lines: { errors, seconds } }: Side): boolean {
+  return errors > 0 && errors / seconds < GENERAL_SIGNAL.minLead;
 }
 
-/** An edit may change the format to one whose levels we know. Stable's failures then have none. */
+/** A job that retries logs fewer lines than this before its error. */
+const VERBOSE_LINES_PER_ERROR = 20;
+
+/** A program may log the mistakes of its clients only in its verbose mode. */
+function areRevealedByEdit(canary: Side, stable: Side): boolean {
+  const linesPerError = countExtraLines(canary, stable) / canary.lines.errors;
+  return hasFewErrors(canary) && linesPerError >= VERBOSE_LINES_PER_ERROR;
+}
+
+/** An edit may change the format to one whose levels we know. Stable's errors then have no level. */
 function countAcrossFormats(side: Side, _stable: Side, canary: Side): Count {
   const count = countLines(side);
-  const hasUnknownFormat = side !== canary && count.requests === 0 && canary.lines.errors > 0;
-  if (!hasUnknownFormat) return count;
-  const errors = sumValues(side.shapes.counts);
+  if (count.requests > 0 || !hasFewErrors(canary)) return count;
+  const reworded = [...side.shapes.counts].filter(([shape]) => !canary.shapes.counts.has(shape));
+  const errors = reworded.reduce((sum, [, lines]) => sum + lines, 0);
   return { ...count, errors, requests: errors };
 }

@@ -7,11 +7,14 @@
  */
 
 import { type Failures, sumValues } from '../samples/sample.ts';
-import { addsToStatuses, GENERAL_SIGNAL, isMoreVerbose } from './general-signal.ts';
+import { addsToStatuses, countExtraLines, GENERAL_SIGNAL } from './general-signal.ts';
 import type { Count, Side, Signal } from './signal-kind.ts';
 
 /** Noise has this many lines on both sides, at rates that differ by less than this factor. */
 const NOISE = { minLines: 3, factor: 4 };
+
+/** A failure may bring this many other lines. With more, a new log level may have revealed it. */
+const CONTEXT_LINES = 3;
 
 const allShapes: Signal = {
   ...GENERAL_SIGNAL,
@@ -24,14 +27,14 @@ export const failureShapes: Signal = {
   atStart: allShapes,
   appliesTo: (canary, stable) => {
     const { errors, seconds } = countWithoutNoise(canary, stable, canary);
-    return (
-      addsToStatuses(errors / seconds, canary, stable) && !isMoreVerbose(errors, canary, stable)
-    );
+    const areRevealed = errors > 0 && countExtraLines(canary, stable) > CONTEXT_LINES * errors;
+    return !areRevealed && addsToStatuses(errors / seconds, canary, stable);
   },
   count: countWithoutNoise,
 };
 
 function countWithoutNoise({ shapes }: Side, stable: Side, canary: Side): Count {
+  if (shapes.counts.size === 0) return countLines(shapes);
   const unusual = [...shapes.counts].filter(([it]) => !isNoise(it, canary.shapes, stable.shapes));
   return countLines({ ...shapes, counts: new Map(unusual) });
 }

@@ -15,7 +15,8 @@ export const GENERAL_SIGNAL = {
 
 /** From this share of failed requests, the statuses explain the failures. */
 const EXPLAINED_SHARE = 0.1;
-const MIN_FAILURES_PER_GOOD_ANSWER = 0.5;
+/** If the edit turns the access log on, the usual failures are new, too. */
+const MIN_FAILURES_PER_GOOD_ANSWER = { usually: 0.5, inNewLog: 3 };
 
 /**
  * Known statuses are better evidence: failing-status.ts can tell a scanner from a fault. Beside
@@ -26,16 +27,11 @@ export function addsToStatuses(failuresPerSecond: number, canary: Side, stable: 
   const { statuses } = canary;
   const good = statuses.answers.get(GOOD) ?? 0;
   const isExplained = isBusy(stable) && 1 - good / countAnswers(statuses) >= EXPLAINED_SHARE;
-  return (
-    !isExplained && failuresPerSecond >= (MIN_FAILURES_PER_GOOD_ANSWER * good) / statuses.seconds
-  );
+  const needed = MIN_FAILURES_PER_GOOD_ANSWER[isBusy(stable) ? 'usually' : 'inNewLog'] * good;
+  return !isExplained && failuresPerSecond >= needed / statuses.seconds;
 }
 
-/** A failure may bring this many lines of context with it. */
-const CONTEXT_LINES = 3;
-
-/** The canary logs far more of everything, so a new log level may only have revealed `failures`. */
-export function isMoreVerbose(failures: number, { shapes }: Side, stable: Side): boolean {
-  const usual = (stable.shapes.others * shapes.seconds) / stable.shapes.seconds;
-  return failures > 0 && shapes.others > 2 * usual + CONTEXT_LINES * failures;
+/** The canary's log entries that say no failure, beyond twice those of stable. A new level adds many. */
+export function countExtraLines({ shapes }: Side, stable: Side): number {
+  return shapes.others - (2 * stable.shapes.others * shapes.seconds) / stable.shapes.seconds;
 }
