@@ -47,3 +47,8 @@ test('a failure with a stack trace counts once', () => {
   const lines = ['ERROR no order', 'Traceback (most recent call last):', '  at 1', 'KeyError: 7'];
   assert.equal(sumValues(sampleLog(lines, 10).shapes.counts), 1);
 });
+
+test('an indented line is an entry if it has its own date', () => {
+  const { lines, shapes } = sampleLog(['    2027-01-01 [ERROR] no', '    [ERROR] detail'], 10);
+  assert.deepEqual([lines.errors, sumValues(shapes.counts)], [1, 1]);
+});

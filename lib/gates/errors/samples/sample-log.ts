@@ -46,8 +46,8 @@ const TRACE_START =
 
 const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}m`, 'g');
 const MAX_LINE_LENGTH = 4096;
-/** A line that belongs to the entry above it. */
-const CONTINUATION = /^(\s|$|Caused by: )/;
+/** A line that belongs to the entry above it. An indented line with its own date does not. */
+const CONTINUATION = /^(\s(?!\s{0,8}\[?\d{4}[-/]\d\d)|$|Caused by: )/;
 /** Further shapes of one read are counted as one, so a hostile log cannot fill the memory. */
 const MAX_SHAPES = 50;
 const FURTHER_SHAPES = '(many different lines)';
