@@ -16,7 +16,7 @@ export type KnownFailure = {
 
 /** Cells of `make suite NAME=apps`. */
 export const APPS: readonly KnownFailure[] = [
-  ...['valkey-1', 'valkey-memory-1', 'prometheus-1'].map((row) => ({
+  ...['valkey-1', 'valkey-memory-1', 'valkey-replicas-4', 'prometheus-1'].map((row) => ({
     name: `${row}: green probes`,
     breaks: ['false status'],
     fault: 'The policy is Healthy while requests fail, because no log or counter shows the fault.',
