@@ -68,8 +68,9 @@ export function addRound(before: Comparison, round: Round): Comparison {
   const signals = listSignals(sides.canary, sides.stable);
   // A status that the canary has stopped answering is still counted.
   const known = before.seen.totals.map(({ signal }) => signal);
-  const specific = signals.filter(({ isGeneral }) => !isGeneral);
-  const seen = addSeen(before.seen, countSignals([...known, ...specific], sides));
+  // A counter is listed only once it stands out, and its own test then puts the pass off.
+  const regular = signals.filter(({ key }) => key === undefined);
+  const seen = addSeen(before.seen, countSignals([...known, ...regular], sides));
   if (intervals === 0) {
     const empty = signals.map((signal) => ({ signal, total: sumCounts([]), intervals: 0 }));
     return { intervals: 1, tests, streaks: extendStreaks(empty, sides), seen };

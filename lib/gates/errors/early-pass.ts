@@ -46,7 +46,11 @@ export function addSeen(seen: Seen, interval: readonly SignalCounts[]): Seen {
 /** Whether each fault is ruled out, or the pods show nothing. Pods that cannot be read never pass. */
 export function hasSeenEnough({ intervals, totals }: Seen): boolean {
   if (intervals < MIN_INTERVALS) return false;
-  return totals.every(isSilent) || totals.every((it) => isRuledOut(it, intervals));
+  // The silence of a general signal proves nothing, so only its errors are worth waiting for.
+  const relevant = totals.filter(
+    ({ signal, counts }) => !signal.isGeneral || counts.canary.errors > 0,
+  );
+  return relevant.every(isSilent) || relevant.every((it) => isRuledOut(it, intervals));
 }
 
 /** A zero from the user's own counter or pattern is evidence, and not silence. */

@@ -364,6 +364,11 @@ for (const [why, onCanary, onStable, isFault] of [
     assert.equal(['rising', 'suspect', 'certain'].includes(state), isFault, state);
   });
 
+test('a rare failure that only the canary logs puts the early pass off', async () => {
+  assert.equal((await measure(6, { log: logs(REFUSED, '') })).hasSeenEnough, undefined);
+  assert.equal((await measure(6, { log: logs(REFUSED, REFUSED) })).hasSeenEnough, true);
+});
+
 test('an unknown counter can stop a canary, but its silence proves nothing', async (t) => {
   const rising = counters((pod, read) => (pod === 'web-7' ? 50 * read : 0), 'puts_total');
   const { port } = await aServer(t, rising);
