@@ -1,7 +1,7 @@
 /** Reads manifests from files, and finds the ReloadPolicies and the pod templates in them. */
 
 import { z } from 'zod';
-import { readFileSync } from 'node:fs';
+import { readFileSync, readSync } from 'node:fs';
 import { Option } from 'commander';
 import { Misuse, describeError } from '../terminal/outcome.ts';
 import { parseManifests, type Manifest } from './yaml-documents.ts';
@@ -19,8 +19,30 @@ export type ManifestFile = { readonly name: string; readonly text: string };
 export function readFiles(names: readonly string[]): readonly ManifestFile[] {
   return names.map((name) => ({
     name,
-    text: withFileName(name, () => readFileSync(name === '-' ? 0 : name, 'utf8')),
+    text: withFileName(name, () => (name === '-' ? readStdin() : readFileSync(name, 'utf8'))),
   }));
+}
+
+const STDIN_POLL_MS = 20;
+
+/** Node.js can make a pipe non-blocking. A read then fails until a slow writer, such as Helm, writes. */
+function readStdin(): string {
+  const chunks: Buffer[] = [];
+  const buffer = Buffer.alloc(64 * 1024);
+  for (;;) {
+    try {
+      const length = readSync(0, buffer);
+      if (length === 0) break;
+      chunks.push(Buffer.from(buffer.subarray(0, length)));
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      // Windows reports the end of a pipe as an error.
+      if (code === 'EOF') break;
+      if (code !== 'EAGAIN') throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, STDIN_POLL_MS);
+    }
+  }
+  return Buffer.concat(chunks).toString();
 }
 
 /** Turns an error of `read` into a `Misuse` that names the file. */
