@@ -68,13 +68,7 @@ import {
   createReflectors,
 } from '../../../lib/kube/reflector-group.ts';
 import { boundRoles, watchedNamespaces, type Rights } from '../../observe/rights.ts';
-import {
-  type BoundRole,
-  type RawRoleBinding,
-  ROLE_BINDINGS,
-  stripRoleBinding,
-} from '../../../lib/kube/role-bindings.ts';
-import type { WatchedBindings } from '../../act/bind-roles.ts';
+import { watchRoleBindings } from './watch-role-bindings.ts';
 import { createSecretWatches } from './watch-secrets.ts';
 import { type Node, stripNode } from '../../../lib/kube/nodes.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
@@ -339,28 +333,13 @@ export function watchObjects({
       ...versionHandlers(kind),
     });
 
-  const watchBindings = (role: BoundRole) =>
-    reflectors.watch({
-      name: ROLE_BINDINGS.plural,
-      in: [null],
-      at: () => ({
-        path: pathIn(ROLE_BINDINGS, null),
-        query: { fieldSelector: `metadata.name=${role.name}` },
-      }),
-      strip: (raw: RawRoleBinding) => stripRoleBinding(raw, role, operatorNamespace),
-      onChange: ({ key }) => onRightsChange(namespaceOf(key)),
-    });
-  const bindingsByRole = new Map(boundRoles(rights).map((it) => [it.name, watchBindings(it)]));
-  const bindings: WatchedBindings = {
-    get: ({ name }, namespace) => bindingsByRole.get(name)?.get(`${namespace}/${name}`),
-    shouldBeBound: (name) =>
-      namespaces.get(name)?.isLabelled === true &&
-      !['kube-system', operatorNamespace].includes(name),
-    namespaces: () => [
-      ...namespaces.list().flatMap(({ name, isLabelled }) => (isLabelled ? name : [])),
-      ...[...bindingsByRole.values()].flatMap((cache) => cache.list().map((it) => it.namespace)),
-    ],
-  };
+  const bindings = watchRoleBindings({
+    reflectors,
+    roles: boundRoles(rights),
+    namespaces,
+    operatorNamespace,
+    onChange: (namespace) => onRightsChange(namespace),
+  });
   const secretsRole = rights.usesSecrets ? rights.role : null;
   /** Null if the operator's right to Secrets is fixed. */
   const boundSecrets =
