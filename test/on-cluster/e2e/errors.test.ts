@@ -230,7 +230,8 @@ suite('unknown formats', { concurrency: true }, () => {
     assert.match(await refusal(fleet, {}), /all at once: .*fleetreload.dev\/urgent, and retry/);
     const inNamespace = ['-n', fleet.namespace];
     await kubectl(['annotate', 'cm/web-config', 'fleetreload.dev/urgent=split', ...inNamespace]);
-    await plugin(['retry', 'web', ...inNamespace]);
+    const advised = /kubectl reload (retry .*)/.exec(fleet.status().message ?? '')?.[1] ?? '';
+    await plugin(advised.split(' '));
     await waitForMessage(fleet, /is stable: .*urgent/);
   });
 });
