@@ -239,7 +239,8 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
 
   return objects.flatMap((object) => {
     const kind = WORKLOADS.find((it) => it.kind === object.kind)?.kind;
-    const { namespace = '', name }: Partial<AnyObject['metadata']> = object.metadata;
+    const metadata: Partial<AnyObject['metadata']> = object.metadata;
+    const { namespace = '', name } = metadata;
     if (kind === undefined)
       return runsPods(object)
         ? describeUnexamined(namespace, `${object.kind.toLowerCase()}/${name}`)
