@@ -11,6 +11,7 @@ import { type Metadata, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { type AppLog, readFailedLog } from '../../lib/kube/pod-log.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
 import { decryptLog, type EncryptedLog } from '../../lib/policy/encrypted-log.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
@@ -29,6 +30,9 @@ export type Failure = {
   readonly mountError: string | null;
   readonly nextStep: string;
 };
+
+/** A revert would bring back a value that may have leaked. */
+const AFTER_REVOCATION = 'fix the change, but do not revert the Secret: its old value is revoked';
 
 /**
  * Returns null unless an edit has failed, pods are failing, or a pod cannot mount its config.
@@ -52,7 +56,9 @@ export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promi
   return {
     log: await readAppLog(cluster, reload?.status?.log, pods).catch(explainMissingLog),
     mountError,
-    nextStep: `${isChangeAtFault ? 'fix the change, or' : 'if the last change is the cause,'} ${advice}`,
+    nextStep: hasReason(policy, 'SecretRevoked')
+      ? AFTER_REVOCATION
+      : `${isChangeAtFault ? 'fix the change, or' : 'if the last change is the cause,'} ${advice}`,
   };
 }
 

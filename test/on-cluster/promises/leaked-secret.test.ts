@@ -49,6 +49,8 @@ story(
     await fleet.until('the rollout has stopped', () => hasReason(fleet, 'CannotRollBack'));
     const abort = await plugin(['abort', 'web', '-n', fleet.namespace]);
     assert.match(abort.stderr, /the old value of Secret db is revoked/);
+    const { stdout } = await plugin(['get', 'web', '-n', fleet.namespace]);
+    assert.match(stdout, /do not revert the Secret/);
 
     await kubectl(['scale', 'deployment/web', '--replicas=3', '-n', fleet.namespace]);
     const crashed = () => fleet.pods().filter((it) => JSON.stringify(it).includes('"exitCode":3'));
