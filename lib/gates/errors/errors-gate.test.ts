@@ -389,7 +389,7 @@ test('a fault that begins on both sides with the canary fails after four interva
   assert.deepEqual([early.state, early.hasSeenEnough], ['rising', undefined]);
   const { state, isAgainstBefore, message } = await measure(4, SPLIT);
   assert.deepEqual([state, isAgainstBefore], ['certain', true]);
-  assert.match(message, /all at once/);
+  assert.match(message, /all at once.*Secret has no rollback/);
 });
 
 test('a shared fault is checked again after the rollback', async () => {

@@ -19,7 +19,7 @@ export type AgainstBefore = { readonly canary: Comparison; readonly stable: Comp
 const CONCLUSIVE_INTERVALS = 4;
 
 const ADVICE =
-  'If going back cures this, the pods may need the change all at once: annotate the source with fleetreload.dev/urgent, and retry';
+  'If the rollback fixes this, the pods may need the change all at once: annotate the source with fleetreload.dev/urgent, and retry (an urgent Secret has no rollback)';
 
 /** The finding has the counts of the pods on stable. */
 export function findSharedFault({ canary, stable }: AgainstBefore): Finding | undefined {
