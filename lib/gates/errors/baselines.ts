@@ -57,7 +57,7 @@ export function createBaselines(
     reader,
     get: (owner: string): Baseline | undefined => byOwner.get(owner),
 
-    /** An early baseline may be days old in a later wave, so it only rechecks its own fault. */
+    /** An early baseline may be days old in a later wave, so it is used only after a rollback. */
     canReplaceStable: (owner: string, { isAfterRollback }: Measure): boolean => {
       const baseline = byOwner.get(owner);
       return baseline !== undefined && (!baseline.isEarly || isAfterRollback === true);

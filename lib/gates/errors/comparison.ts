@@ -68,7 +68,7 @@ export function addRound(before: Comparison, round: Round): Comparison {
   const signals = listSignals(sides.canary, sides.stable);
   // A status that the canary has stopped answering is still counted.
   const known = before.seen.totals.map(({ signal }) => signal);
-  // A counter is listed only once it stands out, and its own test then puts the pass off.
+  // Failure counters have a `key`, and are left out. Their own tests delay an early pass.
   const regular = signals.filter(({ key }) => key === undefined);
   const seen = addSeen(before.seen, countSignals([...known, ...regular], sides));
   if (intervals === 0) {

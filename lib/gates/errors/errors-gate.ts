@@ -124,8 +124,8 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
 
     const shared = compareBothWithBaseline({ canary, stable }, canarySamples, stableSamples);
     if (shared === undefined) return verdict;
-    // Without a rollback, a failure would keep a split cluster split. An urgent edit is the cure.
-    // A last try has no check after its rollback, and any restart may upset the cluster.
+    // A rollout that cannot roll back must continue, or the cluster stays split. So must an urgent
+    // edit. In a last try, no later check could show that the restart alone caused the fault.
     const isReportOnly = measure.isReportOnly || measure.alsoOn !== undefined || measure.isLastTry;
     if (!isReportOnly) return findWorst([withAdvice(shared), verdict]) ?? verdict;
     const hasOwnFault = verdict.state !== 'alike' && verdict.state !== 'not judged';

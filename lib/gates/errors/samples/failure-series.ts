@@ -38,7 +38,7 @@ export function sumFailureSeries(page: string, series: readonly Series[]): Failu
     const label = findFailureLabel(labels);
     if (label === undefined && !hasFailureWord(name)) continue;
     if (PROBE.test(labels) || ON_PURPOSE.test(name + labels)) continue;
-    // The copy lets go of the page, which a substring would keep in memory.
+    // The key is copied, because a substring would keep the whole page in memory.
     const key = Buffer.from(label === undefined ? name : `${name}{${label}}`).toString();
     if (counts.has(key) || counts.size < MAX_COUNTERS) addTo(counts, key, value);
   }

@@ -20,15 +20,15 @@ const NO_FAILURE =
 
 /** `AccessDenied` and `ACCESS_DENIED` both count. `0 errors` does not. */
 export function hasFailureWord(text: string): boolean {
-  return FAILURE.test(splitWords(text));
+  return FAILURE.test(normalizeWords(text));
 }
 
 /** These words are also used for ordinary events, such as a key that is missing from a cache. */
 export function hasDoubtfulWord(text: string): boolean {
-  return DOUBT.test(splitWords(text));
+  return DOUBT.test(normalizeWords(text));
 }
 
-function splitWords(text: string): string {
+function normalizeWords(text: string): string {
   return text
     .replaceAll(/_|(?<=[a-z])(?=[A-Z])/g, ' ')
     .toLowerCase()
