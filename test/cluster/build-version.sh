@@ -1,6 +1,6 @@
 #!/bin/bash
 # build-version.sh VERSION: builds Kubernetes VERSION, such as 1.33.4, from the Go module proxy into the cache, once, and prints the folder: KUBE_BIN for up.sh.
-# etcd, kubectl, CoreDNS and Helm in it are those that binaries.sh builds with Go. So are kubelet and kube-proxy beside a newer API server: they may be three minor
+# etcd, kubectl, CoreDNS and Helm in it are those of binaries.sh. So are kubelet and kube-proxy beside a newer API server: they may be three minor
 # versions older than it, never newer, and the newest kubelet refuses Debian's containerd.
 . "$(dirname "$0")/lib.sh"
 options "$@"
@@ -43,9 +43,9 @@ if ! there; then
   } >go.mod
   say "building Kubernetes $v: ${built[*]}" >&2
   X=k8s.io/component-base/version
-  go build -ldflags "-s -w -X $X.gitVersion=v$v -X $X.gitMajor=1 -X $X.gitMinor=$minor" -o "$W/" "${built[@]/#/k8s.io/kubernetes/cmd/}" 2>&1 7<&- | { grep -vE '^go: (downloading|found|finding|added)' || true; } >&2 || stop "go build of Kubernetes $v failed"
+  go build -gcflags 'all=-dwarf=false' -ldflags "-s -w -X $X.gitVersion=v$v -X $X.gitMajor=1 -X $X.gitMinor=$minor" -o "$W/" "${built[@]/#/k8s.io/kubernetes/cmd/}" 2>&1 7<&- | { grep -vE '^go: (downloading|found|finding|added)' || true; } >&2 || stop "go build of Kubernetes $v failed"
   for b in "${built[@]}"; do mv "$W/$b" "$OUT/$b"; done
 fi
-KUBE_BIN='' KUBE_FROM=go "$HERE/binaries.sh" >&2
-for b in "${PROGRAMS[@]}"; do [ -x "$OUT/$b" ] || ln -sfn "../kube-$GO_KUBERNETES/$b" "$OUT/$b"; done
+usual=$(KUBE_BIN='' "$HERE/binaries.sh" | tail -n 1)
+for b in "${PROGRAMS[@]}"; do [ -x "$OUT/$b" ] || ln -sfn "$usual/$b" "$OUT/$b"; done
 echo "$OUT"
