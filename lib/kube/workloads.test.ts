@@ -20,6 +20,14 @@ for (const [kind, type, pace] of [
     assert.equal(stripWorkload(kind, aWorkload({ [field]: { type } })).ownPace, pace);
   });
 
+test("a StatefulSet's maxUnavailable is rounded down, to at least one pod", () => {
+  const read = (maxUnavailable?: number | string) => {
+    const spec = { replicas: 5, updateStrategy: { rollingUpdate: { maxUnavailable } } };
+    return stripWorkload('StatefulSet', aWorkload(spec)).unavailable;
+  };
+  assert.deepEqual([undefined, 3, '50%', '10%'].map(read), [1, 3, 2, 1]);
+});
+
 test('a StatefulSet keeps its old template only if a rolling update has no settings', () => {
   const read = (updateStrategy: object) =>
     stripWorkload('StatefulSet', aWorkload({ updateStrategy })).currentRevision;

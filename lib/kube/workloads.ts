@@ -303,7 +303,10 @@ function strategyLimits(
         : { surge, unavailable };
     }
     case 'StatefulSet':
-      return { surge: 0, unavailable: 1 };
+      return {
+        surge: 0,
+        unavailable: Math.max(1, resolvePercent(maxUnavailable ?? 1, wanted, Math.floor)),
+      };
     // The operator cannot make a DaemonSet create a second pod on a node, so `maxSurge` is ignored.
     case 'DaemonSet':
       return {

@@ -95,6 +95,20 @@ test('StatefulSet pods are replaced one at a time, from the highest ordinal down
   assert.ok(minServing >= 2, `${minServing} served`);
 });
 
+for (const isOrdered of [false, true])
+  test(`a StatefulSet uses its maxUnavailable after the canary (ordered: ${isOrdered})`, async () => {
+    const fleet = await aRestartingFleet(7, 'good 1', 'StatefulSet', {
+      waves: waves.slice(0, 1).concat(waves.slice(-1)),
+      maxUnavailable: '100%',
+    });
+    fleet.workload = { ...fleet.workload, unavailable: 3, isOrdered };
+    fleet.text = 'good 2';
+    assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'));
+    const evictions = fleet.logEntries.filter(({ what }) => what.startsWith('evict'));
+    const batches = [...Map.groupBy(evictions, ({ at }) => at).values()].map((it) => it.length);
+    assert.deepEqual(batches, [1, 3, 3]);
+  });
+
 test('a StatefulSet rollout pauses and names the budget that blocks its evictions', async () => {
   const fleet = await aRestartingFleet(1, 'good 1', 'StatefulSet', { waves, deadlineMs: 60_000 });
   fleet.cluster.minAvailable = 1;

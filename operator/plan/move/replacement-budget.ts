@@ -5,7 +5,7 @@
  *
  * Both limits come from the workload's strategy, and the policy's `maxUnavailable` caps each of
  * them. For example, with a surge of 2, a `maxUnavailable` of 1 and one successor that is still
- * starting, 2 more pods may be replaced. A StatefulSet instead replaces one pod at a time.
+ * starting, 2 more pods may be replaced. An ordered StatefulSet first waits for all its pods.
  *
  * With a surge, we "detach" a pod: it leaves its ReplicaSet, and serves until the "successor" that
  * the ReplicaSet creates for it is Ready. Without a surge, the pod goes before its successor comes.
@@ -32,7 +32,7 @@ export function replacementBudget(
   due: readonly TargetPod[],
 ): number {
   const { policy, pods } = snapshot;
-  const { name, wanted, missing, stranded = 0, surge, kind } = owner;
+  const { name, wanted, missing, stranded = 0, surge } = owner;
   const hasSurge = surge > 0;
   // A ReplicaSet with too many pods has already chosen one to delete. Detaching does not stop that.
   if (hasSurge && countReadyBeyondSets(owner, pods) > 0) return 0;
@@ -52,10 +52,10 @@ export function replacementBudget(
   // `stranded` counts the pods of a DaemonSet on lost nodes.
   const downCount = missing + stranded + unready.length + aboutToGo - tolerated;
 
-  if (kind === 'StatefulSet')
-    return downCount === countAwaitingTemplate(snapshot, owner, unready) ? 1 : 0;
+  // It creates the lowest missing ordinal first, so each further eviction would delay the higher ones.
+  if (owner.isOrdered && downCount > 0) return 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
-  const used = downCount + undeleted;
+  const used = downCount + undeleted - countAwaitingTemplate(snapshot, owner, unready);
   return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - used);
 }
 

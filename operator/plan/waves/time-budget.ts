@@ -115,8 +115,9 @@ function countAddedPods({ policy }: Snapshot, { wanted }: Owner): readonly numbe
   return reach.map((pods, wave) => pods - (reach[wave - 1] ?? 0));
 }
 
-function countRounds(pods: number, { surge, unavailable }: Owner): number {
-  return Math.ceil(pods / Math.max(1, surge + unavailable));
+/** An ordered StatefulSet may stop several pods at once, but starts them one by one. */
+function countRounds(pods: number, { surge, unavailable, isOrdered }: Owner): number {
+  return isOrdered ? pods : Math.ceil(pods / Math.max(1, surge + unavailable));
 }
 
 function openReleases({ releases }: Snapshot): readonly Release[] {
