@@ -1,6 +1,6 @@
 #!/bin/bash
-## Run the API tests and the demo on another Kubernetes (VERSION=1.33.4, needs Go)
-# compat.sh: the tests of the API and the demo on a cluster of Kubernetes $VERSION, which is built once (KEEP=1 keeps the last cluster).
+## Run the main tests on another Kubernetes (VERSION=1.37.3, needs Go)
+# compat.sh: the tests of the API, the matrix and the demo on a cluster of Kubernetes $VERSION, which is built once (KEEP=1 keeps the last cluster).
 . "$(dirname "$0")/../make/lib.sh"
 usage() {
   echo "$1  Do: make suite NAME=compat VERSION=1.33.4" >&2
@@ -8,9 +8,10 @@ usage() {
 }
 [ -n "${VERSION:-}" ] || usage 'VERSION says which Kubernetes to try.'
 [[ $VERSION =~ ^1\.([0-9]+)\.[0-9]+$ ]] || usage "VERSION=$VERSION is no version of Kubernetes."
-[ "${BASH_REMATCH[1]}" -ge 30 ] || usage "VERSION=$VERSION is too old: Fleet Reload needs Kubernetes 1.30 or newer."
+minor=${BASH_REMATCH[1]}
+[ "$minor" -ge 30 ] || usage "VERSION=$VERSION is too old: Fleet Reload needs Kubernetes 1.30 or newer."
 # kube-proxy 1.30 has nftables behind a gate, which later ones do not know any more.
-[ "${BASH_REMATCH[1]}" != 30 ] || export PROXY_EXTRA='featureGates: {NFTablesProxyMode: true}'
+[ "$minor" != 30 ] || export PROXY_EXTRA='featureGates: {NFTablesProxyMode: true}'
 needs go
 alone compat
 packages
@@ -21,14 +22,23 @@ progress "building Kubernetes $VERSION, once on this machine" test/cluster/build
 KUBE_BIN=$(test/cluster/build-version.sh "$VERSION")
 export KUBE_BIN
 
-cluster_fresh compat
-tier api || {
-  echo "Kubernetes $VERSION: the tests of the API fail." >&2
+fail() {
+  echo "Kubernetes $VERSION: $1." >&2
   exit 1
 }
+new_fields() { OPERATOR=shared node_test 'test/on-cluster/compat/*.test.ts'; }
+if [ "$minor" -ge 37 ]; then
+  # These are alpha in 1.37. They only affect objects that use them.
+  gates=--feature-gates=StatefulSetRecreateStrategy=true,AtomicWriteVolumeUserFields=true
+  export APISERVER_FLAGS="$gates ${APISERVER_FLAGS:-}" KCM_FLAGS="$gates ${KCM_FLAGS:-}"
+fi
+
 cluster_fresh compat
-node hack/demo/main.ts || {
-  echo "Kubernetes $VERSION: the demo fails." >&2
-  exit 1
-}
-echo "Kubernetes $VERSION: the tests of the API and the demo pass."
+tier api || fail 'the tests of the API fail'
+cluster_fresh compat
+progress 'installing the operator' node test/support/install-shared.ts
+[ "$minor" -lt 37 ] || tier new_fields || fail 'the tests of its new fields fail'
+tier matrix || fail 'the matrix fails'
+cluster_fresh compat
+node hack/demo/main.ts || fail 'the demo fails'
+echo "Kubernetes $VERSION: the tests of the API, the matrix and the demo pass."
