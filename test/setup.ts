@@ -19,6 +19,7 @@ if (isMainThread && process.send === undefined) {
       console.error(
         `The process still runs after its last test. Left open: ${process.getActiveResourcesInfo().join(', ')}.`,
       );
+      console.error(listActiveHandles());
       process.exit(1);
     }, LINGER_MS).unref();
   });
@@ -28,4 +29,10 @@ if (isMainThread && process.send === undefined) {
     console.error('The process ended before its last test.');
     process.exitCode = 1;
   });
+}
+
+/** What keeps the event loop alive, with the addresses of sockets. An open socket may be idle. */
+function listActiveHandles(): readonly object[] {
+  const { libuv } = process.report.getReport() as { libuv: Record<string, unknown>[] };
+  return libuv.filter((handle) => handle['is_active'] && handle['is_referenced']);
 }
