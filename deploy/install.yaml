@@ -602,14 +602,15 @@ spec:
       serviceAccountName: fleet-reload
       terminationGracePeriodSeconds: 10
       priorityClassName: fleet-reload
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+      # The user comes from the image, unless the platform assigns one.
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
@@ -705,15 +706,17 @@ spec:
       serviceAccountName: fleet-reload-webhook
       terminationGracePeriodSeconds: 10
       priorityClassName: fleet-reload
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+      # The user comes from the image, unless the platform assigns one.
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         seccompProfile: { type: RuntimeDefault }
+      dnsPolicy: ClusterFirst
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -729,6 +732,9 @@ spec:
           command: [/usr/bin/node, --disable-sigusr1, --max-semi-space-size=4, /app/webhook.mjs]
           args:
             - --service=fleet-reload
+            - --port=9443
+            - --http-port=9090
+            - --probe-port=9091
             - --keys=fleet-reload-webhook-keys
             - --sidecar-image=localhost/fleet-reload-sidecar:dev
             - --log-level=info
@@ -777,6 +783,9 @@ metadata:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
     app.kubernetes.io/version: "0.1.0"
+  annotations:
+    # Without this, AKS rewrites each namespaceSelector, and the next upgrade conflicts with that change.
+    admissions.enforcer/disabled: "true"
 webhooks:
   - name: inject.fleetreload.dev
     admissionReviewVersions: [v1]

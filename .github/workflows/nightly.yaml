@@ -10,7 +10,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [extended, attack, partners, neighbours, apps, matrix, twin, conformance, nodes, gitops]
+        suite: [extended, attack, platforms, partners, neighbours, apps, matrix, twin, conformance, nodes, gitops]
         include:
           - { suite: compat, version: 1.37.3 }
     runs-on: ubuntu-24.04

@@ -71,6 +71,19 @@ injection:
   # A ConfigMap in the operator's namespace whose ca.crt verifies the API server's client certificate. If set, the webhook rejects all other clients. See docs/operations/certificates.md.
   clientCa: ""
 
+# How the API server reaches the webhook. docs/operations/platforms.md has the values for each platform.
+webhook:
+  # The port that the API server calls. A firewall between the control plane and the nodes must allow it.
+  port: 9443
+  # The port of the webhook's metrics.
+  metricsPort: 9090
+  # The port of the webhook's probes.
+  probePort: 9091
+  # Runs the webhook on the node's network, for an API server that cannot reach pods. Each replica needs a node on which the three ports are free.
+  hostNetwork: false
+  # The webhook's DNS policy. If empty, it uses the cluster's DNS, which it needs to find the operator.
+  dnsPolicy: ""
+
 egress:
   # The hosts and networks that metrics gates and ExternalConfigs can connect to, in addition to Services in their own namespace, such as [prometheus.monitoring, api.datadoghq.com, 10.20.0.0/16]. See docs/operations/security.md.
   allow: []
@@ -124,7 +137,7 @@ env: []
 # The PriorityClass to use, such as system-cluster-critical. If empty, the chart creates a non-preempting class that is scheduled ahead of apps.
 priorityClassName: ""
 # The node selector for Fleet Reload's pods.
-nodeSelector: {}
+nodeSelector: { kubernetes.io/os: linux }
 # Tolerations for Fleet Reload's pods.
 tolerations: []
 # Affinity rules. These replace the default, which spreads replicas across nodes where possible.

@@ -59,10 +59,9 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
         # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+      # The user comes from the image, unless the platform assigns one.
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         seccompProfile: { type: RuntimeDefault }
 {{- end }}
 

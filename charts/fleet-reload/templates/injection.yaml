@@ -33,8 +33,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: {{ $name }}
   labels: {{- $labels | nindent 4 }}
-  {{- if $certManager.enabled }}
   annotations:
+    # Without this, AKS rewrites each namespaceSelector, and the next upgrade conflicts with that change.
+    admissions.enforcer/disabled: "true"
+  {{- if $certManager.enabled }}
     cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ $name }}-webhook
   {{- end }}
 webhooks:

@@ -16,10 +16,15 @@ spec:
     - ports:
         - { protocol: TCP, port: 8443 }
         - { protocol: TCP, port: 9090 }
+    {{- if .Values.webhook.hostNetwork }}
+    # The webhook has a node's address, so only its token protects the slot port.
+    - ports:
+    {{- else }}
     - from:
         - podSelector:
             matchLabels: {{- include "fleet-reload.webhookSelector" . | nindent 14 }}
       ports:
+    {{- end }}
         - { protocol: TCP, port: 9443 }
 ---
 # Allows ingress to the webhook's admission and metrics ports.
@@ -35,6 +40,6 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports:
-        - { protocol: TCP, port: 9443 }
-        - { protocol: TCP, port: 9090 }
+        - { protocol: TCP, port: {{ .Values.webhook.port }} }
+        - { protocol: TCP, port: {{ .Values.webhook.metricsPort }} }
 {{- end }}

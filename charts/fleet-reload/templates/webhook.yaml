@@ -14,6 +14,10 @@
     resources: [deployments, statefulsets, daemonsets]
     verbs: [get]
 {{- end }}
+{{- $webhook := .Values.webhook }}
+{{- $ports := list (int $webhook.port) (int $webhook.metricsPort) (int $webhook.probePort) }}
+{{- if ne (len (uniq $ports)) 3 }}{{ fail "webhook.port, webhook.metricsPort and webhook.probePort must differ" }}{{ end }}
+{{- if and $webhook.hostNetwork (has 10250 $ports) }}{{ fail "with webhook.hostNetwork, port 10250 belongs to the kubelet: choose another port" }}{{ end }}
 # Untrusted clients can reach the admission webhook, so it runs separately from the operator, with its own CPU and memory limits.
 # It writes only while the operator is down or failing.
 apiVersion: apps/v1
@@ -24,6 +28,11 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 spec:
   replicas: {{ .Values.injection.replicas }}
+  {{- if $webhook.hostNetwork }}
+  # A new pod may need the ports of an old one, so one old pod stops without waiting for it.
+  strategy:
+    rollingUpdate: { maxUnavailable: 1 }
+  {{- end }}
   selector:
     matchLabels: {{- include "fleet-reload.webhookSelector" . | nindent 6 }}
   template:
@@ -40,6 +49,10 @@ spec:
       serviceAccountName: {{ $name }}-webhook
       terminationGracePeriodSeconds: 10
       {{- include "fleet-reload.scheduling" . }}
+      {{- if $webhook.hostNetwork }}
+      hostNetwork: true
+      {{- end }}
+      dnsPolicy: {{ $webhook.dnsPolicy | default (ternary "ClusterFirstWithHostNet" "ClusterFirst" $webhook.hostNetwork) }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -53,6 +66,9 @@ spec:
           command: [/usr/bin/node, --disable-sigusr1, --max-semi-space-size=4, /app/webhook.mjs]
           args:
             - --service={{ $name }}
+            - --port={{ $webhook.port }}
+            - --http-port={{ $webhook.metricsPort }}
+            - --probe-port={{ $webhook.probePort }}
             - --keys={{ $name }}-webhook-keys
             {{- if .Values.injection.certManager.enabled }}
             - --certificate={{ $name }}-webhook
@@ -75,9 +91,9 @@ spec:
               valueFrom: { secretKeyRef: { name: {{ . }}, key: token } }
             {{- end }}
           ports:
-            - { name: webhook, containerPort: 9443 }
-            - { name: http, containerPort: 9090 }
-            - { name: probes, containerPort: 9091 }
+            - { name: webhook, containerPort: {{ $webhook.port }} }
+            - { name: http, containerPort: {{ $webhook.metricsPort }} }
+            - { name: probes, containerPort: {{ $webhook.probePort }} }
           readinessProbe:
             httpGet: { path: /readyz, port: probes }
             periodSeconds: 2

@@ -14,7 +14,6 @@ some namespaces does not watch it. */}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true
 runAsNonRoot: true
-runAsUser: 65532
 capabilities: { drop: [ALL] }
 seccompProfile: { type: RuntimeDefault }
 {{- end }}
@@ -140,8 +139,8 @@ spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
+      nodeSelector: { kubernetes.io/os: linux }
       securityContext:
-        runAsUser: 65532
         runAsNonRoot: true
         seccompProfile: { type: RuntimeDefault }
       containers:
@@ -175,6 +174,7 @@ metadata:
 spec:
   serviceAccountName: {{ $name }}-test
   restartPolicy: Never
+  nodeSelector: { kubernetes.io/os: linux }
   {{- with .Values.imagePullSecrets }}
   imagePullSecrets: {{- toYaml . | nindent 4 }}
   {{- end }}

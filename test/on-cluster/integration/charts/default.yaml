@@ -648,14 +648,15 @@ spec:
       serviceAccountName: fleet-reload
       terminationGracePeriodSeconds: 10
       priorityClassName: fleet-reload
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+      # The user comes from the image, unless the platform assigns one.
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
@@ -753,15 +754,17 @@ spec:
       serviceAccountName: fleet-reload-webhook
       terminationGracePeriodSeconds: 10
       priorityClassName: fleet-reload
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+      # The user comes from the image, unless the platform assigns one.
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         seccompProfile: { type: RuntimeDefault }
+      dnsPolicy: ClusterFirst
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -777,6 +780,9 @@ spec:
           command: [/usr/bin/node, --disable-sigusr1, --max-semi-space-size=4, /app/webhook.mjs]
           args:
             - --service=fleet-reload
+            - --port=9443
+            - --http-port=9090
+            - --probe-port=9091
             - --keys=fleet-reload-webhook-keys
             - --sidecar-image=localhost/fleet-reload-sidecar:dev
             - --log-level=info
@@ -827,6 +833,9 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
+  annotations:
+    # Without this, AKS rewrites each namespaceSelector, and the next upgrade conflicts with that change.
+    admissions.enforcer/disabled: "true"
 webhooks:
   - name: inject.fleetreload.dev
     admissionReviewVersions: [v1]
@@ -2214,6 +2223,7 @@ metadata:
 spec:
   serviceAccountName: fleet-reload-test
   restartPolicy: Never
+  nodeSelector: { kubernetes.io/os: linux }
   containers:
     - name: rollout
       image: localhost/fleet-reload-operator:dev
@@ -2230,7 +2240,6 @@ spec:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         runAsNonRoot: true
-        runAsUser: 65532
         capabilities: { drop: [ALL] }
         seccompProfile: { type: RuntimeDefault }
       volumeMounts:
@@ -2265,8 +2274,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 1
+      nodeSelector: { kubernetes.io/os: linux }
       securityContext:
-        runAsUser: 65532
         runAsNonRoot: true
         seccompProfile: { type: RuntimeDefault }
       containers:
@@ -2285,7 +2294,6 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             runAsNonRoot: true
-            runAsUser: 65532
             capabilities: { drop: [ALL] }
             seccompProfile: { type: RuntimeDefault }
           volumeMounts:
@@ -2321,14 +2329,15 @@ spec:
     spec:
       serviceAccountName: fleet-reload-gone
       restartPolicy: Never
+      nodeSelector:
+        kubernetes.io/os: linux
       tolerations:
         # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+      # The user comes from the image, unless the platform assigns one.
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: clean-up
