@@ -3,12 +3,16 @@ import { dirname } from 'node:path';
 import { importImage, kubectl } from './kubectl.ts';
 import { walk } from './walkthrough.ts';
 
-/** Runs the commands of a page in examples/. On failure, prints the objects in the page's namespace. */
+/**
+ * Runs the commands of a page in examples/, and prints what the page has measured. On failure,
+ * prints the objects in the page's namespace.
+ */
 export async function typePage(page: string): Promise<void> {
   const namespace = namespaceOf(page);
   await kubectl(['delete', 'namespace', namespace, '--ignore-not-found']);
   try {
-    await walk(page);
+    const printed = await walk(page);
+    for (const line of printed.match(/^Measured: .*/gm) ?? []) console.log(`${page}: ${line}`);
   } catch (error) {
     console.log(
       await kubectl(['get', 'reloadpolicies,reloads,pods,events', '-n', namespace, '-o', 'wide']),

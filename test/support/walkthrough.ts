@@ -38,10 +38,11 @@ const BLOCK = /^(<!-- not run: .* -->\n)?```(\w*)\n([\s\S]*?)^```$/gm;
 
 /**
  * Runs each block in its own shell in the project folder. Throws at the first failure or unexpected
- * output.
+ * output. Returns all that the blocks printed.
  */
-export async function walk(page: string, onStep: (step: Step) => void = () => {}): Promise<void> {
+export async function walk(page: string, onStep: (step: Step) => void = () => {}): Promise<string> {
   const bin = createBinFolder();
+  let printed = '';
   try {
     for (const step of stepsOf(readFileSync(page, 'utf8'))) {
       onStep(step);
@@ -57,7 +58,9 @@ export async function walk(page: string, onStep: (step: Step) => void = () => {}
         null,
         `${page}:${step.line} prints something else:\n${step.commands}${differs}`,
       );
+      printed += stdout;
     }
+    return printed;
   } finally {
     rmSync(bin, { recursive: true });
   }
