@@ -33,7 +33,8 @@ export function createExternal({
   namespaces,
   egressAllow,
   egressDeny,
-  locate = createLocate(kube, { egressAllow, egressDeny }),
+  proxy,
+  locate = createLocate(kube, { egressAllow, egressDeny, proxy }),
 }: Options) {
   const ask = createAsk(machineClock, undefined, MAX_CONCURRENT_POLLS);
   const dependencies = {

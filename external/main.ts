@@ -18,6 +18,7 @@ import {
 import { parseBrokers, serveRelay } from './endpoints/relay.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { EGRESS_FLAGS } from '../lib/http/egress.ts';
+import { readEgressProxy } from '../lib/http/egress-proxy.ts';
 import { createExternal } from './external.ts';
 import { serveHints } from './endpoints/hints.ts';
 import { serveMonitoring, createRegistry, watchMetrics } from '../lib/http/endpoints.ts';
@@ -62,7 +63,11 @@ runProgram(
 
 /** Copies config until SIGTERM or SIGINT. Two replicas do no harm, because both write the same content. */
 async function run(flags: FlagValues<typeof FLAGS>, signal: AbortSignal): Promise<void> {
-  const options = { ...flags, ...readEnvironment(process.env) };
+  const options = {
+    ...flags,
+    ...readEnvironment(process.env),
+    proxy: readEgressProxy(process.env),
+  };
   const kube = await connect({
     version: VERSION,
     kubeconfig: options.kubeconfig ?? undefined,
@@ -87,6 +92,7 @@ async function run(flags: FlagValues<typeof FLAGS>, signal: AbortSignal): Promis
           await serveRelay({
             port: options.relayPort,
             brokers: options.brokers,
+            proxy: options.proxy,
             clock: machineClock,
           }),
         ]),

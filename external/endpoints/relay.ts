@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
-import { isAllowedAddress, type MayAsk, createAsk } from '../../lib/http/ask.ts';
+import { isAllowedAddress, type MayAsk, createAsk, withProxy } from '../../lib/http/ask.ts';
 import { readReceiverKeys, signWebhook } from '../../lib/http/auth-headers.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
@@ -11,6 +11,7 @@ import { createBrokerWorker } from '../events/broker-worker.ts';
 import { MessageRefused, type OutgoingMessage, type Publisher } from '../events/event.ts';
 import { BROKER_KINDS } from '../events/brokers.ts';
 import { toDestination } from '../../lib/http/egress.ts';
+import type { EgressProxy } from '../../lib/http/egress-proxy.ts';
 import { toSocketAddress } from '../client/connection.ts';
 import {
   isSameSecret,
@@ -27,6 +28,7 @@ type Options = {
   readonly port: number;
   readonly brokers: Brokers;
   readonly clock: Clock;
+  readonly proxy?: EgressProxy | undefined;
   /** For tests: the Secrets are in memory, and the brokers on the loopback. */
   readonly readKeys?: typeof readReceiverKeys;
   readonly mayAsk?: MayAsk;
@@ -50,10 +52,11 @@ export function serveRelay({
   port,
   brokers,
   clock,
+  proxy,
   readKeys = readReceiverKeys,
   mayAsk = isAllowedAddress,
 }: Options): Promise<OpenPort> {
-  const ask = createAsk(clock, mayAsk);
+  const ask = withProxy(createAsk(clock, mayAsk), proxy);
   // The relay does not share the worker thread that listens for ExternalConfigs. Any user's broker
   // can crash that thread, and notifications must not depend on it.
   const runJob = createBrokerWorker();

@@ -10,6 +10,7 @@ import type { Tls } from '../kube/transport.ts';
 import type { Clock } from '../process/process.ts';
 import { reasonOf } from '../text/one-line.ts';
 import { Problem } from '../text/problem.ts';
+import { connectThrough, type EgressProxy } from './egress-proxy.ts';
 
 export type HttpRequest = {
   /** Such as `http://[fd00::1]:8080`. */
@@ -28,6 +29,8 @@ export type HttpRequest = {
   readonly maxBytes: number;
   /** Overrides the `mayAsk` of `createAsk`. */
   readonly mayAsk?: MayAsk;
+  /** Only for a host that the admin has named: `mayAsk` does not see the address that a proxy connects to. */
+  readonly proxy?: EgressProxy | undefined;
   /** Called with the headers of the answer: lower-case names. */
   readonly onHeaders?: (headers: IncomingHttpHeaders) => void;
   /** Called with the size so far, before more bytes are kept. False ends the request. */
@@ -98,6 +101,11 @@ export function createAsk(
     });
 }
 
+/** Returns an `Ask` for URLs that the admin has written. */
+export function withProxy(ask: Ask, proxy: EgressProxy | undefined): Ask {
+  return (request, signal) => ask({ ...request, proxy }, signal);
+}
+
 async function sendRequest(
   {
     origin,
@@ -106,6 +114,7 @@ async function sendRequest(
     headers,
     body,
     tls,
+    proxy,
     timeoutMs,
     maxBytes,
     onHeaders,
@@ -117,12 +126,13 @@ async function sendRequest(
   signal: AbortSignal,
 ): Promise<HttpAnswer> {
   assertMayAsk(origin, mayAsk);
-  const connect = buildConnector({
+  const direct = buildConnector({
     ...tls,
     allowH2: false,
     timeout: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
     lookup: lookupOf(mayAsk),
   });
+  const connect = proxy ? connectThrough(proxy, direct, signal) : direct;
   // A chunked body takes more bytes on the wire, so half of `maxBytes` is allowed on top.
   const client = new Client(origin, {
     allowH2: false,

@@ -19,12 +19,15 @@ import {
   sayNotListed,
   sayRefusedAddress,
 } from './ask.ts';
+import type { EgressProxy } from './egress-proxy.ts';
 
 export type EgressLists = {
   /** Host names, addresses and networks, such as `prometheus.monitoring` and `10.20.0.0/16`. */
   readonly egressAllow: readonly string[];
   /** Networks that are excluded from the networks in `egressAllow`. */
   readonly egressDeny: readonly string[];
+  /** Only hosts that `egressAllow` has by name can use the proxy. */
+  readonly proxy?: EgressProxy | undefined;
 };
 
 export const NOTHING_LISTED: EgressLists = { egressAllow: [], egressDeny: [] };
@@ -45,7 +48,7 @@ export const EGRESS_FLAGS = {
 };
 
 /** The destination of a request, in the form that `ask` needs. `mayAsk` checks each resolved address. */
-export type Destination = Pick<HttpRequest, 'origin' | 'mayAsk'> & {
+export type Destination = Pick<HttpRequest, 'origin' | 'mayAsk' | 'proxy'> & {
   readonly headers: { readonly host: string };
   readonly servername: string;
 };
@@ -66,7 +69,8 @@ export function createLocate(kube: Reader, lists: EgressLists): Locate {
   return async (url, namespace) => {
     const refusal = findRefusal(url, namespace);
     if (refusal !== null) return refusal;
-    if (isListedName(url, lists)) return toDestination(url, isAllowedAddress);
+    if (isListedName(url, lists))
+      return { ...toDestination(url, isAllowedAddress), proxy: lists.proxy };
     const service = parseServiceHost(url.hostname, namespace);
     if (service === null) return toDestination(url, isListedAddress);
 

@@ -2,7 +2,7 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
-import { createAsk } from '../../../lib/http/ask.ts';
+import { createAsk, withProxy } from '../../../lib/http/ask.ts';
 import type { EgressLists } from '../../../lib/http/egress.ts';
 import { createGates } from '../../gates/measuring.ts';
 import { sidecarOf } from '../../../lib/inject/claim.ts';
@@ -148,7 +148,7 @@ export function createLeadership(options: LeadershipOptions) {
   const messenger = createMessenger({
     ...context,
     messages: options.messages,
-    ask: createAsk(machineClock),
+    ask: withProxy(createAsk(machineClock), options.egress.proxy),
     addressOf: readAddress,
     onAnswer: metrics.messageSent,
   });
