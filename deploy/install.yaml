@@ -634,6 +634,7 @@ spec:
             - --retry-period=2s
             - --secrets=true
             - --role=fleet-reload-protected:fleet-reload
+            - --excluded-namespaces=kube-node-lease
             - --link-groups=X25519:P-256
             - --log-level=info
             - --webhook-service=fleet-reload-webhook
@@ -801,7 +802,7 @@ webhooks:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Ignore
     timeoutSeconds: 3
     reinvocationPolicy: Never
@@ -823,7 +824,7 @@ webhooks:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Ignore
     timeoutSeconds: 1
     reinvocationPolicy: IfNeeded
@@ -852,7 +853,7 @@ webhooks:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Fail
     timeoutSeconds: 1
     sideEffects: None
@@ -878,7 +879,7 @@ webhooks:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Ignore
     timeoutSeconds: 4
     sideEffects: NoneOnDryRun

@@ -6,6 +6,7 @@ import {
   flag,
   type FlagValues,
   isUsage,
+  list,
   namespacesOrAll,
   parseFlags,
   port,
@@ -14,6 +15,7 @@ import {
   readEnvironment,
 } from '../lib/process/process.ts';
 import { EGRESS_FLAGS } from '../lib/http/egress.ts';
+import { type EgressProxy, readEgressProxy } from '../lib/http/egress-proxy.ts';
 import { parseMessages } from './report/messages/message.ts';
 import type { BoundRole } from '../lib/kube/role-bindings.ts';
 import { boundRoles, type Rights } from './observe/rights.ts';
@@ -62,6 +64,12 @@ const FLAGS = {
     '',
     namespacesOrAll,
     'the namespaces with policies, such as shop,web: it needs Roles in them, and sees no others; default: all',
+  ),
+  excludedNamespaces: flag(
+    '--excluded-namespaces',
+    '',
+    list,
+    'the namespaces that the webhook skips; the label has no effect on them',
   ),
   usesSecrets: flag('--secrets', 'true', parseBoolean, 'whether policies may name Secrets'),
   role: flag(
@@ -139,6 +147,7 @@ const FLAGS = {
 export type Options = Omit<FlagValues<typeof FLAGS>, keyof Rights> & {
   readonly rights: Rights;
   readonly metricsToken: string | null;
+  readonly proxy: EgressProxy | undefined;
 };
 
 /** Returns the options, or the text to print in place of a start. */
@@ -150,13 +159,14 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): O
     args,
   );
   if (isUsage(parsed)) return parsed;
-  const { namespaces, usesSecrets, role, externalRole, ...flags } = parsed;
+  const { namespaces, excludedNamespaces, usesSecrets, role, externalRole, ...flags } = parsed;
   const options: Options = Object.freeze({
     ...flags,
     namespace: flags.namespace ?? (env['POD_NAMESPACE'] || null),
     podName: flags.podName ?? (env['POD_NAME'] || null),
-    rights: Object.freeze({ namespaces, usesSecrets, role, externalRole }),
+    rights: Object.freeze({ namespaces, excludedNamespaces, usesSecrets, role, externalRole }),
     metricsToken: readEnvironment(env).metricsToken,
+    proxy: readEgressProxy(env),
   });
   const errors = validate(options);
   return errors.length === 0 ? options : { text: errors.join('\n'), exitCode: 2 };
@@ -235,6 +245,12 @@ const WEBHOOK_FLAGS = {
     'localhost/fleet-reload-sidecar:dev',
     String,
     "the sidecar's image",
+  ),
+  sidecarPullSecrets: flag(
+    '--sidecar-pull-secrets',
+    '',
+    list,
+    'the pull Secrets that a pod gets with the sidecar',
   ),
   namespaces: flag(
     '--namespaces',

@@ -91,7 +91,11 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   const servers = await serveMonitoring(options, metrics.registry, whyUnready);
 
   const leaderHost = `${options.service}.${namespace}.svc`;
-  const sidecarOptions = { image: options.sidecarImage, operator: `${leaderHost}:${LINK_PORT}` };
+  const sidecarOptions = {
+    image: options.sidecarImage,
+    pullSecrets: options.sidecarPullSecrets,
+    operator: `${leaderHost}:${LINK_PORT}`,
+  };
   const { askSlot, askHold, askDefer, askFailing } = createLeaderClient({
     origin: `https://${leaderHost}:${SLOT_PORT}`,
     servername: leaderHost,

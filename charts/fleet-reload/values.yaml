@@ -19,8 +19,9 @@ sidecar:
     tag: dev
     # The image digest (sha256:…). Takes precedence over the tag.
     digest: ""
-# Image pull Secrets for the operator, such as [{name: regcred}]. Injected pods need their own.
-# These Secrets are not available in the namespace that `helm test` creates, so the test fails if the images require them.
+  # Image pull Secrets that a pod gets with the sidecar, such as [{name: regcred}]. Create them in each protected namespace, and in the operator's for `helm test`.
+  imagePullSecrets: []
+# Image pull Secrets for Fleet Reload's own pods, such as [{name: regcred}].
 imagePullSecrets: []
 
 # The number of operator replicas. A standby takes over immediately if the leader's container exits, and otherwise within lease.duration. Starting or changing the leader does not reload any pods.
@@ -41,6 +42,8 @@ lease:
 # Restricts the operator to these existing namespaces, such as [shop, blog]. It gets a Role in each one instead of cluster-wide access to
 # namespaced resources. If empty, it watches all namespaces. For the limitations, see docs/operations/install.md.
 namespaces: []
+# Namespaces that the webhook skips, besides kube-system and the operator's own. The fleetreload.dev/protect label has no effect on them.
+excludedNamespaces: [kube-node-lease]
 secrets:
   # Allows policies to use Secrets as sources and in metrics gates. This gives the operator access to Secrets in namespaces that have the fleetreload.dev/protect label, or in those listed in `namespaces`.
   enabled: true
@@ -89,6 +92,13 @@ egress:
   allow: []
   # Networks to exclude from the networks in egress.allow, such as those of your pods, Services and nodes.
   deny: []
+proxy:
+  # An HTTP proxy for notifications, metrics gates and ExternalConfigs, such as http://proxy.example.com:3128.
+  url: ""
+  # The only hosts that are reached through the proxy, such as [hooks.slack.com]. Gates and ExternalConfigs also need the same name in egress.allow.
+  hosts: []
+  # A Secret in the operator's namespace whose `login` key has the proxy's user:password.
+  loginSecret: ""
 
 externalConfig:
   # Runs a separate controller that copies config from Consul, etcd, Spring Cloud Config, S3 or a web server into ConfigMaps and, with secrets.enabled, into Secrets. See docs/guides/external-config.md.

@@ -22,6 +22,16 @@ for (const { name, why, policy, pod, answer } of shapes()) {
   });
 }
 
+test("the sidecar's pull Secrets follow the pod's own, and none is named twice", () => {
+  const { policy, pod } = nginxShape();
+  const imagePullSecrets = [{ name: 'own' }, { name: 'both' }];
+  const options = { ...OPTIONS, pullSecrets: ['ours', 'both'] };
+  const injection = inject({ ...pod, spec: { ...pod.spec, imagePullSecrets } }, [policy], options);
+  assert.equal(injection.kind, 'injected');
+  assert.deepEqual(injection.pod.spec.imagePullSecrets, [...imagePullSecrets, { name: 'ours' }]);
+  assert.deepEqual(inject(injection.pod, [policy], options), injection);
+});
+
 test('volume and memory limits grow with the number of files, because each file takes a page', () => {
   /** The size limits of the config and state volumes, and the sidecar's memory limit. */
   const limitsFor = (status: ReloadPolicyStatus) => {

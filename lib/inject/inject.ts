@@ -40,6 +40,7 @@ import {
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
 import { withLiveVolumes } from './live-volumes.ts';
 import {
+  addPullSecrets,
   inMemory,
   ownVolumes,
   withMoreVolumes,
@@ -268,6 +269,7 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
     ...pod,
     spec: {
       ...spec,
+      ...addPullSecrets(input),
       ...(signalTarget(input.handle) !== null && { shareProcessNamespace: true }),
       // The sidecar comes first, so that all other containers find their files.
       initContainers: [

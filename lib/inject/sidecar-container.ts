@@ -23,6 +23,8 @@ import { resourcesFor, volumeSizeMib, journalSizeMib } from './sidecar-resources
 export type InjectOptions = {
   /** The sidecar's image. */
   readonly image: string;
+  /** The names of the Secrets for pulling that image. */
+  readonly pullSecrets?: readonly string[];
   /** HOST:PORT of the operator's stream Service. */
   readonly operator: string;
 };
@@ -72,6 +74,14 @@ export function sidecarFor(input: InjectionInput, filled: readonly FilledVolume[
     },
     volumeMounts: [...filled.map(fileMount), ...ownMounts(input)],
   };
+}
+
+/** The pod's own pull Secrets stay first. They include those of its ServiceAccount, which are added before any webhook runs. */
+export function addPullSecrets({ pod, options: { pullSecrets = [] } }: InjectionInput) {
+  const own = pod.spec.imagePullSecrets ?? [];
+  const missing = pullSecrets.filter((name) => !own.some((it) => it.name === name));
+  if (missing.length === 0) return {};
+  return { imagePullSecrets: [...own, ...missing.map((name) => ({ name }))] };
 }
 
 /** Adds volumes to an existing sidecar. `all` must begin with the volumes that it already fills. */

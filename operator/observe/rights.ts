@@ -11,6 +11,8 @@ import { HOSTNAME } from '../observe/selected-pods.ts';
 export type Rights = {
   /** The namespaces with policies. Null means all. */
   readonly namespaces: readonly string[] | null;
+  /** The namespaces that the webhook skips. They count as unlabelled. */
+  readonly excludedNamespaces: readonly string[];
   /** Whether policies may name Secrets. */
   readonly usesSecrets: boolean;
   /** The role for Secrets and logs, which the operator binds in each labelled namespace. Null if its rights are fixed. */
@@ -52,6 +54,7 @@ export function boundRoles({ role, externalRole }: Rights): readonly BoundRole[]
 
 export const ALL_RIGHTS: Rights = Object.freeze({
   namespaces: null,
+  excludedNamespaces: [],
   usesSecrets: true,
   role: null,
   externalRole: null,

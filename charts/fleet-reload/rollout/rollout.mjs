@@ -1,5 +1,5 @@
 // `helm test`: an edit of a ConfigMap reaches two pods in two waves. NAMESPACE has the policy, the ConfigMap and a Deployment without pods.
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const { NAMESPACE } = process.env;
@@ -8,6 +8,7 @@ const OURS = `/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}`;
 const CORE = `/api/v1/namespaces/${NAMESPACE}`;
 const policy = () => ask('GET', `${OURS}/reloadpolicies/app`);
 
+await copyPullSecrets();
 // A pod that starts before the namespace has the CA would wait for its kubelet's next look.
 await until(`the operator has put its CA into ${NAMESPACE}`, () =>
   ask('GET', `${CORE}/configmaps/fleetreload-ca`),
@@ -36,6 +37,16 @@ console.log(
   `${metadata.name} ${status.outcome}: both apps run v2, after ${status.waves.length} waves`,
 );
 
+/** A pod can use only the pull Secrets of its own namespace. The key of a pull Secret determines its type. */
+async function copyPullSecrets() {
+  for (const file of globSync('/pull-secrets/*/.docker{configjson,cfg}')) {
+    const [name, key] = file.split('/').slice(-2);
+    const data = { [key]: readFileSync(file, 'base64') };
+    const secret = { metadata: { name }, type: `kubernetes.io/${key.slice(1)}`, data };
+    await ask('POST', `${CORE}/secrets`, secret).catch((error) => console.log(error.message));
+  }
+}
+
 async function reload() {
   return (await ask('GET', `${OURS}/reloads`)).items[0];
 }
@@ -53,9 +64,10 @@ function hostOf(address = '') {
 
 /** What is not there yet is undefined. */
 async function ask(method, path, body) {
+  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
   const response = await fetch(`https://kubernetes.default.svc${path}`, {
     method,
-    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/merge-patch+json' },
+    headers: { authorization: `Bearer ${token}`, 'content-type': type },
     body: body && JSON.stringify(body),
   });
   if (response.status === 404) return undefined;

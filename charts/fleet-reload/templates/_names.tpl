@@ -65,6 +65,25 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
         seccompProfile: { type: RuntimeDefault }
 {{- end }}
 
+{{/* The distinct names in a list of pull Secrets, joined by commas. */}}
+{{- define "fleet-reload.secretNames" -}}
+{{- $names := list }}{{ range . }}{{ $names = append $names .name }}{{ end -}}
+{{ uniq $names | join "," }}
+{{- end }}
+
+{{/* The variables for the egress proxy. It takes .Values.proxy. */}}
+{{- define "fleet-reload.proxyEnv" }}
+            {{- if ne (empty .url) (empty .hosts) }}{{ fail "set both proxy.url and proxy.hosts: only the listed hosts use the proxy" }}{{ end }}
+            {{- if .url }}
+            - { name: EGRESS_PROXY_URL, value: {{ quote .url }} }
+            - { name: EGRESS_PROXY_HOSTS, value: {{ join "," .hosts | quote }} }
+            {{- with .loginSecret }}
+            - name: EGRESS_PROXY_LOGIN
+              valueFrom: { secretKeyRef: { name: {{ quote . }}, key: login } }
+            {{- end }}
+            {{- end }}
+{{- end }}
+
 {{/* The ClusterRoles that the operator binds in labelled namespaces, each with its ServiceAccount, as JSON. With `namespaces`, the chart creates Roles instead. */}}
 {{- define "fleet-reload.boundRoles" -}}
 {{- $name := include "fleet-reload.name" . -}}

@@ -62,6 +62,7 @@ spec:
             - {{ printf "--egress-%s=%s" $list (join "," .) | quote }}
             {{- end }}
             {{- end }}
+            - --excluded-namespaces={{ join "," .Values.excludedNamespaces }}
             - --link-groups={{ .Values.link.groups }}
             - --log-level={{ .Values.logLevel }}
             {{- if .Values.messages.receivers }}
@@ -79,6 +80,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             # Node.js uses up to half of its thread pool for DNS lookups. With the default of 4, one namespace's gates could block all others.
             - { name: UV_THREADPOOL_SIZE, value: "32" }
+            {{- include "fleet-reload.proxyEnv" .Values.proxy }}
             {{- with .Values.metrics.tokenSecret }}
             - name: METRICS_TOKEN
               valueFrom: { secretKeyRef: { name: {{ . }}, key: token } }

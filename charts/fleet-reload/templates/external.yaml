@@ -81,6 +81,7 @@ spec:
             # Each DNS lookup occupies a thread, for several seconds if the name server does not respond. Lookups can use half of the pool,
             # so with the default of 4, one namespace could block all others.
             - { name: UV_THREADPOOL_SIZE, value: "64" }
+            {{- include "fleet-reload.proxyEnv" .Values.proxy }}
             {{- with .Values.metrics.tokenSecret }}
             - name: METRICS_TOKEN
               valueFrom: { secretKeyRef: { name: {{ . }}, key: token } }

@@ -9,7 +9,7 @@
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, {{ .Release.Namespace }}] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: {{ concat (list "kube-system" .Release.Namespace) (.Values.excludedNamespaces | default list) | uniq | toJson }} }
         {{- with .Values.namespaces }}
         - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
         {{- end }}

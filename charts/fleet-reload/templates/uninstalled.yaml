@@ -24,7 +24,8 @@ rules:
   - { apiGroups: [fleetreload.dev], resources: [reloadpolicies], verbs: [list] }
   - { apiGroups: [fleetreload.dev], resources: [reloadpolicies/status], verbs: [patch] }
   - { apiGroups: [apps], resources: [replicasets], verbs: [list, patch] }
-  - { apiGroups: [""], resources: [pods], verbs: [list, patch] }
+  # OpenShift demands the right to delete from a client that changes owner references. The policy below refuses each delete.
+  - { apiGroups: [""], resources: [pods], verbs: [list, patch, delete] }
 ---
 # The rules in account.yaml have been deleted by now, so the Job's account has its own. They are created before its permissions.
 apiVersion: admissionregistration.k8s.io/v1
@@ -41,7 +42,7 @@ spec:
   matchConstraints:
     resourceRules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
-      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE, DELETE], resources: [pods] }
   variables:
     - name: isPod
       expression: request.resource.resource == 'pods'
@@ -50,6 +51,8 @@ spec:
     - name: annotations
       expression: "[object, oldObject].map(it, it.metadata.?annotations.orValue({}))"
   validations:
+    - expression: request.operation == 'UPDATE'
+      message: the uninstall Job cannot delete pods
     - expression: >-
         object.spec == oldObject.spec && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && variables.labels.all(some, some.all(key, key == (variables.isPod ? 'pod-template-hash' : 'fleetreload.dev/bound')

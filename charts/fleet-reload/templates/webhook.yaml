@@ -80,6 +80,9 @@ spec:
             - --namespaces={{ join "," . }}
             {{- end }}
             - --sidecar-image={{ include "fleet-reload.image" (list .Values.sidecar.image .Chart) }}
+            {{- with .Values.sidecar.imagePullSecrets }}
+            - --sidecar-pull-secrets={{ include "fleet-reload.secretNames" . }}
+            {{- end }}
             - --log-level={{ .Values.logLevel }}
           env:
             - name: POD_NAME

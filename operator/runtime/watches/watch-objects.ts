@@ -207,7 +207,7 @@ export function watchObjects({
     }),
     ifRefused: 'wait',
     metadataOnly: true,
-    strip: (raw) => stripNamespace(raw),
+    strip: (raw) => stripNamespace(raw, rights.excludedNamespaces),
     onChange: (change: Change<typeof DEFAULT_NAMESPACE_STATE>) => {
       const before = change.kind === 'changed' ? change.before : DEFAULT_NAMESPACE_STATE;
       if (isSame(change.object, { ...before, name: change.key })) return;
@@ -436,7 +436,9 @@ type WatchedWorkload = Workload & {
   readonly protectable: Protectable & { readonly namespace: string };
 };
 
-function stripNamespace({ metadata }: { readonly metadata: Metadata }) {
+function stripNamespace(raw: { readonly metadata: Metadata }, excluded: readonly string[] = []) {
+  const isExcluded = excluded.includes(raw.metadata.name ?? '');
+  const metadata: Metadata = isExcluded ? { ...raw.metadata, labels: {} } : raw.metadata;
   const className = classOfNamespace(metadata);
   return {
     name: metadata.name ?? '',

@@ -39,6 +39,21 @@ test('an unknown value is refused by name', async () => {
   await assert.rejects(render('replica=3'), /additional properties 'replica' not allowed/);
 });
 
+for (const [values, expectedError] of [
+  ['webhook.port=9090', /must differ/],
+  ['webhook.port=10250,webhook.hostNetwork=true', /belongs to the kubelet/],
+  ['proxy.url=http://proxy:3128', /set both proxy.url and proxy.hosts/],
+  ['proxy.url=http://me:sesame@proxy,proxy.hosts={a.test}', /proxy\/url/],
+] as const)
+  test(`Helm refuses ${values}`, () => assert.rejects(render(values), expectedError));
+
+test("each pod selects Linux, also beside the user's node selector", async () => {
+  const rendered = await render('externalConfig.enabled=true', 'nodeSelector.pool=system');
+  const pods = rendered.split(/^---$/m).filter((it) => /^kind: (Deployment|Job|Pod)$/m.test(it));
+  assert.equal(pods.length, 6);
+  for (const pod of pods) assert.match(pod, /nodeSelector:[\s{]+kubernetes.io\/os: linux/);
+});
+
 for (const [broker, expectedError] of [
   [
     ['kafka.address=tcp://kafka:9092', 'kafka.topic=a', 'kafka.mechanisn=PLAIN'],

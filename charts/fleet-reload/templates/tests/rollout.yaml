@@ -4,6 +4,7 @@ some namespaces does not watch it. */}}
 {{- $there := printf "%s-test" $name }}
 {{- $labels := include "fleet-reload.labels" . }}
 {{- $image := include "fleet-reload.image" (list .Values.image .Chart) }}
+{{- $pullSecrets := concat (.Values.imagePullSecrets | default list) (.Values.sidecar.imagePullSecrets | default list) | include "fleet-reload.secretNames" | splitList "," | compact }}
 {{- define "fleet-reload.hook" }}
   annotations:
     helm.sh/hook: test
@@ -56,6 +57,12 @@ rules:
   - apiGroups: [apps]
     resources: [deployments/scale]
     verbs: [patch]
+  {{- if $pullSecrets }}
+  # The test's pod copies the pull Secrets, so that Helm never stores their content.
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [create]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -192,7 +199,14 @@ spec:
       securityContext: {{- include "fleet-reload.locked" . | nindent 8 }}
       volumeMounts:
         - { name: rollout, mountPath: /rollout }
+        {{- range $i, $secret := $pullSecrets }}
+        - { name: pull-{{ $i }}, mountPath: /pull-secrets/{{ $secret }} }
+        {{- end }}
   volumes:
+    {{- range $i, $secret := $pullSecrets }}
+    - name: pull-{{ $i }}
+      secret: { secretName: {{ quote $secret }}, optional: true }
+    {{- end }}
     - name: rollout
       configMap: { name: {{ $name }}-test }
 {{- end }}

@@ -680,6 +680,7 @@ spec:
             - --retry-period=2s
             - --secrets=true
             - --role=fleet-reload-protected:fleet-reload
+            - --excluded-namespaces=kube-node-lease
             - --link-groups=X25519:P-256
             - --log-level=info
             - --webhook-service=fleet-reload-webhook
@@ -851,7 +852,7 @@ webhooks:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Ignore
     timeoutSeconds: 3
     reinvocationPolicy: Never
@@ -873,7 +874,7 @@ webhooks:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Ignore
     timeoutSeconds: 1
     reinvocationPolicy: IfNeeded
@@ -902,7 +903,7 @@ webhooks:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Fail
     timeoutSeconds: 1
     sideEffects: None
@@ -928,7 +929,7 @@ webhooks:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Ignore
     timeoutSeconds: 4
     sideEffects: NoneOnDryRun
@@ -1981,7 +1982,7 @@ metadata:
 data:
   rollout.mjs: |
     // `helm test`: an edit of a ConfigMap reaches two pods in two waves. NAMESPACE has the policy, the ConfigMap and a Deployment without pods.
-    import { readFileSync } from 'node:fs';
+    import { globSync, readFileSync } from 'node:fs';
     import { setTimeout as sleep } from 'node:timers/promises';
     
     const { NAMESPACE } = process.env;
@@ -1990,6 +1991,7 @@ data:
     const CORE = `/api/v1/namespaces/${NAMESPACE}`;
     const policy = () => ask('GET', `${OURS}/reloadpolicies/app`);
     
+    await copyPullSecrets();
     // A pod that starts before the namespace has the CA would wait for its kubelet's next look.
     await until(`the operator has put its CA into ${NAMESPACE}`, () =>
       ask('GET', `${CORE}/configmaps/fleetreload-ca`),
@@ -2018,6 +2020,16 @@ data:
       `${metadata.name} ${status.outcome}: both apps run v2, after ${status.waves.length} waves`,
     );
     
+    /** A pod can use only the pull Secrets of its own namespace. The key of a pull Secret determines its type. */
+    async function copyPullSecrets() {
+      for (const file of globSync('/pull-secrets/*/.docker{configjson,cfg}')) {
+        const [name, key] = file.split('/').slice(-2);
+        const data = { [key]: readFileSync(file, 'base64') };
+        const secret = { metadata: { name }, type: `kubernetes.io/${key.slice(1)}`, data };
+        await ask('POST', `${CORE}/secrets`, secret).catch((error) => console.log(error.message));
+      }
+    }
+    
     async function reload() {
       return (await ask('GET', `${OURS}/reloads`)).items[0];
     }
@@ -2035,9 +2047,10 @@ data:
     
     /** What is not there yet is undefined. */
     async function ask(method, path, body) {
+      const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
       const response = await fetch(`https://kubernetes.default.svc${path}`, {
         method,
-        headers: { authorization: `Bearer ${token}`, 'content-type': 'application/merge-patch+json' },
+        headers: { authorization: `Bearer ${token}`, 'content-type': type },
         body: body && JSON.stringify(body),
       });
       if (response.status === 404) return undefined;
@@ -2134,7 +2147,8 @@ rules:
   - { apiGroups: [fleetreload.dev], resources: [reloadpolicies], verbs: [list] }
   - { apiGroups: [fleetreload.dev], resources: [reloadpolicies/status], verbs: [patch] }
   - { apiGroups: [apps], resources: [replicasets], verbs: [list, patch] }
-  - { apiGroups: [""], resources: [pods], verbs: [list, patch] }
+  # OpenShift demands the right to delete from a client that changes owner references. The policy below refuses each delete.
+  - { apiGroups: [""], resources: [pods], verbs: [list, patch, delete] }
 ---
 # Source: fleet-reload/templates/uninstalled.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2423,7 +2437,7 @@ spec:
   matchConstraints:
     resourceRules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
-      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE, DELETE], resources: [pods] }
   variables:
     - name: isPod
       expression: request.resource.resource == 'pods'
@@ -2432,6 +2446,8 @@ spec:
     - name: annotations
       expression: "[object, oldObject].map(it, it.metadata.?annotations.orValue({}))"
   validations:
+    - expression: request.operation == 'UPDATE'
+      message: the uninstall Job cannot delete pods
     - expression: >-
         object.spec == oldObject.spec && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && variables.labels.all(some, some.all(key, key == (variables.isPod ? 'pod-template-hash' : 'fleetreload.dev/bound')
