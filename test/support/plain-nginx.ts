@@ -26,10 +26,18 @@ export type Shape = {
   readonly kind?: string;
   readonly annotations?: object;
   readonly container?: object;
+  /** Replaces the pod's securityContext. */
+  readonly securityContext?: object;
   readonly more?: object;
 };
 
-function nginxWorkload({ kind = 'Deployment', annotations = {}, container, more }: Shape) {
+function nginxWorkload({
+  kind = 'Deployment',
+  annotations = {},
+  container,
+  securityContext,
+  more,
+}: Shape) {
   const nginx = {
     name: 'nginx',
     image: 'localhost/nginx:1',
@@ -47,7 +55,7 @@ function nginxWorkload({ kind = 'Deployment', annotations = {}, container, more 
   };
   const spec = {
     terminationGracePeriodSeconds: 1,
-    securityContext: { ...POD_SECURITY, runAsUser: 101 },
+    securityContext: securityContext ?? { ...POD_SECURITY, runAsUser: 101 },
     containers: [{ ...nginx, ...container }],
     volumes: [
       { name: 'config', configMap: { name: 'web-config' } },
