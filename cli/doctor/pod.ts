@@ -15,6 +15,7 @@ import {
   SLOT_ANNOTATION,
   UNPINNABLE_ANNOTATION,
 } from '../../lib/kube/pod-marks.ts';
+import { findAddedContainers } from '../../lib/kube/pod-additions.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Finding } from './checks.ts';
@@ -131,9 +132,11 @@ function checkUsers(pod: PodManifest, sidecarName: string, { container }: Signal
   const podUser = pod.spec.securityContext?.runAsUser;
   const sidecarUser =
     allContainers(pod).find((it) => it.name === sidecarName)?.securityContext?.runAsUser ?? podUser;
+  const added = findAddedContainers(pod);
   const declaredAppUser =
-    appsOf(pod).find((it) => container === undefined || it.name === container)?.securityContext
-      ?.runAsUser ?? podUser;
+    appsOf(pod).find((it) =>
+      container === undefined ? !added.has(it.name) : it.name === container,
+    )?.securityContext?.runAsUser ?? podUser;
   if (sidecarUser === 0) return { title, problem: null };
   // The annotation states the user of the app's image.
   const appUser = declaredAppUser ?? annotatedUser(pod);

@@ -7,6 +7,7 @@
  * the delivery Live is read directly, so its edits bypass the waves.
  */
 
+import { describeAdditions } from './additions.ts';
 import { z } from 'zod';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
@@ -322,7 +323,7 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     judgedBy: [
       ...new Set(judging.flatMap((policy) => listJudges(policy, state.template, state.wanted))),
     ],
-    deliveries,
+    deliveries: [...deliveries, ...describeAdditions(pods, deliveries)],
     gap: findGap(state, name, enforcing),
     blindSpots: [...findApiReads(state), ...new Set(enforcing.flatMap(findBlindness))],
     isExamined: true,

@@ -6,6 +6,7 @@
 import { posix } from 'node:path';
 import type { Source } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
+import { findAddedContainers } from '../kube/pod-additions.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import {
   allContainers,
@@ -159,8 +160,10 @@ function createSoleReaderCheck(
   owner: number | undefined,
 ): (volume: string) => boolean {
   if (owner === undefined || owner === 0) return () => false;
+  const added = findAddedContainers(pod);
   // The sidecar runs as the user of the pod's only container, also where the image alone says which user that is.
-  const hasOneContainer = allContainers(pod).filter(({ name }) => !isSidecar(name)).length === 1;
+  const hasOneContainer =
+    allContainers(pod).filter(({ name }) => !isSidecar(name) && !added.has(name)).length === 1;
   const otherUsersContainers = allContainers(pod).filter(({ securityContext }) => {
     const user = securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
     return user === undefined ? !hasOneContainer : user !== owner;

@@ -167,3 +167,19 @@ for (const [title, pod, handle, mayShare] of [
     );
     assert.equal(message === null, mayShare, message ?? '');
   });
+
+for (const [volume, securityContext, user, why] of [
+  [{}, {}, undefined, 'everybody may read the files'],
+  [{}, { runAsUser: 0 }, 65532, 'it would inherit root'],
+  [{ defaultMode: 0o640 }, {}, 0, 'others may not read the files'],
+  [{ defaultMode: 0o744 }, {}, 0, 'only the owner may run the files'],
+  [{ items: [{ key: 'a', path: 'a', mode: 0o400 }] }, {}, 0, 'one item is private'],
+] as const)
+  test(`beside root and without a signal, the sidecar's user is ${user ?? 'unset'}: ${why}`, () => {
+    const policy = aPolicy({ sources: POLICY.spec.sources, handle: { fileWatch: {} } });
+    const volumes = [{ name: 'conf', configMap: { name: 'web', ...volume } }];
+    const pod = { ...podOf('web'), spec: { ...SPEC, securityContext, volumes } };
+    const injection = inject(pod, [policy], OPTIONS);
+    assert.equal(injection.kind, 'injected');
+    assert.equal(injection.pod.spec.initContainers?.[0]?.securityContext?.runAsUser, user);
+  });

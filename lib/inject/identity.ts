@@ -1,18 +1,22 @@
 /** Chooses the user that the sidecar runs as, and checks whether the pod's containers may share a process namespace. */
 
-import { signalTarget } from '../../crds/handles/handle.ts';
+import { signalTarget, writtenVolume } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Memory } from '../../crds/memory.ts';
+import { findAddedContainers, mountsAny } from '../kube/pod-additions.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import { type Container, type PodManifest, type User, referencesIn } from '../kube/pod-spec.ts';
 import type { Pod as RunningPod } from '../kube/pods.ts';
 import { ownerOf } from '../kube/pod-owner.ts';
 import { Problem } from '../text/problem.ts';
+import type { FilledVolume } from './filled-volumes.ts';
 
 /** An annotation with the app's user, for pods whose spec does not have it: `101`, or `101:101` with the group. */
 export const RUN_AS_USER = 'fleetreload.dev/run-as-user';
 
 const MAX_ID = 2 ** 31 - 1;
+/** The user of the sidecar's image. */
+const IMAGE_USER = 65532;
 
 /** The sidecar's user, or why the pod gets no sidecar. Without `runAsUser`, the sidecar's image sets the user. */
 export type Identity = User | Problem;
@@ -25,17 +29,21 @@ export type ReportedUser = (container: string) => string | undefined;
  * The first rule that gives a user wins.
  * 1. The annotation RUN_AS_USER.
  * 2. The pod's spec: the `runAsUser` that all target containers share, or else root if one of them may run as root.
+ *    Root counts only if a signal or the files need it.
  * 3. With a signal: the user that all targets share, counting what earlier pods reported. Without a signal, any user will do.
  */
 export function identityOf(
   pod: PodManifest,
   handle: ReloadPolicy['spec']['handle'],
+  filled: readonly FilledVolume[],
   reportedUser: ReportedUser,
 ): Identity {
   const apps = appsOf(pod);
   const signal = signalTarget(handle);
   const targets =
-    signal?.container === undefined ? apps : apps.filter(({ name }) => name === signal.container);
+    signal?.container === undefined
+      ? listOwnApps(pod, filled)
+      : apps.filter(({ name }) => name === signal.container);
   if (targets.length === 0)
     return new Problem(
       `the policy signals container ${signal?.container}, and the pod has none of that name: set handle.${signal?.handle}.container to one of ${apps.map(({ name }) => name).join(', ')}`,
@@ -45,14 +53,46 @@ export function identityOf(
   const declared = annotation === undefined ? identityFromSpec(users) : parseUser(annotation);
   const identity =
     declared ?? (signal ? identityForSignal(users, signal.handle, reportedUser) : null);
-  // No user is set, so the sidecar inherits the pod's `runAsUser`, or else the user of its own image.
-  if (identity === null) return { runAsNonRoot: pod.spec.securityContext?.runAsUser !== 0 };
   if (identity instanceof Problem) return identity;
+  const mayBeRoot = annotation !== undefined || needsRoot(pod, handle, filled);
+  if (identity === null || (identity.runAsUser === 0 && !mayBeRoot)) return anyUserButRoot(pod);
   if (!identity.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
     return new Problem(
       'the pod sets runAsNonRoot: true, and the sidecar would have to run as root: change one of the two',
     );
   return identity;
+}
+
+/** Leaves out the containers of other webhooks, unless they read the sidecar's files. */
+function listOwnApps(pod: PodManifest, filled: readonly FilledVolume[]): readonly Container[] {
+  const added = findAddedContainers(pod);
+  const volumes = new Set(filled.map(({ name }) => name));
+  return appsOf(pod).filter((it) => !added.has(it.name) || mountsAny(it, volumes));
+}
+
+/** Whether an app that may run as root needs a sidecar that does. */
+function needsRoot(
+  { spec: { volumes = [] } }: PodManifest,
+  handle: ReloadPolicy['spec']['handle'],
+  filled: readonly FilledVolume[],
+): boolean {
+  const modes = filled
+    .flatMap(({ sources }) => sources)
+    .flatMap(({ mode, items }) => items?.map((it) => it.mode ?? mode) ?? mode);
+  // Only an emptyDir is known to be writable for every user.
+  const writesToDisk = volumes.some((it) => it.name === writtenVolume(handle) && !it.emptyDir);
+  return signalTarget(handle) !== null || modes.some(favorsOwner) || writesToDisk;
+}
+
+/** Whether the owner may read or run a file, and others may not: 0600 and 0744, but not 0644. */
+function favorsOwner(mode: number): boolean {
+  return ((mode >> 6) & ~mode & 0o5) !== 0;
+}
+
+/** Without `runAsUser`, the sidecar inherits the pod's, or else the user of its own image. */
+function anyUserButRoot({ spec }: PodManifest): User {
+  const inheritsRoot = spec.securityContext?.runAsUser === 0;
+  return { ...(inheritsRoot && { runAsUser: IMAGE_USER }), runAsNonRoot: true };
 }
 
 /** The user that all containers share, or a refusal. A container without `runAsUser` has the user that earlier pods reported for it. */

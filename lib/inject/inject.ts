@@ -4,6 +4,7 @@ import { handleKeys, signalTarget, writtenVolume } from '../../crds/handles/hand
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
+import { mountsAny } from '../kube/pod-additions.ts';
 import { isJob } from '../kube/pod-config.ts';
 import {
   referencesIn,
@@ -30,6 +31,7 @@ import {
   withoutVolumes,
 } from './contested-volumes.ts';
 import {
+  filledBy,
   findSidecar,
   withReadOnlyMounts,
   allFilledBy,
@@ -197,7 +199,12 @@ function injectFor(
   };
   const message = checkEligibility(input);
   if (message !== null) return refused(message);
-  const user = identityOf(uncontestedPod, handle, (each) => userSeen(policy, pod, each));
+  const user =
+    found.kind === 'injected'
+      ? (found.sidecar.securityContext ?? {})
+      : identityOf(uncontestedPod, handle, filledBy(sources, uncontestedPod), (each) =>
+          userSeen(policy, pod, each),
+        );
   if (user instanceof Problem) return refused(user.message);
   const sharingRefusal = checkProcessSharing(uncontestedPod, handle);
   if (sharingRefusal !== null) return refused(sharingRefusal);
@@ -214,6 +221,12 @@ function pinnedVolumes({ spec: { volumes = [] } }: PodManifest, policy: ReloadPo
 
 export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {
   return findSidecarName(policy, pod) !== null;
+}
+
+/** Unlike `hasSidecarOf`, this is false for another container that has the sidecar's name. */
+export function hasInjectedSidecar(policy: ReloadPolicy, pod: PodManifest): boolean {
+  const container = findSidecarName(policy, pod);
+  return container !== null && findSidecar(pod, container).kind === 'injected';
 }
 
 function findSidecarName(policy: ReloadPolicy, { spec }: PodManifest): string | null {
@@ -265,19 +278,17 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
   const existingVolumes = new Set((spec.volumes ?? []).map(({ name }) => name));
   const mountReadOnly = (container: Container) =>
     withReadOnlyMounts(container, filledNames, alreadyFilledNames);
+  const others = (spec.initContainers ?? []).filter(({ name }) => name !== input.container);
+  const written = input.writes === null ? filledNames : new Set([...filledNames, input.writes]);
   return {
     ...pod,
     spec: {
       ...spec,
       ...addPullSecrets(input),
       ...(signalTarget(input.handle) !== null && { shareProcessNamespace: true }),
-      // The sidecar comes first, so that all other containers find their files.
-      initContainers: [
-        sidecar,
-        ...(spec.initContainers ?? [])
-          .filter(({ name }) => name !== input.container)
-          .map(mountReadOnly),
-      ],
+      initContainers: others
+        .map(mountReadOnly)
+        .toSpliced(findPosition(others, written), 0, sidecar),
       containers: spec.containers.map(mountReadOnly),
       volumes: [
         ...(spec.volumes ?? []).map((volume) =>
@@ -287,6 +298,16 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
       ],
     },
   };
+}
+
+/**
+ * The sidecar starts before each container that reads the volumes that it writes. It stays behind
+ * native sidecars that come earlier: the pod may have no network until a mesh's proxy runs.
+ */
+function findPosition(initContainers: readonly Container[], written: ReadonlySet<string>): number {
+  const firstReader = initContainers.findIndex((it) => mountsAny(it, written));
+  const earlier = firstReader === -1 ? initContainers : initContainers.slice(0, firstReader);
+  return earlier.findLastIndex((it) => it.restartPolicy === 'Always' && !isSidecar(it.name)) + 1;
 }
 
 /** The distinct keys of the credentials and certificates that the sidecar needs to call the app. */

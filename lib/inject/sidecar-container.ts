@@ -10,7 +10,7 @@ import type {
   Projection,
   ShownKeys,
 } from '../kube/pod-spec.ts';
-import { SIDECAR_CONTAINER, shortHash } from '../kube/pod-marks.ts';
+import { SIDECAR_CONTAINER, shortHash, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
 import type { ContainerBounds } from '../kube/namespace-limits.ts';
 import type { Source } from '../../crds/source.ts';
 import type { MountedKey } from '../protocol/protocol.ts';
@@ -191,9 +191,6 @@ function ownMounts(input: InjectionInput): readonly Mount[] {
 function fileMount({ name }: FilledVolume): Mount {
   return { name, mountPath: `${VOLUMES_FOLDER}${name}` };
 }
-
-/** The sidecar's folder with a mount for each volume that it fills. In a sidecar that was written by hand, there is one for each source. */
-export const VOLUMES_FOLDER = '/fleet/volumes/';
 
 const OPERATOR_TOKEN = { audience: 'fleetreload.dev', expirationSeconds: 3600, path: 'token' };
 

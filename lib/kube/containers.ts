@@ -140,6 +140,8 @@ export type Trouble = {
   readonly words: string | null;
   /** The image that cannot be pulled is that of our own sidecar. */
   readonly isSidecar?: true;
+  /** A container that another webhook has added fails. */
+  readonly isAdded?: true;
   readonly isUnschedulable?: true;
 };
 
@@ -160,8 +162,13 @@ const MAX_MESSAGE_LENGTH = 120;
 /**
  * Returns why a pod does not run. Returns null while it runs or starts normally.
  * `endsWithLog`: a termination message may be the end of the log, which is never quoted.
+ * `added`: the containers of other webhooks.
  */
-export function troubleOf(podStatus: PodStatus, endsWithLog = false): Trouble | null {
+export function troubleOf(
+  podStatus: PodStatus,
+  endsWithLog = false,
+  added: readonly string[] = [],
+): Trouble | null {
   const unscheduled = podStatus.conditions?.find(
     ({ type, status }) => type === 'PodScheduled' && status === 'False',
   );
@@ -175,10 +182,26 @@ export function troubleOf(podStatus: PodStatus, endsWithLog = false): Trouble | 
     };
   }
   const troubles = allStatuses(podStatus).flatMap(
-    (status) => containerTrouble(status, endsWithLog) ?? [],
+    (status) =>
+      (added.includes(status.name)
+        ? addedTrouble(status)
+        : containerTrouble(status, endsWithLog)) ?? [],
   );
   // A problem that the config may have caused counts first.
   return troubles.find(({ cause }) => cause !== 'outside') ?? troubles[0] ?? null;
+}
+
+/** The container's own words are dropped: those of `outside` trouble are quoted even if the pod has Secrets. */
+function addedTrouble(status: ContainerStatus): Trouble | null {
+  // A crash counts until the container is ready again.
+  const isStarting = status.state?.running !== undefined && !status.ready;
+  const trouble = containerTrouble(
+    isStarting ? { ...status, state: { waiting: {} } } : status,
+    true,
+  );
+  if (trouble === null || trouble.cause === 'outside') return trouble;
+  const message = `${trouble.message}, and another webhook added it`;
+  return { cause: 'outside', message, words: null, isAdded: true };
 }
 
 function containerTrouble(

@@ -1,6 +1,7 @@
 /** Reads from a pod's spec and annotations which config it uses, and what our webhook did with it. */
 
 import { cut } from '../text/cut.ts';
+import { findAddedContainers, listAddedSources } from './pod-additions.ts';
 import {
   boundReferences,
   boundVariables,
@@ -8,6 +9,7 @@ import {
   LEFT_OUT_ANNOTATION,
   MAX_NAME_LENGTH,
   MAX_REASON_LENGTH,
+  MAX_SIDECARS,
   SAFE_TO_EVICT,
   LIVE_SECRET_ANNOTATION,
   SLOT_ANNOTATION,
@@ -15,6 +17,7 @@ import {
   REFUSED_ANNOTATION,
 } from './pod-marks.ts';
 import {
+  isClusterConfig,
   isLiveVolume,
   optionalIn,
   type PodSpec,
@@ -32,6 +35,10 @@ export type PodConfig = FromAnnotations & {
   readonly startsOn?: readonly string[];
   /** The part of `refersTo` that is optional. */
   readonly optional?: readonly string[];
+  /** The part of `refersTo` that other webhooks have added. */
+  readonly addedSources?: readonly string[];
+  /** The containers that other webhooks have added, and that read none of the app's config. */
+  readonly addedContainers?: readonly string[];
   /** The keys that a pod with a sidecar takes variables from, such as `ConfigMap/web/LEVEL`. */
   readonly variables?: readonly string[];
   /** The pod runs to completion, as a Job's pod does. */
@@ -75,17 +82,34 @@ export function readPodConfig(
   const optional = before?.optional ?? intersect(refersTo, optionalIn(spec));
   const startupMs = startupMsIn(spec);
   const variables = before?.variables ?? (hasSidecar ? boundVariables(variablesIn(spec)) : []);
+  const additions = pickAdditions(before ?? readAdditions(metadata, spec, refersTo));
   return {
+    ...additions,
     ...(refersTo.length > 0 && { refersTo }),
     ...(startsOn.length > 0 && { startsOn }),
     ...(optional.length > 0 && { optional }),
     ...(startupMs > 0 && { startupMs }),
-    ...readProbes(spec, hasSidecar),
+    ...readProbes(spec, hasSidecar, additions.addedContainers),
     ...(variables.length > 0 && { variables }),
     ...readAnnotations(metadata),
     ...(hasUsersSafeToEvict(metadata) && { hasUsersSafeToEvict: true }),
     ...(isJob(spec) && { isJob: true }),
     ...(hasLiveVolumes(spec) && { hasLiveVolumes: true }),
+  };
+}
+
+function pickAdditions({ addedSources = [], addedContainers = [] }: PodConfig) {
+  return {
+    ...(addedSources.length > 0 && { addedSources }),
+    ...(addedContainers.length > 0 && { addedContainers }),
+  };
+}
+
+function readAdditions(metadata: Metadata, spec: Partial<PodSpec>, refersTo: readonly string[]) {
+  const sources = listAddedSources({ metadata, spec }).filter((it) => !isClusterConfig(it));
+  return {
+    addedSources: intersect(refersTo, sources),
+    addedContainers: [...findAddedContainers({ metadata, spec })].slice(0, MAX_SIDECARS),
   };
 }
 
@@ -141,9 +165,10 @@ function allowedStartupMs({ name, startupProbe }: Container): number {
 function readProbes(
   { initContainers = [], containers = [] }: Partial<PodSpec>,
   hasSidecar: boolean,
+  added: readonly string[] = [],
 ): Pick<PodConfig, 'probes'> {
   const times = [...initContainers, ...containers]
-    .filter(({ name }) => !isSidecar(name))
+    .filter(({ name }) => !isSidecar(name) && !added.includes(name))
     .flatMap((it) => (hasSidecar ? [it.livenessProbe, it.readinessProbe] : [it.livenessProbe]))
     .filter((probe) => probe !== undefined)
     .map(timeProbe);

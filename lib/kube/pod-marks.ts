@@ -68,6 +68,12 @@ export const DELIVERY_ANNOTATION = 'fleetreload.dev/delivery';
 /** This annotation of a workload names the profile of its first container. */
 export const PROFILE_ANNOTATION = 'fleetreload.dev/profile';
 
+/** The sidecar's folder with a mount for each volume that it fills. In a sidecar that was written by hand, there is one for each source. */
+export const VOLUMES_FOLDER = '/fleet/volumes/';
+
+/** The name of a source's immutable copy ends in a digest. */
+export const PIN_SUFFIX = /-[0-9a-f]{16}$/;
+
 /** The sidecar of a generated policy sees the live sources in volumes with this prefix. The app does not. */
 export const LIVE_VOLUME_PREFIX = 'fleet-live-';
 

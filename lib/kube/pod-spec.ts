@@ -236,9 +236,11 @@ export const CLUSTER_CONFIG_MAPS = new Set([
 
 /** Like `referencesIn`, without the cluster's own ConfigMaps. */
 export function configIn(spec: Referring): readonly string[] {
-  return referencesIn(spec).filter(
-    (reference) => !CLUSTER_CONFIG_MAPS.has(reference.slice(reference.indexOf('/') + 1)),
-  );
+  return referencesIn(spec).filter((reference) => !isClusterConfig(reference));
+}
+
+export function isClusterConfig(reference: string): boolean {
+  return CLUSTER_CONFIG_MAPS.has(reference.slice(reference.indexOf('/') + 1));
 }
 
 /** Whether the pod has config in its own spec: arguments, or variables with a value. */

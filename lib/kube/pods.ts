@@ -55,7 +55,7 @@ type PodState = {
   readonly containers: readonly Container[];
   /** The user's init container for which a Pending pod is waiting. */
   readonly initializing?: Container;
-  /** The user's own native sidecars, which a handle may name. Absent where there are none. */
+  /** The native sidecars that are not ours, and the regular ones among `addedContainers`. A handle may name them. Absent where there are none. */
   readonly nativeSidecars?: readonly Container[];
   /**
    * The keys that the volumes of a pinned pod require, such as `ConfigMap/web/app.conf`. They show
@@ -90,6 +90,8 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
   const sidecars = sidecarsIn(spec);
   const hasSidecar = sidecars.managed || sidecars.sidecars !== undefined;
   const controller = controllerUid(metadata.ownerReferences);
+  const config = readPodConfig(metadata, spec, hasSidecar, before);
+  const { addedContainers: added = [] } = config;
 
   const pod: Pod = {
     uid: metadata.uid,
@@ -108,11 +110,11 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...ownerOf(metadata),
     ...(controller !== undefined && { controllerUid: controller }),
     ...sidecars,
-    containers: readAppContainers(status, before?.containers),
+    containers: readAppContainers(status, added, before?.containers),
     ...findInitializing(status, before?.initializing),
-    ...nativeSidecarsOf(spec, status, before?.nativeSidecars),
-    ...readPodConfig(metadata, spec, hasSidecar, before),
-    ...readHealth(spec, status, before),
+    ...nativeSidecarsOf(spec, status, added, before?.nativeSidecars),
+    ...config,
+    ...readHealth(spec, status, added, before),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, status),
     ...keepLastLostAt(before),
@@ -122,11 +124,12 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
 
 function readAppContainers(
   status: RawPod['status'],
+  added: readonly string[],
   before?: readonly Container[],
 ): readonly Container[] {
   const known = byName(before);
   return (status?.containerStatuses ?? [])
-    .filter(({ name }) => !isSidecar(name))
+    .filter(({ name }) => !isSidecar(name) && !added.includes(name))
     .slice(0, MAX_CONTAINERS)
     .map((container) => containerOf(container, known));
 }
@@ -225,6 +228,7 @@ function usersIn(
 function readHealth(
   spec: RawPod['spec'],
   status: RawPod['status'],
+  added: readonly string[],
   before?: Pod,
 ): Pick<Pod, 'readySince' | 'firstReadyAt' | 'begunAt' | 'trouble'> {
   const readySince = findReadySince(status);
@@ -232,7 +236,7 @@ function readHealth(
   const endsWithLog = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(
     ({ terminationMessagePolicy }) => terminationMessagePolicy === 'FallbackToLogsOnError',
   );
-  const trouble = isReady ? null : troubleOf(status ?? {}, endsWithLog);
+  const trouble = isReady ? null : troubleOf(status ?? {}, endsWithLog, added);
 
   // After a reboot of its node, a pod starts like a new one. Earlier times no longer count.
   const statuses = allStatuses(status);
@@ -270,13 +274,15 @@ function findReadyCondition(status: RawPod['status']) {
 function nativeSidecarsOf(
   spec: RawPod['spec'],
   status: RawPod['status'],
+  added: readonly string[],
   before?: readonly Container[],
 ): Pick<Pod, 'nativeSidecars'> {
   const nativeSidecars = (spec?.initContainers ?? [])
     .filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name))
+    .concat(spec?.containers?.filter(({ name }) => added.includes(name)) ?? [])
     .slice(0, MAX_SIDECARS);
   if (nativeSidecars.length === 0) return {};
-  const statuses = byName(status?.initContainerStatuses);
+  const statuses = byName(allStatuses(status));
   const known = byName(before);
   return {
     nativeSidecars: nativeSidecars.map(({ name }) =>

@@ -14,14 +14,14 @@ import {
   type Referring,
 } from '../kube/pod-spec.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
-import { isSidecar } from '../kube/pod-marks.ts';
+import { isSidecar, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
 import {
   singlePathOf,
   VOLUMES_VARIABLE,
   type FilledVolume,
   filledVolumesIn,
 } from '../inject/filled-volumes.ts';
-import { VOLUMES_FOLDER, projectionOf } from '../inject/sidecar-container.ts';
+import { projectionOf } from '../inject/sidecar-container.ts';
 import { pickFields } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
 

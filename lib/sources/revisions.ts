@@ -29,7 +29,7 @@ import {
   sourcePath,
   type VersionOf,
 } from './source-kinds.ts';
-import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
+import { MANAGED_BY, PIN_SUFFIX, shortHash } from '../kube/pod-marks.ts';
 import { Problem } from '../text/problem.ts';
 
 /** This label is on every object that the operator stores. An object without it is never rewritten or collected. */
@@ -337,7 +337,7 @@ export function isPinOf(source: string, name: string): boolean {
 
 /** Whether the name ends in a digest, as the name of a copy does. */
 export function isPin(name: string): boolean {
-  return /-[0-9a-f]{16}$/.test(name);
+  return PIN_SUFFIX.test(name);
 }
 
 /** `web-` of `web-0123456789abcdef`: it is the same for all revisions of a source. */

@@ -83,7 +83,9 @@ async function withDiscoveredSources(
   context: ObserveContext,
 ): Promise<Listed> {
   const { namespace, uid } = policy.metadata;
-  const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
+  const pods = withoutAddedSources(
+    selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null),
+  );
   const predicted = pods.length === 0 ? predictReferences(policy, deliveries, context) : [];
   const newPodReferences = new Set([...context.slots.expected(uid), ...predicted]);
   const found = collectReferences(pods, newPodReferences);
@@ -112,16 +114,16 @@ async function withDiscoveredSources(
       Object.keys(usages).map((it) => sourceFor(names, it)),
     ),
   );
-  // A source that another webhook adds to the pods has no delivery of its own. We roll it out,
+  // A source that only the pods of another template read has no delivery of its own. We roll it out,
   // unless `harm` forbids replacing pods. Then it stays live, because the app may reread it.
-  const followsInjected = deliveries?.harm == null;
+  const followsOthers = deliveries?.harm == null;
   // Deliveries come from the workload, which may name a renamed object before any template does.
   // Dropping the source for that moment would lose its stable content.
   const stillFollowed = inNewestTemplates.intersection(
     new Set(sourcesOfPolicy(policy).map(keyOfSource)),
   );
   const isFollowed = (key: string) =>
-    isDelivered.get(key) ?? (followsInjected || stillFollowed.has(key));
+    isDelivered.get(key) ?? (followsOthers || stillFollowed.has(key));
   // A release may delete a source that only the old template uses. If that source were required,
   // it would hold the release forever.
   const mayBeDeleted = (source: Source) =>
@@ -133,6 +135,15 @@ async function withDiscoveredSources(
   return sources.length <= SOURCES_MAX
     ? { policy: withSourceList(policy, sources), found, tooManyMessage: null }
     : tooMany(`${sources.length}`);
+}
+
+/** What another webhook adds belongs to that webhook's owner. The pods read it live. */
+function withoutAddedSources(pods: readonly Pod[]): readonly Pod[] {
+  return pods.map((pod) => {
+    const { refersTo = [], addedSources } = pod;
+    if (addedSources === undefined) return pod;
+    return { ...pod, refersTo: refersTo.filter((it) => !addedSources.includes(it)) };
+  });
 }
 
 /** The uids of the pods' workloads, and of the controllers that own those workloads. */

@@ -87,7 +87,12 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
     unreadySince,
     begunAt = null,
   } = pod;
-  const [mostRestarted] = containers.toSorted((a, b) => b.starts.length - a.starts.length);
+  // An edit cannot break another webhook's container, but our sidecar can, by sharing the processes.
+  const added = pod.nativeSidecars?.filter((it) => pod.addedContainers?.includes(it.name)) ?? [];
+  const mayBeOurFault = trouble !== undefined && (trouble.cause !== 'outside' || trouble.isAdded);
+  const [mostRestarted] = [...containers, ...added].toSorted(
+    (a, b) => b.starts.length - a.starts.length,
+  );
   return {
     uid,
     name,
@@ -97,7 +102,7 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
     unreadySince,
     begunAt,
     starts: mostRestarted?.starts ?? [],
-    trouble: trouble === undefined || trouble.cause === 'outside' ? null : trouble.message,
+    trouble: mayBeOurFault ? trouble.message : null,
     noImage: trouble?.isSidecar === true ? trouble.message : null,
   };
 }

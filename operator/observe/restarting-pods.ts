@@ -117,11 +117,14 @@ function listRestarts({
   containers,
   initializing,
   nativeSidecars = [],
+  addedContainers = [],
   firstReadyAt,
 }: Pod): readonly Millis[] {
   const awaited = initializing ? [initializing] : nativeSidecars.filter(({ ready }) => !ready);
   const counted = firstReadyAt === undefined ? [...awaited, ...containers] : containers;
-  return counted.flatMap(({ starts }) => starts.slice(1));
+  return counted
+    .filter(({ name }) => !addedContainers.includes(name))
+    .flatMap(({ starts }) => starts.slice(1));
 }
 
 /** `running`: the revision that the pod's sidecar reported, or undefined. `startedAt`: the start of the rollout. */

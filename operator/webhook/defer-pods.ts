@@ -5,6 +5,7 @@
  * See docs/design/decisions/0092-first-pods-are-deferred.md.
  */
 
+import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { identify } from '../../lib/inject/claim.ts';
 import { controllerUid } from '../../lib/kube/pod-marks.ts';
@@ -61,7 +62,7 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
       isDue: async (timeLeftMs) => {
         const wasSlow = clock.now() - startedAt >= SLOW_REVIEW_MS;
         const isOperatorLate = wasSlow || !known(namespace).some(isReconciled);
-        if (!isOperatorLate || configIn(pod.spec).length === 0) return false;
+        if (!isOperatorLate || configIn(withoutAdditions(pod)).length === 0) return false;
         const isDue = !ended.get(key) && (await isBefore(readDeadline(), timeLeftMs - ANSWER_MS));
         if (isDue) void askAgain(key, question);
         return isDue;

@@ -1,5 +1,6 @@
 /** Finds the policies that the webhook applies to a new pod, also those that were created a moment ago. */
 
+import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
 import { copyOf } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isJob } from '../../lib/kube/pod-config.ts';
@@ -70,7 +71,11 @@ export function createPolicyFinder({
     let policies = watchedPolicies(namespace);
     if (selecting(policies).length === 0) policies = await listFromApiServer(namespace);
     // The policy may be created in a moment. A pod of a Job, or one without config, needs no reload, so it does not wait.
-    if (selecting(policies).length === 0 && !isJob(pod.spec) && configIn(pod.spec).length > 0) {
+    if (
+      selecting(policies).length === 0 &&
+      !isJob(pod.spec) &&
+      configIn(withoutAdditions(pod)).length > 0
+    ) {
       await wait(
         namespace,
         namePrefixOf(pod),

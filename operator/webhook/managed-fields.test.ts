@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { withoutManagedFields } from './managed-fields.ts';
+import { shrinkManagedFields } from './managed-fields.ts';
 
-const strip = (text: string) => withoutManagedFields(Buffer.from(text)).toString();
+const strip = (text: string) => shrinkManagedFields(Buffer.from(text)).toString();
 
 test('only the managedFields of both objects are removed, whatever they contain', () => {
   const lastApplied = JSON.stringify({ managedFields: ['in an annotation'] });

@@ -4,6 +4,7 @@
  * id by which the leader recognizes the pod later.
  */
 
+import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import { ANSWER_MS, type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
@@ -92,7 +93,7 @@ function pinForPolicy({ metadata, spec }: ReloadPolicy, pod: PodManifest, grant:
   return pinPod(pod, { ...grant, ...(sidecar && { sidecar }) });
 }
 
-/** Pins the sources that other webhooks have added to a pinned pod. The pod keeps its revision and its slot. */
+/** Pins references to the policy's sources that other webhooks have added to a pinned pod. The pod keeps its revision and its slot. */
 async function pinAdditions(
   request: PinRequest,
   slot: string,
@@ -123,7 +124,7 @@ function questionFor({
   const parsedSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
   const parsedTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
   // The leader needs the pod's references only if the policy names no sources.
-  const references = spec.sources.length > 0 ? [] : referencesIn(pod.spec);
+  const references = spec.sources.length > 0 ? [] : referencesIn(withoutAdditions(pod));
   const controller = controllerUid(pod.metadata?.ownerReferences);
   return {
     policy: metadata.uid,

@@ -9,7 +9,7 @@ import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { type Limits, createListener, type HttpReply } from '../../lib/http/listener.ts';
 import type { ReviewReply } from './admission-review.ts';
-import { withoutManagedFields } from './managed-fields.ts';
+import { shrinkManagedFields } from './managed-fields.ts';
 
 export type ServeOptions = {
   /** Port 0 picks a free port. */
@@ -206,7 +206,7 @@ export function createBodyReader(maxBodyBytes = MAX_BODY_BYTES, maxTotalBytes = 
       const refusal = admit(request, size);
       if (refusal !== null) return refusal;
     }
-    const json = withoutManagedFields(Buffer.concat(chunks));
+    const json = shrinkManagedFields(Buffer.concat(chunks));
     size = sizeOfJson(json);
     const refusal = admit(request, size);
     if (refusal !== null) return refusal;

@@ -20,7 +20,7 @@ import {
 } from '../../lib/inject/claim.ts';
 import type { BeginDeferral } from './defer-pods.ts';
 import type { FindPolicies } from './find-policies.ts';
-import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
+import { hasInjectedSidecar, hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
 import {
   buildResponse,
   buildRetryResponse,
@@ -195,7 +195,8 @@ async function reviewPod(
       ? []
       : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
   const messages = [...noPolicyMessages, ...results.flatMap(({ message }) => message ?? [])];
-  const pod = annotateRefusals(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refusals);
+  const admitted = pinning?.kind === 'pinned' ? pinning.pod : withSidecars;
+  const pod = results.length === 0 ? admitted : annotateRefusals(admitted, refusals, policies);
   const patch = patchOf(review.pod, pod);
   return {
     answer: {
@@ -308,15 +309,26 @@ function warningsFor(
   );
 }
 
-/** Writes the reasons for refusals to annotations of the pod. The operator copies them to the status of each policy. */
-function annotateRefusals(pod: PodManifest, refusals: readonly PolicyResult[]): PodManifest {
-  if (refusals.length === 0) return pod;
+/**
+ * Writes the reasons for refusals to annotations of the pod. The operator copies them to the status of each policy.
+ * Two reviews of a pod may disagree. If either gave it the sidecar, the pod is not left out.
+ */
+function annotateRefusals(
+  pod: PodManifest,
+  refusals: readonly PolicyResult[],
+  policies: readonly ReloadPolicy[],
+): PodManifest {
+  const { [LEFT_OUT_ANNOTATION]: earlier, ...others } = pod.metadata?.annotations ?? {};
+  if (refusals.length === 0 && earlier === undefined) return pod;
+  const lacksSidecar = ({ policy }: PolicyResult) =>
+    !policies.some((it) => it.metadata.name === policy && hasInjectedSidecar(it, pod));
   const unpinnable = refusals.find(({ reloads }) => !reloads)?.message;
   const leftOut = refusals
+    .filter(lacksSidecar)
     .flatMap(({ policy, reloads, message }) => (reloads ? `${policy}: ${message}` : []))
     .join('\n');
   const annotations = {
-    ...pod.metadata?.annotations,
+    ...others,
     ...(unpinnable !== undefined && { [UNPINNABLE_ANNOTATION]: unpinnable }),
     ...(leftOut !== '' && { [LEFT_OUT_ANNOTATION]: leftOut }),
   };

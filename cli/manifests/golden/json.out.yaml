@@ -117,8 +117,7 @@
               }
             },
             "securityContext": {
-              "runAsUser": 0,
-              "runAsNonRoot": false,
+              "runAsNonRoot": true,
               "allowPrivilegeEscalation": false,
               "readOnlyRootFilesystem": true,
               "capabilities": {

@@ -68,8 +68,7 @@ spec:
             limits:
               memory: 104Mi
           securityContext:
-            runAsUser: 0
-            runAsNonRoot: false
+            runAsNonRoot: true
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:

@@ -96,8 +96,7 @@ pod:
             memory: 104Mi
             cpu: 200m
         securityContext:
-          runAsUser: 0
-          runAsNonRoot: false
+          runAsNonRoot: true
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
           capabilities:

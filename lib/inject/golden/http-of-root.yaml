@@ -1,4 +1,4 @@
-# The pod says root for all its containers: and so for the sidecar.
+# The pod says root for all its containers, and only the owner may read the files: so the sidecar is root.
 policy:
   sources: [{ configMap: { name: web-config } }]
   handle: { http: { port: 8080, path: /-/reload } }

@@ -89,8 +89,7 @@ pod:
           limits:
             memory: 104Mi
         securityContext:
-          runAsUser: 0
-          runAsNonRoot: false
+          runAsNonRoot: true
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
           capabilities:

@@ -90,8 +90,7 @@ pod:
           limits:
             memory: 128Mi
         securityContext:
-          runAsUser: 0
-          runAsNonRoot: false
+          runAsNonRoot: true
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
           capabilities:

@@ -114,6 +114,8 @@ const SHARED_FIELDS = [
   'refersTo',
   'startsOn',
   'optional',
+  'addedSources',
+  'addedContainers',
   'variables',
   'awaitedKeys',
   'unpinnable',

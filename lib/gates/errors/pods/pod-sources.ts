@@ -1,11 +1,13 @@
 /** Finds where the gate `errors` can read a pod's logs and Prometheus metrics. */
 
 import type { Ask } from '../../../http/ask.ts';
+import { findAddedContainers } from '../../../kube/pod-additions.ts';
 import { isSidecar } from '../../../kube/pod-marks.ts';
 import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
 import { originAt } from '../../../kube/transport.ts';
 
 const MAX_CONTAINERS = 3;
+/** A proxy may also be written into the template. Its counters of requests are about the app, and its log is not. */
 const MESH_CONTAINERS = ['istio-proxy', 'linkerd-proxy'];
 const METRICS_PORT = /(^|-)metrics$|^prometheus$|^linkerd-admin$/;
 const NO_PORT = 0;
@@ -35,10 +37,9 @@ export function sourcesIn(
   profile?: PageHint,
 ): PodSources {
   const annotation = (key: string) => manifest.metadata?.annotations?.[`prometheus.io/${key}`];
-  const all = manifest.spec.containers.filter(({ name }) => !isSidecar(name));
-  const apps = all.filter(({ name }) => !MESH_CONTAINERS.includes(name));
+  const proxies = manifest.spec.containers.filter(({ name }) => MESH_CONTAINERS.includes(name));
   // The app's ports are listed first, so that they win over those of a mesh proxy.
-  const ports = [...apps, ...all].flatMap((it) => it.ports ?? []);
+  const ports = [...listApps(manifest), ...proxies].flatMap((it) => it.ports ?? []);
   const namedPort = ports.find(({ name = '' }) => METRICS_PORT.test(name));
   const defaultPort = annotation('scrape') === 'true' ? ports[0] : undefined;
   const declaredPort = annotation('port') ?? (namedPort ?? defaultPort)?.containerPort;
@@ -56,10 +57,13 @@ export function sourcesIn(
 }
 
 /** The containers that the gate reads. */
-export function appContainers({ spec }: PodManifest): readonly Container[] {
-  return spec.containers
-    .filter(({ name }) => !isSidecar(name) && !MESH_CONTAINERS.includes(name))
-    .slice(0, MAX_CONTAINERS);
+export function appContainers(manifest: PodManifest): readonly Container[] {
+  return listApps(manifest).slice(0, MAX_CONTAINERS);
+}
+
+function listApps(manifest: PodManifest): readonly Container[] {
+  const others = new Set([...findAddedContainers(manifest), ...MESH_CONTAINERS]);
+  return manifest.spec.containers.filter(({ name }) => !isSidecar(name) && !others.has(name));
 }
 
 export function optsOutOfScrapes({ metadata }: PodManifest): boolean {
