@@ -8,6 +8,7 @@ packages
 cd "$ROOT"
 . hack/make/tiers.sh
 progress 'building kube-router, Reloader, cert-manager and External Secrets' test/third-party/neighbours/build.sh
+progress "building Istio's injector" test/third-party/neighbours/build-istio.sh
 tools=$(test/third-party/neighbours/build.sh | tail -n 1)
 begin_tests
 trade_memory_for_cpu
