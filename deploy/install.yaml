@@ -638,6 +638,7 @@ spec:
             - --link-groups=X25519:P-256
             - --log-level=info
             - --webhook-service=fleet-reload-webhook
+            - --webhook-port=9443
             - --webhook-keys=fleet-reload-webhook-keys
             # With cert-manager, the operator does not manage the webhook's CA bundle.
             - --webhook-configuration=fleet-reload
@@ -883,6 +884,23 @@ webhooks:
     failurePolicy: Ignore
     timeoutSeconds: 4
     sideEffects: NoneOnDryRun
+  # The operator and `kubectl reload doctor` create a Lease as a dry run, to test whether the API server reaches the webhook.
+  - name: probe.fleetreload.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /probe, port: 443 }
+    rules:
+      - { apiGroups: [coordination.k8s.io], apiVersions: [v1], operations: [CREATE], resources: [leases], scope: Namespaced }
+    objectSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/probe, operator: Exists }
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: In, values: ["fleet-reload-system"] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","kube-node-lease"] }
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    sideEffects: None
 ---
 # Source: fleet-reload/templates/account.yaml
 # Restricts what the operator's account can write, because RBAC cannot express "only objects that it created". These rules also apply in the
@@ -1258,7 +1276,7 @@ spec:
         operations: [CREATE]
         resources: [leases]
   validations:
-    - expression: request.name == 'fleet-reload'
+    - expression: request.name == 'fleet-reload' || (request.dryRun && request.name == 'webhook-probe')
       message: the operator can only create the Lease fleet-reload
 ---
 # Source: fleet-reload/templates/account.yaml

@@ -65,6 +65,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     messages,
     egress: options,
     copyLabels: options.copyLabels,
+    webhookPort: options.webhookPort,
     traces,
     podName,
     publishCa,

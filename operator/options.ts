@@ -41,6 +41,12 @@ const FLAGS = {
     String,
     "the webhook's Service; its names go into its certificate",
   ),
+  webhookPort: flag(
+    '--webhook-port',
+    '9443',
+    port,
+    "the port of the webhook's pods, which the status names if it is blocked",
+  ),
   webhookKeys: flag(
     '--webhook-keys',
     'fleet-reload-webhook-keys',

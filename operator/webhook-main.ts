@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { injectEach } from '../lib/inject/inject.ts';
 import { createLeaderClient } from './webhook/slots/ask-slot.ts';
+import { answerProbe } from './webhook/admission-review.ts';
 import { createDeferrals } from './webhook/defer-pods.ts';
 import { createPolicyFinder } from './webhook/find-policies.ts';
 import { endBounds } from './webhook/end-bounds.ts';
@@ -133,6 +134,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     now: () => performance.now(),
   });
   const answer = (body: string, isHurried: boolean, path: string) => {
+    if (path === PATHS.probe) return answerProbe(body);
     if (path === PATHS.hold) return holding.answer(body, isHurried);
     if (path === PATHS.shield) return holding.answerShield(body);
     return answerPod(body, isHurried, path === PATHS.reinject);

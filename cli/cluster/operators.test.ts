@@ -43,6 +43,7 @@ test("options that are not set have the operator's defaults", () => {
     lease: 'fleet-reload',
     webhook: 'by-hand',
     webhookReady: 0,
+    webhookPort: null,
     namespaces: null,
     usesSecrets: true,
     ready: 0,

@@ -47,6 +47,8 @@ export type Operator = {
   readonly replicas: number;
   /** The number of Ready replicas of the webhook. */
   readonly webhookReady: number;
+  /** The port of the webhook's pods. Null for a chart that does not answer probes. */
+  readonly webhookPort: string | null;
 };
 
 /** Finds operators by the labels of their Deployments: in `operatorNamespace` if given, else in all namespaces, else in the default one. */
@@ -107,6 +109,7 @@ export function parseOperator(
     lease: readFlag(container, 'lease') ?? 'fleet-reload',
     webhook: readFlag(container, 'webhook-configuration') || metadata.name,
     webhookReady: webhook?.status?.readyReplicas ?? 0,
+    webhookPort: readFlag(container, 'webhook-port') ?? null,
     namespaces: parseNamespaces(readFlag(container, 'namespaces') || '*'),
     usesSecrets: readFlag(container, 'secrets') !== 'false',
     ready: status?.readyReplicas ?? 0,

@@ -6,9 +6,11 @@ import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
-import { pathOf, PODS } from '../../lib/kube/client.ts';
+import { type Kube, pathOf, PODS } from '../../lib/kube/client.ts';
 import { isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
+import { probeWebhook } from '../../lib/kube/webhook-probe.ts';
+import { sayReasons } from '../../lib/model/reasons.ts';
 import { CA_CONFIG_MAP } from '../../lib/pki/authority.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -98,8 +100,11 @@ async function checkOperator({ kube }: Cluster, operator: Operator): Promise<rea
         Date.now(),
       ),
     ),
-    await runCheck('the webhook gives pods the sidecar', async () =>
-      webhookMissing(await kube.get<Webhooks>(pathOf(WEBHOOKS, { name: webhook })), operator),
+    await runCheck(
+      'the webhook gives pods the sidecar',
+      async () =>
+        webhookMissing(await kube.get<Webhooks>(pathOf(WEBHOOKS, { name: webhook })), operator) ??
+        (await webhookBlocked(kube, operator)),
     ),
     {
       title: 'the plugin and the operator have the same version',
@@ -175,6 +180,14 @@ export function webhookMissing(
     return 'it has no caBundle yet, so pods start without a sidecar: the leader fills it in, so check its log';
   if (webhookReady !== 0) return null;
   return `none of its replicas is Ready, so pods start without a sidecar: kubectl describe deployment -n ${namespace} ${name}-webhook`;
+}
+
+async function webhookBlocked(
+  kube: Kube,
+  { namespace, webhookPort }: Operator,
+): Promise<string | null> {
+  if (webhookPort === null || (await probeWebhook(kube, namespace))) return null;
+  return sayReasons([{ reason: 'WebhookBlocked', text: webhookPort }]);
 }
 
 const CRD_NAMES = [

@@ -60,6 +60,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'The rollout failed with `onFailure: Pause`, so its pods keep the edit. `abort` rolls back. **`promote` rolls the failed edit out to more pods.**',
   AwaitingGateFix:
     'A gate cannot be measured. Correct the gate, or the Secret that the message names. `kubectl reload promote POLICY` skips the gate, and `abort` rolls back.',
+  WebhookBlocked: 'Follow [FleetReloadWebhookUnreachable](#fleetreloadwebhookunreachable).',
   WebhookUnreachable: 'Repair the webhook. The rollout continues when a new pod gets a pin.',
   PodUnpinnable:
     'The webhook cannot pin a new pod, for the reason in the message. Often the pod reads keys that `spec.sources[].keys` leaves out. Fix that, and delete the pod.',
@@ -187,6 +188,8 @@ export const ADVICE_ON_PODS: Readonly<
     'The kubelet delivers edits to these pods. Restart them when it is safe, so that they get the sidecar.',
   Delivered:
     'The pods have the new files. If the app does not reread them, restart it when that is safe.',
+  WebhookDown:
+    'No pod of the webhook is Ready. Follow [FleetReloadWebhookUnreachable](#fleetreloadwebhookunreachable).',
   PinLeftOver:
     'The delivery has changed to Live. Older pods still have a pin or the sidecar, and do not receive edits. Delete them when a restart is safe.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',

@@ -63,6 +63,7 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   PolicyTooLarge: EDIT,
   SourceTooLarge: EDIT,
   WindowInvalid: EDIT,
+  WebhookBlocked: DOCTOR,
   WebhookUnreachable: DOCTOR,
   PodUnpinnable: DOCTOR,
   RightMissing: DOCTOR,

@@ -26,6 +26,8 @@ export const FINDINGS = [
   'InvalidDelivery',
   'UnknownStrategy',
   'SidecarMissing',
+  'WebhookBlocked',
+  'WebhookDown',
   'Delivered',
 ] as const;
 export type Finding = { readonly reason: (typeof FINDINGS)[number]; readonly text: string };

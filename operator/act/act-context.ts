@@ -24,7 +24,7 @@ export type ActContext = Pick<
   | 'slots'
   | 'gates'
   | 'isLabelled'
-  | 'webhookPods'
+  | 'webhook'
   | 'revisions'
   | 'log'
   | 'now'

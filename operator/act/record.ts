@@ -121,6 +121,7 @@ function buildMemory(
   const files = maxFilesIn(contents);
   return {
     version: MEMORY_VERSION,
+    ...(situation.blockedWebhookPort !== undefined && { isWebhookBlocked: true }),
     epoch: context.lead.transitions(),
     digestKey: context.revisions.keyFingerprint(policy.metadata.namespace),
     ...(files > FEW_FILES && { files }),

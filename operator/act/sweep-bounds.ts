@@ -11,6 +11,7 @@ import { removeBound } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/templates.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { findStoredHold } from '../../lib/policy/stored-holds.ts';
+import { isWebhookAway } from '../observe/observe-webhook.ts';
 import type { ActContext } from './act-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { writeShield } from './shield-pods.ts';
@@ -20,7 +21,7 @@ const MAX_PODS_PER_SWEEP = 10;
 
 type SweepContext = Pick<
   ActContext,
-  'kube' | 'pods' | 'policies' | 'isLabelled' | 'webhookPods' | 'lead' | 'log' | 'now'
+  'kube' | 'pods' | 'policies' | 'isLabelled' | 'webhook' | 'lead' | 'log' | 'now'
 >;
 
 /**
@@ -32,7 +33,7 @@ export function sweepBounds(
   allTemplates: () => readonly Template[],
   context: SweepContext,
 ): Pick<Queue, 'stop'> {
-  const { kube, policies, isLabelled, webhookPods, lead, log } = context;
+  const { kube, policies, isLabelled, webhook, lead, log } = context;
   const queue = createQueue({
     workers: 1,
     work: async (key) => {
@@ -86,7 +87,7 @@ export function sweepBounds(
 
   /** While the webhook is down, a Deployment whose rollout is moving loses its bounds. */
   function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
-    if (!webhookPods.areDown()) return true;
+    if (!isWebhookAway(webhook.state())) return true;
     const isRefused = sets.some(({ bound }) => bound?.role === 'refused');
     return isRefused || findStoredHold(policy, sets[0]?.owner?.key ?? '')?.expiresAt === null;
   }

@@ -53,7 +53,7 @@ for (const [isWebhookDown, expiresAt, bound, stays, title] of [
       kube: { patch: async (path: string) => void patched.push(path) },
       policies: { list: () => [{ kind: 'policy', policy }] },
       isLabelled: () => true,
-      webhookPods: { areDown: () => isWebhookDown },
+      webhook: { port: 9443, state: () => (isWebhookDown ? 'down' : 'reached') },
       lead: { isLeading: () => true },
       pods: { list: () => [] },
       log: { info: () => {} },

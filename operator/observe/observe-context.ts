@@ -23,6 +23,7 @@ import type { Discovery } from './discover.ts';
 import type { Burst, Changes } from './edit-times.ts';
 import type { Sees } from './rights.ts';
 import type { Millis } from '../../lib/model/situation.ts';
+import type { WebhookHealth } from './observe-webhook.ts';
 import type { Slots } from '../webhook/slots/slots.ts';
 import type { WorkloadId } from '../../lib/kube/workload-id.ts';
 import type { ReloadRequest } from '../../crds/reload-request.ts';
@@ -65,7 +66,7 @@ export type ObserveContext = {
   /** The class that all policies of the namespace must follow, or null. */
   readonly bindingClassIn: (namespace: string) => string | null;
   readonly gates: Pick<Gates, 'keep' | 'keepBaseline' | 'measured' | 'warnOfServers'>;
-  readonly webhookPods: { readonly areDown: () => boolean };
+  readonly webhook: WebhookHealth;
   /** The preflight checks, which test an edit before any pod gets it. */
   readonly checks: Pick<Checks, 'verdictOn'>;
   readonly sources: Pick<SourceReader, 'read'>;

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import jsonPatch, { type Operation } from 'fast-json-patch';
 import { z } from 'zod';
+import { PROBE_ANSWER, PROBE_LABEL } from '../../lib/kube/webhook-probe.ts';
 import { cut } from '../../lib/text/cut.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { Problem } from '../../lib/text/problem.ts';
@@ -77,6 +78,17 @@ export function buildResponse(
     ...(warning !== null && { warnings: [cut(warning, MAX_WARNING_LENGTH)] }),
   };
   return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
+}
+
+const ProbeReview = z.object({ request: Review.shape.request.pick({ uid: true }) });
+
+/** Marks the object of a probe, which shows its sender that the API server has reached us. */
+export function answerProbe(body: string): ReviewReply {
+  const { data } = ProbeReview.safeParse(parseJson(body));
+  if (data === undefined) return { status: 400, body: 'the body is not a review' };
+  const path = `/metadata/labels/${jsonPatch.escapePathComponent(PROBE_LABEL)}`;
+  const patch = [{ op: 'add', path, value: PROBE_ANSWER }] as const;
+  return { status: 200, body: buildResponse(data.request, patch, null) };
 }
 
 /**

@@ -36,8 +36,15 @@ export type WebhookServer = Awaited<ReturnType<typeof serveWebhook>>;
  * The paths that the API server calls:
  * - `inject`, `reinject`: the first and the repeated review of a new pod.
  * - `hold`, `shield`: a controller writes a ReplicaSet or deletes a pod. See hold-workloads.ts.
+ * - `probe`: a dry run tests whether the API server reaches us.
  */
-export const PATHS = { inject: '/inject', reinject: '/reinject', hold: '/hold', shield: '/shield' };
+export const PATHS = {
+  inject: '/inject',
+  reinject: '/reinject',
+  hold: '/hold',
+  shield: '/shield',
+  probe: '/probe',
+};
 /**
  * These limits apply to a connection until its first review is answered.
  * An API server that creates hundreds of pods at once opens as many connections, and waits up to 4 s for each answer.
@@ -134,11 +141,13 @@ export async function serveWebhook({
 
   /** Sends the answer. The connection is kept for the next review, unless there was an error, we are ending, or too many are kept. */
   function send(
-    { socket }: IncomingMessage,
+    { socket, url }: IncomingMessage,
     response: ServerResponse,
     { status, body }: HttpReply,
   ) {
-    const keepsConnection = status === 200 && !isShuttingDown && mayKeepAlive(socket);
+    // Each probe needs a new connection, because a new firewall rule may let an old one pass.
+    const isProbe = url?.startsWith(PATHS.probe);
+    const keepsConnection = status === 200 && !isProbe && !isShuttingDown && mayKeepAlive(socket);
     if (keepsConnection) response.once('finish', () => listener.completeHandshake(socket));
     const close = keepsConnection ? {} : { connection: 'close' };
     response

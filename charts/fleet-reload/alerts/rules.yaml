@@ -48,6 +48,14 @@ groups:
           summary: 'the webhook is down, and new pods of {{ $labels.policy }} in {{ $labels.namespace }} start with an edit that failed'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadrefusededitlive
 
+      - alert: FleetReloadWebhookUnreachable
+        expr: max by (port) (webhook_state{job="fleet-reload-metrics", state=~"blocked|down"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the API server cannot reach the webhook on TCP port {{ $labels.port }}, so new pods are not protected'
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadwebhookunreachable
+
       - alert: FleetReloadRollbackFailed
         expr: max by (namespace, policy) (policy_phase{job="fleet-reload-metrics", phase="Degraded", outcome="RollbackFailed"}) == 1
         for: 1m

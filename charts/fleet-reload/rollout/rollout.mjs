@@ -13,6 +13,10 @@ await copyPullSecrets();
 await until(`the operator has put its CA into ${NAMESPACE}`, () =>
   ask('GET', `${CORE}/configmaps/fleetreload-ca`),
 );
+await until('the operator reports no blocked webhook', async () => {
+  const { status } = await policy();
+  return status?.conditions?.every((condition) => !isBlocked(condition));
+});
 await ask('PATCH', `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/app/scale`, {
   spec: { replicas: 2 },
 });
@@ -45,6 +49,10 @@ async function copyPullSecrets() {
     const secret = { metadata: { name }, type: `kubernetes.io/${key.slice(1)}`, data };
     await ask('POST', `${CORE}/secrets`, secret).catch((error) => console.log(error.message));
   }
+}
+
+function isBlocked({ reason }) {
+  return reason === 'WebhookBlocked';
 }
 
 async function reload() {
@@ -87,9 +95,8 @@ async function until(what, isSo) {
     await sleep(1000);
   }
   const { conditions = [] } = (await policy())?.status ?? {};
-  fail(
-    `waited in vain until ${what}. The policy says: ${conditions.find(({ type }) => type === 'Ready')?.message ?? 'nothing'}`,
-  );
+  const condition = conditions.find(isBlocked) ?? conditions.find(({ type }) => type === 'Ready');
+  fail(`waited in vain until ${what}. The policy says: ${condition?.message ?? 'nothing'}`);
 }
 
 function fail(message) {

@@ -342,7 +342,7 @@ spec:
         operations: [CREATE]
         resources: [leases]
   validations:
-    - expression: request.name == '{{ $name }}'
+    - expression: request.name == '{{ $name }}' || (request.dryRun && request.name == 'webhook-probe')
       message: the operator can only create the Lease {{ $name }}
 {{- include "fleet-reload.bound" (list . "lease") }}
 {{- if not .Values.injection.certManager.enabled }}

@@ -70,6 +70,7 @@ spec:
             - {{ printf "--messages=%s" (include "fleet-reload.messages" . | replace "$" "$$") | quote }}
             {{- end }}
             - --webhook-service={{ $name }}-webhook
+            - --webhook-port={{ .Values.webhook.port }}
             - --webhook-keys={{ $name }}-webhook-keys
             # With cert-manager, the operator does not manage the webhook's CA bundle.
             - --webhook-configuration={{ if not .Values.injection.certManager.enabled }}{{ $name }}{{ end }}

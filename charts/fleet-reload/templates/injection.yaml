@@ -107,6 +107,25 @@ webhooks:
     failurePolicy: Ignore
     timeoutSeconds: 4
     sideEffects: NoneOnDryRun
+  # The operator and `kubectl reload doctor` create a Lease as a dry run, to test whether the API server reaches the webhook.
+  - name: probe.fleetreload.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /probe, port: 443 }
+    rules:
+      - { apiGroups: [coordination.k8s.io], apiVersions: [v1], operations: [CREATE], resources: [leases], scope: Namespaced }
+    objectSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/probe, operator: Exists }
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: In, values: [{{ .Release.Namespace | quote }}] }
+        {{- with without (prepend (.Values.excludedNamespaces | default list) "kube-system" | uniq) .Release.Namespace }}
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: {{ toJson . }} }
+        {{- end }}
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    sideEffects: None
 ---
 # A refused template stays refused while the webhook is unavailable. Scaling the ReplicaSet to all replicas is allowed, because the Deployment may have no other pod.
 apiVersion: admissionregistration.k8s.io/v1

@@ -15,6 +15,7 @@ export function anOperator(overrides: Partial<Operator> = {}): Operator {
     ready: 2,
     replicas: 2,
     webhookReady: 2,
+    webhookPort: '9443',
     ...overrides,
   };
 }

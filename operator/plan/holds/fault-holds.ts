@@ -12,7 +12,7 @@ import {
   holdUntil,
   type Snapshot,
 } from '../state/index.ts';
-import { isSince, unpinnedSince } from '../pods/index.ts';
+import { isNextStart, isSince, runsCandidate, unpinnedSince } from '../pods/index.ts';
 import { waitingReleases } from '../releases/index.ts';
 import { currentNoRoom } from './no-room.ts';
 
@@ -53,11 +53,23 @@ export function holdByNoRoom(snapshot: Snapshot): Hold | null {
   );
 }
 
+/** Holds a rollout that has yet to pin a pod. Reloads, and restarts that remove pins, need no webhook. */
+export function holdByBlockedWebhook(snapshot: Snapshot): Hold | null {
+  const { blockedWebhookPort, candidate, driver, pods, isLeaving } = snapshot;
+  if (blockedWebhookPort === undefined || candidate === null) return null;
+  if (!driver.replacesPods || isLeaving || isNextStart(snapshot)) return null;
+  const needsPin = (pod: TargetPod) =>
+    pod.managed && !pod.pin?.needsUnpin && !runsCandidate(pod, snapshot);
+  if (!pods.some(needsPin)) return null;
+  return holdIndefinitely({ reason: 'WebhookBlocked', text: String(blockedWebhookPort) });
+}
+
 /**
  * A pod was created without a pin during the rollout: the webhook could not pin it (`unpinnable`),
  * or did not answer. Each further replacement would create another pod that reads the live objects.
  */
-export function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot): Hold | null {
+export function holdByUnpinnedPods(snapshot: Snapshot): Hold | null {
+  const { pods, now, candidate, rollout } = snapshot;
   const { startedAt } = rollout;
   if (candidate === null || startedAt === null) return null;
   const successor = findUnpinnableSuccessor(pods, startedAt);
@@ -67,6 +79,8 @@ export function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot):
   }
   const unpinned = unpinnedSince(pods, startedAt);
   if (unpinned === null) return null;
+  const blocked = holdByBlockedWebhook(snapshot);
+  if (blocked !== null) return blocked;
   // At `nextTestAt`, one pod is replaced to test the webhook. The hold lasts until a pin appears.
   const { reason, nextTestAt } = unpinned;
   return now < nextTestAt ? holdUntil(reason, nextTestAt) : holdIndefinitely(reason);

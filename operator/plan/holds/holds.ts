@@ -28,6 +28,7 @@ import {
 } from '../state/index.ts';
 import { isRenewal, staysOnCandidateAfter } from '../releases/index.ts';
 import {
+  holdByBlockedWebhook,
   holdByConflict,
   holdByNoRoom,
   holdBySources,
@@ -55,6 +56,7 @@ export function currentHold(snapshot: Snapshot): Hold | null {
     holdByUnpinnedPods(snapshot) ??
     currentStop(snapshot) ??
     holdByPausedWorkload(snapshot) ??
+    holdByBlockedWebhook(snapshot) ??
     holdByNoRoom(snapshot) ??
     holdByNextRevision(snapshot) ??
     holdByNextTemplate(snapshot)

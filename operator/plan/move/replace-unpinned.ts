@@ -8,7 +8,7 @@
  * move/limits.ts apply to these pods as to any other.
  */
 
-import type { Millis, Quarantined, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, Quarantined, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import {
   type ActiveRollout,
   currentRestart,
@@ -113,6 +113,7 @@ function mayHaveRead(
 export function podToTestWebhook(view: View): readonly TargetPod[] {
   const { pods, now, rollout } = view;
   if (!isActive(rollout) || rollout.startedAt === null) return [];
+  if (view.blockedWebhookPort !== undefined) return [];
   const due = firstPodIfDue(unpinnedSince(pods, rollout.startedAt), now);
   const lacksBudget = due.some(isServing) && limitReplacements(view, due).length === 0;
   if (!lacksBudget) return due;
@@ -128,6 +129,16 @@ function replaceableFailingPods(view: View, rollout: ActiveRollout): readonly Ta
   const isRestart = currentRestart(rollout) !== null;
   const isJudged = rollout.failed !== null || rollout.forgiven > 0;
   return isRestart || isJudged ? failing : failing.filter((pod) => !runsCandidate(pod, view));
+}
+
+/**
+ * Behind a blocked webhook, each successor reads the live sources. That helps only a pod that should
+ * have their content and lacks it, as after a revert.
+ */
+export function isReplacedInVain(view: View, { pin }: TargetPod, assigned?: Revision): boolean {
+  if (view.blockedWebhookPort === undefined || view.isLeaving || pin?.isLeftover) return false;
+  const hasLiveContent = pin?.isPinned === false && !pin.mayBeOlder;
+  return hasLiveContent || assigned !== liveRevision(view.source);
 }
 
 function firstPodIfDue(queue: PodQueue | null, now: Millis): readonly TargetPod[] {

@@ -127,3 +127,11 @@ test('an edit has not succeeded if its policy leaves and its pods go at once', a
   assert.match(fleet.message, /^the policy has left/);
   assert.equal(fleet.progress?.outcome, 'Aborted');
 });
+
+test('a policy can leave while the webhook is blocked', async () => {
+  const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
+  startLeaving(fleet);
+  fleet.isWebhookAway = true;
+  fleet.blockedWebhookPort = 9443;
+  assert.ok(await fleet.runs(100, () => fleet.with('live') === 2 && fleet.pods.length === 2));
+});

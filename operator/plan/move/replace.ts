@@ -36,7 +36,7 @@ import { deleteLostPods } from './lost.ts';
 import { doAllStartOnCandidate, slotsLeft } from './new-pods.ts';
 import { startsOnByTemplate } from './new-release-pods.ts';
 import { replaceForReleases } from './release.ts';
-import { harmedUnpinnedPod, podToTestWebhook } from './replace-unpinned.ts';
+import { harmedUnpinnedPod, isReplacedInVain, podToTestWebhook } from './replace-unpinned.ts';
 
 /**
  * After a leader change, pods that got a slot from the previous leader may still appear for this
@@ -142,7 +142,7 @@ function podsToReplace(
     ...toStable.toSorted(highestOrdinalFirst),
     ...toCandidate.slice(0, freeSlots),
   ]);
-  return [...due];
+  return [...due].filter((pod) => !isReplacedInVain(view, pod, assigned.get(pod.uid)));
 }
 
 /**

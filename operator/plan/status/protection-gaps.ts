@@ -11,6 +11,7 @@ import {
   HARMS,
   type SourceDelivery,
 } from '../../../lib/model/delivery.ts';
+import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { followsLiveSources } from '../pods/index.ts';
 import type { PodVitals } from './reported-health.ts';
@@ -26,9 +27,11 @@ export const GAP_EFFECTS = {
   SecretsUnseen: 'pauses',
   PodsMayBeOlder: 'pauses',
   PinLeftOver: 'pauses',
+  WebhookBlocked: 'pauses',
   ReadsLive: 'isReported',
   SidecarMissing: 'isReported',
   NoPods: 'none',
+  WebhookDown: 'none',
   PodsUnpinned: 'none',
   InvalidDelivery: 'none',
   UnknownStrategy: 'none',
@@ -80,6 +83,7 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
   const liveReason = whyAllLive(input);
   if (liveReason !== null) return [...mistakes, ...findLiveGaps(pods, liveReason)];
   return [
+    ...findWebhookGaps(situation),
     ...mistakes,
     ...findMissingSidecars(situation, input),
     ...findUnknownStrategies(situation),
@@ -119,6 +123,15 @@ function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): reado
   if (pinned.length === 0) return [readsLive];
   const text = `no edit reaches pods that are still pinned (${firstThree(pinned)}): delete them when a restart is safe`;
   return [{ reason: 'PinLeftOver', text }, readsLive];
+}
+
+function findWebhookGaps({ isWebhookAway, blockedWebhookPort }: Situation): readonly Gap[] {
+  if (blockedWebhookPort !== undefined) {
+    const reason = 'WebhookBlocked';
+    return [{ reason, text: sayReasons([{ reason, text: String(blockedWebhookPort) }]) }];
+  }
+  const text = 'no pod of the webhook is Ready, so new pods are not protected';
+  return isWebhookAway ? [{ reason: 'WebhookDown', text }] : [];
 }
 
 function findMissingSidecars(situation: Situation, input: StatusInput): readonly Gap[] {

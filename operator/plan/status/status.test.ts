@@ -442,3 +442,18 @@ test('a workload with an unknown strategy is never held, and the condition Prote
   assert.match(summary, /^Healthy .* Protected=False/);
   assert.match(protection, /does not know the update strategy of StatefulSet web/);
 });
+
+test('a blocked webhook is never green, and the status names its port', () => {
+  const situation = { isWebhookAway: true, blockedWebhookPort: 9443 };
+  for (const pods of [[], ['pinned'], ['plain']] as const) {
+    const { summary, protection } = judge(pods, { situation });
+    assert.match(summary, /^Paused Ready=(False|Unknown) WebhookBlocked, Protected=False/);
+    assert.match(protection, /open TCP port 9443/);
+  }
+});
+
+test('a webhook without a Ready pod ends the protection, and is not blamed on a firewall', () => {
+  const { summary, protection } = judge(['pinned'], { situation: { isWebhookAway: true } });
+  assert.match(summary, /^Healthy .* Protected=False/);
+  assert.match(protection, /no pod of the webhook is Ready/);
+});

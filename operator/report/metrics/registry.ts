@@ -3,6 +3,7 @@
 import { policyMetrics } from './policy-metrics.ts';
 import { X509Certificate } from 'node:crypto';
 import { type Counters, type Refusal, REFUSALS } from '../../link/counters.ts';
+import type { WebhookState } from '../../observe/observe-webhook.ts';
 import type { ReviewResult } from '../../webhook/webhook.ts';
 import { createRegistry, type Metered, watchMetrics } from '../../../lib/http/endpoints.ts';
 
@@ -63,6 +64,11 @@ export function createMetrics(now: () => number = Date.now) {
           if (count > 0) unprotected.set({ namespace, reason }, count);
     },
   );
+  const webhookState = gauge(
+    'webhook_state',
+    ['state', 'port'],
+    'Whether the API server reaches the webhook: 1 for reached, blocked, down (no Ready pod) or unknown (the dry run is rejected). Leader only.',
+  );
   const messages = counter(
     'messages_total',
     ['receiver', 'result'],
@@ -87,6 +93,10 @@ export function createMetrics(now: () => number = Date.now) {
     queue: (getDepth: () => number) => void (queueDepth = getDepth),
     /** Sets the function that counts unprotected workloads at each scrape. */
     unprotected: (count: typeof countUnprotected) => void (countUnprotected = count),
+    webhookChanged: (state: WebhookState, port: number) => {
+      webhookState.reset();
+      webhookState.set({ state, port }, 1);
+    },
     messageSent: (receiver: string, result: 'accepted' | 'refused' | 'away') =>
       messages.inc({ receiver, result }),
     /** Records the operator's certificate, and the CA in `bundle` that signed it. Both are PEM. */
@@ -98,6 +108,7 @@ export function createMetrics(now: () => number = Date.now) {
     /** Resets the gauges when the leadership ends. Counters stay. */
     forget: () => {
       policies.forget();
+      webhookState.reset();
       queueDepth = () => 0;
       countUnprotected = () => [];
     },

@@ -24,6 +24,7 @@ type LeadOptions = Pick<
   | 'messages'
   | 'egress'
   | 'copyLabels'
+  | 'webhookPort'
   | 'traces'
   | 'log'
 > & {

@@ -37,7 +37,7 @@ import { progressOf } from '../../../lib/policy/policy-status.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from '../../link/epochs.ts';
 import { createChangedPods, createLoop } from './loop.ts';
-import { createWebhookPods } from './own-pods.ts';
+import { createWebhookHealth } from './webhook-health.ts';
 import { findCounters } from '../../observe/observe-deliveries.ts';
 
 export type LeadershipOptions = Pick<
@@ -47,6 +47,7 @@ export type LeadershipOptions = Pick<
   readonly messages: Messages;
   readonly egress: EgressLists;
   readonly copyLabels: readonly string[];
+  readonly webhookPort: number;
   /** How often the Lease had changed hands when this leadership began. */
   readonly transitions: number;
   readonly watches: Watches;
@@ -95,16 +96,20 @@ export function createLeadership(options: LeadershipOptions) {
       return policy !== undefined;
     },
   });
-  const webhookPods = createWebhookPods({
+  const webhook = createWebhookHealth({
     kube,
     namespace: options.namespace,
-    onChange: () => enqueueAll(null),
+    port: options.webhookPort,
+    onChange: (state) => {
+      metrics.webhookChanged(state, options.webhookPort);
+      enqueueAll(null);
+    },
     log,
   });
   const context: Context = {
     ...options,
     ...watches,
-    webhookPods,
+    webhook,
     scales: createScales(kube),
     refusals: createRefusals(kube),
     discovery: createDiscovery(kube, watches.versionOf, watches.sees),
@@ -226,7 +231,7 @@ export function createLeadership(options: LeadershipOptions) {
         detachedPods,
         boundSweeper,
         checks,
-        webhookPods,
+        webhook,
         messenger,
       ];
       await Promise.all(parts.map((part) => part.stop()));

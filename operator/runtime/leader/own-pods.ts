@@ -1,13 +1,9 @@
-/**
- * The operator observes its own pods for two reasons: to take over at once when the leader's process has ended, and to know whether the
- * webhook is down.
- */
+/** The operator observes its own pods, to take over at once when the leader's process has ended. */
 
 import { writeFileSync } from 'node:fs';
-import { type Kube, pathOf, PODS, findTrueCondition } from '../../../lib/kube/client.ts';
+import { type Kube, pathOf, PODS } from '../../../lib/kube/client.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
 import type { Log } from '../../../lib/process/process.ts';
-import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import type { RawPod } from '../../../lib/kube/pods.ts';
 
 /** When a container has ended, the kubelet copies this file into the pod's status: the termination message. */
@@ -58,51 +54,4 @@ export function endedIn({ status }: RawPod): readonly string[] {
     lastState,
   ]);
   return states.flatMap((state) => state?.terminated?.message ?? []);
-}
-
-type WebhookPodsOptions = Pick<EndedProcessesOptions, 'namespace' | 'onChange'> & {
-  readonly kube: Pick<Kube, 'list'>;
-  readonly log: Pick<Log, 'warn' | 'info'>;
-  readonly time?: Time;
-};
-
-export type WebhookPods = ReturnType<typeof createWebhookPods>;
-
-const POLL_MS = 10_000;
-const WEBHOOK_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload-webhook' };
-
-/** Polls the webhook's pods. They count as down only after two polls, because an upgrade may leave none Ready for a moment. */
-export function createWebhookPods({ kube, namespace, onChange, log, time }: WebhookPodsOptions) {
-  let failedPolls = 0;
-  /** No pod of the webhook is Ready. New pods then get no sidecar, and mount the original ConfigMaps and Secrets. */
-  const areDown = () => failedPolls >= 2;
-  const queue = createQueue({
-    workers: 1,
-    time,
-    work: async (key) => {
-      const wasDown = areDown();
-      const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), {
-        query: WEBHOOK_PODS,
-      });
-      failedPolls = items.some(({ status }) => findTrueCondition('Ready', status?.conditions))
-        ? 0
-        : failedPolls + 1;
-      queue.addAfter(key, POLL_MS);
-      if (areDown() === wasDown) return;
-      log.info(
-        { namespace },
-        areDown()
-          ? 'no pod of the webhook is Ready: new pods read the live objects'
-          : 'the webhook is back',
-      );
-      onChange();
-    },
-    onError: (_, error) =>
-      log.warn(
-        { namespace, message: String(error) },
-        'the pods of the webhook could not be listed: trying again',
-      ),
-  });
-  queue.add('webhook');
-  return { areDown, stop: queue.stop };
 }

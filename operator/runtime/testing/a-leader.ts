@@ -111,7 +111,7 @@ export function setUp(
     templatesOf: () => [],
     slots: { offer() {}, hold() {} },
     gates: { keep() {}, async keepBaseline() {}, measured: () => null, warnOfServers: () => [] },
-    webhookPods: { areDown: () => false },
+    webhook: { port: 9443, state: () => 'reached' },
     checks: { verdictOn: () => ({ kind: 'passed' }) },
     link: { report: () => undefined, assign() {}, withdraw() {} },
     sources: {

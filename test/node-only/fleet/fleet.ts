@@ -70,6 +70,7 @@ export class Fleet {
   leaderSince = 0;
   isCaughtUp = false;
   isWebhookAway = false;
+  blockedWebhookPort: number | undefined;
   slots = createSlots({ now: () => this.now });
   /** Since when reconciles have failed, because the status cannot be written. */
   failingSince: number | null = null;
@@ -149,6 +150,7 @@ export class Fleet {
       leaderSince,
       isCaughtUp,
       isWebhookAway,
+      blockedWebhookPort: this.blockedWebhookPort,
       turn: null,
       isGenerated: this.isGenerated,
       expiries: this.expiries,

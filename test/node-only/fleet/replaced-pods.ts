@@ -119,7 +119,7 @@ function watchedInputs(fleet: Fleet): readonly unknown[] {
     [fleet.measured, fleet.progress, fleet.pods, fleet.templates, fleet.workload],
     [fleet.policy, fleet.isLeaving, fleet.isPinning, fleet.isGenerated],
     [fleet.hasRestartOn, fleet.onlyReloads, fleet.hasRestartOn && hasReports(fleet)],
-    [fleet.leaderSince, fleet.isCaughtUp, fleet.isWebhookAway],
+    [fleet.leaderSince, fleet.isCaughtUp, fleet.isWebhookAway, fleet.blockedWebhookPort],
     [fleet.source, fleet.edited, fleet.bootable, ...fleet.expiries],
     [fleet.actions, fleet.requests, fleet.freeze, fleet.window],
     [cluster.quota, cluster.maxPods, cluster.minAvailable, ...cluster.unreplaced],

@@ -244,9 +244,12 @@ async function perform(
       fleet.app.fits = (_, secret) => secret !== 'rubbish';
       return;
     case 'webhook':
-      // The operator knows if the webhook is `down`. `away` is a fault of the network.
-      fleet.cluster.webhook = ['away', 'down'].includes(rest) ? 'unreachable' : 'answers';
-      fleet.isWebhookAway = rest === 'down';
+      // The operator knows if the webhook is `down` or `blocked`. It has not noticed `away`.
+      fleet.cluster.webhook = ['away', 'down', 'blocked'].includes(rest)
+        ? 'unreachable'
+        : 'answers';
+      fleet.isWebhookAway = rest === 'down' || rest === 'blocked';
+      fleet.blockedWebhookPort = rest === 'blocked' ? 9443 : undefined;
       return;
     case 'database':
       // Apps crash while it is away.

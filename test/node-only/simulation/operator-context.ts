@@ -88,7 +88,7 @@ export function contextOf(
     budgets: { list: () => [] },
     quotas: { list: () => [] },
     limitRanges: { list: () => [] },
-    webhookPods: { areDown: () => false },
+    webhook: { port: 9443, state: () => 'reached' },
     checks: { verdictOn: () => ({ kind: 'passed' }) },
     gates: {
       keep: gates.keep,

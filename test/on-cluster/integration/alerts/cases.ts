@@ -169,6 +169,30 @@ export const CASES: readonly Case[] = [
     fires: null,
   },
   {
+    alert: 'FleetReloadWebhookUnreachable',
+    when: 'a firewall drops the calls',
+    series: { [metric('webhook_state', 'state="blocked",port="9443"')]: '1x10' },
+    at: '6m',
+    fires: {
+      labels: { port: '9443' },
+      says: 'the API server cannot reach the webhook on TCP port 9443, so new pods are not protected',
+    },
+  },
+  {
+    alert: 'FleetReloadWebhookUnreachable',
+    when: 'an install takes three minutes',
+    series: { [metric('webhook_state', 'state="down",port="9443"')]: '1x10' },
+    at: '3m',
+    fires: null,
+  },
+  {
+    alert: 'FleetReloadWebhookUnreachable',
+    when: 'the dry run is rejected',
+    series: { [metric('webhook_state', 'state="unknown",port="9443"')]: '1x10' },
+    at: '6m',
+    fires: null,
+  },
+  {
     alert: 'FleetReloadRefusedEditLive',
     when: 'the webhook is away for five minutes, and a bad edit is still in the ConfigMap',
     series: { [`refused_edit_live${web('')}`]: '1x10' },

@@ -684,6 +684,7 @@ spec:
             - --link-groups=X25519:P-256
             - --log-level=info
             - --webhook-service=fleet-reload-webhook
+            - --webhook-port=9443
             - --webhook-keys=fleet-reload-webhook-keys
             # With cert-manager, the operator does not manage the webhook's CA bundle.
             - --webhook-configuration=fleet-reload
@@ -933,6 +934,23 @@ webhooks:
     failurePolicy: Ignore
     timeoutSeconds: 4
     sideEffects: NoneOnDryRun
+  # The operator and `kubectl reload doctor` create a Lease as a dry run, to test whether the API server reaches the webhook.
+  - name: probe.fleetreload.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /probe, port: 443 }
+    rules:
+      - { apiGroups: [coordination.k8s.io], apiVersions: [v1], operations: [CREATE], resources: [leases], scope: Namespaced }
+    objectSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/probe, operator: Exists }
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: In, values: ["fleet-reload-system"] }
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","kube-node-lease"] }
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    sideEffects: None
 ---
 # Source: fleet-reload/templates/account.yaml
 # Restricts what the operator's account can write, because RBAC cannot express "only objects that it created". These rules also apply in the
@@ -1324,7 +1342,7 @@ spec:
         operations: [CREATE]
         resources: [leases]
   validations:
-    - expression: request.name == 'fleet-reload'
+    - expression: request.name == 'fleet-reload' || (request.dryRun && request.name == 'webhook-probe')
       message: the operator can only create the Lease fleet-reload
 ---
 # Source: fleet-reload/templates/account.yaml
@@ -1996,6 +2014,10 @@ data:
     await until(`the operator has put its CA into ${NAMESPACE}`, () =>
       ask('GET', `${CORE}/configmaps/fleetreload-ca`),
     );
+    await until('the operator reports no blocked webhook', async () => {
+      const { status } = await policy();
+      return status?.conditions?.every((condition) => !isBlocked(condition));
+    });
     await ask('PATCH', `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/app/scale`, {
       spec: { replicas: 2 },
     });
@@ -2028,6 +2050,10 @@ data:
         const secret = { metadata: { name }, type: `kubernetes.io/${key.slice(1)}`, data };
         await ask('POST', `${CORE}/secrets`, secret).catch((error) => console.log(error.message));
       }
+    }
+    
+    function isBlocked({ reason }) {
+      return reason === 'WebhookBlocked';
     }
     
     async function reload() {
@@ -2070,9 +2096,8 @@ data:
         await sleep(1000);
       }
       const { conditions = [] } = (await policy())?.status ?? {};
-      fail(
-        `waited in vain until ${what}. The policy says: ${conditions.find(({ type }) => type === 'Ready')?.message ?? 'nothing'}`,
-      );
+      const condition = conditions.find(isBlocked) ?? conditions.find(({ type }) => type === 'Ready');
+      fail(`waited in vain until ${what}. The policy says: ${condition?.message ?? 'nothing'}`);
     }
     
     function fail(message) {

@@ -1,0 +1,31 @@
+/**
+ * Finds out whether the API server reaches our webhook. The probe is a dry run that creates a Lease
+ * in the operator's namespace. The webhook changes its label, and the API server stores nothing.
+ */
+
+import { type Kube, type KubeObject, pathOf } from './client.ts';
+
+/** The chart's webhook entry `probe` sees only Leases with this label. */
+export const PROBE_LABEL = 'fleetreload.dev/probe';
+export const PROBE_ANSWER = 'answered';
+
+const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
+/** One call may be lost, or go to a replica that has just died. */
+const TRIES = 3;
+
+/** Throws if the dry run is rejected. Our entry fails open, so an error says nothing about the webhook. */
+export async function probeWebhook(
+  kube: Pick<Kube, 'create'>,
+  namespace: string,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const lease = { metadata: { name: 'webhook-probe', labels: { [PROBE_LABEL]: 'sent' } } };
+  for (let tries = 0; tries < TRIES; tries += 1) {
+    const { metadata } = await kube.create<KubeObject>(pathOf(LEASES, { namespace }), lease, {
+      query: { dryRun: 'All' },
+      ...(signal && { signal }),
+    });
+    if (metadata.labels?.[PROBE_LABEL] === PROBE_ANSWER) return true;
+  }
+  return false;
+}
