@@ -20,13 +20,17 @@ export function aSecret(name: string, stringData: object, namespace = SYSTEM) {
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData };
 }
 
-export function uninstall(...flags: readonly string[]): Promise<string> {
-  return helm('uninstall', '--ignore-not-found', '--wait', `--timeout=${HANG_TIMEOUT}`, ...flags);
+export async function uninstall(...flags: readonly string[]): Promise<void> {
+  await helm('uninstall', '--ignore-not-found', '--wait', `--timeout=${HANG_TIMEOUT}`, ...flags);
+  // The next install would wait until the long Lease of the tests has expired.
+  await kubectl(['delete', 'lease/fleet-reload', '-n', SYSTEM, '--ignore-not-found']);
 }
 
 export async function runHelmTest(): Promise<void> {
   await helm('test', `--timeout=${HANG_TIMEOUT}`).catch(async (error: unknown) => {
     const log = await kubectl(['logs', '-n', SYSTEM, 'fleet-reload-test']).catch(String);
+    // The failed pod has the operator's labels, so later stories would count it as a replica.
+    await kubectl(['delete', 'pod/fleet-reload-test', '-n', SYSTEM, '--ignore-not-found']);
     throw new Error(`${String(error)}\n${log}`);
   });
 }

@@ -36,7 +36,7 @@ story(
     await kubectl(['run', 'stranger', `--image=${REGISTRY}/sidecar:latest`]);
     t.after(() => kubectl(['delete', 'pod', 'stranger', '--wait=false']));
     await until('the pull is refused', async () =>
-      (await kubectl(['get', 'pod', 'stranger', '-o', 'json'])).includes('authorization failed'),
+      (await kubectl(['get', 'pod', 'stranger', '-o', 'json'])).includes('401 Unauthorized'),
     );
   },
   { values },
