@@ -4,7 +4,7 @@ import { handleKeys, signalTarget, writtenVolume } from '../../crds/handles/hand
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
-import { mountsAny } from '../kube/pod-additions.ts';
+import { findAddedContainers, mountsAny } from '../kube/pod-additions.ts';
 import { isJob } from '../kube/pod-config.ts';
 import {
   referencesIn,
@@ -288,7 +288,7 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
       ...(signalTarget(input.handle) !== null && { shareProcessNamespace: true }),
       initContainers: others
         .map(mountReadOnly)
-        .toSpliced(findPosition(others, written), 0, sidecar),
+        .toSpliced(findPosition(others, written, findAddedContainers(pod)), 0, sidecar),
       containers: spec.containers.map(mountReadOnly),
       volumes: [
         ...(spec.volumes ?? []).map((volume) =>
@@ -304,10 +304,18 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
  * The sidecar starts before each container that reads the volumes that it writes. It stays behind
  * native sidecars that come earlier: the pod may have no network until a mesh's proxy runs.
  */
-function findPosition(initContainers: readonly Container[], written: ReadonlySet<string>): number {
+function findPosition(
+  initContainers: readonly Container[],
+  written: ReadonlySet<string>,
+  added: ReadonlySet<string>,
+): number {
   const firstReader = initContainers.findIndex((it) => mountsAny(it, written));
   const earlier = firstReader === -1 ? initContainers : initContainers.slice(0, firstReader);
-  return earlier.findLastIndex((it) => it.restartPolicy === 'Always' && !isSidecar(it.name)) + 1;
+  // An added container may redirect the traffic. The app's own sidecars are then not its proxy.
+  const hasAddition = earlier.some(({ name }) => added.has(name));
+  const mayBeProxy = ({ name, restartPolicy }: Container) =>
+    restartPolicy === 'Always' && (hasAddition ? added.has(name) : !isSidecar(name));
+  return earlier.findLastIndex(mayBeProxy) + 1;
 }
 
 /** The distinct keys of the credentials and certificates that the sidecar needs to call the app. */

@@ -73,3 +73,10 @@ test('a pod with the sidecar is not left out, although the first review objected
   assert.ok(pod.metadata?.annotations?.[LEFT_OUT_ANNOTATION]);
   assertInjected(await review({ ...pod, spec: POD.spec }), 'fleet-reload');
 });
+
+test("the sidecar starts before a mesh's redirect, if only the app's own sidecar follows that", async () => {
+  const written = { ...fieldsV1['f:spec'], 'f:initContainers': { 'k:{"name":"logs"}': {} } };
+  const metadata = { ...POD.metadata, managedFields: [{ fieldsV1: { 'f:spec': written } }] };
+  const pod = prepend({ ...POD, metadata }, { name: 'logs', restartPolicy: 'Always' });
+  assertInjected(await review(prepend(pod, { name: 'redirect' })), 'fleet-reload,redirect,logs');
+});
