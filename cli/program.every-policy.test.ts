@@ -143,7 +143,12 @@ const CASES: readonly (readonly [
   ['doctor web-1', atRest, /✓ a policy selects the pod/, /✓ a policy selects the pod/],
   [`lint -f ${FILE}`, atRest, LINT_SUMMARY, LINT_SUMMARY],
   [`inject -f ${FILE}`, atRest, /^{[^]*"containers"/, /^{[^]*"containers"/],
-  ['status', atRest, /^pod\/web-1 .* not examined/m, /^pod\/web-1 .* not examined/m],
+  [
+    'status',
+    atRest,
+    /^pod\/web-1 .* pods without .* reload get/m,
+    /^pod\/web-1 .* pods without .* reload get/m,
+  ],
   ['init deploy/web', atRest, /^there is no Deployment web/, /^there is no Deployment web/],
   ['version', atRest, /^plugin: .*\noperator: not installed/, /^plugin: /],
   ['init --migrate', atRest, /^no workload has annotations/, /^no workload has annotations/],

@@ -31,6 +31,7 @@ import { serveMonitoring } from '../lib/http/endpoints.ts';
 import { parseWebhookOptions, type WebhookOptions } from './options.ts';
 import { createPinning } from './webhook/pinning.ts';
 import { createSpecReader } from './webhook/read-spec.ts';
+import { createRefusalGuard } from './webhook/refused-pods.ts';
 
 runProgram('fleet-reload webhook', parseWebhookOptions(process.argv.slice(2), process.env), run);
 
@@ -129,6 +130,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     }),
     pin: createPinning({ askSlot, readSpec: createSpecReader(kube), newSlot: randomUUID }),
     beginDeferral: createDeferrals({ known: knownPolicies, askDefer, clock }),
+    guardRefusals: createRefusalGuard(clock.now),
     onAnswer: metrics.reviewed,
     log,
     now: () => performance.now(),

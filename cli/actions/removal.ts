@@ -21,7 +21,7 @@ import { hasUsersSafeToEvict } from '../../lib/kube/pod-config.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
-import { WORKLOADS } from '../../lib/kube/workloads.ts';
+import { BUILT_IN_WORKLOADS } from '../../lib/kube/workloads.ts';
 import { type RawTemplate, stripTemplate } from '../../lib/kube/templates.ts';
 import { COPY_LABEL } from '../../lib/sources/revisions.ts';
 import { MANAGER, poll } from '../cluster/cluster.ts';
@@ -253,7 +253,7 @@ async function findReaders(kube: Kube, namespace: string) {
     refersTo: new Set(referencesIn(spec)),
   });
   const workloads = await Promise.all(
-    WORKLOADS.map(async ({ kind, plural }) => {
+    BUILT_IN_WORKLOADS.map(async ({ kind, plural }) => {
       const found = await listObjects<Workload>(
         kube,
         { apiVersion: 'apps/v1', plural },

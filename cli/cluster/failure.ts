@@ -22,6 +22,7 @@ import type { Cluster } from './cluster.ts';
 import { findReload } from './objects.ts';
 import { isReady, listPods } from './pods.ts';
 import { findWorkload, formatWorkload, HELM_RELEASE } from './workloads.ts';
+import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
 
 export type Failure = {
   /** A Problem says why the user does not get the log. */
@@ -186,7 +187,9 @@ async function readChange(
   const openRelease = rememberedIn(policy.status).releases.find(({ isPassed }) => !isPassed);
   const releasedWorkload = openRelease?.owner.toLowerCase().replace(' ', '/');
   const owner = policy.spec.targets.workload ?? pods[0]?.owner;
-  const workload = releasedWorkload ?? (owner ? formatWorkload(owner.kind, owner.name) : undefined);
+  const workload =
+    releasedWorkload ??
+    (owner && !isOtherOwner(owner) ? formatWorkload(owner.kind, owner.name) : undefined);
   const objects = await readChangeableObjects(cluster, policy, workload);
   const edits = listEdits(objects);
   const last = edits.at(-1);

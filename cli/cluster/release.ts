@@ -18,6 +18,7 @@ import { getNamespace } from './operators.ts';
 import { listPods } from './pods.ts';
 import { judgeProgress, type Progress, readSourceVersions } from './progress.ts';
 import { formatWorkload, listWorkloads, type NamedWorkload, releaseOf } from './workloads.ts';
+import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
 
 export type WorkloadProgress = {
   readonly name: string;
@@ -149,7 +150,7 @@ async function isFailedTemplateReplaced(
 }
 
 async function findNewestTemplate({ kube, namespace }: Cluster, { kind, metadata }: NamedWorkload) {
-  const plural = kind === 'Deployment' ? 'replicasets' : 'controllerrevisions';
+  const plural = ownsPodsDirectly({ kind }) ? 'controllerrevisions' : 'replicasets';
   const { items } = await kube.list<RawTemplate>(
     pathOf({ apiVersion: 'apps/v1', plural }, { namespace }),
   );

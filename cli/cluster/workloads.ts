@@ -4,6 +4,8 @@ import { pathOf } from '../../lib/kube/client.ts';
 import { type RawWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
 import { Misuse } from '../terminal/outcome.ts';
 import type { Cluster } from './cluster.ts';
+import { ARGO_ROLLOUTS, findReferredDeployment } from '../../lib/kube/argo-rollouts.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 
 type WorkloadType = (typeof WORKLOADS)[number];
 export type NamedWorkload = RawWorkload & Pick<WorkloadType, 'kind'>;
@@ -21,12 +23,14 @@ export function parseWorkload(
 ): readonly (WorkloadType & { readonly name: string })[] {
   const [first = '', name] = typed.split('/');
   if (name === undefined) return WORKLOADS.map((it) => ({ ...it, name: typed }));
-  const word = first.toLowerCase().replace(/\.apps$/, '');
+  const word = first.toLowerCase().replace(/\.(apps|argoproj\.io)$/, '');
   const found = WORKLOADS.find(({ plural }) =>
     [plural, plural.slice(0, -1)].includes(SHORT_KINDS[word] ?? word),
   );
   if (found === undefined || name === '')
-    throw new Misuse('name the workload as deployment/NAME, statefulset/NAME or daemonset/NAME');
+    throw new Misuse(
+      'name the workload as deployment/NAME, statefulset/NAME, daemonset/NAME or rollout/NAME',
+    );
   return [{ ...found, name }];
 }
 
@@ -36,15 +40,14 @@ export function formatWorkload(kind: string, name: string): string {
 }
 
 /** Throws `Misuse` if workloads of several kinds have the name. */
-export async function findWorkload(
-  { kube, namespace }: Cluster,
-  typed: string,
-): Promise<NamedWorkload | null> {
-  const reads = parseWorkload(typed).map(async ({ kind, plural, name }) => {
-    const raw = await kube.get<RawWorkload>(
-      pathOf({ apiVersion: 'apps/v1', plural }, { namespace, name }),
-    );
-    return raw === null ? [] : [{ ...raw, kind }];
+export async function findWorkload(cluster: Cluster, typed: string): Promise<NamedWorkload | null> {
+  const { kube, namespace } = cluster;
+  const reads = parseWorkload(typed).map(async ({ kind, name, ...resource }) => {
+    const raw = await ifServed(kind, kube.get<RawWorkload>(pathOf(resource, { namespace, name })));
+    if (raw === null) return [];
+    const referred = findReferredDeployment(raw.spec);
+    const deployment = referred ? await findWorkload(cluster, `deployment/${referred}`) : null;
+    return [withReferredTemplate({ ...raw, kind }, deployment ? [deployment] : [])];
   });
   const found = (await Promise.all(reads)).flat();
   return requireAtMostOne(typed, found, (it) => formatWorkload(it.kind, it.metadata.name));
@@ -64,13 +67,37 @@ export async function listWorkloads({
   kube,
   namespace,
 }: Cluster): Promise<readonly NamedWorkload[]> {
-  const lists = WORKLOADS.map(async ({ kind, plural }) => {
-    const { items } = await kube.list<RawWorkload>(
-      pathOf({ apiVersion: 'apps/v1', plural }, { namespace }),
-    );
-    return items.map((raw) => ({ ...raw, kind }));
+  const lists = WORKLOADS.map(async ({ kind, ...resource }) => {
+    const list = await ifServed(kind, kube.list<RawWorkload>(pathOf(resource, { namespace })));
+    return (list?.items ?? []).map((raw) => ({ ...raw, kind }));
   });
-  return (await Promise.all(lists)).flat();
+  const all = (await Promise.all(lists)).flat();
+  return all.map((it) => withReferredTemplate(it, all));
+}
+
+/** A cluster without Argo Rollouts does not serve that kind, and its roles do not grant it. */
+export function ifServed<T>(kind: string, read: Promise<T>): Promise<T | null> {
+  return kind === ARGO_ROLLOUTS.kind ? read.catch(nullIf('UnknownKind', 'Forbidden')) : read;
+}
+
+/** Gives a Rollout with `workloadRef` the template of its Deployment, if that is among `others`. */
+export function withReferredTemplate(
+  workload: NamedWorkload,
+  others: readonly NamedWorkload[],
+): NamedWorkload {
+  const { metadata, spec } = workload;
+  const name = findReferredDeployment(spec);
+  if (name === undefined) return workload;
+  const deployment = others.find(
+    (it) =>
+      it.kind === 'Deployment' &&
+      it.metadata.name === name &&
+      it.metadata.namespace === metadata.namespace,
+  );
+  const template = deployment?.spec?.template;
+  if (template === undefined) return workload;
+  const annotations = { ...deployment?.metadata.annotations, ...metadata.annotations };
+  return { ...workload, metadata: { ...metadata, annotations }, spec: { ...spec, template } };
 }
 
 /** Helm sets the annotation. A chart that another tool has rendered has only the label. */

@@ -12,10 +12,9 @@ import { previewLabel, readSurroundings, type Surroundings } from '../preview/la
 import { filesOrClusterCommand, offlineCommand } from './command.ts';
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
-import type { WorkloadRef } from '../../crds/reload-policy.ts';
 import { type InjectOptions } from '../../lib/inject/inject.ts';
 import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
-import type { RawWorkload } from '../../lib/kube/workloads.ts';
+import type { RawWorkload, WorkloadKind } from '../../lib/kube/workloads.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 
 export const lint = offlineCommand<{ readonly filename: readonly string[] }>(
@@ -113,7 +112,7 @@ const MAX_NAME_LENGTH = 63;
  * `fleetreload.dev/protect=true`, but prefers reloading the app to restarting it.
  */
 export function proposePolicy(
-  kind: WorkloadRef['kind'],
+  kind: WorkloadKind,
   raw: RawWorkload,
   surroundings: Surroundings,
 ): Outcome {

@@ -23,6 +23,7 @@ import { policiesAt } from '../../lib/kube/client.ts';
 import { phases, warnOfRefusedTemplates } from '../actions/removal.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { whyUnprotected } from '../../lib/policy/protection.ts';
+import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
 
 type Options = { readonly all?: boolean; readonly timeout: string };
 
@@ -216,6 +217,10 @@ export const leave = clusterCommand<Options>(
     if (policies.length === 0)
       return refused(`there is no ReloadPolicy in the namespace ${cluster.namespace}`);
     const generated = policies.find(isGenerated)?.spec.targets.workload;
+    if (generated !== undefined && isOtherOwner(generated) && !all)
+      return refused(
+        'the operator would generate the policy again. Give the pods the annotation fleetreload.dev/protect=false, through their owner',
+      );
     if (generated !== undefined) {
       const command = all
         ? `label namespace ${cluster.namespace} fleetreload.dev/protect-`

@@ -1,14 +1,12 @@
 /**
- * Finds the workloads that `kubectl reload status` cannot examine, because they are no Deployment,
- * StatefulSet or DaemonSet. Pods that run to completion are left out, as in rollouts.
+ * Finds the workloads whose pod template `kubectl reload status` cannot read, such as those of
+ * other operators. Pods that run to completion are left out, as in rollouts.
  */
 
 import { isJob } from '../../lib/kube/pod-config.ts';
 import { configIn, hasInlineConfig, type Referring } from '../../lib/kube/pod-spec.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isObject } from '../../lib/text/json.ts';
-
-const ARGO_HASH_LABEL = 'rollouts-pod-template-hash';
 
 /** A custom resource without a pod template runs pods if its spec has one of these fields. */
 const WORKLOAD_FIELDS = ['replicas', 'instances', 'nodeSets', 'podTemplate', 'workloadRef'];
@@ -25,18 +23,26 @@ export function readsConfig(spec: Referring = {}): boolean {
   return configIn(spec).length > 0 || hasInlineConfig(spec);
 }
 
-/** A static pod belongs to its Node, and cannot refer to a ConfigMap. */
-export function hasOtherWorkload(pod: Pod): boolean {
+/**
+ * `examined` has the workloads whose templates were read, as `shop Rollout web`. A static pod
+ * belongs to its Node, and cannot refer to a ConfigMap.
+ */
+export function hasOtherWorkload(pod: Pod, examined: ReadonlySet<string>): boolean {
+  if (pod.owner?.kind === 'Rollout') return !examined.has(`${pod.namespace} ${pod.owner.key}`);
   return pod.owner === null && !pod.isJob && pod.controller?.kind !== 'Node';
 }
 
-/** As kubectl names it: `rollout/web`, or `pod/debug` for a pod without a controller. */
-export function nameOtherWorkload({ name, controller, labels }: Pod): string {
-  if (controller === undefined) return `pod/${name}`;
-  const argoSuffix = `-${labels[ARGO_HASH_LABEL]}`;
-  if (ARGO_HASH_LABEL in labels && controller.name.endsWith(argoSuffix))
-    return `rollout/${controller.name.slice(0, -argoSuffix.length)}`;
-  return `${controller.kind.toLowerCase()}/${controller.name}`;
+/** As kubectl names it: `cloneset/web`, or `pod/debug` for a pod without a controller. */
+export function nameOtherWorkload(pod: Pod): string {
+  const { kind, name } = pod.owner ?? pod.controller ?? { kind: 'Pod', name: pod.name };
+  return `${kind.toLowerCase()}/${name}`;
+}
+
+/** The gap of such a pod, if no policy selects it. */
+export function explainUnprotected({ owner, controller }: Pod): string {
+  if (owner !== null) return 'unprotected: its pod template could not be read';
+  if (controller === undefined) return 'unprotected: the label covers no pod without an owner';
+  return 'unprotected: for this kind, the label covers only files that a sidecar can deliver';
 }
 
 /** Whether a manifest of any kind seems to keep pods running. Its spec may have any shape. */

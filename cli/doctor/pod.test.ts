@@ -263,14 +263,14 @@ for (const [metadata, isNamespaceLabelled, expected, why] of [
     { ownerReferences: [{ kind: 'Job', name: 'once', controller: true }], annotations: PINNED },
     true,
     [
-      /^it belongs to Job once, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends$/,
+      /^it belongs to Job once, and pods of such an owner are replaced only if it has a scale subresource: otherwise it keeps its config until it ends$/,
     ],
     'it belongs to a Job',
   ],
   [
     { ...ownedByArgoRollout, labels: { 'rollouts-pod-template-hash': '77' }, annotations: PINNED },
     true,
-    [/^it belongs to an Argo Rollout, and only/],
+    [],
     'it belongs to an Argo Rollout',
   ],
 ] as const)

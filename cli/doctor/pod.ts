@@ -235,8 +235,6 @@ function checkFiles(
 
 const PINNED_TITLE = 'its config is pinned';
 const LABEL_TITLE = `it is managed through the label ${PROTECT_LABEL}`;
-/** Argo Rollouts puts this label on its pods. */
-const ARGO_ROLLOUT_LABEL = 'rollouts-pod-template-hash';
 
 /**
  * Checks a pod whose policy has `handle.restart`. Such a pod has no sidecar. The webhook pins it: the pod refers to immutable copies of one
@@ -273,14 +271,11 @@ function checkOwner(pod: RawPod): Finding {
   const controller = pod.metadata.ownerReferences?.find((it) => it.controller === true);
   if (controller === undefined)
     return { title, problem: 'no controller recreates it: run it in a Deployment' };
-  const name =
-    pod.metadata.labels?.[ARGO_ROLLOUT_LABEL] === undefined
-      ? `${controller.kind} ${controller.name}`
-      : 'an Argo Rollout';
-  const rule = 'only pods of a Deployment, a StatefulSet or a DaemonSet are replaced';
+  const name = `${controller.kind} ${controller.name}`;
+  const rule = 'pods of such an owner are replaced only if it has a scale subresource';
   return {
     title,
-    problem: `it belongs to ${name}, and ${rule}: it keeps its config until it ends`,
+    problem: `it belongs to ${name}, and ${rule}: otherwise it keeps its config until it ends`,
   };
 }
 

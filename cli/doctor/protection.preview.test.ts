@@ -80,7 +80,8 @@ test("a class's profile names such a ConfigMap, even for a workload without othe
 test('other kinds that keep pods running are listed as not examined', () => {
   const pod = { containers: [{ name: 'app' }] };
   const specs = {
-    Rollout: { template: { spec: pod } },
+    Rollout: { workloadRef: { kind: 'Deployment', name: 'elsewhere' } },
+    CloneSet: { template: { spec: pod } },
     Prometheus: {},
     Cluster: { instances: 3 },
     Pod: pod,
@@ -94,7 +95,22 @@ test('other kinds that keep pods running are listed as not examined', () => {
   );
   assert.deepEqual(
     rows.map(({ workload }) => workload),
-    ['rollout/a', 'prometheus/a', 'cluster/a', 'pod/a'],
+    ['rollout/a', 'cloneset/a', 'prometheus/a', 'cluster/a', 'pod/a'],
   );
   assert.ok(rows.every(({ gap }) => gap?.message.startsWith('not examined')));
+});
+
+test('a Rollout is examined, with its own template or that of its Deployment', () => {
+  const containers = [{ name: 'app', envFrom: [{ configMapRef: { name: 'web' } }] }];
+  const template = { spec: { containers } };
+  const workloadRef = { kind: 'Deployment', name: 'c' };
+  const rows = previewProtection([
+    { kind: 'Rollout', metadata: { name: 'a' }, spec: { replicas: 1, template } },
+    { kind: 'Rollout', metadata: { name: 'b' }, spec: { replicas: 3, workloadRef } },
+    { kind: 'Deployment', metadata: { name: 'c' }, spec: { replicas: 0, template } },
+  ]);
+  assert.deepEqual(
+    rows.map(({ workload, deliveries }) => `${workload} ${deliveries[0]?.delivery}`),
+    ['rollout/a NextStart', 'rollout/b Restart', 'deployment/c Restart'],
+  );
 });

@@ -186,7 +186,7 @@ for (const [spec, seen, judges, remedy, why] of [
     assert.equal(row.gap, null, 'kubectl reload pin has nothing left to do');
   });
 
-test('pods of other owners are listed as not examined, and doctor asks for no policy', async () => {
+test('pods of other owners are listed, and doctor asks for no policy', async () => {
   const aPod = (name: string, metadata = {}, spec = {}) => ({
     metadata: { name, namespace: 'shop', ...metadata },
     spec: { ...template.spec, ...spec },

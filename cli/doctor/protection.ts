@@ -9,7 +9,7 @@
 
 import { describeAdditions } from './additions.ts';
 import { z } from 'zod';
-import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
@@ -25,7 +25,12 @@ import {
 import { type Labels, listInPages, pathIn, type Resource, PODS } from '../../lib/kube/client.ts';
 import { hasOptInLabel, optInCommand, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { type RawWorkload, stripWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
+import {
+  type RawWorkload,
+  type WorkloadKind,
+  stripWorkload,
+  WORKLOADS,
+} from '../../lib/kube/workloads.ts';
 import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import {
   indexPolicies,
@@ -56,7 +61,14 @@ import { Misuse } from '../terminal/outcome.ts';
 import { findApiConfigMaps } from './api-config-maps.ts';
 import { type Finding, runCheck } from './checks.ts';
 import { findBlindness, listJudges } from './judges.ts';
-import { hasOtherWorkload, nameOtherWorkload, readsConfig, runsPods } from './other-workloads.ts';
+import {
+  explainUnprotected,
+  hasOtherWorkload,
+  nameOtherWorkload,
+  readsConfig,
+  runsPods,
+} from './other-workloads.ts';
+import { ifServed, type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
 
 /**
  * `gap` says what is missing, and has the command that fixes it. `isChosen` marks a deliberate gap,
@@ -91,7 +103,7 @@ export type ProtectionRow = {
   } | null;
   /** The gaps that stay even if every pod is pinned or has the sidecar. */
   readonly blindSpots: readonly string[];
-  /** False for other kinds than Deployments, StatefulSets and DaemonSets. */
+  /** False if the workload's pod template is not known. */
   readonly isExamined: boolean;
 };
 
@@ -130,14 +142,23 @@ export async function readProtection(
   };
   // Without the operator, the cluster does not know this kind.
   const policies = (await listPolicies(cluster, { everywhere }).catch(nullIf('UnknownKind'))) ?? [];
-  const workloadLists = WORKLOADS.map(({ kind, plural }) =>
-    listAll({ apiVersion: 'apps/v1', plural }, (raw: RawWorkload) => readWorkload(kind, raw)),
+  const workloadLists = WORKLOADS.map(({ kind, ...resource }) =>
+    ifServed(
+      kind,
+      listAll(resource, (raw: RawWorkload) => ({ ...raw, kind })),
+    ),
   );
-  const [pods, operatorNamespace, ...workloads] = await Promise.all([
+  const [pods, operatorNamespace, ...lists] = await Promise.all([
     listAll(PODS, (raw: RawPod) => ({ ...stripPod(raw), hasConfig: readsConfig(raw.spec) })),
     findOperatorNamespace(cluster),
     ...workloadLists,
   ]);
+  const workloads = lists
+    .flatMap((list) => list ?? [])
+    .map((it, _, all) => withReferredTemplate(it, all))
+    .filter(hasTemplate)
+    .map((it) => readWorkload(it.kind, it));
+  const examined = new Set(workloads.map((it) => `${it.namespace} ${it.workload.owner.key}`));
   const { classOf } = findSurroundings(await listClasses(cluster));
   const canBeProtected = (namespace: string) =>
     namespace !== 'kube-system' && namespace !== operatorNamespace;
@@ -146,16 +167,14 @@ export async function readProtection(
   const podsOf = ({ namespace, workload }: Pick<WorkloadState, 'namespace' | 'workload'>) =>
     podsByOwner.get(`${namespace} ${workload.owner.key}`) ?? [];
   // A broken workload without config may be the reason why the others fail.
-  const shown = workloads
-    .flat()
-    .filter(
-      (it) =>
-        it.workload.readsConfig ||
-        findApiReads({ ...it, policies: [], classOf }).length > 0 ||
-        findProblem({ ...it, policies: [], pods: podsOf(it) }, it.workload.ref.name) !== null,
-    );
+  const shown = workloads.filter(
+    (it) =>
+      it.workload.readsConfig ||
+      findApiReads({ ...it, policies: [], classOf }).length > 0 ||
+      findProblem({ ...it, policies: [], pods: podsOf(it) }, it.workload.ref.name) !== null,
+  );
   const otherPods = livePods.filter(
-    (pod) => pod.hasConfig && hasOtherWorkload(pod) && canBeProtected(pod.namespace),
+    (pod) => pod.hasConfig && hasOtherWorkload(pod, examined) && canBeProtected(pod.namespace),
   );
   const rows = describeOtherWorkloads(otherPods, policies);
   for (const [namespace, found] of Map.groupBy(shown, (it) => it.namespace)) {
@@ -188,7 +207,7 @@ export async function readProtection(
   );
 }
 
-/** The label generates no policy for these pods, but a policy with a selector may protect them. */
+/** These rows follow from the pods and their policies alone. */
 function describeOtherWorkloads(
   allPods: readonly Pod[],
   allPolicies: readonly ReloadPolicy[],
@@ -207,16 +226,34 @@ function describeOtherWorkloads(
         pods: pods.length,
         protectedPods: countProtected(pods, enforcing),
         blindSpots: [...new Set(enforcing.flatMap(findBlindness))],
-        ...(names.length > 0 && {
-          gap: gapIn(namespace)('not examined', `reload get ${names[0]}`),
-        }),
+        deliveries: describeDeliveries({ policies }),
+        gap: findGapOfOther(namespace, pods, enforcing),
       };
     });
   });
 }
 
+function findGapOfOther(
+  namespace: string,
+  pods: readonly Pod[],
+  enforcing: readonly ReloadPolicy[],
+): ProtectionRow['gap'] {
+  if (pods[0] && enforcing.length === 0)
+    return { message: explainUnprotected(pods[0]), command: '' };
+  const gap = findGapInPods({ namespace, namespaceLabels: null, pods }, enforcing);
+  // The usual remedies replace pods, which their owner may not recreate.
+  return gap && !enforcing.every(isGenerated)
+    ? gapIn(namespace)(gap.message, `reload get ${enforcing[0]?.metadata.name}`)
+    : gap;
+}
+
+/** A Rollout has none if it refers to an object that we have not read, or is that of Kruise. */
+function hasTemplate({ kind, spec }: NamedWorkload): boolean {
+  return kind !== 'Rollout' || spec?.template?.spec?.containers?.[0] !== undefined;
+}
+
 function describeUnexamined(namespace: string, workload: string): ProtectionRow {
-  const message = 'not examined: the label covers only Deployments, StatefulSets and DaemonSets';
+  const message = 'not examined: only its running pods show whether the label can protect it';
   return {
     namespace,
     workload,
@@ -238,16 +275,17 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
   const surroundings = findSurroundings(objects);
   const policiesOf = indexPolicies(objects.flatMap((it) => parsePolicy(it)?.policy ?? []));
 
-  return objects.flatMap((object) => {
+  return objects.flatMap((written) => {
+    const object = withReferredTemplate(written as NamedWorkload, objects as NamedWorkload[]);
     const kind = WORKLOADS.find((it) => it.kind === object.kind)?.kind;
-    const metadata: Partial<AnyObject['metadata']> = object.metadata;
+    const metadata: Partial<AnyObject['metadata']> = written.metadata;
     const { namespace = '', name } = metadata;
-    if (kind === undefined)
+    if (kind === undefined || !hasTemplate(object))
       return runsPods(object)
         ? describeUnexamined(namespace, `${object.kind.toLowerCase()}/${name}`)
         : [];
     checkWorkload(object);
-    const found = { ...readWorkload(kind, object as RawWorkload), classOf: surroundings.classOf };
+    const found = { ...readWorkload(kind, object), classOf: surroundings.classOf };
     const { workload } = found;
     if (!workload.readsConfig && findApiReads({ ...found, policies: [] }).length === 0) return [];
 
@@ -274,7 +312,7 @@ const WorkloadManifest = z.object({
 });
 
 /** Throws `Misuse` for a manifest that the API server would refuse, too. */
-function checkWorkload(object: AnyObject): void {
+function checkWorkload(object: NamedWorkload): void {
   const { error } = WorkloadManifest.safeParse(object);
   if (error)
     throw new Misuse(
@@ -294,7 +332,7 @@ function findGapInManifest(
   return message === null ? null : { message, command: '' };
 }
 
-function readWorkload(kind: WorkloadRef['kind'], raw: RawWorkload) {
+function readWorkload(kind: WorkloadKind, raw: RawWorkload) {
   const workload = readProtectable(kind, raw);
   return {
     namespace: raw.metadata.namespace ?? '',
@@ -388,7 +426,10 @@ function protectedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
   return followsNoSource ? () => true : ownedBy(policy);
 }
 
-function describeDeliveries({ preview, policies }: WorkloadState): ProtectionRow['deliveries'] {
+function describeDeliveries({
+  preview,
+  policies,
+}: Pick<WorkloadState, 'preview' | 'policies'>): ProtectionRow['deliveries'] {
   const chosen =
     preview?.deliveries.sources ??
     policies
@@ -436,8 +477,11 @@ function findGap(
     slot !== undefined && refersTo.some((ref) => isPin(ref) && !followed.has(withoutDigest(ref)));
   const orphan = pods.find(hasOrphanedPin);
   if (orphan && policies.every(({ status }) => status?.stableRevision !== undefined)) {
-    // `rollout restart` replaces no pod of a workload with OnDelete.
-    const command = policies.some(readsLive) ? `delete pod ${orphan.name}` : restart;
+    // `rollout restart` replaces no pod of a workload with OnDelete, and knows no Rollout.
+    const command =
+      policies.some(readsLive) || state.workload.ref.kind === 'Rollout'
+        ? `delete pod ${orphan.name}`
+        : restart;
     return gap('pods are pinned to config that no policy follows', command);
   }
 
@@ -490,7 +534,11 @@ function explainMissingPolicy(state: WorkloadState, name: string): ProtectionRow
 
 /** Why an enforcing policy does not protect all pods. */
 function findGapInPods(
-  { namespace, namespaceLabels, pods }: WorkloadState,
+  {
+    namespace,
+    namespaceLabels,
+    pods,
+  }: Pick<WorkloadState, 'namespace' | 'namespaceLabels' | 'pods'>,
   enforcing: readonly ReloadPolicy[],
 ): ProtectionRow['gap'] {
   const gap = gapIn(namespace);

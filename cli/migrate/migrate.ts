@@ -11,7 +11,7 @@ import { type Metadata, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { list } from '../../lib/process/process.ts';
 import { DURATION } from '../../crds/duration.ts';
-import { WORKLOADS } from '../../lib/kube/workloads.ts';
+import { BUILT_IN_WORKLOADS, WORKLOADS } from '../../lib/kube/workloads.ts';
 
 /** The fields of a workload, ConfigMap, Secret or Service that the other tools read. */
 export type AnnotatedObject = {
@@ -138,7 +138,7 @@ export function nameOf({ kind, metadata }: AnnotatedObject): string {
 }
 
 const KINDS = [
-  ...WORKLOADS.map((workload) => ({ ...workload, apiVersion: 'apps/v1' })),
+  ...BUILT_IN_WORKLOADS,
   { kind: 'Service', apiVersion: 'v1', plural: 'services' },
   { kind: 'ConfigMap', apiVersion: 'v1', plural: 'configmaps' },
   { kind: 'Secret', apiVersion: 'v1', plural: 'secrets' },

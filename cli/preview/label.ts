@@ -3,7 +3,7 @@
  * label `fleetreload.dev/protect=true`. The preview needs neither the label nor the operator.
  */
 
-import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import {
   chooseDeliveries,
   type Deliveries,
@@ -16,7 +16,7 @@ import { injectEach } from '../../lib/inject/inject.ts';
 import { CLASSES, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
+import { type RawWorkload, type WorkloadKind, stripWorkload } from '../../lib/kube/workloads.ts';
 import { findBans } from '../../lib/policy/binding-bans.ts';
 import {
   bindingClassOf,
@@ -61,7 +61,7 @@ export type LabelPreview = {
 export const NO_SURROUNDINGS: Surroundings = { categories: new Map(), classOf: () => undefined };
 
 export function previewLabel(
-  kind: WorkloadRef['kind'],
+  kind: WorkloadKind,
   raw: RawWorkload,
   surroundings: Surroundings,
 ): LabelPreview {

@@ -123,6 +123,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingEdit: 'This takes under three seconds.',
   AwaitingQuiet: 'The wait ends after `trigger.maxWait` at the latest.',
   AwaitingInterval: 'Wait, or lower that interval.',
+  AwaitingArgo: 'If the Rollout is paused, promote or abort it with `kubectl argo rollouts`.',
   AwaitingTurn: 'If this persists, check the other policy.',
   PromotionHeld: 'Promote does not skip a pause, a freeze or a closed window.',
   RenewalComesAfter: 'Wait. See [renewed Secrets](../guides/renewed-secrets.md).',

@@ -39,7 +39,7 @@ import type { Category } from './source-category.ts';
 export type DeliveryInput = {
   readonly workload: Pick<
     Workload,
-    'wanted' | 'surge' | 'isOnDelete' | 'hasWritableClaim' | 'ownPace'
+    'wanted' | 'surge' | 'isOnDelete' | 'hasWritableClaim' | 'ownPace' | 'isOtherOwner'
   >;
   readonly shape: ConfigShape;
   readonly profiles: readonly Profile[];
@@ -141,6 +141,9 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
     return { delivery: 'Live', reason: 'Missing' };
 
   const choice = chooseFromTable(use, facts);
+  // A pod that we never replace would keep its pin for ever.
+  const needsPin = choice.delivery === 'Restart' || choice.delivery === 'NextStart';
+  if (needsPin && facts.harm === 'OtherOwner') return { delivery: 'Live', reason: 'OtherOwner' };
   const obstacle = needsSidecar(choice) ? findObstacle(use, facts) : null;
   // Fall back to Live rather than Restart: without Fleet Reload, an edit would not restart this
   // app.
@@ -205,6 +208,7 @@ export function harmOfReplacing(
   workload: DeliveryInput['workload'],
   programs: readonly KnownProgram[] = [],
 ): Harm | null {
+  if (workload.isOtherOwner) return 'OtherOwner';
   if (workload.isOnDelete) return 'OnDelete';
   if (workload.wanted !== 1) return null;
   if (workload.surge === 0) return 'OnlyPodStops';

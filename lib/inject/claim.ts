@@ -20,7 +20,8 @@ import { workloadId } from '../kube/workload-id.ts';
 
 /** Returns the labels and the workload of a pod that is being created. */
 export function identify(metadata: Metadata = {}): Selectable {
-  return { labels: metadata.labels ?? {}, owner: ownerOf(metadata).owner };
+  const { owner, controller } = ownerOf(metadata);
+  return { labels: metadata.labels ?? {}, owner, ...(controller && { controller }) };
 }
 
 /** The policies that select the pod, the oldest first. */

@@ -86,7 +86,7 @@ export function injectEach(
   const labels = pod.metadata?.labels ?? {};
   if (labels[INJECT_LABEL] === 'false')
     return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
-  const selecting = policiesSelecting({ labels, owner }, policies);
+  const selecting = policiesSelecting({ ...identify(pod.metadata), owner }, policies);
   const replacing = selecting.find(alwaysReplacesPods);
   const [oldest, ...others] = selecting
     .filter((policy) => !alwaysReplacesPods(policy))

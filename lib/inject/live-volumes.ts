@@ -19,7 +19,7 @@ import {
 import { pathOfSource } from '../sources/content.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
 import { hasRefusedEdit } from './claim.ts';
-import { findSidecar } from './filled-volumes.ts';
+import { alreadyFilled, findSidecar, shownBy, singlePathOf } from './filled-volumes.ts';
 import { bootstrapVolume } from './sidecar-container.ts';
 
 /** `original` is the pod before the injection, with the names of the objects that it reads. */
@@ -66,4 +66,41 @@ export function withLiveVolumes(
     volumes: [...volumes, ...live.map(({ volume }) => volume)],
   };
   return { ...pod, spec };
+}
+
+/** The containers and sources that the pod had before a generated policy gave it the sidecar. */
+export function withoutSidecar(pod: PodManifest): PodManifest {
+  const found = findSidecar(pod, SIDECAR_CONTAINER);
+  if (found.kind !== 'injected') return pod;
+  const { volumes = [], initContainers = [] } = pod.spec;
+  const { volumeMounts = [] } = found.sidecar;
+  const volumeByName = new Map(volumes.map((it) => [it.name, it]));
+  const volumeAt = new Map(volumeMounts.map((it) => [it.mountPath, volumeByName.get(it.name)]));
+  const restored = found.filled.flatMap(({ name, sources: [first] }): readonly Volume[] => {
+    const live = volumeAt.get(`/fleet/live/${first?.source}`);
+    const [shown] = live ? shownBy({ ...live, name }) : [];
+    if (!shown || !first) return [];
+    const { optional } = first;
+    return shown.kind === 'Secret'
+      ? [{ name, secret: { secretName: shown.name, optional } }]
+      : [{ name, configMap: { name: shown.name, optional } }];
+  });
+  const filled = alreadyFilled(found);
+  const restore = (container: Container) => withOriginalMounts(container, filled);
+  const ours = new Set(volumeAt.values());
+  const spec = {
+    ...pod.spec,
+    initContainers: initContainers.filter((it) => it !== found.sidecar).map(restore),
+    containers: pod.spec.containers.map(restore),
+    volumes: [...volumes.filter((it) => !ours.has(it)), ...restored],
+  };
+  return { ...pod, spec };
+}
+
+/** The injection gives each mount of a filled volume a subPath. */
+function withOriginalMounts(container: Container, filled: ReadonlySet<string>): Container {
+  const volumeMounts = container.volumeMounts?.map((mount) =>
+    filled.has(mount.name) ? { ...mount, subPath: singlePathOf(mount, true) ?? undefined } : mount,
+  );
+  return { ...container, volumeMounts };
 }

@@ -3,9 +3,10 @@
 import { controllerIn, DETACHED_PREFIX, TEMPLATE_HASH } from './pod-marks.ts';
 import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
 import type { Metadata } from './client.ts';
+import { ARGO_HASH_LABEL } from './argo-rollouts.ts';
 
 export type PodOwner = {
-  /** The Deployment, StatefulSet or DaemonSet of the pod. Null for any other pod. */
+  /** The Deployment, StatefulSet, DaemonSet or Argo Rollout of the pod. Null for any other pod. */
   readonly owner: WorkloadId | null;
   /** The hash of the owner's pod template that the pod was created from. */
   readonly templateHash: string | null;
@@ -19,7 +20,7 @@ export type PodOwner = {
   readonly hasOtherOwners?: true;
 };
 
-/** As a pod refers to it: `{ apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'web' }`. */
+/** As a pod refers to it: `{ apiVersion: 'apps.kruise.io/v1alpha1', kind: 'CloneSet', name: 'web' }`. */
 export type Controller = {
   readonly apiVersion: string;
   readonly kind: string;
@@ -69,6 +70,13 @@ function ownerByController({ labels = {}, ownerReferences = [] }: Metadata): Pod
     if (owner !== null) return { owner, templateHash: replicaSetHash };
   }
 
+  const argoHash = labels[ARGO_HASH_LABEL];
+  if (kind === 'ReplicaSet' && argoHash !== undefined && name.endsWith(`-${argoHash}`))
+    return {
+      owner: workloadId('Rollout', name.slice(0, -argoHash.length - 1)),
+      templateHash: argoHash,
+    };
+
   const revisionHash = labels['controller-revision-hash'];
   if (ownsPodsDirectly(controller) && revisionHash !== undefined)
     return { owner: workloadId(kind, name), templateHash: revisionHash };
@@ -80,4 +88,17 @@ function ownerByController({ labels = {}, ownerReferences = [] }: Metadata): Pod
 /** With the suffix `-5d9c7b`, the name `web-5d9c7b` belongs to the Deployment `web`. Null if the name ends differently. */
 function deploymentBefore(suffix: string, name: string): WorkloadId | null {
   return name.endsWith(suffix) ? workloadId('Deployment', name.slice(0, -suffix.length)) : null;
+}
+
+/**
+ * How a policy names the kind of another owner, such as `CloneSet.apps.kruise.io`. The group tells
+ * it from the kinds that we know: Kruise has a StatefulSet, too.
+ */
+export function qualifyKind({ apiVersion, kind }: Controller): string {
+  const slash = apiVersion.indexOf('/');
+  return `${kind}.${slash < 0 ? 'core' : apiVersion.slice(0, slash)}`;
+}
+
+export function isOtherOwner({ kind }: Pick<WorkloadId, 'kind'>): boolean {
+  return kind.includes('.');
 }

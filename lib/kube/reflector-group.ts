@@ -6,7 +6,10 @@ import type { KubeObject } from './client.ts';
 /** A namespace, or null for the whole cluster. */
 export type Scope = string | null;
 
-type Watched<R, T> = Pick<ReflectOptions<R, T>, 'strip' | 'onChange' | 'metadataOnly'> & {
+type Watched<R, T> = Pick<
+  ReflectOptions<R, T>,
+  'strip' | 'onChange' | 'metadataOnly' | 'nextSignOfKind'
+> & {
   /** The collection's name, such as `pods`. */
   readonly name: string;
   /** One reflector is started for each of these scopes. */
@@ -100,6 +103,7 @@ export function createReflectors(
       metadataOnly,
       after,
       onRefused,
+      nextSignOfKind: watched.nextSignOfKind,
     });
     // If a required list is forbidden, `ready` stays pending, so `watchLast` does not start in that
     // namespace. `givenUp` then keeps `known()` from waiting for the watch that has not started.

@@ -1,5 +1,6 @@
 /** A reflector lists a collection and then watches it, to keep a local copy up to date, as in client-go. */
 
+import { addAbortListener } from 'node:events';
 import { setTimeout as sleep, setImmediate } from 'node:timers/promises';
 import { backoffMs, isExpired, isKube, KubeError, refusalOf, type ApiStatus } from './errors.ts';
 import { type Change, createCache, keyOf } from './cache.ts';
@@ -24,6 +25,11 @@ export type ReflectOptions<R, T> = {
   readonly after?: Promise<unknown>;
   /** Called if access is forbidden before the first list is complete. The reflector retries. */
   readonly onRefused?: () => void;
+  /**
+   * For a kind that the cluster may not serve. The collection then counts as empty, and is not asked
+   * for again until the result resolves. Called before each try.
+   */
+  readonly nextSignOfKind?: (() => Promise<void>) | undefined;
   /** The right was just granted, and the API server's authorizer may lag. The first refusals are retried quickly. */
   readonly hasNewRight?: boolean;
   /** Ends the reflector for good. */
@@ -130,13 +136,27 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   async function runUntilAborted(): Promise<void> {
     while (!signal.aborted) {
       const startedAt = performance.now();
-      const waitMs = await listAndWatchWithNewRight().then(
+      const waitMs = await listAndWatchIfServed().then(
         () => 0,
         (error: unknown) => (signal.aborted ? 0 : recordFailure(error)),
       );
       const paceMs = startedAt + tuning.paceMs - performance.now();
       // The sleep rejects only when the signal aborts, which ends the loop.
       await sleep(Math.max(waitMs, paceMs, 0), undefined, { signal }).catch(() => {});
+    }
+  }
+
+  async function listAndWatchIfServed(): Promise<void> {
+    const sign = options.nextSignOfKind?.();
+    try {
+      await listAndWatchWithNewRight();
+    } catch (error) {
+      if (sign === undefined || !isKube(error, 'UnknownKind')) throw error;
+      finishList(new Set(), null);
+      const aborted = Promise.withResolvers<unknown>();
+      const listening = addAbortListener(signal, aborted.resolve);
+      await Promise.race([sign, aborted.promise]);
+      listening[Symbol.dispose]();
     }
   }
 
@@ -255,7 +275,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
     }
   }
 
-  function finishList(listedKeys: ReadonlySet<string>, listVersion: string): void {
+  function finishList(listedKeys: ReadonlySet<string>, listVersion: string | null): void {
     cache.keepOnly(listedKeys);
     version = listVersion;
     recordResponse();

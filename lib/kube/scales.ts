@@ -1,5 +1,5 @@
 /**
- * Reads workloads of custom kinds, such as Argo Rollouts, CloneSets and DeploymentConfigs, through their `scale` subresource.
+ * Reads workloads of custom kinds, such as CloneSets and DeploymentConfigs, through their `scale` subresource.
  * If the selector in that subresource selects a pod, the controller recreates the pod. So the operator may replace such pods, one by one.
  */
 

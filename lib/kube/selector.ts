@@ -3,19 +3,29 @@
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Labels } from './client.ts';
 import type { WorkloadId } from './workload-id.ts';
+import { type Controller, qualifyKind } from './pod-owner.ts';
 
 /** A LabelSelector of Kubernetes. All its conditions must hold. */
 export type Selector = NonNullable<Targets['selector']>;
 
 /** A pod, or the pods of a template. */
-export type Selectable = { readonly labels: Labels; readonly owner: WorkloadId | null };
+export type Selectable = {
+  readonly labels: Labels;
+  readonly owner: WorkloadId | null;
+  readonly controller?: Controller | undefined;
+};
 
 /** A policy's `spec.targets`. It has exactly one of the two fields. */
 export type Targets = ReloadPolicySpec['targets'];
 
 /** A workload's pods are found by their owner, not by its selector: the selectors of two workloads may overlap. */
-export function selects({ workload, selector }: Targets, { labels, owner }: Selectable): boolean {
+export function selects(
+  { workload, selector }: Targets,
+  { labels, owner, controller }: Selectable,
+): boolean {
   if (workload === undefined) return selector !== undefined && matches(selector, labels);
+  if (controller !== undefined)
+    return controller.name === workload.name && qualifyKind(controller) === workload.kind;
   return owner?.name === workload.name && owner.kind === workload.kind;
 }
 

@@ -1,6 +1,5 @@
 /**
- * Names a workload within its namespace. Unlike a policy's `WorkloadRef`, it may be of any kind,
- * such as an Argo Rollout.
+ * Names a workload within its namespace. It may be of any kind, such as a CloneSet.
  */
 export type WorkloadId = {
   readonly kind: string;

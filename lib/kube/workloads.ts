@@ -1,4 +1,4 @@
-/** Reduces a Deployment, StatefulSet or DaemonSet to the fields that the operator caches. */
+/** Reduces a Deployment, StatefulSet, DaemonSet or Argo Rollout to the fields that the operator caches. */
 
 import type {
   V1DaemonSetStatus,
@@ -21,11 +21,20 @@ import {
 import { type PodTemplate, hasWritableClaim } from './pod-spec.ts';
 import type { NodeSelector, Selector } from './selector.ts';
 import { type KubeObject, findTrueCondition, type Metadata, type Labels } from './client.ts';
-import { type WorkloadId, workloadId } from './workload-id.ts';
+import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
 import { digestTemplate } from './template-digests.ts';
 import { readCreation } from './templates.ts';
+import {
+  ARGO_ROLLOUTS,
+  type ArgoFields,
+  type ArgoSpec,
+  type ArgoStatus,
+  type ArgoStrategy,
+  readArgoFields,
+  readMaxUnavailable,
+} from './argo-rollouts.ts';
 
-/** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
+/** What the operator keeps of a workload. */
 export type Workload = Pick<
   Owner,
   'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck' | 'canRunTwice' | 'isOrdered'
@@ -45,6 +54,8 @@ export type Workload = Pick<
   readonly currentRevision?: string;
   /** Its update strategy is `OnDelete`: a person decides when a pod restarts. */
   readonly isOnDelete?: true;
+  /** We know the workload only by its pods: see lib/policy/other-owners.ts. */
+  readonly isOtherOwner?: true;
   readonly hasWritableClaim?: true;
   /** Of a DaemonSet: its pods belong on a node that matches one of these. */
   readonly nodes?: readonly NodeSelector[];
@@ -62,8 +73,8 @@ export type Workload = Pick<
   readonly deadlineSeconds?: number;
   /** A Deployment's `spec.paused`. */
   readonly isPaused?: true;
-  /** The workload cannot go in waves: its strategy is Recreate or unknown, or Flagger or Kruise drives it. */
-  readonly ownPace?: 'Recreate' | 'Driven' | 'UnknownStrategy';
+  /** The workload cannot go in waves: its strategy is Recreate or unknown, or another tool drives it. */
+  readonly ownPace?: 'Recreate' | 'Argo' | 'Driven' | 'UnknownStrategy';
   /**
    * A DaemonSet with `maxSurge`. The webhook normally slows a DaemonSet's release by denying pod
    * deletions. That does not work here, because new pods start before the old ones are deleted.
@@ -73,15 +84,18 @@ export type Workload = Pick<
   readonly digest?: string;
   /** Somebody wrote the sidecar into its template, by hand or by `kubectl reload inject`. */
   readonly hasSidecar?: true;
-};
+} & ArgoFields;
 
-export const WORKLOADS = [
-  { kind: 'Deployment', plural: 'deployments' },
-  { kind: 'StatefulSet', plural: 'statefulsets' },
-  { kind: 'DaemonSet', plural: 'daemonsets' },
+export const BUILT_IN_WORKLOADS = [
+  { kind: 'Deployment', apiVersion: 'apps/v1', plural: 'deployments' },
+  { kind: 'StatefulSet', apiVersion: 'apps/v1', plural: 'statefulsets' },
+  { kind: 'DaemonSet', apiVersion: 'apps/v1', plural: 'daemonsets' },
 ] as const;
 
-type WorkloadKind = (typeof WORKLOADS)[number]['kind'];
+/** Most clusters do not serve Rollouts. */
+export const WORKLOADS = [...BUILT_IN_WORKLOADS, ARGO_ROLLOUTS] as const;
+
+export type WorkloadKind = (typeof WORKLOADS)[number]['kind'];
 
 /** Which template a new pod gets, in a workload that leaves pods of older templates running. */
 export type KeepsPods = {
@@ -97,8 +111,8 @@ const MAX_MESSAGE_LENGTH = 120;
 type IntOrPercent = number | string;
 
 export type RawWorkload = KubeObject & {
-  readonly spec?: WorkloadSpec;
-  readonly status?: WorkloadStatus;
+  readonly spec?: WorkloadSpec & ArgoSpec;
+  readonly status?: WorkloadStatus & ArgoStatus;
 };
 
 type WorkloadSpec = ApiFields<
@@ -107,7 +121,7 @@ type WorkloadSpec = ApiFields<
 > &
   ApiFields<V1StatefulSetSpec, 'ordinals' | 'podManagementPolicy'> & {
     readonly selector?: Selector;
-    readonly strategy?: RawStrategy;
+    readonly strategy?: RawStrategy & ArgoStrategy;
     readonly updateStrategy?: RawStrategy;
     readonly template?: PodTemplate;
   };
@@ -149,6 +163,7 @@ export function stripWorkload(
     ...markUnknownStrategy(kind, spec),
     ...readPace(metadata, spec),
     ...readControllerState(metadata, status),
+    ...readArgoFields(workloadId(kind, metadata.name), spec, status),
   };
 }
 
@@ -185,6 +200,7 @@ const KNOWN_STRATEGIES: Readonly<Record<WorkloadKind, readonly string[]>> = {
   Deployment: ['RollingUpdate', 'Recreate'],
   StatefulSet: ['RollingUpdate', 'OnDelete'],
   DaemonSet: ['RollingUpdate', 'OnDelete'],
+  Rollout: [],
 };
 
 function markUnknownStrategy(
@@ -236,7 +252,8 @@ function readControllerState(
 ): Pick<Workload, 'stuck' | 'stuckSince' | 'isChanging' | 'misscheduled'> {
   const misscheduled = status?.numberMisscheduled ?? 0;
   const failure = findTrueCondition('ReplicaFailure', status?.conditions);
-  const isChanging = (status?.observedGeneration ?? 0) < (metadata.generation ?? 0);
+  // Argo Rollouts writes the number as a string.
+  const isChanging = Number(status?.observedGeneration ?? 0) < (metadata.generation ?? 0);
   return {
     ...(failure === undefined
       ? { stuck: null }
@@ -307,6 +324,11 @@ function strategyLimits(
         surge: 0,
         unavailable: Math.max(1, resolvePercent(maxUnavailable ?? 1, wanted, Math.floor)),
       };
+    // Pods are evicted, as in Argo's own restart. A detached pod would drop out of its Service.
+    case 'Rollout': {
+      const unavailable = resolvePercent(readMaxUnavailable(spec?.strategy), wanted, Math.floor);
+      return { surge: 0, unavailable: Math.max(1, unavailable) };
+    }
     // The operator cannot make a DaemonSet create a second pod on a node, so `maxSurge` is ignored.
     case 'DaemonSet':
       return {
@@ -353,5 +375,5 @@ function readGeneration(
   kind: WorkloadKind,
   { generation }: Metadata,
 ): Pick<Workload, 'generation'> {
-  return kind === 'Deployment' || generation === undefined ? {} : { generation };
+  return !ownsPodsDirectly({ kind }) || generation === undefined ? {} : { generation };
 }

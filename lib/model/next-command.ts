@@ -46,7 +46,9 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   AwaitingGateFix: sayReload('to skip the gates of this wave', 'promote'),
   RolloutPaused: sayReload('to continue', 'resume'),
   WorkloadPaused: ({ name, namespace }) =>
-    `to continue, run kubectl rollout resume ${name.toLowerCase()} -n ${namespace}`,
+    name.startsWith('Rollout ')
+      ? `to continue, run kubectl patch ${name.toLowerCase()} -n ${namespace} --type=merge -p '{"spec":{"paused":false}}'`
+      : `to continue, run kubectl rollout resume ${name.toLowerCase()} -n ${namespace}`,
   Frozen: ({ namespace, frozenNamespace = namespace }) =>
     `to continue, run kubectl reload unfreeze ${frozenNamespace}`,
   RefusedElsewhere: ({ name, namespace }) =>

@@ -34,6 +34,7 @@ import {
   type NamespaceClasses,
   type Protectable,
 } from './protection.ts';
+import { isOtherOwner } from '../kube/pod-owner.ts';
 
 export type PolicyWrite =
   | { readonly kind: 'create'; readonly body: { readonly metadata: { readonly name: string } } }
@@ -78,7 +79,9 @@ function planFor(
   const policy = policies.find(isGenerated);
   const handWritten = policies.filter((it) => it !== policy);
   const className = classOfWorkload(workload, state);
-  const isWanted = className !== null && handWritten.length === 0;
+  // A policy without a handle replaces pods, which we never do to those of other owners.
+  const canDeliver = !isOtherOwner(workload.ref) || state.fieldsOf(workload).handle !== undefined;
+  const isWanted = className !== null && handWritten.length === 0 && canDeliver;
   if (policy === undefined)
     return isWanted && workload.readsConfig
       ? { kind: 'create', body: generatePolicy(workload, className, state.fieldsOf(workload)) }

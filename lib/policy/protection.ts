@@ -21,6 +21,8 @@ import { type Selectable, selects } from '../kube/selector.ts';
 import type { KubeObject, Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
 import { workloadId } from '../kube/workload-id.ts';
+import { isOtherOwner, qualifyKind } from '../kube/pod-owner.ts';
+import { WORKLOADS } from '../kube/workloads.ts';
 
 const MAX_CLASS_NAME = 253;
 const MAX_POLICY_NAME = 63;
@@ -36,6 +38,7 @@ export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: R
   return {
     owner: workloadId(kind, metadata.name),
     ref: { kind, name: metadata.name },
+    apiVersion: String(WORKLOADS.find((it) => it.kind === kind)?.apiVersion),
     uid: metadata.uid,
     labels,
     readsConfig: configIn(podSpec).length > 0 || hasInlineConfig(podSpec),
@@ -44,6 +47,23 @@ export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: R
     isDeleted: metadata.deletionTimestamp !== undefined,
     className: classIn(metadata),
     shape: readConfigShape(spec?.template, metadata.annotations),
+  };
+}
+
+/** An Argo Rollout with `workloadRef` has the pod template of a Deployment. Its own annotations win. */
+export function withTemplateOf<T extends Protectable>(rollout: T, deployment: Protectable): T {
+  const { labels, readsConfig, shape } = deployment;
+  return {
+    ...rollout,
+    labels,
+    readsConfig,
+    isOptedOut: rollout.isOptedOut || deployment.isOptedOut,
+    className: rollout.className ?? deployment.className,
+    shape: {
+      ...shape,
+      deliveryAnnotation: rollout.shape.deliveryAnnotation || shape.deliveryAnnotation,
+      profileAnnotation: rollout.shape.profileAnnotation || shape.profileAnnotation,
+    },
   };
 }
 
@@ -83,15 +103,20 @@ function classIn({ annotations }: Metadata): string | null {
 
 /** `deployment-web`. A policy's name has at most 63 characters, so a long name ends in a hash. */
 export function generatedName({ kind, name }: WorkloadRef): string {
-  const whole = `${kind.toLowerCase()}-${name}`;
+  const prefix = isOtherOwner({ kind }) ? 'pods-of-' : '';
+  const whole = `${prefix}${withoutGroup(kind).toLowerCase()}-${name}`;
   return whole.length <= MAX_POLICY_NAME
     ? whole
     : `${whole.slice(0, 53).replaceAll('.', '-')}-${shortHash(whole, 8)}`;
 }
 
+function withoutGroup(kind: string): string {
+  return kind.replace(/\..*/, '');
+}
+
 /** For a policy that is gone, only its name says that it was generated. */
 export function isGeneratedName(name: string): boolean {
-  return /^(deployment|statefulset|daemonset)-/.test(name);
+  return /^(deployment|statefulset|daemonset|rollout|pods-of)-/.test(name);
 }
 
 /** Returns a function that finds the policies of a workload. A namespace may have thousands of policies that each name one workload. */
@@ -104,8 +129,12 @@ export function indexPolicies(
       targets.workload && workloadId(targets.workload.kind, targets.workload.name).key,
   );
   const withSelector = byOwner.get(undefined) ?? [];
+  const findByOwner = ({ owner, controller }: Selectable) => {
+    const id = controller ? workloadId(qualifyKind(controller), controller.name) : owner;
+    return (id && byOwner.get(id.key)) ?? [];
+  };
   return (workload) => [
-    ...((workload.owner && byOwner.get(workload.owner.key)) ?? []),
+    ...findByOwner(workload),
     ...withSelector.filter(({ spec }) => selects(spec.targets, workload)),
   ];
 }
@@ -117,7 +146,7 @@ export function isInRollout({ status: { rollout = 0, outcome } = {} }: ReloadPol
 
 /** Without `fields`, the policy names no sources: it follows all that its pods refer to, also when their names change. */
 export function generatePolicy(
-  { ref, uid }: Protectable,
+  { apiVersion, ref, uid }: Protectable,
   className: string,
   fields: DeliveryFields,
 ) {
@@ -128,7 +157,7 @@ export function generatePolicy(
     metadata: {
       name,
       labels: { [GENERATED_LABEL]: name },
-      ownerReferences: [{ apiVersion: 'apps/v1', ...ref, uid }],
+      ownerReferences: [{ apiVersion, kind: withoutGroup(ref.kind), name: ref.name, uid }],
     },
     spec: { targets: { workload: ref }, className, ...fields },
   };

@@ -29,8 +29,9 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { selects } from '../kube/selector.ts';
 import { sourceFor } from '../sources/names.ts';
 import { COPY_LABEL } from '../sources/revisions.ts';
-import type { WorkloadId } from '../kube/workload-id.ts';
+import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
 import { Problem } from '../text/problem.ts';
+import { type ArgoSpec, findReferredDeployment } from '../kube/argo-rollouts.ts';
 
 /** The content to check with the policy's `preflight.command`, and the workload whose config it is. */
 type CheckInput = {
@@ -253,11 +254,13 @@ export function createCheck(
 
   /** Reads the workload's pod template. It does not have what webhooks add to pods. */
   async function readTemplate(owner: WorkloadId): Promise<PodManifest | null> {
-    const plural = WORKLOADS.find((it) => it.kind === owner.kind)?.plural;
-    if (plural === undefined) return null;
-    type Workload = { readonly spec: { readonly template: PodManifest } };
-    const listPath = pathIn({ apiVersion: 'apps/v1', plural }, namespace);
+    const resource = WORKLOADS.find((it) => it.kind === owner.kind);
+    if (resource === undefined) return null;
+    type Workload = { readonly spec: { readonly template?: PodManifest } & ArgoSpec };
+    const listPath = pathIn(resource, namespace);
     const workload = await findByName<Workload>(kube, listPath, owner.name);
+    const referred = findReferredDeployment(workload?.spec);
+    if (referred !== undefined) return await readTemplate(workloadId('Deployment', referred));
     return workload?.spec.template ?? null;
   }
 

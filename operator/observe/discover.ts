@@ -54,6 +54,7 @@ type Categorized = {
   readonly category: Category;
   readonly byType: Category;
   readonly controller: string | undefined;
+  readonly hasOwner: boolean;
 };
 
 /**
@@ -127,7 +128,7 @@ export function createDiscovery(
      */
     stateOf: async (
       source: string,
-      { namespace, uid, controller }: Workload,
+      { namespace, uid, controller, isOtherOwner }: Workload,
       isInStable: boolean,
     ): Promise<SourceState> => {
       const [kind, name] = source.split('/') as [Source['kind'], string];
@@ -135,6 +136,8 @@ export function createDiscovery(
       const found = await findCategory(kind, namespace, name);
       if (found === null) return 'missing';
       if (isInStable) return found.byType;
+      // We cannot read who owns another owner. So any object with an owner may be its operator's.
+      if (isOtherOwner && found.hasOwner) return 'ignored';
       const isOfOwnController =
         found.controller !== undefined && [uid, controller].includes(found.controller);
       return isOfOwnController ? 'ignored' : found.category;
@@ -218,6 +221,7 @@ export function createDiscovery(
       category: categorize(object),
       byType: categorizeByType(object.type),
       controller: controllerUid(object.metadata.ownerReferences),
+      hasOwner: (object.metadata.ownerReferences ?? []).length > 0,
     };
     categories.set(key, found, now() + CACHE.ttlMs);
     return found;

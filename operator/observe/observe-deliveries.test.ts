@@ -5,10 +5,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { readConfigShape } from '../../lib/delivery/config-shape.ts';
 import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
-import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
+import { type RawWorkload, stripWorkload, type WorkloadKind } from '../../lib/kube/workloads.ts';
 import { hasRefusedEdit } from '../../lib/inject/claim.ts';
 import { deliveriesOfPolicy } from './observe-deliveries.ts';
 
@@ -66,7 +66,7 @@ for (const [state, isRefused, edit] of [
   });
 }
 
-async function harmFor(kind: WorkloadRef['kind'], spec: object, labels: object, status = {}) {
+async function harmFor(kind: WorkloadKind, spec: object, labels: object, status = {}) {
   const metadata = { name: 'web', namespace: 'shop', labels };
   const policy = {
     metadata,

@@ -16,6 +16,7 @@ import type { ObserveContext } from './observe-context.ts';
 import { type DeliveryContext, isOnlyPinned, observeDeliveries } from './observe-deliveries.ts';
 import { SecretsUnknownError } from './rights.ts';
 import { isAlive } from './selected-pods.ts';
+import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
 
 /** The part of the watches that decides about generated policies. */
 export type Protection = {
@@ -91,6 +92,8 @@ async function chooseFields(
     const policy = policyIn(context.policies.get(`${namespace}/${generatedName(ref)}`));
     try {
       const deliveries = await observeDeliveries({ namespace, owner, className, policy }, context);
+      // Another owner is unknown while its only pod is being recreated.
+      if (deliveries === null && isOtherOwner(ref)) waiting.add(uid);
       if (deliveries !== null)
         fields.set(uid, toPolicyFields(deliveries, shape, withPinnedPods.has(owner.key)));
     } catch (error) {

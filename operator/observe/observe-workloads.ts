@@ -21,12 +21,13 @@ import type { ObserveContext } from './observe-context.ts';
 import { distinctOwners, ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
 import { observeSuccession, type Succession, withoutLeftovers } from './succession.ts';
 import { digestSpecs } from '../plan/state/index.ts';
+import { orderTemplates } from '../../lib/kube/argo-rollouts.ts';
 
 /** The pods that a policy selects, and their workloads. */
 export type Workloads = {
   /** All selected pods, including terminating and ended ones. */
   readonly selected: readonly Pod[];
-  /** The workloads of custom kinds, such as Argo Rollouts. */
+  /** The workloads of custom kinds, such as CloneSets. */
   readonly otherWorkloads: readonly string[];
   /** Finds the workload of a selected pod or template by its key, which is the planner's name for it. */
   readonly workloadOf: (key: string) => Workload | undefined;
@@ -182,6 +183,7 @@ export function observeOwners(
       stuck = null,
       keepsPods,
       ownPace,
+      promotion,
       surgesOnNodes,
       isPaused,
       createdAt,
@@ -191,7 +193,7 @@ export function observeOwners(
     // A workload that leaves old pods running does not roll its templates out.
     const rollsOutTemplates = workload !== undefined && !keepsPods;
     const ownTemplates = rollsOutTemplates ? (templatesByOwner.get(name) ?? []) : [];
-    const templates = ownTemplates.toSorted((a, b) => b.number - a.number);
+    const templates = orderTemplates(ownTemplates, promotion);
     const [newest] = templates;
     const isUnbounded = newest !== undefined && !isBounded(newest);
     // These pods are about to go, so they cannot stand in for a missing one.
@@ -224,9 +226,22 @@ export function observeOwners(
       detached: detached.map(({ uid }) => uid),
       detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,
       stuck: stuck ?? whyBlockedByTermination(owner, pods, now),
+      ...describeArgoRollout(workload, templates, staying),
       ...describeLosses(workload, pods),
     };
   });
+}
+
+/** Argo Rollouts may run two full sets. A pod of one cannot stand in for a pod of the other. */
+function describeArgoRollout(
+  workload: Workload | undefined,
+  templates: readonly Template[],
+  pods: readonly Pod[],
+): Partial<Owner> {
+  if (workload?.promotion === undefined) return {};
+  const { promotion, wanted } = workload;
+  const inSets = templates.reduce((sum, { size = 0 }) => sum + size, 0);
+  return { promotion, missing: Math.max(0, Math.max(wanted, inSets) - pods.length) };
 }
 
 /** Counts as Kubernetes does for `status.currentReplicas`. That field lags behind the pods that we see. */

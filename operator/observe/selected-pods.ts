@@ -21,7 +21,7 @@ export function selectedPods({ spec }: ReloadPolicy, pods: readonly Pod[]): read
   return pods.filter((pod) => selects(spec.targets, pod));
 }
 
-/** Sets the owner of pods of Argo Rollouts, CloneSets and similar kinds, if that owner recreates pods. Pods without an owner are never replaced. */
+/** Sets the owner of pods of CloneSets and similar kinds, if that owner recreates pods. Pods without an owner are never replaced. */
 export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: Scales) {
   /** The workloads of custom kinds, by key. */
   const workloads = new Map<string, Workload>();

@@ -62,7 +62,7 @@ export function observeSuccession(
     return workload && appliesTo(policy, workload) ? workload : undefined;
   };
   const judged = templates.filter(
-    (it) => !hasBuiltInOwner(it) || workloadOf(it.owner) !== undefined,
+    (it) => !hasWatchedOwner(it) || workloadOf(it.owner) !== undefined,
   );
   const seesTemplates = templates.length > 0 || before !== undefined || isGenerated(policy);
   const controllers = seesTemplates
@@ -96,7 +96,7 @@ function appliesTo(policy: ReloadPolicy, { uid }: Workload): boolean {
   return !isGenerated(policy) || policy.metadata.ownerReferences?.[0]?.uid === uid;
 }
 
-function hasBuiltInOwner({ owner }: Template): boolean {
+function hasWatchedOwner({ owner }: Template): boolean {
   return WORKLOADS.some(({ kind }) => kind === owner?.kind);
 }
 

@@ -9,6 +9,7 @@ import { createBucket, createExpiring, createLimiter } from '../../lib/limits/li
 import type { Clock } from '../../lib/process/process.ts';
 import { identify, policiesSelecting, alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import { ARGO_HASH_LABEL } from '../../lib/kube/argo-rollouts.ts';
 
 /**
  * Finds the policies of a new pod's namespace. With `isHurried`, it answers at once from the watch.
@@ -124,7 +125,7 @@ function withLatestVersions(
 
 /** The name prefix that all pods of a workload share, such as `web-`, without the template's hash. */
 function namePrefixOf({ metadata: { name, generateName, labels } = {} }: PodManifest): string {
-  const hash = labels?.[TEMPLATE_HASH];
+  const hash = labels?.[TEMPLATE_HASH] ?? labels?.[ARGO_HASH_LABEL];
   const prefix = generateName ?? name ?? '';
   return hash === undefined ? prefix : prefix.replace(`${hash}-`, '');
 }

@@ -11,7 +11,7 @@ import {
   type RawWorkload,
   stripWorkload,
   type Workload,
-  WORKLOADS,
+  BUILT_IN_WORKLOADS,
 } from '../../lib/kube/workloads.ts';
 
 type Reader = Pick<Kube, 'get'>;
@@ -38,7 +38,7 @@ export async function readOwner(
   kube: Reader,
   { namespace, owner }: Owned,
 ): Promise<PresentOwner | 'gone' | 'unknown'> {
-  const resource = WORKLOADS.find(({ kind }) => kind === owner.kind);
+  const resource = BUILT_IN_WORKLOADS.find(({ kind }) => kind === owner.kind);
   if (resource === undefined) return 'gone';
   const path = pathOf(
     { apiVersion: 'apps/v1', plural: resource.plural },

@@ -39,6 +39,7 @@ import {
 } from '../../lib/kube/pod-marks.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import type { Pinning, PinRequest } from './pinning.ts';
+import type { RefusalGuard } from './refused-pods.ts';
 
 export type ReviewOptions = {
   readonly inject: (pod: PodManifest, policies: readonly ReloadPolicy[]) => readonly Injection[];
@@ -46,6 +47,7 @@ export type ReviewOptions = {
   /** Pins a pod for a policy that replaces its pods. */
   readonly pin: (request: PinRequest) => Promise<Pinning>;
   readonly beginDeferral?: BeginDeferral;
+  readonly guardRefusals?: RefusalGuard;
   readonly onAnswer: (result: ReviewResult, tookMs: number) => void;
   readonly log: Log;
   /** A monotonic clock, in ms. */
@@ -167,7 +169,9 @@ async function reviewPod(
   const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
   if (cronJobPod !== null) return answerCronJob(review, cronJobPod);
 
-  const injections = inject(newPod, policies);
+  const wanted = inject(newPod, policies);
+  const guard = review.dryRun ? undefined : options.guardRefusals;
+  const injections = guard?.(wanted, policies) ?? wanted;
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
   const isOptedOut = labels[INJECT_LABEL] === 'false';

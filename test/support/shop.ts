@@ -70,6 +70,33 @@ export function workloadOf(
   };
 }
 
+/** A pod template whose app serves the files of the ConfigMap `web`, and does not start on `bad`. */
+export function servingTemplate(name: string) {
+  const container = {
+    ...containerOf('web'),
+    command: ['sh', '-c', '! grep -q bad /files/version && exec httpd -f -p 8080 -h /files'],
+    envFrom: [],
+    volumeMounts: [{ name: 'files', mountPath: '/files' }],
+  };
+  const spec = {
+    ...workloadOf('web').spec.template.spec,
+    containers: [container],
+    volumes: [{ name: 'files', configMap: { name: 'web' } }],
+  };
+  return { metadata: { labels: { app: 'shop', template: name } }, spec };
+}
+
+/** Such as `blue 1`: the name of the pod's `servingTemplate`, and the version that it serves. */
+async function askPod(pod: Pod): Promise<string> {
+  if (!isReady(pod)) return 'not Ready';
+  const version = await fetch(`http://${pod.status?.podIP}:8080/version`, {
+    signal: AbortSignal.timeout(5000),
+  })
+    .then((response) => response.text())
+    .catch(() => '?');
+  return `${pod.metadata.labels?.['template']} ${version}`;
+}
+
 /** A namespace with a class of its own, which has the namespace's name. */
 export async function createShop({ namespace, cluster, t }: Stage, classSpec: object = QUICK) {
   await makeUnlabelled(namespace);
@@ -119,6 +146,16 @@ export async function createShop({ namespace, cluster, t }: Stage, classSpec: ob
       wait(`the policies are ${expected || 'gone'}`, () => names() === expected),
     isWhole: (count: number) =>
       wait(`${count} pods are Ready`, () => pods().length === count && pods().every(isReady)),
+    /** Waits until the sorted answers of all pods are these: see `askPod`. */
+    answers: async (...expected: readonly string[]) => {
+      const ask = async () => (await Promise.all(pods().map(askPod))).toSorted().join();
+      const isMet = async () => pods().every(isReady) && (await ask()) === expected.join();
+      await until(`the pods answer ${expected.join()}`, isMet, 180_000).catch(
+        async (error: unknown) => {
+          throw new Error(`${String(error)}. They answer ${await ask()}`);
+        },
+      );
+    },
     /** The value that each pod started with. */
     versions: async () =>
       (

@@ -182,12 +182,10 @@ spec:
                         - name
                       properties:
                         kind:
-                          description: The kind of the workload.
+                          description: Deployment, StatefulSet, DaemonSet or Rollout (of Argo Rollouts). For any other direct owner of pods, add its API group, as in CloneSet.apps.kruise.io.
                           type: string
-                          enum:
-                            - Deployment
-                            - StatefulSet
-                            - DaemonSet
+                          pattern: ^(Deployment|StatefulSet|DaemonSet|Rollout|[A-Z][A-Za-z0-9]*[.][-.a-z0-9]+)$
+                          maxLength: 317
                         name:
                           description: The name of the workload.
                           type: string

@@ -37,11 +37,14 @@
   - apiGroups: [apps]
     resources: [deployments, statefulsets, daemonsets, replicasets, controllerrevisions]
     verbs: [list, watch]
+  - apiGroups: [argoproj.io]
+    resources: [rollouts]
+    verbs: [list, watch]
   # Resize ReplicaSets to roll out a Deployment's template in waves. account.yaml restricts which fields can be changed.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [patch]
-  # Check whether another kind of controller, such as an Argo Rollout, re-creates its pods, and read its replica count.
+  # Check whether another kind of controller, such as a CloneSet, re-creates its pods, and read its replica count.
   - apiGroups: ["*"]
     resources: ["*/scale"]
     verbs: [get]

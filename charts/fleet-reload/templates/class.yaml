@@ -63,6 +63,7 @@ spec:
     resourceRules:
       - { apiGroups: [fleetreload.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [reloadpolicies] }
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets] }
+      - { apiGroups: [argoproj.io], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [rollouts] }
   variables:
     - name: className
       expression: namespaceObject.metadata.labels['fleetreload.dev/binding-class']
@@ -82,7 +83,7 @@ spec:
       expression: >-
         [dyn(object), dyn(oldObject)].map(it, it != null && (variables.isPolicy ? it.spec.?mode.orValue('') == 'Leave'
         : it.metadata.?annotations[?'fleetreload.dev/protect'].orValue('') == 'false'
-        || it.spec.template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
+        || it.spec.?template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
   validations:
     - expression: "!variables.isPolicy || variables.spec == variables.oldSpec || variables.spec.?className.orValue('') == variables.className"
       messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: reference it in spec.className'"

@@ -27,6 +27,7 @@ const STOPS: readonly ReasonCode[] = [
   'PolicyPaused',
   'RolloutPaused',
   'WorkloadPaused',
+  'AwaitingArgo',
   'Frozen',
   'WindowClosed',
 ];

@@ -44,6 +44,7 @@ import {
   holdOfRenewal,
 } from './pacing.ts';
 import { holdByPausedWorkload, holdStartByPausedWorkload } from './paused-workloads.ts';
+import { holdStartByArgo } from './argo-holds.ts';
 
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
@@ -88,6 +89,7 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
     holdStartByUnpinnedPods(snapshot) ??
     currentStop(snapshot, cause) ??
     holdStartByPausedWorkload(snapshot, cause) ??
+    holdStartByArgo(snapshot, cause) ??
     holdByEditRate(snapshot);
   if (hold !== null) return hold;
   // A renewal has its own limit. An edit waits for `minInterval`, and for its turn among policies.

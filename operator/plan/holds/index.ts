@@ -10,3 +10,4 @@ export { currentNoRoom, keepsOnlyPod, noRoomTimes, recordNoRoom } from './no-roo
 export { holdForPair } from './pacing.ts';
 export { sayPaused } from './paused-workloads.ts';
 export { type OtherPolicy, whoseTurn } from './turns.ts';
+export { sayAwaitingArgo } from './argo-holds.ts';

@@ -37,6 +37,7 @@ export const NO_WAVES = {
   Recreate: { goesBack: false, words: 'its strategy is Recreate' },
   NodeSurge: { goesBack: true, words: 'it is a DaemonSet with maxSurge' },
   UnknownStrategy: { goesBack: false, words: 'Fleet Reload does not know its update strategy' },
+  Argo: { goesBack: false, words: 'Argo Rollouts paces and judges it' },
   Driven: { goesBack: false, words: 'Flagger or Kruise drives it' },
   Unbounded: { goesBack: false, words: 'this policy leaves its templates to Kubernetes' },
 } as const satisfies Record<NoWaves, object>;

@@ -38,11 +38,14 @@ import {
   runsStable,
 } from '../pods/index.ts';
 import { isUnbounded } from './find-releases.ts';
+import { isLeftToArgo } from './argo-releases.ts';
 
 /** Stands for any revision that is neither stable nor the candidate. */
 export const OTHER_REVISION = 'other';
 
 export function withReleaseRole(facts: Facts, pod: TargetPod, release: Release): TargetPod {
+  if (release.owner.promotion && release.stage !== 'open')
+    return isLeftToArgo(facts, pod, release) ? { ...pod, role: 'ignored' } : pod;
   switch (release.stage) {
     case 'waiting':
       return withWaitingRole(facts, pod, release);

@@ -21,6 +21,7 @@ import {
 } from '../state/index.ts';
 import { waitingReleases } from './find-releases.ts';
 import { isRestart } from './needs-rollout.ts';
+import { awaitsPromotion } from './argo-releases.ts';
 
 const FIRST_WAIT_MS: Millis = 600_000;
 
@@ -61,7 +62,9 @@ export function findRepeat(snapshot: Snapshot): Repeat | null {
   const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
   if (failure === undefined || !isAppliedAgain(snapshot, failure)) return null;
   const count = state.repeats.find((it) => isSameTarget(it, failure))?.count ?? 0;
-  const dueAt = count === 0 ? now : failure.at + FIRST_WAIT_MS * 2 ** (count - 1);
+  // Argo Rollouts does not wait for us. It would prove its template on the wrong content.
+  const isDue = count === 0 || waitingReleases(snapshot).some(awaitsPromotion);
+  const dueAt = isDue ? now : failure.at + FIRST_WAIT_MS * 2 ** (count - 1);
   return { failure, count, dueAt };
 }
 

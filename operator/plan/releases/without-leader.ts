@@ -34,7 +34,10 @@ export function startWithoutLeader(
   // Without a wave, the release is still waiting for its approval.
   const hasBegun = progress.waves.length > 0;
   const changesPodSpec = progress.candidateSpecs !== progress.stableSpecs;
-  if (isInRollout && hasBegun && changesPodSpec) return 'candidate';
+  const isPacedByArgo = progress.releases.some(
+    (it) => it.template === template && it.noWaves === 'Argo',
+  );
+  if (isInRollout && hasBegun && (changesPodSpec || isPacedByArgo)) return 'candidate';
   if (isNeverReplaced && !isLiveRefused) return 'live';
 
   // If `spec` or `podSpecs` is unknown, the spec does not count as new.

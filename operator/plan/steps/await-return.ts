@@ -107,6 +107,9 @@ function wasReachedByRollout({ rollout }: View, { asked, running }: TargetPod): 
  * it, and does not do so while the new pods fail. So the rollback does not wait for this pod.
  */
 function isLeftToController(view: View, pod: TargetPod): boolean {
-  if (pod.role !== 'ignored' || !isFailing(pod, view)) return false;
-  return view.releases.some(({ stage, owner }) => stage === 'passed' && owner.name === pod.owner);
+  if (pod.role !== 'ignored') return false;
+  const release = view.releases.find(({ owner }) => owner.name === pod.owner);
+  // Argo Rollouts may keep the pods of an aborted template for any time.
+  if (release?.owner.promotion) return true;
+  return release?.stage === 'passed' && isFailing(pod, view);
 }

@@ -128,7 +128,8 @@ function withDrivers(situation: Situation): PlanInput {
   return {
     ...situation,
     driver: DRIVERS[situation.driver],
-    driverOfRelease: ({ kind }) => (kind === 'Deployment' ? DRIVERS.scale : DRIVERS.replace),
+    driverOfRelease: ({ kind, promotion }) =>
+      kind === 'Deployment' || promotion ? DRIVERS.scale : DRIVERS.replace,
   };
 }
 

@@ -29,12 +29,7 @@ import {
 import { hasOptInLabel, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
-import {
-  type RawWorkload,
-  stripWorkload,
-  type Workload,
-  WORKLOADS,
-} from '../../../lib/kube/workloads.ts';
+import { type RawWorkload, stripWorkload, WORKLOADS } from '../../../lib/kube/workloads.ts';
 import {
   type RawTemplate,
   stripTemplate,
@@ -46,7 +41,6 @@ import {
   bindingClassOf,
   classOfNamespace,
   isInRollout,
-  type Protectable,
   readProtectable,
 } from '../../../lib/policy/protection.ts';
 import { freezeIn } from '../../../lib/policy/planned-policy.ts';
@@ -73,6 +67,8 @@ import { createSecretWatches } from './watch-secrets.ts';
 import { type Node, stripNode } from '../../../lib/kube/nodes.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
+import { type OwnedPod, withOtherOwner } from '../../../lib/policy/other-owners.ts';
+import type { WatchedWorkload } from './find-workloads.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */
 export type Listener = {
@@ -121,6 +117,7 @@ const SHARED_FIELDS = [
   'unpinnable',
   'leftOut',
   'users',
+  'otherOwner',
 ] as const;
 
 /**
@@ -179,9 +176,9 @@ export function watchObjects({
   });
 
   const podsByUid = new Map<string, Pod>();
-  const pods = reflectors.watch<RawPod, Pod>({
+  const pods = reflectors.watch<RawPod, OwnedPod>({
     ...inScopes(PODS),
-    strip: (raw, before) => intern(stripPod(raw, before), ...SHARED_FIELDS),
+    strip: (raw, before) => intern(withOtherOwner(stripPod(raw, before), raw), ...SHARED_FIELDS),
     onChange: (change) => {
       const { kind, object } = change;
       if (kind === 'removed') podsByUid.delete(object.uid);
@@ -189,6 +186,8 @@ export function watchObjects({
       if (kind === 'removed' || object.terminating || object.phase === 'ended')
         listener.podGone(object);
       if (kind !== 'removed' && object.isDetached) listener.podDetached(change.key);
+      const ownerBefore = change.kind === 'changed' ? change.before.otherOwner : undefined;
+      if (!isSame(ownerBefore, object.otherOwner)) listener.protectionChanged(object.namespace);
       // New labels, or another owner, may take a pod out of one policy and into another.
       const policiesAfter = concerned.selecting(object);
       const policiesOfEarlier = (before: Pod) =>
@@ -280,9 +279,12 @@ export function watchObjects({
     ),
   });
 
-  const watchWorkloads = ({ kind, plural }: (typeof WORKLOADS)[number]) =>
+  /** Resolves at the next change of a Rollout's ReplicaSet, which shows that Argo is installed. */
+  let signOfArgo = Promise.withResolvers<void>();
+  const watchWorkloads = ({ kind, ...resource }: (typeof WORKLOADS)[number]) =>
     reflectors.watch<RawWorkload, WatchedWorkload>({
-      ...inScopes({ apiVersion: 'apps/v1', plural }),
+      ...inScopes(resource),
+      ...(kind === 'Rollout' && { nextSignOfKind: () => signOfArgo.promise }),
       ifRefused: 'do without',
       strip: (raw) => ({
         ...stripWorkload(kind, raw),
@@ -290,7 +292,11 @@ export function watchObjects({
       }),
       onChange: enqueueOnChange((change) => {
         const { namespace, owner, protectable } = change.object;
-        if (change.kind !== 'changed' || !isSame(change.before.protectable, protectable))
+        if (
+          change.kind !== 'changed' ||
+          !isSame(change.before.protectable, protectable) ||
+          change.before.templateFrom !== change.object.templateFrom
+        )
           listener.protectionChanged(namespace);
         // A policy that names its workload looks at no other.
         return concerned.matching(
@@ -307,9 +313,13 @@ export function watchObjects({
       ...inScopes({ apiVersion: 'apps/v1', plural }),
       ifRefused: 'do without',
       strip: (raw, before) => intern(stripTemplate(raw, before), 'owner', 'labels', 'usages'),
-      onChange: enqueueOnChange(({ object }) =>
-        concerned.matching(object.namespace, ({ spec }) => selects(spec.targets, object)),
-      ),
+      onChange: enqueueOnChange(({ object }) => {
+        if (object.owner?.kind === 'Rollout') {
+          signOfArgo.resolve();
+          signOfArgo = Promise.withResolvers();
+        }
+        return concerned.matching(object.namespace, ({ spec }) => selects(spec.targets, object));
+      }),
     }),
   );
 
@@ -434,10 +444,6 @@ export function watchObjects({
   };
 }
 
-type WatchedWorkload = Workload & {
-  readonly protectable: Protectable & { readonly namespace: string };
-};
-
 function stripNamespace(raw: { readonly metadata: Metadata }, excluded: readonly string[] = []) {
   const isExcluded = excluded.includes(raw.metadata.name ?? '');
   const metadata: Metadata = isExcluded ? { ...raw.metadata, labels: {} } : raw.metadata;
@@ -457,7 +463,11 @@ function isSame(a: unknown, b: unknown): boolean {
 }
 
 function isSelectedAlike(a: Pod, b: Pod): boolean {
-  return a.owner?.key === b.owner?.key && isSame(a.labels, b.labels);
+  return (
+    a.owner?.key === b.owner?.key &&
+    a.controllerUid === b.controllerUid &&
+    isSame(a.labels, b.labels)
+  );
 }
 
 /** The parts of a policy that decide about generated policies. Most writes of the status change none of them. */

@@ -10,6 +10,7 @@ import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { Sees } from '../../observe/rights.ts';
 import { KEPT_PREFIX, watchObjects, type WatchOptions } from './watch-objects.ts';
 import type { WorkloadId } from '../../../lib/kube/workload-id.ts';
+import { createWorkloadFinder } from './find-workloads.ts';
 
 /** The operator's local view of the cluster. A `WatchCache` is the cache of one watch, like an informer's store: reading it makes no request. */
 export type Watches = ReturnType<typeof createWatches>;
@@ -31,6 +32,7 @@ export function createWatches(options: WatchOptions) {
     reflectors,
     concerned,
   } = watchObjects(options);
+  const finder = createWorkloadFinder(workloads, stores.pods);
   const { limitRanges, ...others } = stores;
   const templatesOf = (namespace?: string) => templates.flatMap((cache) => cache.list(namespace));
   const findVersion = (kind: Source['kind'], namespace: string, name: string) =>
@@ -55,14 +57,11 @@ export function createWatches(options: WatchOptions) {
     protection: {
       classesIn: (name) => namespaces.get(name) ?? { className: null, bindingClass: null },
       isUnprotectedOnPurpose: (name) => namespaces.get(name)?.isUnprotectedOnPurpose ?? false,
-      workloadsIn: (namespace) =>
-        [...workloads.values()].flatMap((cache) =>
-          cache.list(namespace).map(({ protectable }) => protectable),
-        ),
+      workloadsIn: (namespace) => finder.list(namespace).map(({ protectable }) => protectable),
     } satisfies Protection,
     classOf: classes.get,
     shapeOf: (namespace: string, { kind, name }: WorkloadId) =>
-      workloads.get(kind)?.get(`${namespace}/${name}`)?.protectable.shape,
+      finder.get(namespace, kind, name)?.protectable.shape,
     podOf: (uid: string): Pod | undefined => podsByUid.get(uid),
     /** The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
     podAt: (address: string): Pod | undefined => {
@@ -72,7 +71,7 @@ export function createWatches(options: WatchOptions) {
     },
     /** Finds a workload. Undefined if it does not exist, or the operator may not list its kind. */
     workloadOf: (namespace: string, { kind, name, key }: WorkloadId): Workload | undefined => {
-      const workload = workloads.get(kind)?.get(`${namespace}/${name}`);
+      const workload = finder.get(namespace, kind, name);
       if (workload === undefined) return undefined;
       // `Driven` means that another tool controls the workload's releases. Flagger owns only the
       // Deployment `<name>-primary`, but it also scales the user's Deployment, so both are driven.

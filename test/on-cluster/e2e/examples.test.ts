@@ -25,6 +25,6 @@ before(async () => {
   for (const image of ['haproxy', 'prometheus']) await importImage(image);
 });
 
-// `make suite NAME=gitops` plays examples/many-clusters.
-for (const page of PAGES.filter((it) => !it.includes('many-clusters')))
+// `make suite NAME=gitops` plays examples/many-clusters and examples/blue-green.
+for (const page of PAGES.filter((it) => !/many-clusters|blue-green/.test(it)))
   story(`${page} does as it says`, () => typePage(page));

@@ -183,11 +183,14 @@ rules:
   - apiGroups: [apps]
     resources: [deployments, statefulsets, daemonsets, replicasets, controllerrevisions]
     verbs: [list, watch]
+  - apiGroups: [argoproj.io]
+    resources: [rollouts]
+    verbs: [list, watch]
   # Resize ReplicaSets to roll out a Deployment's template in waves. account.yaml restricts which fields can be changed.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [patch]
-  # Check whether another kind of controller, such as an Argo Rollout, re-creates its pods, and read its replica count.
+  # Check whether another kind of controller, such as a CloneSet, re-creates its pods, and read its replica count.
   - apiGroups: ["*"]
     resources: ["*/scale"]
     verbs: [get]
@@ -1408,6 +1411,7 @@ spec:
     resourceRules:
       - { apiGroups: [fleetreload.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [reloadpolicies] }
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets] }
+      - { apiGroups: [argoproj.io], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [rollouts] }
   variables:
     - name: className
       expression: namespaceObject.metadata.labels['fleetreload.dev/binding-class']
@@ -1427,7 +1431,7 @@ spec:
       expression: >-
         [dyn(object), dyn(oldObject)].map(it, it != null && (variables.isPolicy ? it.spec.?mode.orValue('') == 'Leave'
         : it.metadata.?annotations[?'fleetreload.dev/protect'].orValue('') == 'false'
-        || it.spec.template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
+        || it.spec.?template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
   validations:
     - expression: "!variables.isPolicy || variables.spec == variables.oldSpec || variables.spec.?className.orValue('') == variables.className"
       messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: reference it in spec.className'"

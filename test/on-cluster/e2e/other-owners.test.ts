@@ -1,0 +1,90 @@
+/** A ReplicationController stands for any owner that we do not know: the operator cannot read one. */
+
+import assert from 'node:assert/strict';
+import { isReady, type Pod } from '../../support/containers.ts';
+import {
+  configOf,
+  createShop,
+  protectionOf,
+  servingTemplate,
+  workloadOf,
+} from '../../support/shop.ts';
+import { type Stage, story } from '../../support/story.ts';
+
+const POLICY = 'pods-of-replicationcontroller-web';
+
+const ownerOf = (name: string, replicas: number, template: object) => ({
+  apiVersion: 'v1',
+  kind: 'ReplicationController',
+  metadata: { name },
+  spec: { replicas, template },
+});
+
+const hasSidecar = (pod: Pod) => JSON.stringify(pod.status).includes('"name":"fleet-reload"');
+
+async function openShop(stage: Stage) {
+  const waves = [
+    { upTo: 1, bake: '1s' },
+    { upTo: '100%', bake: '1s', approval: 'Required' },
+  ];
+  const shop = await createShop(stage, { waves });
+  await shop.protect();
+  await shop.apply(configOf('web', '1'), ownerOf('web', 2, servingTemplate('a')));
+  await shop.answers('a 1', 'a 1');
+  await shop.wait('the gap', () => protectionOf(shop.status(POLICY)) !== undefined);
+  return shop;
+}
+
+story('pods of another owner get waves by the sidecar, and are never replaced', async (stage) => {
+  const shop = await openShop(stage);
+  await shop.run('delete', 'pods', '--all');
+  await shop.answers('a 1', 'a 1');
+  // Now only pods with the sidecar show how the owner reads its config.
+  await shop.run('delete', 'pods', '--all');
+  await shop.answers('a 1', 'a 1');
+  assert.ok(shop.pods().every(hasSidecar));
+  assert.equal(shop.status(POLICY).deliveries?.[0]?.delivery, 'Watch');
+
+  await shop.apply(configOf('web', '2'));
+  await shop.wait('the first wave passes', () => shop.status(POLICY).phase === 'Paused');
+  await shop.answers('a 1', 'a 2');
+  await shop.setClass({
+    waves: [
+      { upTo: 1, bake: '1s' },
+      { upTo: '100%', bake: '1s' },
+    ],
+  });
+  await shop.wait('the success', () => shop.status(POLICY).outcome === 'Succeeded');
+  await shop.answers('a 2', 'a 2');
+
+  await shop.protect('-');
+  await shop.hasPolicies('');
+  await shop.answers('a 2', 'a 2');
+  assert.equal(shop.seen.size, 6);
+});
+
+story(
+  'another owner gets no policy for variables, and no sidecar that a quota refuses',
+  async (stage) => {
+    const shop = await openShop(stage);
+    await shop.apply(ownerOf('variables', 1, workloadOf('web').spec.template));
+    await shop.isWhole(3);
+    await shop.hasPolicies(POLICY);
+
+    // The quota has room for the app's own requests, and no more.
+    await shop.run('create', 'quota', 'cpu', '--hard=requests.cpu=100');
+    const readUsed = () =>
+      shop.run('get', 'quota/cpu', '-o', String.raw`jsonpath={.status.used.requests\.cpu}`);
+    await shop.wait('the quota counts', async () => (await readUsed()) !== '');
+    const spec = { hard: { 'requests.cpu': await readUsed() } };
+    await shop.run('patch', 'quota/cpu', '-p', JSON.stringify({ spec }));
+    const pod = shop
+      .pods()
+      .filter(isReady)
+      .find(({ metadata }) => metadata.name.startsWith('web'));
+    await shop.run('delete', 'pod', pod?.metadata.name ?? '');
+    await shop.wait('a successor', () => shop.seen.size === 4);
+    await shop.isWhole(3);
+    assert.ok(!shop.pods().some(hasSidecar));
+  },
+);
