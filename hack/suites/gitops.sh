@@ -1,6 +1,6 @@
 #!/bin/bash
 ## Deliver commits through Argo CD and Flux (ONLY=commits, needs Go)
-# gitops.sh: the stories with a real Argo CD and a real Flux, on one cluster and then on three. ONLY=commits picks by the file's name.
+# gitops.sh: the stories with the real Argo CD, Flux and Argo Rollouts, on one cluster and then on three. ONLY=commits picks by the file's name.
 . "$(dirname "$0")/../make/lib.sh"
 needs go
 alone gitops
@@ -8,7 +8,8 @@ packages
 cd "$ROOT"
 . hack/make/tiers.sh
 . test/third-party/gitops/lib.sh
-gitops_tools
+[ "${ONLY:-}" = rollouts ] || gitops_tools
+[ "${ONLY:-rollouts}" != rollouts ] || rollouts_tools
 begin_tests
 failed=0
 if [ "${ONLY:-}" != many-clusters ]; then
