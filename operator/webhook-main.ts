@@ -130,7 +130,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     }),
     pin: createPinning({ askSlot, readSpec: createSpecReader(kube), newSlot: randomUUID }),
     beginDeferral: createDeferrals({ known: knownPolicies, askDefer, clock }),
-    guardRefusals: createRefusalGuard(clock.now),
+    guardRefusals: createRefusalGuard(clock.now, askFailing),
     onAnswer: metrics.reviewed,
     log,
     now: () => performance.now(),

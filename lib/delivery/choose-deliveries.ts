@@ -39,7 +39,13 @@ import type { Category } from './source-category.ts';
 export type DeliveryInput = {
   readonly workload: Pick<
     Workload,
-    'wanted' | 'surge' | 'isOnDelete' | 'hasWritableClaim' | 'ownPace' | 'isOtherOwner'
+    | 'wanted'
+    | 'surge'
+    | 'isOnDelete'
+    | 'hasWritableClaim'
+    | 'ownPace'
+    | 'isOtherOwner'
+    | 'needsAllPods'
   >;
   readonly shape: ConfigShape;
   readonly profiles: readonly Profile[];
@@ -210,6 +216,7 @@ export function harmOfReplacing(
 ): Harm | null {
   if (workload.isOtherOwner) return 'OtherOwner';
   if (workload.isOnDelete) return 'OnDelete';
+  if (workload.needsAllPods) return 'NoneUnavailable';
   if (workload.wanted !== 1) return null;
   if (workload.surge === 0) return 'OnlyPodStops';
   const holdsState =

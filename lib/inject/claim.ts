@@ -6,7 +6,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import type { Pod } from '../kube/pods.ts';
-import { ownerOf } from '../kube/pod-owner.ts';
+import { isOtherOwner, ownerOf } from '../kube/pod-owner.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
 import {
   GENERATED_LABEL,
@@ -118,6 +118,12 @@ export function hasReason({ status }: ReloadPolicy, ...codes: readonly string[])
 /** Whether the operator made the policy for a workload. The label has the policy's name, so a person's copy with another name is not generated. */
 export function isGenerated({ metadata }: Pick<ReloadPolicy, 'metadata'>): boolean {
   return metadata.labels?.[GENERATED_LABEL] === metadata.name;
+}
+
+/** Whether the operator made the policy for an owner that it knows only by its pods. */
+export function isForOtherOwner(policy: ReloadPolicy): boolean {
+  const { workload } = policy.spec.targets;
+  return isGenerated(policy) && workload !== undefined && isOtherOwner(workload);
 }
 
 /** Whether the policy leaves all edits to Kubernetes, because a restart could harm its workload. */

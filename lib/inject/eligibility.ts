@@ -26,6 +26,8 @@ import {
   type Volume,
 } from '../kube/pod-spec.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isForOtherOwner } from './claim.ts';
+import type { Exemption } from '../model/starts.ts';
 import { appsOf } from './identity.ts';
 import type { Source } from '../../crds/source.ts';
 import { templateOf } from '../kube/templates.ts';
@@ -267,12 +269,12 @@ export function checkVolumeKeys(volume: Volume, sources: readonly Source[]): str
  * or was refused. Returns the explanation if this pod's template is exempted, or else null.
  */
 export function exemptedBy(
-  { status }: ReloadPolicy,
+  policy: ReloadPolicy,
   { metadata = {} }: PodManifest,
   part: 'sidecar' | 'pin',
 ): string | null {
-  const template = templateOf(metadata);
-  const exemption = status?.memory?.exemptions?.find(
+  const template = isForOtherOwner(policy) ? policy.metadata.name : templateOf(metadata);
+  const exemption = policy.status?.memory?.exemptions?.find(
     (it) => it.template === template && it.verdict !== 'Cleared',
   );
   if (exemption === undefined) return null;
@@ -280,5 +282,12 @@ export function exemptedBy(
   const why = isCauseUnknown
     ? `this pod tests whether the app starts without the ${part}. Last time, ${exemption.message}`
     : `with the ${part} ${exemption.message}`;
-  return `${why}. Pods of the workload's next template, as after kubectl rollout restart, get it again`;
+  return `${why}. ${sayHowToRetry(policy, exemption)}`;
+}
+
+function sayHowToRetry(policy: ReloadPolicy, { cause }: Exemption): string {
+  if (!isForOtherOwner(policy))
+    return "Pods of the workload's next template, as after kubectl rollout restart, get it again";
+  const reset = cause === 'NoImage' ? 'wait an hour' : 'delete the policy';
+  return `Fix that, ${reset}, and delete this pod when it is safe`;
 }

@@ -30,21 +30,26 @@ export type ArgoFields = {
   readonly promotion?: Promotion;
   /** The name of the Deployment that has the Rollout's pod template. */
   readonly templateFrom?: string;
+  /** Its author has written `maxUnavailable: 0`. */
+  readonly needsAllPods?: true;
 };
 
 export function readArgoFields(
   { kind, name }: WorkloadId,
-  spec?: ArgoSpec,
+  spec?: ArgoSpec & { readonly strategy?: ArgoStrategy },
   status?: ArgoStatus,
 ): ArgoFields & { readonly ownPace?: 'Argo' } {
   if (kind !== ARGO_ROLLOUTS.kind) return {};
   const { stableRS, currentPodHash, abort } = status ?? {};
   const nameSet = (hash?: string) => (hash ? cut(`${name}-${hash}`, MAX_NAME_LENGTH) : null);
   const templateFrom = findReferredDeployment(spec);
+  const limits = spec?.strategy?.canary ?? spec?.strategy?.blueGreen;
+  const needsAllPods = Number.parseFloat(String(limits?.maxUnavailable)) === 0;
   return {
     ownPace: 'Argo',
     promotion: { stable: nameSet(stableRS), aborted: abort ? nameSet(currentPodHash) : null },
     ...(templateFrom !== undefined && { templateFrom }),
+    ...(needsAllPods && { needsAllPods }),
   };
 }
 
@@ -60,15 +65,15 @@ export function readMaxUnavailable({ canary, blueGreen }: ArgoStrategy = {}): nu
 }
 
 /**
- * Orders a workload's templates, with the one that it is moving to first. That is the newest one,
- * unless Argo has aborted it. So an abort looks like an undo, and a retry like a new release.
+ * If Argo has aborted a Rollout's newest template, the stable one gets the next number. So an abort
+ * looks like a Deployment's undo, and a retry like a new release.
  */
-export function orderTemplates<T extends { readonly name: string; readonly number: number }>(
+export function renumberAfterAbort<T extends { readonly name: string; readonly number: number }>(
   templates: readonly T[],
   promotion: Promotion | undefined,
 ): readonly T[] {
-  const newestFirst = templates.toSorted((a, b) => b.number - a.number);
-  if (promotion === undefined || newestFirst[0]?.name !== promotion.aborted) return newestFirst;
-  const isStable = ({ name }: T) => name === promotion.stable;
-  return [...newestFirst.filter(isStable), ...newestFirst.filter((it) => !isStable(it))];
+  const aborted = templates.find(({ name }) => name === promotion?.aborted);
+  if (aborted === undefined || templates.some((it) => it.number > aborted.number)) return templates;
+  const number = aborted.number + 1;
+  return templates.map((it) => (it.name === promotion?.stable ? { ...it, number } : it));
 }

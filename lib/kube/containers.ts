@@ -138,7 +138,7 @@ export type Trouble = {
   readonly message: string;
   /** The message of the app or the kubelet, or null. It may quote the config. */
   readonly words: string | null;
-  /** The image that cannot be pulled is that of our own sidecar. */
+  /** Our own sidecar has crashed, or its image cannot be pulled. */
   readonly isSidecar?: true;
   /** A container that another webhook has added fails. */
   readonly isAdded?: true;
@@ -224,7 +224,12 @@ function containerTrouble(
     const reason =
       ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
     const message = `container ${name} ended with exit code ${ended.exitCode}${reason}`;
-    return { cause: 'ended', message, words: endsWithLog ? null : cleanMessage(ended.message) };
+    return {
+      cause: 'ended',
+      message,
+      words: endsWithLog ? null : cleanMessage(ended.message),
+      ...(isSidecar(name) && { isSidecar: true }),
+    };
   }
   if (!waiting) return null;
   const isStartingNormally = STARTING_REASONS.has(waiting.reason);

@@ -16,6 +16,7 @@ export const HARMS = {
   OnDelete: 'its update strategy is OnDelete',
   OnlyPodStops: 'its only pod would stop before the next one starts',
   OnlyPodHoldsState: 'its only pod holds state',
+  NoneUnavailable: 'it has maxUnavailable 0, and we cannot add a pod to a Rollout',
   OtherOwner: 'only their own controller may replace its pods',
   NextStartAsked: 'its annotation asks for NextStart',
   InvalidAnnotation: 'one of its annotations is not valid',

@@ -21,7 +21,7 @@ export type Starts = {
 
 /** New pods of an exempt template are unmanaged: they get no sidecar and no pin. */
 export type Exemption = {
-  /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
+  /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. For another owner: the policy's name. */
   readonly template: string;
   /**
    * A digest of the policy's handle. Changing the handle ends the exemption, because pods may be
@@ -59,7 +59,7 @@ export type StartingPod = {
   readonly starts: readonly Millis[];
   /** Why the pod does not run. Null if it runs, or if its config and its sidecar cannot be the cause. */
   readonly trouble: string | null;
-  /** Why the sidecar's image cannot be pulled, or null. */
+  /** Why the sidecar's image cannot be pulled, or null. For another owner, a crash of the sidecar counts too. */
   readonly noImage: string | null;
 };
 

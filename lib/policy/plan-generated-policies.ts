@@ -4,6 +4,7 @@
  * | Situation                                                      | Write                    |
  * | -------------------------------------------------------------- | ------------------------ |
  * | the policy has lost its owner reference                        | delete                   |
+ * | the label is gone, and another owner has no pods               | delete                   |
  * | a protected workload reads config, and has no policy           | create                   |
  * | the policy is of an earlier workload, taken over, or has left  | delete: see `isObsolete` |
  * | the policy is no longer wanted, or only observes pinned pods   | leave: see `planLeave`   |
@@ -19,6 +20,7 @@ import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts
 import type { DeliveryFields } from '../delivery/delivery-fields.ts';
 import {
   hasLeft,
+  isForOtherOwner,
   isGenerated,
   alwaysReplacesPods,
   mayReplacePods,
@@ -60,7 +62,8 @@ export function planGeneratedPolicies(state: NamespaceState): readonly PolicyWri
   const policiesOf = indexPolicies(policies);
   // Kubernetes deletes a policy with its workload, unless `kubectl delete --cascade=orphan` took the owner away.
   const orphans = policies.filter(
-    (policy) => isGenerated(policy) && workloadUidOf(policy) === undefined,
+    (policy) =>
+      (isGenerated(policy) && workloadUidOf(policy) === undefined) || isLeftBehind(policy, state),
   );
   return [
     ...orphans.map((policy) => ({ kind: 'delete' as const, policy })),
@@ -68,6 +71,12 @@ export function planGeneratedPolicies(state: NamespaceState): readonly PolicyWri
       workload.isDeleted ? [] : (planFor(workload, policiesOf(workload), state) ?? []),
     ),
   ];
+}
+
+/** Another owner without pods is not among the workloads, so `planFor` never sees its policy. */
+function isLeftBehind(policy: ReloadPolicy, { className, workloads }: NamespaceState): boolean {
+  if (className !== null || !isForOtherOwner(policy)) return false;
+  return !workloads.some(({ uid, isDeleted }) => uid === workloadUidOf(policy) && !isDeleted);
 }
 
 /** Returns the next write for one workload's generated policy, or null if none is needed. */

@@ -45,6 +45,13 @@ const reloading = aPolicy('mine', {
 });
 const optedOut = aWorkload({ annotations: { 'fleetreload.dev/protect': 'false' } });
 const LEAVE = { mode: 'Leave' };
+const DATABASE = { kind: 'Cluster.example.com', name: 'db' };
+const withoutPods = { workloads: [], policies: [generated({ targets: { workload: DATABASE } })] };
+const optedOutByPod = {
+  workloads: [{ ...optedOut, ref: DATABASE }],
+  policies: [],
+  fieldsOf: () => ({ handle: { fileWatch: {} } }),
+};
 
 /**
  * `state` overrides a namespace that has one workload and its generated policy. An expected write
@@ -56,6 +63,10 @@ const CASES: readonly (readonly [
   why: string,
 ])[] = [
   [{}, [], 'at rest nothing is written'],
+  [withoutPods, [], 'another owner keeps its policy while it has no pods'],
+  [{ ...withoutPods, className: null }, ['delete'], 'that policy goes with the label'],
+  [optedOutByPod, [], 'a pod may opt its owner out'],
+  [{ ...optedOutByPod, bindingClass: 'strict' }, ['create'], 'a pod cannot evade a binding class'],
   [{ policies: [] }, ['create'], 'a workload that reads config gets a policy'],
   [
     { policies: [], workloads: [aWorkload({}, 'kube-root-ca.crt')] },

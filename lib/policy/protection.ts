@@ -77,7 +77,9 @@ export type NamespaceClasses = {
 
 /** The class that protects a workload. Null if the workload or its Namespace wants no protection. */
 export function classOfWorkload(workload: Protectable, namespace: NamespaceClasses): string | null {
-  if (namespace.className === null || workload.isOptedOut) return null;
+  // Under a binding class, admission checks who excludes a workload. It does not check pods.
+  const mayOptOut = namespace.bindingClass === null || !isOtherOwner(workload.ref);
+  if (namespace.className === null || (workload.isOptedOut && mayOptOut)) return null;
   return namespace.bindingClass ?? workload.className ?? namespace.className;
 }
 

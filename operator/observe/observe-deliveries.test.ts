@@ -15,6 +15,10 @@ import { deliveriesOfPolicy } from './observe-deliveries.ts';
 const ON_DELETE = { updateStrategy: { type: 'OnDelete' } };
 const RECREATE = { strategy: { type: 'Recreate' } };
 const NO_SURGE = { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } };
+const aCanary = (maxUnavailable: number | string) => ({
+  replicas: 3,
+  strategy: { canary: { maxUnavailable } },
+});
 const onNodes = (nodeSelector: object) => ({ template: { spec: { nodeSelector } } });
 const withClaim = (claim: object, mount: object) => ({
   template: {
@@ -36,6 +40,10 @@ for (const [kind, spec, harm, shape] of [
   ['StatefulSet', {}, 'OnlyPodStops', 'one pod'],
   ['StatefulSet', { replicas: 3 }, null, 'three pods'],
   ['StatefulSet', { ...ON_DELETE, replicas: 3 }, 'OnDelete', 'three pods and OnDelete'],
+  ['Rollout', aCanary(0), 'NoneUnavailable', 'maxUnavailable 0'],
+  ['Rollout', aCanary('0%'), 'NoneUnavailable', 'maxUnavailable 0%'],
+  ['Rollout', aCanary('25%'), null, 'a maxUnavailable that rounds to 0'],
+  ['Rollout', { replicas: 3, strategy: { blueGreen: {} } }, null, 'no maxUnavailable'],
   ['DaemonSet', ON_DELETE, 'OnDelete', 'OnDelete'],
   ['DaemonSet', onNodes({}), null, 'no status yet, and two nodes'],
   ['DaemonSet', onNodes({ zone: 'a' }), 'OnlyPodStops', 'no status yet, and one node'],

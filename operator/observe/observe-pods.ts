@@ -241,8 +241,6 @@ function buildPodInput(
   const { templates, workloadOf } = workloads;
   const spreadKeys = [...new Set(policy.spec.waves.flatMap(({ spread }) => spread ?? []))];
   const newest = newestTemplates(templates);
-  // After an abort, an Argo Rollout wants an older template.
-  const wanted = new Map(workloads.owners.map((it) => [it.name, it.templates[0]?.name]));
   const isLiveStable = progress?.candidate == null && reading.kind === 'present';
   const madeLive = (workloads.deliveries?.sources ?? [])
     .filter(({ reason }) => reason === 'KeepsChanging')
@@ -258,7 +256,7 @@ function buildPodInput(
     stable: progress?.stable ?? (isLiveStable ? reading.revision.name : null),
     editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
     workloadOf,
-    newestTemplateOf: (owner) => wanted.get(owner) ?? newest.get(owner)?.name,
+    newestTemplateOf: (owner) => newest.get(owner)?.name,
     topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),
     harm: workloads.deliveries?.harm ?? null,
     isGenerated: isGenerated(policy),

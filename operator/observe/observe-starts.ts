@@ -4,7 +4,7 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { alwaysReplacesPods, ownedBy } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods, isForOtherOwner, ownedBy } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { lacksPods, EVENT_POLL_MS } from '../../lib/kube/kube-events.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
@@ -23,7 +23,7 @@ const REFUSALS_UNRELATED_TO_PIN = /exceeded quota|failed quota|violates PodSecur
 
 export function observeStarts(
   policy: ReloadPolicy,
-  { templates, selected, workloadOf }: Workloads,
+  { templates, selected, workloadOf }: Pick<Workloads, 'templates' | 'selected' | 'workloadOf'>,
   context: Pick<ObserveContext, 'isLabelled' | 'now'>,
 ): Starts {
   const usesPins = alwaysReplacesPods(policy);
@@ -56,10 +56,24 @@ export function observeStarts(
   return {
     before: policy.status?.memory?.exemptions ?? [],
     handle: shortHash(JSON.stringify(policy.spec.handle), 8),
-    workloads,
+    workloads: isForOtherOwner(policy) ? [describeOtherOwner(policy, activePods)] : workloads,
     usesPins,
     pollAt,
   };
+}
+
+/**
+ * Another owner has no template, so one exemption covers all its pods. A fault of the sidecar
+ * counts only while nothing else runs in the pod, because the pod is then deleted.
+ */
+function describeOtherOwner(policy: ReloadPolicy, activePods: readonly Pod[]): StartingWorkload {
+  const pods = activePods.map((pod) => {
+    const { phase, firstReadyAt, initializing, trouble } = pod;
+    const isIdle = phase === 'Pending' && firstReadyAt === undefined && initializing === undefined;
+    const noImage = isIdle && trouble?.isSidecar ? trouble.message : null;
+    return { ...startingPod(pod, policy), noImage };
+  });
+  return { template: policy.metadata.name, pods, refused: null };
 }
 
 /**
@@ -103,6 +117,6 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
     begunAt,
     starts: mostRestarted?.starts ?? [],
     trouble: mayBeOurFault ? trouble.message : null,
-    noImage: trouble?.isSidecar === true ? trouble.message : null,
+    noImage: trouble?.isSidecar && trouble.cause === 'outside' ? trouble.message : null,
   };
 }

@@ -21,7 +21,7 @@ import type { ObserveContext } from './observe-context.ts';
 import { distinctOwners, ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
 import { observeSuccession, type Succession, withoutLeftovers } from './succession.ts';
 import { digestSpecs } from '../plan/state/index.ts';
-import { orderTemplates } from '../../lib/kube/argo-rollouts.ts';
+import { renumberAfterAbort } from '../../lib/kube/argo-rollouts.ts';
 
 /** The pods that a policy selects, and their workloads. */
 export type Workloads = {
@@ -69,7 +69,7 @@ export async function observeWorkloads(
     .templatesOf(namespace)
     .filter((it) => it.owner === null || isSelected(it));
   const present = withoutLeftovers({ pods: found.pods, templates: related }, findWorkload);
-  const templates = present.templates.filter(isSelected);
+  const templates = followAborts(present.templates.filter(isSelected), findWorkload);
   const withTemplates = distinctOwners(templates);
 
   const stuck = new Map<string, Workload>();
@@ -101,6 +101,16 @@ export async function observeWorkloads(
     deliveries,
     succession: observeSuccession(policy, { pods: present.pods, templates, specs }, findWorkload),
   };
+}
+
+function followAborts(
+  templates: readonly Template[],
+  findWorkload: (owner: WorkloadId) => Workload | undefined,
+): readonly Template[] {
+  return [...Map.groupBy(templates, ({ owner }) => owner?.key).values()].flatMap((own) => {
+    const owner = own[0]?.owner;
+    return owner ? renumberAfterAbort(own, findWorkload(owner)?.promotion) : own;
+  });
 }
 
 /** Yields each workload that lacks pods, with the pods that it has. The API server may be refusing the others. */
@@ -183,7 +193,6 @@ export function observeOwners(
       stuck = null,
       keepsPods,
       ownPace,
-      promotion,
       surgesOnNodes,
       isPaused,
       createdAt,
@@ -193,7 +202,7 @@ export function observeOwners(
     // A workload that leaves old pods running does not roll its templates out.
     const rollsOutTemplates = workload !== undefined && !keepsPods;
     const ownTemplates = rollsOutTemplates ? (templatesByOwner.get(name) ?? []) : [];
-    const templates = orderTemplates(ownTemplates, promotion);
+    const templates = ownTemplates.toSorted((a, b) => b.number - a.number);
     const [newest] = templates;
     const isUnbounded = newest !== undefined && !isBounded(newest);
     // These pods are about to go, so they cannot stand in for a missing one.

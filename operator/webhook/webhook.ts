@@ -171,7 +171,7 @@ async function reviewPod(
 
   const wanted = inject(newPod, policies);
   const guard = review.dryRun ? undefined : options.guardRefusals;
-  const injections = guard?.(wanted, policies) ?? wanted;
+  const injections = (await guard?.(wanted, policies)) ?? wanted;
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
   const isOptedOut = labels[INJECT_LABEL] === 'false';

@@ -1,7 +1,7 @@
 /**
  * The holds that space rollouts out: a new revision waits for further edits, for its template, for
  * an interval, or for another policy. Each returns null if it does not apply. holds.ts has their
- * order.
+ * order. We cannot hold a template of Argo Rollouts, so its edit is not spaced out either.
  */
 
 import type { Millis } from '../../../lib/model/situation.ts';
@@ -18,6 +18,7 @@ import { isNextStart } from '../pods/index.ts';
 import {
   awaitsEditUntil,
   awaitsTemplateUntil,
+  isEditOfArgoRelease,
   nextRenewalAt,
   waitingReleases,
   waitsForEdit,
@@ -43,6 +44,7 @@ const TURN_POLL_MS: Millis = 30_000;
 
 /** Slows down a burst of edits, or a writer in a loop. */
 export function holdByEditRate(snapshot: Snapshot): Hold | null {
+  if (isEditOfArgoRelease(snapshot)) return holdForPair(snapshot);
   return holdByYoungRollout(snapshot) ?? holdForPair(snapshot) ?? holdForQuiet(snapshot);
 }
 
@@ -86,7 +88,9 @@ export function holdForPair(snapshot: Snapshot): Hold | null {
   return holdUntil({ reason: 'AwaitingEdit' }, Math.max(...deadlines));
 }
 
-export function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
+export function holdByInterval(snapshot: Snapshot): Hold | null {
+  if (isEditOfArgoRelease(snapshot)) return null;
+  const { policy, now, rollout } = snapshot;
   const { minIntervalMs } = policy.trigger;
   if (minIntervalMs === 0 || rollout.startedAt === null) return null;
   const next = rollout.startedAt + minIntervalMs;

@@ -10,7 +10,7 @@
  */
 
 import type { Owner, ReleaseRecord, TargetPod } from '../../../lib/model/situation.ts';
-import { type Facts, isActive, liveRevision, type Release } from '../state/index.ts';
+import { type Facts, isActive, liveRevision, type Release, type Snapshot } from '../state/index.ts';
 import { isFailing, isPinnedTo, isSince } from '../pods/index.ts';
 import { needsRollout, type NewRelease } from './needs-rollout.ts';
 import { cameWithEdit } from './pairing.ts';
@@ -51,6 +51,13 @@ export function findArgoRelease(
 export function awaitsPromotion({ owner, template }: NewRelease): boolean {
   const stable = owner.promotion?.stable;
   return stable != null && stable !== template.name;
+}
+
+/** The sources' edit belongs to a template whose pods Argo is creating, whether or not we wait. */
+export function isEditOfArgoRelease(snapshot: Snapshot): boolean {
+  const needsEdit = ({ stage, template }: Release) =>
+    stage === 'waiting' || (stage === 'open' && cameWithEdit(template, snapshot));
+  return snapshot.releases.filter(awaitsPromotion).some(needsEdit);
 }
 
 /**

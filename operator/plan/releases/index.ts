@@ -39,4 +39,4 @@ export {
   staysOnCandidateAfter,
 } from './can-roll-back.ts';
 export { findHeldTemplates, findUntriedSpecs, startWithoutLeader } from './without-leader.ts';
-export { awaitsPromotion, takesEdit } from './argo-releases.ts';
+export { awaitsPromotion, isEditOfArgoRelease, takesEdit } from './argo-releases.ts';

@@ -137,7 +137,7 @@ function findWebhookGaps({ isWebhookAway, blockedWebhookPort }: Situation): read
 function findMissingSidecars(situation: Situation, input: StatusInput): readonly Gap[] {
   const { pods } = situation;
   const affected = pods.filter((pod) => followsLiveSources(situation, pod));
-  const [first] = affected;
+  const first = affected.find((pod) => input.whyLeftOut(pod) !== null) ?? affected[0];
   if (first === undefined) return [];
   // A managed pod has the sidecar, but that sidecar is cut off. Any other pod has no sidecar.
   const why = first.managed

@@ -88,3 +88,29 @@ story(
     assert.ok(!shop.pods().some(hasSidecar));
   },
 );
+
+story(
+  'a pod of another owner that cannot start with the sidecar comes without it',
+  async (stage) => {
+    const shop = await createShop(stage);
+    await shop.protect();
+    // The kubelet's files belong to root, and the sidecar's files do not.
+    const script = '[ $(stat -Lc %u /files/version) = 0 ] && exec httpd -f -p 8080 -h /files';
+    const { metadata, spec } = servingTemplate('a');
+    const containers = spec.containers.map((it) => ({ ...it, command: ['sh', '-c', script] }));
+    const template = { metadata, spec: { ...spec, containers } };
+    await shop.apply(configOf('web', '1'), ownerOf('web', 2, template));
+    await shop.answers('a 1', 'a 1');
+    await shop.wait('a stable revision', () => shop.status(POLICY).stableRevision !== undefined);
+
+    const [first, second] = shop.pods().map((pod) => pod.metadata.name);
+    await shop.run('delete', 'pod', first ?? '');
+    await shop.wait('a pod with the sidecar', () => [...shop.seen.values()].some(hasSidecar));
+    await shop.answers('a 1', 'a 1');
+    assert.ok(!shop.pods().some(hasSidecar));
+    assert.ok(shop.pods().some((pod) => pod.metadata.name === second));
+    await shop.wait('the advice', () =>
+      JSON.stringify(shop.status(POLICY).conditions).includes('delete this pod'),
+    );
+  },
+);
