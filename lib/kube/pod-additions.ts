@@ -46,6 +46,7 @@ export function listAddedSources(pod: Manifest): readonly string[] {
 export function findAddedContainers(pod: Manifest): ReadonlySet<string> {
   const { spec = {} } = pod;
   const own = withoutAdditions(pod);
+  if (own === spec) return new Set();
   const ownNames = new Set(listContainers(own).map(({ name }) => name));
   const added = listContainers(spec).filter(({ name }) => !ownNames.has(name));
   if (added.length === 0) return new Set();
