@@ -282,7 +282,7 @@ function nativeSidecarsOf(
     .concat(spec?.containers?.filter(({ name }) => added.includes(name)) ?? [])
     .slice(0, MAX_SIDECARS);
   if (nativeSidecars.length === 0) return {};
-  const statuses = byName(allStatuses(status));
+  const statuses = byName(added.length > 0 ? allStatuses(status) : status?.initContainerStatuses);
   const known = byName(before);
   return {
     nativeSidecars: nativeSidecars.map(({ name }) =>
