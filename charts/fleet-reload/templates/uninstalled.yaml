@@ -105,6 +105,15 @@ spec:
   backoffLimit: 0
   activeDeadlineSeconds: 240
   template:
+    {{- if or .Values.podLabels .Values.podAnnotations }}
+    metadata:
+      {{- with .Values.podLabels }}
+      labels: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
     spec:
       serviceAccountName: {{ $name }}
       restartPolicy: Never

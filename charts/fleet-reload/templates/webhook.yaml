@@ -18,6 +18,7 @@
 {{- $ports := list (int $webhook.port) (int $webhook.metricsPort) (int $webhook.probePort) }}
 {{- if ne (len (uniq $ports)) 3 }}{{ fail "webhook.port, webhook.metricsPort and webhook.probePort must differ" }}{{ end }}
 {{- if and $webhook.hostNetwork (has 10250 $ports) }}{{ fail "with webhook.hostNetwork, port 10250 belongs to the kubelet: choose another port" }}{{ end }}
+{{- if and $webhook.hostNetwork (eq $webhook.dnsPolicy "ClusterFirst") }}{{ fail "with webhook.hostNetwork, ClusterFirst uses the node's DNS, which cannot find the operator: leave webhook.dnsPolicy empty" }}{{ end }}
 # Untrusted clients can reach the admission webhook, so it runs separately from the operator, with its own CPU and memory limits.
 # It writes only while the operator is down or failing.
 apiVersion: apps/v1

@@ -42,6 +42,7 @@ test('an unknown value is refused by name', async () => {
 for (const [values, expectedError] of [
   ['webhook.port=9090', /must differ/],
   ['webhook.port=10250,webhook.hostNetwork=true', /belongs to the kubelet/],
+  ['webhook.dnsPolicy=ClusterFirst,webhook.hostNetwork=true', /cannot find the operator/],
   ['proxy.url=http://proxy:3128', /set both proxy.url and proxy.hosts/],
   ['proxy.url=http://me:sesame@proxy,proxy.hosts={a.test}', /proxy\/url/],
 ] as const)
@@ -52,6 +53,31 @@ test("each pod selects Linux, also beside the user's node selector", async () =>
   const pods = rendered.split(/^---$/m).filter((it) => /^kind: (Deployment|Job|Pod)$/m.test(it));
   assert.equal(pods.length, 6);
   for (const pod of pods) assert.match(pod, /nodeSelector:[\s{]+kubernetes.io\/os: linux/);
+});
+
+test("each pod has the user's tolerations, labels and annotations", async () => {
+  const rendered = await render(
+    'externalConfig.enabled=true',
+    'tolerations[0].key=pool',
+    'podLabels.mesh=off',
+    'podLabels.app=ours',
+    'podAnnotations.mesh=off',
+  );
+  type Pod = {
+    metadata?: { labels?: { mesh?: string }; annotations?: { mesh?: string } };
+    spec: { tolerations?: unknown[]; template?: Pod };
+  };
+  const owners = parseAllDocuments(rendered).filter((it) =>
+    /^(Deployment|Job|Pod)$/.test(String(it.get('kind'))),
+  );
+  assert.equal(owners.length, 6);
+  for (const owner of owners) {
+    assert.deepEqual(owner.errors, []);
+    const object = owner.toJS() as Pod;
+    const { metadata, spec } = object.spec.template ?? object;
+    assert.deepEqual([metadata?.labels?.mesh, metadata?.annotations?.mesh], ['off', 'off']);
+    assert.deepEqual(spec.tolerations?.[0], { key: 'pool' });
+  }
 });
 
 for (const [broker, expectedError] of [

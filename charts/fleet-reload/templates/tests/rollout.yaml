@@ -139,7 +139,10 @@ spec:
   selector: { matchLabels: { app: app } }
   template:
     metadata:
-      labels: { app: app }
+      labels: { app: app{{ range $key, $value := .Values.podLabels }}{{ if ne $key "app" }}, {{ quote $key }}: {{ quote $value }}{{ end }}{{ end }} }
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 1
@@ -147,6 +150,9 @@ spec:
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
       nodeSelector: { kubernetes.io/os: linux }
+      {{- with .Values.tolerations }}
+      tolerations: {{- toYaml . | nindent 8 }}
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         seccompProfile: { type: RuntimeDefault }
@@ -177,11 +183,16 @@ metadata:
   name: {{ $name }}-test
   namespace: {{ .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
+    {{- with .Values.podLabels }}{{ toYaml . | nindent 4 }}{{ end }}
   {{- include "fleet-reload.hook" 0 }}
+    {{- with .Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   serviceAccountName: {{ $name }}-test
   restartPolicy: Never
   nodeSelector: { kubernetes.io/os: linux }
+  {{- with .Values.tolerations }}
+  tolerations: {{- toYaml . | nindent 4 }}
+  {{- end }}
   {{- with .Values.imagePullSecrets }}
   imagePullSecrets: {{- toYaml . | nindent 4 }}
   {{- end }}
