@@ -186,6 +186,9 @@ spec:
                           type: string
                           pattern: ^(Deployment|StatefulSet|DaemonSet|Rollout|[A-Z][A-Za-z0-9]*[.][-.a-z0-9]+)$
                           maxLength: 317
+                          x-kubernetes-validations:
+                            - rule: '!(self in ["Deployment.apps","StatefulSet.apps","DaemonSet.apps","Rollout.argoproj.io"])'
+                              message: write Deployment, StatefulSet, DaemonSet or Rollout without an API group
                         name:
                           description: The name of the workload.
                           type: string

@@ -3,6 +3,11 @@
  * other operators. Pods that run to completion are left out, as in rollouts.
  */
 
+import {
+  ARGO_ROLLOUTS,
+  type ArgoSpec,
+  findReferredDeployment,
+} from '../../lib/kube/argo-rollouts.ts';
 import { isJob } from '../../lib/kube/pod-config.ts';
 import { configIn, hasInlineConfig, type Referring } from '../../lib/kube/pod-spec.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -43,6 +48,22 @@ export function explainUnprotected({ owner, controller }: Pod): string {
   if (owner !== null) return 'unprotected: its pod template could not be read';
   if (controller === undefined) return 'unprotected: the label covers no pod without an owner';
   return 'unprotected: for this kind, the label covers only files that a sidecar can deliver';
+}
+
+/** Why the files do not show what the label would do for a workload. */
+export function explainUnexamined({
+  apiVersion,
+  spec,
+}: {
+  readonly apiVersion?: string;
+  readonly spec?: ArgoSpec;
+} = {}): string {
+  if (apiVersion !== ARGO_ROLLOUTS.apiVersion || !spec?.workloadRef)
+    return 'only its running pods show whether the label can protect it';
+  const name = findReferredDeployment(spec);
+  return name === undefined
+    ? 'the label covers a workloadRef only if it names a Deployment'
+    : `its workloadRef names Deployment ${name}, which is not in the files`;
 }
 
 /** Whether a manifest of any kind seems to keep pods running. Its spec may have any shape. */

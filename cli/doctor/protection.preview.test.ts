@@ -100,6 +100,23 @@ test('other kinds that keep pods running are listed as not examined', () => {
   assert.ok(rows.every(({ gap }) => gap?.message.startsWith('not examined')));
 });
 
+for (const [kind, message] of [
+  ['Deployment', /Deployment base, which is not in the files/],
+  ['ReplicaSet', /only if it names a Deployment/],
+] as const)
+  test(`the gap of a Rollout says why its workloadRef to a ${kind} was not followed`, () => {
+    const spec = { workloadRef: { kind, name: 'base' } };
+    const [row] = previewProtection([
+      { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', metadata: { name: 'a' }, spec },
+    ]);
+    assert.match(row?.gap?.message ?? '', message);
+  });
+
+test('an invalid policy in the files is an error', () => {
+  const policy = { kind: 'ReloadPolicy', metadata: { name: 'a' }, spec: {} };
+  assert.throws(() => previewProtection([policy]), /ReloadPolicy a: spec has no targets/);
+});
+
 test('a Rollout is examined, with its own template or that of its Deployment', () => {
   const containers = [{ name: 'app', envFrom: [{ configMapRef: { name: 'web' } }] }];
   const template = { spec: { containers } };

@@ -46,7 +46,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { isReady } from '../cluster/pods.ts';
 import { findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
-import { parsePolicy, sameNamespace } from '../manifests/files.ts';
+import { parsePolicies, sameNamespace } from '../manifests/files.ts';
 import {
   type AnyObject,
   findSurroundings,
@@ -62,6 +62,7 @@ import { findApiConfigMaps } from './api-config-maps.ts';
 import { type Finding, runCheck } from './checks.ts';
 import { findBlindness, listJudges } from './judges.ts';
 import {
+  explainUnexamined,
   explainUnprotected,
   hasOtherWorkload,
   nameOtherWorkload,
@@ -252,8 +253,12 @@ function hasTemplate({ kind, spec }: NamedWorkload): boolean {
   return kind !== 'Rollout' || spec?.template?.spec?.containers?.[0] !== undefined;
 }
 
-function describeUnexamined(namespace: string, workload: string): ProtectionRow {
-  const message = 'not examined: only its running pods show whether the label can protect it';
+function describeUnexamined(
+  namespace: string,
+  workload: string,
+  object?: NamedWorkload,
+): ProtectionRow {
+  const message = `not examined: ${explainUnexamined(object)}`;
   return {
     namespace,
     workload,
@@ -273,7 +278,7 @@ function describeUnexamined(namespace: string, workload: string): ProtectionRow 
 export function previewProtection(manifests: readonly unknown[]): readonly ProtectionRow[] {
   const objects = manifests.filter((it) => isObject(it) && isObject(it['metadata'])) as AnyObject[];
   const surroundings = findSurroundings(objects);
-  const policiesOf = indexPolicies(objects.flatMap((it) => parsePolicy(it)?.policy ?? []));
+  const policiesOf = indexPolicies(parsePolicies(objects));
 
   return objects.flatMap((written) => {
     const object = withReferredTemplate(written as NamedWorkload, objects as NamedWorkload[]);
@@ -282,7 +287,7 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
     const { namespace = '', name } = metadata;
     if (kind === undefined || !hasTemplate(object))
       return runsPods(object)
-        ? describeUnexamined(namespace, `${object.kind.toLowerCase()}/${name}`)
+        ? describeUnexamined(namespace, `${object.kind.toLowerCase()}/${name}`, object)
         : [];
     checkWorkload(object);
     const found = { ...readWorkload(kind, object), classOf: surroundings.classOf };

@@ -149,6 +149,15 @@ export function parsePolicy(object: unknown): ParsedPolicy | null {
   };
 }
 
+/** The policies among the objects. Throws `Misuse` if the schema rejects one. */
+export function parsePolicies(objects: readonly unknown[]): readonly ReloadPolicy[] {
+  return objects.flatMap((object) => {
+    const parsed = parsePolicy(object);
+    if (parsed?.policy === null) throw new Misuse(parsed.problems.join('\n'));
+    return parsed?.policy ?? [];
+  });
+}
+
 /** A missing field is usually a typo, so the message lists the fields that exist. */
 function describeIssue({ path, message }: z.core.$ZodIssue, object: unknown): string {
   const parent = valueAt(object, path.slice(0, -1));
@@ -200,7 +209,7 @@ export type PodTemplateRef = {
 
 const TEMPLATE_PATHS = new Map<string, readonly string[]>([
   ['Pod', []],
-  ...['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job'].map(
+  ...['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout', 'ReplicaSet', 'Job'].map(
     (kind) => [kind, ['spec', 'template']] as const,
   ),
   ['CronJob', ['spec', 'jobTemplate', 'spec', 'template']],
@@ -232,13 +241,15 @@ const PodShape = z.looseObject({
   }),
 });
 
-/** Returns null if the kind has no pod template, and a Problem if the template is malformed. */
+/** Returns null if the object has no pod template, and a Problem if the template is malformed. */
 export function findPodTemplate(object: unknown): PodTemplateRef | Problem | null {
   const { kind = '', metadata = {} } = KindAndMetadata.safeParse(object).data ?? {};
   const path = TEMPLATE_PATHS.get(kind);
   if (!path) return null;
   const owner = workloadId(kind, metadata.name ?? metadata.generateName ?? 'without a name');
   const pod = valueAt(object, path);
+  // A Rollout may refer to the template of another object.
+  if (kind === 'Rollout' && !valueAt(pod, ['spec', 'containers', 0])) return null;
   const issue = PodShape.safeParse(pod).error?.issues[0];
   if (issue)
     return new Problem(`${owner.key}: ${[...path, ...issue.path].join('.')}: ${issue.message}`);

@@ -41,6 +41,24 @@ test('lint reports success for valid files', () => {
   });
 });
 
+const policyFor = (kind: string) =>
+  POLICY.replace(/targets: .*/, `targets: { workload: { kind: ${kind}, name: web } }`);
+
+test('lint finds a Rollout, with its own template or that of its Deployment', () => {
+  const spec = `spec:\n  template:${POD.replaceAll('\n', '\n    ')}\n`;
+  const deployment = `\nkind: Deployment\nmetadata: { name: base }\n${spec}`;
+  for (const own of [spec, 'spec: { workloadRef: { kind: Deployment, name: base } }']) {
+    const rollout = `\nkind: Rollout\nmetadata: { name: web }\n${own}`;
+    assert.equal(lint(policyFor('Rollout'), deployment, rollout).exitCode, 0);
+  }
+});
+
+test('a known kind is refused with its API group, because it would select no pods', () => {
+  for (const kind of ['Rollout.argoproj.io', 'StatefulSet.apps'])
+    assert.match(lint(policyFor(kind)).stderr.join(), /without an API group/);
+  assert.equal(lint(policyFor('StatefulSet.apps.kruise.io')).exitCode, 0);
+});
+
 test('a bake that outlasts the progress deadline gets a warning with the value that is needed', () => {
   const deployment = `
 kind: Deployment

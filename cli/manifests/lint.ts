@@ -13,8 +13,10 @@ import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
 import { provesEdits } from '../cluster/objects.ts';
+import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
 import { type Outcome, done, misused, refused } from '../terminal/outcome.ts';
 import {
+  type LocatedObject,
   type ManifestFile,
   parsePolicy,
   type PodTemplateRef,
@@ -24,6 +26,7 @@ import {
   sameNamespace,
   unpackList,
 } from './files.ts';
+import { isObject } from '../../lib/text/json.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 /**
@@ -42,10 +45,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   const policies = parsedPolicies.flatMap(({ location, policy }) =>
     policy ? [{ ...policy, location }] : [],
   );
-  const templates = objects.flatMap(({ location, value }) => {
-    const template = findPodTemplate(value);
-    return template === null || template instanceof Problem ? [] : [{ ...template, location }];
-  });
+  const templates = findTemplates(objects);
   const sources = objects.map(({ value }) => (value ?? {}) as Source);
   const checkEachPolicy = (check: (policy: ReloadPolicy) => readonly string[]) =>
     policies.flatMap((policy) =>
@@ -73,6 +73,17 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   });
   const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: ${countWarnings(warnings)}`;
   return { ...done([summary, ...warnings].join('\n')), exitCode: warnings.length > 0 ? 3 : 0 };
+}
+
+function findTemplates(objects: readonly LocatedObject[]) {
+  const hasMetadata = (it: unknown): it is NamedWorkload =>
+    isObject(it) && isObject(it['metadata']);
+  const others = objects.map(({ value }) => value).filter(hasMetadata);
+  return objects.flatMap(({ location, value }) => {
+    const object = hasMetadata(value) ? withReferredTemplate(value, others) : value;
+    const template = findPodTemplate(object);
+    return template === null || template instanceof Problem ? [] : [{ ...template, location }];
+  });
 }
 
 function countWarnings({ length }: readonly string[]): string {
