@@ -227,7 +227,7 @@ function followLiveSources(
     const readVersion = () => readLiveVersion(live, folders);
     setInterval(
       createLiveFollower({
-        isConnected: stream.isConnected,
+        isReachable: stream.isReachable,
         countSignsOfLife: stream.countSignsOfLife,
         readVersion,
         copy: copyLive,

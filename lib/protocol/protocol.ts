@@ -29,6 +29,8 @@ export const MAX_LIST_BYTES = 4 * 1024 * 1024;
 export const MAX_TEXT_BYTES = 256 * 1024;
 /** The reason phrase of a 503 from a replica that does not lead. The Service will point at the leader in a moment. */
 export const NOT_LEADER = 'not_leader';
+/** The reason phrase of a 503 from a leader that has too many sidecars to admit. */
+export const BUSY = 'busy';
 /** The operator pings at this interval and the sidecar answers, so each side notices when the other hangs. */
 export const PING_MS = 30_000;
 

@@ -1,6 +1,6 @@
 /** The metrics of the link, which is the leader's WebSocket server for sidecars, and its reasons to refuse or to end a connection. */
 
-import { NOT_LEADER, type Proof } from '../../lib/protocol/protocol.ts';
+import { BUSY, NOT_LEADER, type Proof } from '../../lib/protocol/protocol.ts';
 
 /** The link's metrics, one for each method. Labels come from fixed lists, so they do not grow with the number of pods. */
 export type Counters = {
@@ -50,7 +50,7 @@ export const REFUSALS = {
   },
   unknown_pod: { status: 503, says: 'the pod is not known here yet' },
   review_failed: { status: 503, says: 'the token could not be reviewed' },
-  busy: { status: 503, says: 'too many connections at once' },
+  [BUSY]: { status: 503, says: 'too many connections at once' },
   [NOT_LEADER]: { status: 503, says: 'not leader' },
 } as const;
 

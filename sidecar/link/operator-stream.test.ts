@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import https from 'node:https';
-import { type AddressInfo, connect, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { holdClock } from '../../test/support/held-clock.ts';
 import { until } from '../../test/support/until.ts';
@@ -96,12 +96,7 @@ test("the operator's reason for rejecting a connection is logged", async (t) => 
   server.on('upgrade', (_, socket) =>
     socket.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 18\r\n\r\nthe pod is unknown'),
   );
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => server.close());
-  const { warnings } = aSession(t, `127.0.0.1:${(server.address() as AddressInfo).port}`, () => [
-    ca.ca,
-  ]);
+  const { warnings } = aSession(t, await listen(t, server), () => [ca.ca]);
   await until('it is said', () =>
     warnings.includes(
       'not connected to the operator: the operator answered 403: the pod is unknown',
@@ -117,11 +112,8 @@ test('a not_leader response is retried quickly, regardless of its body', async (
     dials++;
     socket.end('HTTP/1.1 503 not_leader\r\nContent-Length: 7\r\n\r\ngo away');
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => server.close());
   const timers = t.mock.method(globalThis, 'setTimeout');
-  aSession(t, `127.0.0.1:${(server.address() as AddressInfo).port}`, () => [ca.ca], {
+  aSession(t, await listen(t, server), () => [ca.ca], {
     random: () => 1,
   });
   await until('it is dialled three times', () => dials >= 3);
@@ -177,6 +169,46 @@ test('pings from the operator keep the stream open', async (t) => {
   assert.deepEqual(warnings, []);
 });
 
+for (const [answer, isReachable] of [
+  ['503 busy', true],
+  ['503 not_leader', false],
+  ['403 unknown_pod', false],
+] as const)
+  test(`an operator that answers ${answer} is ${isReachable ? 'not ' : ''}lost`, async (t) => {
+    const ca = await testCa();
+    const server = https.createServer(await ca.issue(['127.0.0.1']));
+    server.on('upgrade', (_, socket) => {
+      socket.on('error', () => {}).end(`HTTP/1.1 ${answer}\r\nContent-Length: 1\r\n\r\n.`);
+    });
+    const { link, warnings } = aSession(t, await listen(t, server), () => [ca.ca], { queuedMs: 0 });
+    await until('it is refused', () => warnings.length > 0);
+    assert.equal(link.isReachable(), isReachable);
+    assert.equal(link.countSignsOfLife(), 0, 'an edit is still copied if the operator then goes');
+  });
+
+for (const [queuedMs, isReachable, title] of [
+  [0, true, "a wait in the operator's queue does not count as its loss, until it is gone"],
+  [Infinity, false, 'a proxy that soon drops the connection does not count as the operator'],
+] as const)
+  test(title, async (t) => {
+    const server = createServer((socket) => {
+      socket.on('error', () => {}).once('data', () => socket.destroy());
+    });
+    const { link, warnings } = aSession(t, await listen(t, server), () => ['a CA'], { queuedMs });
+    await until('it is cut', () => warnings.length > 0);
+    assert.equal(link.isReachable(), isReachable);
+    server.close();
+    await until('it is refused', () => warnings.some((line) => line.includes('ECONNREFUSED')));
+    assert.equal(link.isReachable(), false);
+  });
+
+/** Returns HOST:PORT. */
+async function listen(t: TestContext, server: Server): Promise<string> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
 /** Starts a fake operator, and a sidecar's stream that connects to it. */
 async function anOperator(t: TestContext, more: Partial<StreamOptions> = {}) {
   const ca: TestCa = await testCa();
@@ -214,5 +246,5 @@ function aSession(
     ...more,
   });
   t.after(() => link.close());
-  return { frames, bytes, warnings, tokens };
+  return { link, frames, bytes, warnings, tokens };
 }

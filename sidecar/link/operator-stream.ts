@@ -6,6 +6,7 @@ import { type ClientOptions, WebSocket } from 'ws';
 import { parseOperatorFrame } from './operator-frames.ts';
 import type { Log } from '../log/json-log.ts';
 import {
+  BUSY,
   CHUNK_BYTES,
   type FromOperator,
   type FromSidecar,
@@ -39,13 +40,19 @@ export type StreamOptions = {
   readonly onLost: () => void;
   readonly log: Log;
   readonly random: () => number;
-  /** Tests shorten these two timeouts. */
+  /** Tests change these times. */
+  readonly queuedMs?: number;
   readonly silenceMs?: number;
   readonly connectMs?: number;
 };
 
 /** A restarted operator admits sidecars one by one, which takes 30 s for 10,000 pods. A sidecar that reconnects loses its turn. */
 const HANDSHAKE_MS = 30_000;
+/**
+ * The operator's queue comes before TLS, so it shows only as a connection that stays unanswered
+ * this long. A mesh's proxy also accepts connections, but gives up sooner if the operator is gone.
+ */
+const QUEUED_MS = 20_000;
 /** A live node accepts a TCP connection at once. The address of a deleted pod never answers, so a longer wait does not help. */
 const CONNECT_MS = 4_000;
 /**
@@ -67,11 +74,17 @@ export function createStream(options: StreamOptions) {
   let lastLogged = '';
   let closed = false;
   let signsOfLife = 0;
+  /** When the present try's TCP connection was accepted. Null once the operator has answered. */
+  let waitingSince: number | null = null;
+  /** The last try ended in the operator's queue, or with its answer `busy`. */
+  let isOperatorBusy = false;
 
   const dial = (): void => {
+    waitingSince = null;
     try {
-      socket = connect(options);
+      socket = connect(options, () => (waitingSince = performance.now()));
     } catch (error) {
+      isOperatorBusy = false;
       return redialAfter(errorSummary(error), reconnectDelayMs(failedTries++, options.random()));
     }
     watchSocket(socket);
@@ -79,7 +92,7 @@ export function createStream(options: StreamOptions) {
   const watchSocket = (current: WebSocket): void => {
     let closeReason = '';
     let connected = false;
-    let isNotLeader = false;
+    let refusal: string | undefined;
     let isSilent = false;
     const silenceMs = options.silenceMs ?? SILENCE_MS;
     const dialedAt = performance.now();
@@ -96,6 +109,7 @@ export function createStream(options: StreamOptions) {
       connected = true;
     };
     current.on('open', () => {
+      waitingSince = null;
       silenceTimer = setTimeout(() => {
         isSilent = true;
         closeReason = `the operator was silent for ${seconds(silenceMs)}`;
@@ -113,7 +127,8 @@ export function createStream(options: StreamOptions) {
       response.once('close', () => current.terminate());
       response.once('end', () => current.terminate());
       closeReason = `the operator answered ${response.statusCode}`;
-      isNotLeader = response.statusMessage === NOT_LEADER;
+      refusal = response.statusMessage;
+      waitingSince = null;
     });
     current.on('message', (data: Buffer, isBinary) => {
       markAlive();
@@ -122,13 +137,14 @@ export function createStream(options: StreamOptions) {
     current.on('close', (code, reason) => {
       clearTimeout(silenceTimer);
       if (connected && !isSilent) signsOfLife++;
+      isOperatorBusy = refusal === BUSY || wasQueued(waitingSince, options);
       socket = null;
       options.onLost();
       if (performance.now() - dialedAt > MIN_HEALTHY_STREAM_MS) failedTries = 0;
       const message = summaryLine(reason.toString()) || closeReason || `closed with code ${code}`;
       redialAfter(
         message,
-        isNotLeader
+        refusal === NOT_LEADER
           ? notLeaderDelayMs(options.random())
           : reconnectDelayMs(failedTries++, options.random()),
       );
@@ -154,7 +170,8 @@ export function createStream(options: StreamOptions) {
       socket.send(encodeSidecarFrame(frame));
       return true;
     },
-    isConnected: (): boolean => socket?.readyState === WebSocket.OPEN,
+    /** The stream is open, or the operator is alive and has yet to admit it. */
+    isReachable: (): boolean => isOperatorBusy || socket?.readyState === WebSocket.OPEN,
     /**
      * Counts the operator's signs of life: each ping, each frame, and each close of a working
      * stream that our silence timer did not cause. runtime/follow-live.ts uses the count to tell
@@ -169,13 +186,14 @@ export function createStream(options: StreamOptions) {
   };
 }
 
-function connect({
-  operator,
-  container,
-  token,
-  ca,
-  connectMs = CONNECT_MS,
-}: StreamOptions): WebSocket {
+function wasQueued(waitingSince: number | null, { queuedMs = QUEUED_MS }: StreamOptions): boolean {
+  return waitingSince !== null && performance.now() - waitingSince >= queuedMs;
+}
+
+function connect(
+  { operator, container, token, ca, connectMs = CONNECT_MS }: StreamOptions,
+  onAccepted: () => void,
+): WebSocket {
   const trustedCas = ca();
   if (trustedCas.length === 0)
     throw new Error('no CA yet: the ConfigMap fleetreload-ca is not mounted, or not there');
@@ -191,7 +209,8 @@ function connect({
       handshakeTimeout: HANDSHAKE_MS,
       minVersion: 'TLSv1.2',
       // ws always calls this function with an options object.
-      createConnection: ((tls: ConnectionOptions) => connectWithin(connectMs, tls)) as NonNullable<
+      createConnection: ((tls: ConnectionOptions) =>
+        connectWithin(connectMs, tls).once('connect', onAccepted)) as NonNullable<
         ClientOptions['createConnection']
       >,
     },

@@ -10,12 +10,12 @@ import { createLiveFollower, CUT_OFF_MS } from './follow-live.ts';
 
 /** Starts on version `a` at time 0. Each step is one poll. Returns the copied versions. */
 function follow(
-  ...steps: readonly { at: number; version: string; isConnected?: true; signsOfLife?: number }[]
+  ...steps: readonly { at: number; version: string; isReachable?: true; signsOfLife?: number }[]
 ): readonly string[] {
   let step: (typeof steps)[number] = { at: 0, version: 'a' };
   const copied: string[] = [];
   const poll = createLiveFollower({
-    isConnected: () => step.isConnected === true,
+    isReachable: () => step.isReachable === true,
     countSignsOfLife: () => step.signsOfLife ?? 0,
     readVersion: () => step.version,
     copy: () => copied.push(step.version) > 0,
@@ -38,7 +38,7 @@ test('an edit waits through a change of the leader', () => {
 test('an edit that the operator has seen is never copied', () => {
   assert.deepEqual(
     follow(
-      { at: 1, version: 'b', isConnected: true },
+      { at: 1, version: 'b', isReachable: true },
       { at: 9 * CUT_OFF_MS, version: 'b', signsOfLife: 1 },
     ),
     [],
@@ -47,7 +47,7 @@ test('an edit that the operator has seen is never copied', () => {
 
 test('an edit is copied if the stream only looked open, because a firewall dropped its packets', () => {
   assert.deepEqual(
-    follow({ at: 1, version: 'b', isConnected: true }, { at: 9 * CUT_OFF_MS, version: 'b' }),
+    follow({ at: 1, version: 'b', isReachable: true }, { at: 9 * CUT_OFF_MS, version: 'b' }),
     ['b'],
   );
 });

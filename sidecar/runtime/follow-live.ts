@@ -10,13 +10,13 @@ import path from 'node:path';
 import { nullIfFails } from '../files/folder.ts';
 import type { Folders } from '../files/volume-folders.ts';
 
-/** How long the stream must be down before edits are copied. A leader change takes less time. */
+/** How long the operator must be unreachable before edits are copied. A leader change takes less time. */
 export const CUT_OFF_MS = 90_000;
 
 export type LiveFollowerOptions = {
-  readonly isConnected: () => boolean;
+  readonly isReachable: () => boolean;
   /**
-   * Counts the operator's signs of life, such as pings. `isConnected` is not enough: a stream still
+   * Counts the operator's signs of life, such as pings. `isReachable` is not enough: a stream still
    * looks open for a while after a firewall has cut it.
    */
   readonly countSignsOfLife: () => number;
@@ -30,13 +30,13 @@ export type LiveFollowerOptions = {
 
 /** Returns the function to call every few seconds. */
 export function createLiveFollower({
-  isConnected,
+  isReachable,
   countSignsOfLife,
   readVersion,
   copy,
   now,
 }: LiveFollowerOptions): () => void {
-  let connectedAt = now();
+  let reachedAt = now();
   let handledVersion = readVersion();
   let lastPoll = { version: handledVersion, signsOfLife: countSignsOfLife() };
 
@@ -46,8 +46,8 @@ export function createLiveFollower({
     // The operator was alive after the last poll, so it is responsible for the version seen then.
     if (signsOfLife !== lastPoll.signsOfLife) handledVersion = lastPoll.version;
     lastPoll = { version, signsOfLife };
-    if (isConnected()) connectedAt = now();
-    const isDue = version !== handledVersion && now() >= connectedAt + CUT_OFF_MS;
+    if (isReachable()) reachedAt = now();
+    const isDue = version !== handledVersion && now() >= reachedAt + CUT_OFF_MS;
     if (isDue && copy()) handledVersion = version;
   };
 }
