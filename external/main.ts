@@ -110,7 +110,7 @@ function createMetrics(store: WatchCache<ExternalConfig>): Registry {
   watchMetrics(metered)({ externalconfigs: store });
   const help =
     'Whether the ConfigMap or Secret is in sync with the server: 0 while the last content stays.';
-  metered.gauge('external_config_ready', ['namespace', 'name'], help, (ready) => {
+  metered.gauge('fleetreload_external_config_ready', ['namespace', 'name'], help, (ready) => {
     for (const { metadata, status } of store.list()) {
       const isReady = status?.conditions?.some((condition) => condition.status === 'True');
       ready.set({ namespace: metadata.namespace, name: metadata.name }, isReady ? 1 : 0);

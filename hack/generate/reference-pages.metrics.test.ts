@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { listMetrics, METRICS_PAGE, metricsPage } from './reference-pages.ts';
+import { isOurs, listMetrics, METRICS_PAGE, metricsPage } from './reference-pages.ts';
 
 test('docs/reference/metrics.md has what the operator registers: else run `make generate`', () => {
   assert.equal(readFileSync(METRICS_PAGE, 'utf8'), metricsPage());
@@ -14,4 +14,17 @@ test('no metric has a label that grows with the fleet', () => {
         !/^(pod|member|uid|node|container|because|message)$/.test(label),
         `${name}: ${label}`,
       );
+});
+
+test('all but five of our metrics have the prefix fleetreload_', () => {
+  const names = listMetrics()
+    .filter(isOurs)
+    .map(({ name }) => name);
+  assert.deepEqual(names.filter((name) => !name.startsWith('fleetreload_')).toSorted(), [
+    'current_config_version',
+    'reload_duration_seconds',
+    'reload_failure_total',
+    'reload_success_total',
+    'reload_total',
+  ]);
 });

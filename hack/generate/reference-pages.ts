@@ -45,7 +45,7 @@ ${outcome.unwrap().options.map(inBackticks).join(', ')}. What each of them means
 
 ## Reasons
 
-Use these reasons in alerts, scripts and dashboards. They appear in the conditions and in the \`policy_reason\` metric. After an uninstall, remaining policies have the reason \`Uninstalled\`.
+Use these reasons in alerts, scripts and dashboards. They appear in the conditions and in the \`fleetreload_policy_reason\` metric. After an uninstall, remaining policies have the reason \`Uninstalled\`.
 
 Each reason covers one or more detail codes, which appear in \`status.reasons\`, \`status.quarantined\`, Events and traces. Detail codes and messages help with troubleshooting, and can change in any version.
 
@@ -132,7 +132,8 @@ export function listMetrics(): readonly Described[] {
   return [...all.filter(isOurs), ...all.filter((it) => !isOurs(it))];
 }
 
-function isOurs({ name }: Described): boolean {
+/** The metrics of the process keep the names that all Prometheus clients use. */
+export function isOurs({ name }: Described): boolean {
   return !/^(process|nodejs)_/.test(name);
 }
 

@@ -162,6 +162,15 @@ export async function serveRequests(
 }
 
 /** A registry, with a function to register each type of metric. */
+/** Every program's metrics have one prefix. Five well-known names are the exception. */
+export type MetricName =
+  | `fleetreload_${string}`
+  | 'reload_total'
+  | 'reload_success_total'
+  | 'reload_failure_total'
+  | 'reload_duration_seconds'
+  | 'current_config_version';
+
 export type Metered = ReturnType<typeof createRegistry>;
 
 /**
@@ -182,19 +191,19 @@ export function createRegistry() {
   return {
     registry,
     gauge: <L extends string = never>(
-      name: string,
+      name: MetricName,
       labelNames: readonly L[],
       help: string,
       collect?: (gauge: Gauge<L>) => void,
     ) => new Gauge<L>({ name, help, labelNames, registers, ...collecting(collect) }),
     counter: <L extends string = never>(
-      name: string,
+      name: MetricName,
       labelNames: readonly L[],
       help: string,
       collect?: (counter: Counter<L>) => void,
     ) => new Counter<L>({ name, help, labelNames, registers, ...collecting(collect) }),
     histogram: <L extends string = never>(
-      name: string,
+      name: MetricName,
       labelNames: readonly L[],
       help: string,
       buckets: number[],
@@ -209,7 +218,7 @@ export function watchMetrics(metered: Metered): (stores: Watched) => void {
   let watched: Watched = {};
   const register = (
     type: 'gauge' | 'counter',
-    name: string,
+    name: MetricName,
     help: string,
     read: (health: Health) => number | null,
   ) =>
@@ -222,37 +231,37 @@ export function watchMetrics(metered: Metered): (stores: Watched) => void {
 
   register(
     'gauge',
-    'watch_last_response_timestamp_seconds',
+    'fleetreload_watch_last_response_timestamp_seconds',
     'When the API server last sent an event, a bookmark or a list. Each replica; under a minute old.',
     ({ lastResponseAt }) => lastResponseAt && lastResponseAt / 1000,
   );
   register(
     'gauge',
-    'watch_failing',
+    'fleetreload_watch_failing',
     'Whether the last try to list or watch failed; the log has the reason. Each replica.',
     (it) => Number(it.failing !== null),
   );
   register(
     'counter',
-    'watch_relists_total',
+    'fleetreload_watch_relists_total',
     'Lists after the first one, because a watch expired. Each replica.',
     (it) => it.relists,
   );
   register(
     'counter',
-    'watch_reconnects_total',
+    'fleetreload_watch_reconnects_total',
     'Watches that were opened again. Each replica; about one a minute.',
     (it) => it.reconnects,
   );
   register(
     'counter',
-    'watch_stalls_total',
+    'fleetreload_watch_stalls_total',
     'Watches that were silent for too long, and were closed. Each replica.',
     (it) => it.stalls,
   );
   register(
     'counter',
-    'watch_garbled_total',
+    'fleetreload_watch_garbled_total',
     'Lines of watches that could not be read. The watch is opened again, or the object is left out if it is too large. Each replica.',
     (it) => it.garbled,
   );

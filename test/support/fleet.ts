@@ -260,7 +260,7 @@ export async function createFleet(
  * The metrics have the current count. The status has it up to 10 s later.
  */
 function waitUntilOperatorSeesReady({ namespace, operator, replicas }: Fleet): Promise<void> {
-  const series = `fleet_pods{namespace="${namespace}",policy="web",state="ready"} ${replicas}\n`;
+  const series = `fleetreload_fleet_pods{namespace="${namespace}",policy="web",state="ready"} ${replicas}\n`;
   return until(`the operator sees ${replicas} Ready pods`, async () =>
     (await operator.metrics().catch(() => '')).includes(series),
   );

@@ -5,8 +5,8 @@ groups:
       # Half of the default deadline. Baking does not count as stuck, and a rollout that is waiting for a person, window or freeze is Paused.
       - alert: FleetReloadStuck
         expr: |
-          time() - max by (namespace, policy) (rollout_step_timestamp_seconds{job="fleet-reload-metrics"}) > 1800
-          and on (namespace, policy) policy_phase{job="fleet-reload-metrics", phase="Progressing"} == 1
+          time() - max by (namespace, policy) (fleetreload_rollout_step_timestamp_seconds{job="fleet-reload-metrics"}) > 1800
+          and on (namespace, policy) fleetreload_policy_phase{job="fleet-reload-metrics", phase="Progressing"} == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -14,7 +14,7 @@ groups:
           runbook_url: docs/operations/troubleshooting.md#fleetreloadstuck
 
       - alert: FleetReloadPaused
-        expr: max by (namespace, policy) (policy_phase{job="fleet-reload-metrics", phase="Paused"}) == 1
+        expr: max by (namespace, policy) (fleetreload_policy_phase{job="fleet-reload-metrics", phase="Paused"}) == 1
         for: 1d
         labels: { severity: warning }
         annotations:
@@ -22,7 +22,7 @@ groups:
           runbook_url: docs/operations/troubleshooting.md#fleetreloadpaused
 
       - alert: FleetReloadRenewalUnapproved
-        expr: max by (namespace, policy) (policy_reason{job="fleet-reload-metrics", reason="RenewalUnapproved"}) == 1
+        expr: max by (namespace, policy) (fleetreload_policy_reason{job="fleet-reload-metrics", reason="RenewalUnapproved"}) == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -32,8 +32,8 @@ groups:
       # An aborted rollout needs no alert, because the user already knows about it.
       - alert: FleetReloadDegraded
         expr: |
-          max by (namespace, policy) (policy_phase{job="fleet-reload-metrics", phase="Degraded", outcome!~"RollbackFailed|Aborted"}
-            or policy_reason{job="fleet-reload-metrics", reason=~"PodsFailing|Outage"}) == 1
+          max by (namespace, policy) (fleetreload_policy_phase{job="fleet-reload-metrics", phase="Degraded", outcome!~"RollbackFailed|Aborted"}
+            or fleetreload_policy_reason{job="fleet-reload-metrics", reason=~"PodsFailing|Outage"}) == 1
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -41,7 +41,7 @@ groups:
           runbook_url: docs/operations/troubleshooting.md#fleetreloaddegraded
 
       - alert: FleetReloadRefusedEditLive
-        expr: max by (namespace, policy) (refused_edit_live{job="fleet-reload-metrics"}) == 1
+        expr: max by (namespace, policy) (fleetreload_refused_edit_live{job="fleet-reload-metrics"}) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -49,7 +49,7 @@ groups:
           runbook_url: docs/operations/troubleshooting.md#fleetreloadrefusededitlive
 
       - alert: FleetReloadWebhookUnreachable
-        expr: max by (port) (webhook_state{job="fleet-reload-metrics", state=~"blocked|down"}) == 1
+        expr: max by (port) (fleetreload_webhook_state{job="fleet-reload-metrics", state=~"blocked|down"}) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -57,7 +57,7 @@ groups:
           runbook_url: docs/operations/troubleshooting.md#fleetreloadwebhookunreachable
 
       - alert: FleetReloadRollbackFailed
-        expr: max by (namespace, policy) (policy_phase{job="fleet-reload-metrics", phase="Degraded", outcome="RollbackFailed"}) == 1
+        expr: max by (namespace, policy) (fleetreload_policy_phase{job="fleet-reload-metrics", phase="Degraded", outcome="RollbackFailed"}) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -67,9 +67,9 @@ groups:
       # Fires after an hour between rollouts, or after a day during one.
       - alert: FleetReloadSkew
         expr: |
-          max by (namespace, policy) (config_skew_seconds{job="fleet-reload-metrics"}) > 3600
-          unless on (namespace, policy) policy_phase{job="fleet-reload-metrics", phase=~"Progressing|Paused"} == 1
-          or max by (namespace, policy) (config_skew_seconds{job="fleet-reload-metrics"}) > 86400
+          max by (namespace, policy) (fleetreload_config_skew_seconds{job="fleet-reload-metrics"}) > 3600
+          unless on (namespace, policy) fleetreload_policy_phase{job="fleet-reload-metrics", phase=~"Progressing|Paused"} == 1
+          or max by (namespace, policy) (fleetreload_config_skew_seconds{job="fleet-reload-metrics"}) > 86400
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -78,9 +78,9 @@ groups:
 
       - alert: FleetReloadUnmanagedPods
         expr: |
-          max by (namespace, policy) (fleet_pods{job="fleet-reload-metrics", state="total"})
-          - max by (namespace, policy) (fleet_pods{job="fleet-reload-metrics", state="protected"}) > 0
-          unless on (namespace, policy) policy_reason{job="fleet-reload-metrics", reason=~"Observing|Leaving|Left"}
+          max by (namespace, policy) (fleetreload_fleet_pods{job="fleet-reload-metrics", state="total"})
+          - max by (namespace, policy) (fleetreload_fleet_pods{job="fleet-reload-metrics", state="protected"}) > 0
+          unless on (namespace, policy) fleetreload_policy_reason{job="fleet-reload-metrics", reason=~"Observing|Leaving|Left"}
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -88,7 +88,7 @@ groups:
           runbook_url: docs/operations/troubleshooting.md#fleetreloadunmanagedpods
 
       - alert: FleetReloadWorkloadsWithoutPolicy
-        expr: max by (namespace) (unprotected_workloads{job="fleet-reload-metrics", reason="NoPolicy"}) > 0
+        expr: max by (namespace) (fleetreload_unprotected_workloads{job="fleet-reload-metrics", reason="NoPolicy"}) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -98,9 +98,9 @@ groups:
       # Certificates are renewed when a third of their lifetime remains, so reaching a quarter means that renewal has failed.
       - alert: FleetReloadCertificateExpires
         expr: |
-          certificate_expiry_timestamp_seconds{job="fleet-reload-metrics"} - time() < 14 * 86400
-          and (certificate_expiry_timestamp_seconds{job="fleet-reload-metrics"} - time())
-            / (certificate_expiry_timestamp_seconds{job="fleet-reload-metrics"} - certificate_start_timestamp_seconds{job="fleet-reload-metrics"}) < 0.25
+          fleetreload_certificate_expiry_timestamp_seconds{job="fleet-reload-metrics"} - time() < 14 * 86400
+          and (fleetreload_certificate_expiry_timestamp_seconds{job="fleet-reload-metrics"} - time())
+            / (fleetreload_certificate_expiry_timestamp_seconds{job="fleet-reload-metrics"} - fleetreload_certificate_start_timestamp_seconds{job="fleet-reload-metrics"}) < 0.25
         for: 15m
         labels: { severity: critical }
         annotations:
@@ -109,7 +109,7 @@ groups:
 
       # Also fires if the operator is not being scraped, which looks the same.
       - alert: FleetReloadNoLeader
-        expr: (sum(leader{job="fleet-reload-metrics"}) or vector(0)) == 0
+        expr: (sum(fleetreload_leader{job="fleet-reload-metrics"}) or vector(0)) == 0
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -119,7 +119,7 @@ groups:
       # Ignores refusals that a retry resolves, except for the one that indicates an unreachable API server.
       - alert: FleetReloadLinkRefusals
         expr: |
-          sum by (reason) (increase(link_refused_total{job="fleet-reload-metrics",
+          sum by (reason) (increase(fleetreload_link_refused_total{job="fleet-reload-metrics",
             reason=~"bad_request|no_token|invalid_token|not_a_pod|other_pod|replayed|review_failed"}[15m])) > 5
         for: 5m
         labels: { severity: warning }
@@ -129,8 +129,8 @@ groups:
 
       - alert: FleetReloadWatchFails
         expr: |
-          max by (resource) (watch_failing{job="fleet-reload-metrics"}) == 1
-          or max by (resource) (time() - watch_last_response_timestamp_seconds{job="fleet-reload-metrics"}) > 300
+          max by (resource) (fleetreload_watch_failing{job="fleet-reload-metrics"}) == 1
+          or max by (resource) (time() - fleetreload_watch_last_response_timestamp_seconds{job="fleet-reload-metrics"}) > 300
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -140,8 +140,8 @@ groups:
       # Occasional conflicts with other writers are normal.
       - alert: FleetReloadPassesFail
         expr: |
-          sum(rate(passes_total{job="fleet-reload-metrics", result="failed"}[10m]))
-          / sum(rate(passes_total{job="fleet-reload-metrics"}[10m])) > 0.5
+          sum(rate(fleetreload_passes_total{job="fleet-reload-metrics", result="failed"}[10m]))
+          / sum(rate(fleetreload_passes_total{job="fleet-reload-metrics"}[10m])) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -150,7 +150,7 @@ groups:
 
       # Failed messages are retried within five minutes, so the counter keeps rising while a receiver is down.
       - alert: FleetReloadMessagesLate
-        expr: sum by (receiver) (increase(messages_total{job="fleet-reload-metrics", result!="accepted"}[10m])) > 0
+        expr: sum by (receiver) (increase(fleetreload_messages_total{job="fleet-reload-metrics", result!="accepted"}[10m])) > 0
         for: 15m
         labels: { severity: warning }
         annotations:

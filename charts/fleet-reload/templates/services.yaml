@@ -15,7 +15,7 @@ spec:
     # The webhook uses this port to ask the leader which revision a new pod should start with.
     - { name: slots, port: 9443, targetPort: slots }
 ---
-# Exposes metrics from all operator and webhook replicas. The `leader` metric identifies the active one.
+# Exposes metrics from all operator and webhook replicas. The `fleetreload_leader` metric identifies the active one.
 apiVersion: v1
 kind: Service
 metadata:

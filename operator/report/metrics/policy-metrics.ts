@@ -15,7 +15,7 @@ import { startedPods } from '../../plan/pods/index.ts';
 import type { Counter } from 'prom-client';
 import { Outcome as OutcomeField } from '../../../crds/rollout.ts';
 import type { Proof } from '../../../lib/protocol/protocol.ts';
-import type { Metered } from '../../../lib/http/endpoints.ts';
+import type { Metered, MetricName } from '../../../lib/http/endpoints.ts';
 import { progressDeadline } from '../../plan/judge/index.ts';
 import { hasCandidate } from '../../plan/state/index.ts';
 import { snapshotOf } from '../../plan/steps/index.ts';
@@ -150,7 +150,7 @@ function policyGauges(
   now: () => number,
 ): void {
   const register = (
-    name: string,
+    name: MetricName,
     labelNames: readonly string[],
     help: string,
     samplesOf: (it: PolicySnapshot) => readonly Sample[],
@@ -178,43 +178,43 @@ function policyGauges(
     ({ stable }) => (stable === null ? [] : [[1, { version: stable }]]),
   );
   register(
-    'policy_phase',
+    'fleetreload_policy_phase',
     ['phase', 'outcome'],
     'The phase of a policy and the outcome of its last rollout, as labels; always 1. Without an outcome while one is under way.',
     ({ phase, outcome }) => [[1, { phase, outcome: outcome ?? '' }]],
   );
   register(
-    'policy_reason',
+    'fleetreload_policy_reason',
     ['reason'],
     'Why a policy has its phase, as a code in a label; always 1. docs/reference/conditions.md lists the codes.',
     ({ reason }) => [[1, { reason }]],
   );
   register(
-    'config_revisions_running',
+    'fleetreload_config_revisions_running',
     [],
     'Revisions that started pods run: 1 at rest, 2 in a canary.',
     (it) => [[it.revisionsRunning]],
   );
   register(
-    'config_skew_seconds',
+    'fleetreload_config_skew_seconds',
     [],
     'For how long started pods have not all been on one revision; 0 while they are.',
     ({ skewedSince }) => [[skewedSince === null ? 0 : Math.max(0, now() - skewedSince) / 1000]],
   );
   register(
-    'fleet_pods',
+    'fleetreload_fleet_pods',
     ['state'],
     'Pods, as in status.pods. The states overlap: do not add them up.',
     ({ pods }) => Object.entries(pods).map(([state, count]) => [count ?? 0, { state }]),
   );
   register(
-    'refused_edit_live',
+    'fleetreload_refused_edit_live',
     [],
     '1 while the live sources of a policy have an edit that was refused, and no webhook answers: new pods start on it.',
     (it) => [[Number(it.isRefusalLive)]],
   );
   register(
-    'observed_edits',
+    'fleetreload_observed_edits',
     ['result'],
     'Edits of the last 30 days that a policy with mode: Observe has seen. stopped: a wave would have stopped it. passed: its pods became Ready. unknown: no pod started on it, or nobody can tell.',
     ({ edits }) =>
@@ -226,19 +226,19 @@ function policyGauges(
           ]),
   );
   register(
-    'rollout_step_timestamp_seconds',
+    'fleetreload_rollout_step_timestamp_seconds',
     [],
     'The last step of a rollout or of a pod; while a wave bakes, the end of the bake.',
     ({ lastStepAt }) => [[lastStepAt && lastStepAt / 1000]],
   );
 }
 
-/** `reload_*` count the reloads of pods, and `rollouts_total` counts rollouts. */
+/** `reload_*` count the reloads of pods, and `fleetreload_rollouts_total` counts rollouts. */
 function policyCounters(metered: Metered) {
-  const counter = (name: string, labelNames: readonly string[], help: string) =>
+  const counter = (name: MetricName, labelNames: readonly string[], help: string) =>
     metered.counter(name, [...LABELS, ...labelNames], `${help} Leader only.`);
   const verdicts = counter(
-    'gate_verdicts_total',
+    'fleetreload_gate_verdicts_total',
     ['gate', 'verdict'],
     'Verdicts of measured gates, each counted once as it comes: pass, wait, fail, unknown or pause.',
   );
@@ -259,9 +259,13 @@ function policyCounters(metered: Metered) {
     'From the handle fired to the proof, as the sidecar measured it. Leader only.',
     [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
   );
-  const rollouts = counter('rollouts_total', ['outcome'], 'Rollouts that ended, by their outcome.');
+  const rollouts = counter(
+    'fleetreload_rollouts_total',
+    ['outcome'],
+    'Rollouts that ended, by their outcome.',
+  );
   const actions = counter(
-    'actions_total',
+    'fleetreload_actions_total',
     ['action', 'result'],
     'Actions that people requested for rollouts: taken, or refused.',
   );

@@ -16,7 +16,7 @@ test('expiry metrics cover the serving certificate and its signer, not other CAs
   const expires = (certificate: string) =>
     Number(
       new RegExp(
-        `^certificate_expiry_timestamp_seconds\\{certificate="${certificate}"\\} (\\d+)$`,
+        `^fleetreload_certificate_expiry_timestamp_seconds\\{certificate="${certificate}"\\} (\\d+)$`,
         'm',
       ).exec(text)?.[1],
     ) * 1000;

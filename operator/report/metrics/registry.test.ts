@@ -14,7 +14,7 @@ test('the reload metrics have namespace, policy and reason labels', async () => 
   assert.match(text, /reload_duration_seconds_count\{namespace="shop",policy="web"\} 1/);
 });
 
-test('a policy has one current_config_version and one policy_phase, and nothing at all when it is gone', async () => {
+test('a policy has one current_config_version and one fleetreload_policy_phase, and nothing at all when it is gone', async () => {
   const metrics = createMetrics();
   const series = async () =>
     (await metrics.registry.metrics()).split('\n').filter((line) => line.includes('policy="web"'));
@@ -33,11 +33,11 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
   assert.deepEqual(await seriesNamed('current_config_version'), [
     'current_config_version{namespace="shop",policy="web",version="r2"} 1',
   ]);
-  assert.deepEqual(await seriesNamed('policy_phase'), [
-    'policy_phase{namespace="shop",policy="web",phase="Healthy",outcome="Succeeded"} 1',
+  assert.deepEqual(await seriesNamed('fleetreload_policy_phase'), [
+    'fleetreload_policy_phase{namespace="shop",policy="web",phase="Healthy",outcome="Succeeded"} 1',
   ]);
-  assert.deepEqual(await seriesNamed('policy_reason'), [
-    'policy_reason{namespace="shop",policy="web",reason="UpToDate"} 1',
+  assert.deepEqual(await seriesNamed('fleetreload_policy_reason'), [
+    'fleetreload_policy_reason{namespace="shop",policy="web",reason="UpToDate"} 1',
   ]);
 
   metrics.reloaded('shop', 'web', true, 'Confirmed', 40);
@@ -62,7 +62,7 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
   assert.deepEqual(await series(), []);
   assert.match(
     await metrics.registry.metrics(),
-    /config_revisions_running\{namespace="shop",policy="other"\} 1/,
+    /fleetreload_config_revisions_running\{namespace="shop",policy="other"\} 1/,
   );
 });
 
@@ -80,13 +80,13 @@ test('a former leader clears its gauges and keeps its counters', async () => {
   metrics.setPolicy('shop', 'web', aSnapshot({ skewedSince: 1 }));
   metrics.queue(() => 3);
   metrics.rolledOut('shop', 'web', 'RolledBack');
-  assert.match(await metrics.registry.metrics(), /^queue_depth 3$/m);
+  assert.match(await metrics.registry.metrics(), /^fleetreload_queue_depth 3$/m);
   metrics.forget();
   const text = await metrics.registry.metrics();
-  assert.match(text, /^queue_depth 0$/m);
+  assert.match(text, /^fleetreload_queue_depth 0$/m);
   assert.deepEqual(
     [...text.matchAll(/^(\w+)\{.*policy="web".*\} [1-9]/gm)].map(([, name]) => name),
-    ['rollouts_total'],
+    ['fleetreload_rollouts_total'],
   );
 });
 
@@ -94,7 +94,7 @@ test('the skew grows while pods are on different revisions, and is 0 when they a
   let now = 60_000;
   const metrics = createMetrics(() => now);
   const skew = async () =>
-    /^config_skew_seconds\{.*\} (\d+)$/m.exec(await metrics.registry.metrics())?.[1];
+    /^fleetreload_config_skew_seconds\{.*\} (\d+)$/m.exec(await metrics.registry.metrics())?.[1];
   metrics.setPolicy('shop', 'web', aSnapshot({ skewedSince: 50_000 }));
   assert.equal(await skew(), '10');
   now += 5000;
@@ -111,7 +111,7 @@ test('a gate verdict is counted when it changes, and again in the next bake', as
     metrics.setPolicy('shop', 'web', it);
   const counts = [
     ...(await metrics.registry.metrics()).matchAll(
-      /^gate_verdicts_total\{.*gate="errors",verdict="(\w+)"\} (\d)/gm,
+      /^fleetreload_gate_verdicts_total\{.*gate="errors",verdict="(\w+)"\} (\d)/gm,
     ),
   ];
   assert.deepEqual(
@@ -128,7 +128,7 @@ test('the outcome counters of a new policy start at 0, so that the first outcome
   metrics.setPolicy('shop', 'web', aSnapshot());
   assert.match(
     await metrics.registry.metrics(),
-    /rollouts_total\{namespace="shop",policy="web",outcome="RolledBack"\} 0/,
+    /fleetreload_rollouts_total\{namespace="shop",policy="web",outcome="RolledBack"\} 0/,
   );
 });
 
@@ -138,7 +138,7 @@ test('reports of a higher epoch are counted by frame type', async () => {
   metrics.counters.outranked('ack');
   assert.match(
     await metrics.registry.metrics(),
-    /link_outranked_total\{by="hello"\} 1\n.*by="ack"\} 1/,
+    /fleetreload_link_outranked_total\{by="hello"\} 1\n.*by="ack"\} 1/,
   );
 });
 
@@ -160,10 +160,16 @@ test('each watch reports its last contact with the API server and whether it is 
   });
   await metrics.registry.metrics();
   const text = await metrics.registry.metrics();
-  assert.match(text, /watch_last_response_timestamp_seconds\{resource="pods"\} 1700000000\n/);
-  assert.doesNotMatch(text, /watch_last_response_timestamp_seconds\{resource="secrets"\}/);
-  assert.match(text, /watch_failing\{resource="pods"\} 0\n.*"secrets"\} 1\n/);
-  assert.match(text, /watch_relists_total\{resource="pods"\} 2\n/);
+  assert.match(
+    text,
+    /fleetreload_watch_last_response_timestamp_seconds\{resource="pods"\} 1700000000\n/,
+  );
+  assert.doesNotMatch(
+    text,
+    /fleetreload_watch_last_response_timestamp_seconds\{resource="secrets"\}/,
+  );
+  assert.match(text, /fleetreload_watch_failing\{resource="pods"\} 0\n.*"secrets"\} 1\n/);
+  assert.match(text, /fleetreload_watch_relists_total\{resource="pods"\} 2\n/);
 });
 
 test('pod reviews are timed and counted by result', async () => {
@@ -171,9 +177,9 @@ test('pod reviews are timed and counted by result', async () => {
   metrics.reviewed('injected', 3);
   metrics.reviewed('refused', 0.2);
   const text = await metrics.registry.metrics();
-  assert.match(text, /injections_total\{result="injected"\} 1\n.*result="refused"\} 1/);
-  assert.match(text, /injection_duration_seconds_bucket\{le="0.0005"\} 1\n/);
-  assert.match(text, /injection_duration_seconds_bucket\{le="0.005"\} 2\n/);
+  assert.match(text, /fleetreload_injections_total\{result="injected"\} 1\n.*result="refused"\} 1/);
+  assert.match(text, /fleetreload_injection_duration_seconds_bucket\{le="0.0005"\} 1\n/);
+  assert.match(text, /fleetreload_injection_duration_seconds_bucket\{le="0.005"\} 2\n/);
 });
 
 const PAUSE = { verb: 'pause', by: 'alice', reason: null, wave: null, at: 1000 } as const;
@@ -212,7 +218,9 @@ test('a repeatedly renamed gate keeps series for only its last 32 names', async 
       aSnapshot({ gates: [{ gate: `name-${i}`, kind: 'wait', message: '' }] }),
     );
   const names = [
-    ...(await metrics.registry.metrics()).matchAll(/^gate_verdicts_total\{.*gate="([\w-]+)"/gm),
+    ...(await metrics.registry.metrics()).matchAll(
+      /^fleetreload_gate_verdicts_total\{.*gate="([\w-]+)"/gm,
+    ),
   ].map(([, name]) => name);
   assert.deepEqual([names.length, names[0], names.at(-1)], [32, 'name-68', 'name-99']);
 });

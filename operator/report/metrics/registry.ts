@@ -27,35 +27,35 @@ export function createMetrics(now: () => number = Date.now) {
   ])[] => [];
 
   const leader = gauge(
-    'leader',
+    'fleetreload_leader',
     [],
     'Whether this replica leads: 1 on one replica, 0 on the others.',
   );
   const reconciles = counter(
-    'passes_total',
+    'fleetreload_passes_total',
     ['result'],
     'Reconciles of a policy: observe, plan, record, publish. Leader only.',
   );
   const took = histogram(
-    'pass_duration_seconds',
+    'fleetreload_pass_duration_seconds',
     [],
     'The duration of a reconcile, whether it succeeded or failed. Leader only.',
     SECONDS,
   );
   gauge(
-    'queue_depth',
+    'fleetreload_queue_depth',
     [],
     'Policies that are due and wait for their reconcile. Leader only.',
     (depth) => depth.set(queueDepth()),
   );
   const waited = histogram(
-    'queue_wait_seconds',
+    'fleetreload_queue_wait_seconds',
     [],
     'From when a policy was due to the start of its reconcile. Leader only.',
     SECONDS,
   );
   gauge(
-    'unprotected_workloads',
+    'fleetreload_unprotected_workloads',
     ['namespace', 'reason'],
     'Workloads that read config, and have no policy (NoPolicy), or one that would not stop a bad edit (NotProtected). Leader only.',
     (unprotected) => {
@@ -65,12 +65,12 @@ export function createMetrics(now: () => number = Date.now) {
     },
   );
   const webhookState = gauge(
-    'webhook_state',
+    'fleetreload_webhook_state',
     ['state', 'port'],
     'Whether the API server reaches the webhook: 1 for reached, blocked, down (no Ready pod) or unknown (the dry run is rejected). Leader only.',
   );
   const messages = counter(
-    'messages_total',
+    'fleetreload_messages_total',
     ['receiver', 'result'],
     'Tries to send a message to a receiver: accepted, refused (a 3xx or 4xx), or away. What was not accepted is tried again. Leader only.',
   );
@@ -120,12 +120,12 @@ export function createWebhookMetrics() {
   const metered = createRegistry();
   const { registry, counter, histogram } = metered;
   const reviews = counter(
-    'injections_total',
+    'fleetreload_injections_total',
     ['result'],
     'Reviews of new pods in namespaces that have opted in. Each replica of the webhook.',
   );
   const took = histogram(
-    'injection_duration_seconds',
+    'fleetreload_injection_duration_seconds',
     [],
     'From the whole review to the answer. Each replica of the webhook.',
     REVIEW_SECONDS,
@@ -144,31 +144,35 @@ export function createWebhookMetrics() {
 
 /** The sidecars' streams. Only the leader has any: the others refuse with `not_leader`. */
 function linkMetrics({ gauge, counter }: Metered): Counters {
-  const streams = gauge('link_streams', [], 'Sidecars connected.');
-  const accepted = counter('link_accepted_total', [], 'Streams accepted.');
+  const streams = gauge('fleetreload_link_streams', [], 'Sidecars connected.');
+  const accepted = counter('fleetreload_link_accepted_total', [], 'Streams accepted.');
   const refused = counter(
-    'link_refused_total',
+    'fleetreload_link_refused_total',
     ['reason'],
     'Streams refused. busy, unknown_pod, review_failed and not_leader are dialled again.',
   );
-  const ended = counter('link_ended_total', ['reason'], 'Streams ended.');
+  const ended = counter('fleetreload_link_ended_total', ['reason'], 'Streams ended.');
   const ignored = counter(
-    'link_ignored_frames_total',
+    'fleetreload_link_ignored_frames_total',
     ['frame'],
     'Frames that matched nothing in flight.',
   );
   const outranked = counter(
-    'link_outranked_total',
+    'fleetreload_link_outranked_total',
     ['by'],
     'Pods that reported a higher epoch than ours: in a hello, or in an ack.',
   );
   const acks = counter(
-    'link_acks_total',
+    'fleetreload_link_acks_total',
     ['outcome'],
     'Acks of pods, by proof, or refused. Unlike reload_total, also without a reload.',
   );
-  const reviews = counter('link_token_reviews_total', [], 'TokenReviews sent to the API server.');
-  const sent = counter('link_sent_bytes_total', [], 'Bytes of files sent to sidecars.');
+  const reviews = counter(
+    'fleetreload_link_token_reviews_total',
+    [],
+    'TokenReviews sent to the API server.',
+  );
+  const sent = counter('fleetreload_link_sent_bytes_total', [], 'Bytes of files sent to sidecars.');
   // Prometheus sees no increase in a series that begins at 1.
   for (const reason of Object.keys(REFUSALS) as Refusal[]) refused.inc({ reason }, 0);
 
@@ -190,12 +194,12 @@ function certificateMetrics({ gauge }: Metered) {
   const which =
     'serving, ca (which signed it), webhook (of each replica of the webhook). Each replica.';
   const start = gauge(
-    'certificate_start_timestamp_seconds',
+    'fleetreload_certificate_start_timestamp_seconds',
     ['certificate'],
     `When a certificate becomes valid: ${which}`,
   );
   const expiry = gauge(
-    'certificate_expiry_timestamp_seconds',
+    'fleetreload_certificate_expiry_timestamp_seconds',
     ['certificate'],
     `When a certificate expires: ${which}`,
   );

@@ -26,7 +26,10 @@ attack(
         'a replica is not Ready',
       );
     }
-    assert.ok((await operator.metrics()).includes('rollouts_total'), 'the metrics cannot be read');
+    assert.ok(
+      (await operator.metrics()).includes('fleetreload_rollouts_total'),
+      'the metrics cannot be read',
+    );
   },
 );
 

@@ -99,7 +99,7 @@ story(
     // It closed its remaining streams, and counted them in its metrics.
     const endedNow = (await readMetric(frozen, ENDED_STREAMS)) - ended;
     assert.ok(endedNow >= 3, `${endedNow} streams ended`);
-    assert.equal(await readMetric(frozen, 'link_streams'), 0);
+    assert.equal(await readMetric(frozen, 'fleetreload_link_streams'), 0);
     const log = linesOf(frozen, 'operator');
     const end = log.findLastIndex((line) => line.includes('"stopped leading"'));
     assert.notEqual(end, -1);
@@ -147,7 +147,7 @@ async function waitForTotalReloads(
   assert.equal(total(), wanted);
 }
 
-const ENDED_STREAMS = 'link_ended_total{reason="not_leader"}';
+const ENDED_STREAMS = 'fleetreload_link_ended_total{reason="not_leader"}';
 
 /** The value of a metric series on this replica, or 0 if it is absent. */
 async function readMetric(pod: Pod, series: string): Promise<number> {

@@ -141,7 +141,9 @@ async function withTimeout<T>(what: string, promise: Promise<T>): Promise<T> {
 
 async function countRefusedRequests({ operator }: Stage): Promise<number> {
   return Number(
-    /^link_ended_total\{reason="not_its_file"\} (\d+)$/m.exec(await operator.metrics())?.[1] ?? 0,
+    /^fleetreload_link_ended_total\{reason="not_its_file"\} (\d+)$/m.exec(
+      await operator.metrics(),
+    )?.[1] ?? 0,
   );
 }
 

@@ -85,7 +85,9 @@ story(
     const metric = async () =>
       (await stage.operator.metrics())
         .split('\n')
-        .filter((line) => line.startsWith(`unprotected_workloads{namespace="${namespace}"`))
+        .filter((line) =>
+          line.startsWith(`fleetreload_unprotected_workloads{namespace="${namespace}"`),
+        )
         .join();
     assert.equal((await table()).match(/ 0\/[12] .* no policy: kubectl label /g)?.length, 10);
     assert.match(

@@ -138,7 +138,7 @@ function selectorsIn(
 /** The queries of the dashboard's variables, except the first, which lists the jobs. */
 function variables(): readonly { readonly title: string; readonly expr: string }[] {
   const found = dashboard.templating.list.filter(({ query }) => query.startsWith('label_values('));
-  assert.equal(found[0]?.query, 'label_values(leader, job)');
+  assert.equal(found[0]?.query, 'label_values(fleetreload_leader, job)');
   return found.slice(1).map(({ query }) => ({ title: query, expr: query }));
 }
 

@@ -86,7 +86,7 @@ test('a pod gets only its assigned revision, whichever files it requests', async
         await sidecar.opened;
         sidecar.say(aHello());
         const assign = await sidecar.assigned();
-        const refusals = await readCounter('link_ended_total', 'not_its_file');
+        const refusals = await readCounter('fleetreload_link_ended_total', 'not_its_file');
         sidecar.say({ type: 'want', epoch: assign.epoch, files: wanted.files });
         // A request names only a file. If its own policy has a file of that name, the pod gets its
         // assigned content.
@@ -97,7 +97,10 @@ test('a pod gets only its assigned revision, whichever files it requests', async
             code: 1008,
             says: 'wanted a file that is not in its assignment',
           });
-          assert.equal(await readCounter('link_ended_total', 'not_its_file'), refusals + 1);
+          assert.equal(
+            await readCounter('fleetreload_link_ended_total', 'not_its_file'),
+            refusals + 1,
+          );
         }
         assert.equal(assign.content, assigned.assignment.content);
         sidecar.stream.close();
@@ -188,21 +191,21 @@ const REFUSED: readonly (readonly [
 for (const [what, make, answer, reason] of REFUSED)
   test(`a token that ${what} is refused, and counted as ${reason}`, async () => {
     const token = await make(await aTargetPod());
-    const before = await readCounter('link_refused_total', reason);
+    const before = await readCounter('fleetreload_link_refused_total', reason);
     assert.match(await refusal(dial(token)), answer);
-    assert.equal(await readCounter('link_refused_total', reason), before + 1);
+    assert.equal(await readCounter('fleetreload_link_refused_total', reason), before + 1);
   });
 
 test('a token that is replayed from elsewhere while its pod is connected is refused and counted, and the pod keeps its stream', async () => {
   const { token } = await aTargetPod();
   const sidecar = aSidecar(dial(token));
   await sidecar.opened;
-  const before = await readCounter('link_refused_total', 'replayed');
+  const before = await readCounter('fleetreload_link_refused_total', 'replayed');
   assert.match(
     await refusal(dial(token, { localAddress: OTHER_IP })),
     /^403 the pod is already connected from another address/,
   );
-  assert.equal(await readCounter('link_refused_total', 'replayed'), before + 1);
+  assert.equal(await readCounter('fleetreload_link_refused_total', 'replayed'), before + 1);
   assert.equal(sidecar.stream.readyState, sidecar.stream.OPEN);
 });
 

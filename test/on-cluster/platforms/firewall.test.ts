@@ -80,7 +80,10 @@ story(
     assert.equal(findCondition(fleet, 'Protected')?.status, 'False');
     assert.notEqual(findCondition(fleet, 'Ready')?.status, 'True');
     assert.match(findCondition(fleet, 'Protected')?.message ?? '', ADVICE);
-    assert.match(await operator.metrics(), /^webhook_state\{state="blocked",port="9443"\} 1$/m);
+    assert.match(
+      await operator.metrics(),
+      /^fleetreload_webhook_state\{state="blocked",port="9443"\} 1$/m,
+    );
     // This namespace has no policy, so the finding comes from the plugin's own probe.
     const doctor = await plugin(['doctor', '-n', 'default']);
     assert.match(doctor.stdout, ADVICE);
@@ -111,7 +114,7 @@ function findCondition(fleet: StartingFleet, type: string) {
 
 function waitForState(operator: Operator, state: string): Promise<void> {
   return until(`the webhook is ${state}`, async () =>
-    (await operator.metrics()).includes(`webhook_state{state="${state}"`),
+    (await operator.metrics()).includes(`fleetreload_webhook_state{state="${state}"`),
   );
 }
 

@@ -89,7 +89,10 @@ test('a former leader sends nothing to a pod that knows a newer epoch, counts th
     () => old.link.report(UID)?.running?.revision === 'one',
   );
   assert.deepEqual(old.link.outrankedBy(), [6, 1]);
-  assert.match(await old.metrics.registry.metrics(), /^link_outranked_total\{by="hello"\} 1$/m);
+  assert.match(
+    await old.metrics.registry.metrics(),
+    /^fleetreload_link_outranked_total\{by="hello"\} 1$/m,
+  );
   assert.deepEqual([old.link.report(UID)?.asked, app.told()], [null, ['one']]);
 
   old.link.lead(7);

@@ -108,10 +108,13 @@ story(
     });
     await fleet.until(
       'the metrics have the pods',
-      async () => (await scrapeMetrics(fleet))('config_revisions_running') === 1,
+      async () => (await scrapeMetrics(fleet))('fleetreload_config_revisions_running') === 1,
     );
     const before = await scrapeMetrics(fleet);
-    assert.deepEqual([before('config_revisions_running'), before('config_skew_seconds')], [1, 0]);
+    assert.deepEqual(
+      [before('fleetreload_config_revisions_running'), before('fleetreload_config_skew_seconds')],
+      [1, 0],
+    );
     const rollout = (fleet.status().rollout ?? 0) + 1;
     await fleet.edit(page('v6'));
     await fleet.until(
@@ -120,17 +123,18 @@ story(
     );
     await fleet.until(
       'two revisions are alive',
-      async () => (await scrapeMetrics(fleet))('config_revisions_running') === 2,
+      async () => (await scrapeMetrics(fleet))('fleetreload_config_revisions_running') === 2,
     );
     await fleet.until(
       'the metrics show the pause',
-      async () => (await scrapeMetrics(fleet))('policy_phase', 'phase="Paused",outcome=""') === 1,
+      async () =>
+        (await scrapeMetrics(fleet))('fleetreload_policy_phase', 'phase="Paused",outcome=""') === 1,
     );
     const canary = await scrapeMetrics(fleet);
-    assert.ok(canary('config_skew_seconds') > 0);
+    assert.ok(canary('fleetreload_config_skew_seconds') > 0);
     const pods = (metrics: MetricReader) =>
       ['total', 'managed', 'connected', 'applied'].map((it) =>
-        metrics('fleet_pods', `state="${it}"`),
+        metrics('fleetreload_fleet_pods', `state="${it}"`),
       );
     assert.deepEqual(pods(canary), [4, 4, 4, 1]);
     const follower = fleet.operator
@@ -139,25 +143,26 @@ story(
     const followerMetrics = await (
       await fetch(`http://${follower?.status?.podIP}:9090/metrics`)
     ).text();
-    assert.match(followerMetrics, /^leader 0$/m);
+    assert.match(followerMetrics, /^fleetreload_leader 0$/m);
     assert.doesNotMatch(
       followerMetrics,
-      new RegExp(`^(config_|policy_|fleet_|current_).*"${fleet.namespace}"`, 'm'),
+      new RegExp(`^(fleetreload_(config|policy|fleet)_|current_).*"${fleet.namespace}"`, 'm'),
     );
 
     await createRequest(fleet, { action: 'Approve', rollout, wave: 2 });
     assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
     await fleet.until(
       'one revision is alive',
-      async () => (await scrapeMetrics(fleet))('config_revisions_running') === 1,
+      async () => (await scrapeMetrics(fleet))('fleetreload_config_revisions_running') === 1,
     );
-    const succeeded = (metrics: MetricReader) => metrics('rollouts_total', 'outcome="Succeeded"');
+    const succeeded = (metrics: MetricReader) =>
+      metrics('fleetreload_rollouts_total', 'outcome="Succeeded"');
     await fleet.until(
       'the rollout is counted',
       async () => succeeded(await scrapeMetrics(fleet)) > 0,
     );
     const after = await scrapeMetrics(fleet);
-    assert.equal(after('config_skew_seconds'), 0);
+    assert.equal(after('fleetreload_config_skew_seconds'), 0);
     assert.deepEqual(pods(after), [4, 4, 4, 4]);
     assert.deepEqual([succeeded(before) || 0, succeeded(after)], [0, 1]);
   },

@@ -24,10 +24,10 @@ const WEB = { namespace: 'shop', policy: 'web' };
 const web = (labels: string) =>
   `{job="fleet-reload-metrics",namespace="shop",policy="web"${labels && `,${labels}`}}`;
 const phase = (phase: string, outcome = '') =>
-  `policy_phase${web(`phase="${phase}",outcome="${outcome}"`)}`;
-const skew = `config_skew_seconds${web('')}`;
-const step = `rollout_step_timestamp_seconds${web('')}`;
-const pods = (state: string) => `fleet_pods${web(`state="${state}"`)}`;
+  `fleetreload_policy_phase${web(`phase="${phase}",outcome="${outcome}"`)}`;
+const skew = `fleetreload_config_skew_seconds${web('')}`;
+const step = `fleetreload_rollout_step_timestamp_seconds${web('')}`;
+const pods = (state: string) => `fleetreload_fleet_pods${web(`state="${state}"`)}`;
 const metric = (name: string, labels: string) => `${name}{job="fleet-reload-metrics",${labels}}`;
 const serving = 'certificate="serving",pod="operator-0"';
 
@@ -70,7 +70,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadRenewalUnapproved',
     when: 'nobody approves a renewal',
-    series: { [`policy_reason${web('reason="RenewalUnapproved"')}`]: '1x10' },
+    series: { [`fleetreload_policy_reason${web('reason="RenewalUnapproved"')}`]: '1x10' },
     at: '8m',
     fires: {
       labels: WEB,
@@ -80,7 +80,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadRenewalUnapproved',
     when: 'an edit is waiting for approval',
-    series: { [`policy_reason${web('reason="AwaitingApproval"')}`]: '1x10' },
+    series: { [`fleetreload_policy_reason${web('reason="AwaitingApproval"')}`]: '1x10' },
     at: '8m',
     fires: null,
   },
@@ -109,7 +109,7 @@ export const CASES: readonly Case[] = [
     when: 'pods fail long after an abort',
     series: {
       [phase('Degraded', 'Aborted')]: '1x10',
-      [`policy_reason${web('reason="PodsFailing"')}`]: '1x10',
+      [`fleetreload_policy_reason${web('reason="PodsFailing"')}`]: '1x10',
     },
     at: '5m',
     fires: {
@@ -171,7 +171,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadWebhookUnreachable',
     when: 'a firewall drops the calls',
-    series: { [metric('webhook_state', 'state="blocked",port="9443"')]: '1x10' },
+    series: { [metric('fleetreload_webhook_state', 'state="blocked",port="9443"')]: '1x10' },
     at: '6m',
     fires: {
       labels: { port: '9443' },
@@ -181,21 +181,21 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadWebhookUnreachable',
     when: 'an install takes three minutes',
-    series: { [metric('webhook_state', 'state="down",port="9443"')]: '1x10' },
+    series: { [metric('fleetreload_webhook_state', 'state="down",port="9443"')]: '1x10' },
     at: '3m',
     fires: null,
   },
   {
     alert: 'FleetReloadWebhookUnreachable',
     when: 'the dry run is rejected',
-    series: { [metric('webhook_state', 'state="unknown",port="9443"')]: '1x10' },
+    series: { [metric('fleetreload_webhook_state', 'state="unknown",port="9443"')]: '1x10' },
     at: '6m',
     fires: null,
   },
   {
     alert: 'FleetReloadRefusedEditLive',
     when: 'the webhook is away for five minutes, and a bad edit is still in the ConfigMap',
-    series: { [`refused_edit_live${web('')}`]: '1x10' },
+    series: { [`fleetreload_refused_edit_live${web('')}`]: '1x10' },
     at: '5m',
     fires: {
       labels: WEB,
@@ -205,7 +205,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadRefusedEditLive',
     when: 'the webhook answers',
-    series: { [`refused_edit_live${web('')}`]: '0x10' },
+    series: { [`fleetreload_refused_edit_live${web('')}`]: '0x10' },
     at: '5m',
     fires: null,
   },
@@ -226,7 +226,9 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadWorkloadsWithoutPolicy',
     when: 'ten services have no policy',
-    series: { [metric('unprotected_workloads', 'namespace="shop",reason="NoPolicy"')]: '10x70' },
+    series: {
+      [metric('fleetreload_unprotected_workloads', 'namespace="shop",reason="NoPolicy"')]: '10x70',
+    },
     at: '65m',
     fires: {
       labels: { namespace: 'shop' },
@@ -237,7 +239,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadWorkloadsWithoutPolicy',
     when: 'their policies only observe',
     series: {
-      [metric('unprotected_workloads', 'namespace="shop",reason="NotProtected"')]: '10x70',
+      [metric('fleetreload_unprotected_workloads', 'namespace="shop",reason="NotProtected"')]:
+        '10x70',
     },
     at: '65m',
     fires: null,
@@ -246,8 +249,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadCertificateExpires',
     when: 'one of eight hours is left',
     series: {
-      [metric('certificate_start_timestamp_seconds', serving)]: '0x500',
-      [metric('certificate_expiry_timestamp_seconds', serving)]: '28800x500',
+      [metric('fleetreload_certificate_start_timestamp_seconds', serving)]: '0x500',
+      [metric('fleetreload_certificate_expiry_timestamp_seconds', serving)]: '28800x500',
     },
     at: '7h',
     fires: {
@@ -259,8 +262,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadCertificateExpires',
     when: 'three of eight hours are left, and it is about to be renewed',
     series: {
-      [metric('certificate_start_timestamp_seconds', serving)]: '0x500',
-      [metric('certificate_expiry_timestamp_seconds', serving)]: '28800x500',
+      [metric('fleetreload_certificate_start_timestamp_seconds', serving)]: '0x500',
+      [metric('fleetreload_certificate_expiry_timestamp_seconds', serving)]: '28800x500',
     },
     at: '5h',
     fires: null,
@@ -269,10 +272,14 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadCertificateExpires',
     when: 'a ten-year CA has two years left',
     series: {
-      [metric('certificate_start_timestamp_seconds', 'certificate="ca",pod="operator-0"')]:
-        '-252288000x60',
-      [metric('certificate_expiry_timestamp_seconds', 'certificate="ca",pod="operator-0"')]:
-        '63072000x60',
+      [metric(
+        'fleetreload_certificate_start_timestamp_seconds',
+        'certificate="ca",pod="operator-0"',
+      )]: '-252288000x60',
+      [metric(
+        'fleetreload_certificate_expiry_timestamp_seconds',
+        'certificate="ca",pod="operator-0"',
+      )]: '63072000x60',
     },
     at: '1h',
     fires: null,
@@ -280,7 +287,10 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadNoLeader',
     when: 'both replicas follow',
-    series: { [metric('leader', 'pod="a"')]: '0x10', [metric('leader', 'pod="b"')]: '0x10' },
+    series: {
+      [metric('fleetreload_leader', 'pod="a"')]: '0x10',
+      [metric('leader', 'pod="b"')]: '0x10',
+    },
     at: '5m',
     fires: {
       labels: {},
@@ -301,8 +311,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadNoLeader',
     when: 'the other replica takes over within a minute',
     series: {
-      [metric('leader', 'pod="a"')]: '1x5 0x10',
-      [metric('leader', 'pod="b"')]: '0x6 1x10',
+      [metric('fleetreload_leader', 'pod="a"')]: '1x5 0x10',
+      [metric('fleetreload_leader', 'pod="b"')]: '0x6 1x10',
     },
     at: '9m',
     fires: null,
@@ -310,7 +320,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadLinkRefusals',
     when: 'a pod dials each minute with a token that is not valid',
-    series: { [metric('link_refused_total', 'reason="invalid_token"')]: '0+1x60' },
+    series: { [metric('fleetreload_link_refused_total', 'reason="invalid_token"')]: '0+1x60' },
     at: '30m',
     fires: {
       labels: { reason: 'invalid_token' },
@@ -320,7 +330,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadLinkRefusals',
     when: 'sidecars dial a replica that does not lead, and then the one that does',
-    series: { [metric('link_refused_total', 'reason="not_leader"')]: '0+10x60' },
+    series: { [metric('fleetreload_link_refused_total', 'reason="not_leader"')]: '0+10x60' },
     at: '30m',
     fires: null,
   },
@@ -328,8 +338,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadWatchFails',
     when: 'a list fails for minutes',
     series: {
-      [metric('watch_failing', 'pod="a",resource="pods"')]: '1x20',
-      [metric('watch_failing', 'pod="b",resource="pods"')]: '0x20',
+      [metric('fleetreload_watch_failing', 'pod="a",resource="pods"')]: '1x20',
+      [metric('fleetreload_watch_failing', 'pod="b",resource="pods"')]: '0x20',
     },
     at: '10m',
     fires: {
@@ -341,8 +351,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadWatchFails',
     when: 'a watch is silent for ten minutes, and nothing fails',
     series: {
-      [metric('watch_last_response_timestamp_seconds', 'resource="pods"')]: '0x30',
-      [metric('watch_failing', 'resource="pods"')]: '0x30',
+      [metric('fleetreload_watch_last_response_timestamp_seconds', 'resource="pods"')]: '0x30',
+      [metric('fleetreload_watch_failing', 'resource="pods"')]: '0x30',
     },
     at: '12m',
     fires: {
@@ -354,8 +364,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadWatchFails',
     when: 'watches are receiving events',
     series: {
-      [metric('watch_last_response_timestamp_seconds', 'resource="pods"')]: '0+60x30',
-      [metric('watch_failing', 'resource="pods"')]: '0x30',
+      [metric('fleetreload_watch_last_response_timestamp_seconds', 'resource="pods"')]: '0+60x30',
+      [metric('fleetreload_watch_failing', 'resource="pods"')]: '0x30',
     },
     at: '25m',
     fires: null,
@@ -364,8 +374,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadPassesFail',
     when: 'two of three passes fail',
     series: {
-      [metric('passes_total', 'result="failed"')]: '0+10x60',
-      [metric('passes_total', 'result="done"')]: '0+5x60',
+      [metric('fleetreload_passes_total', 'result="failed"')]: '0+10x60',
+      [metric('fleetreload_passes_total', 'result="done"')]: '0+5x60',
     },
     at: '30m',
     fires: { labels: {}, says: '66.67% of the passes over policies fail' },
@@ -374,8 +384,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadPassesFail',
     when: 'one of eleven has a conflict',
     series: {
-      [metric('passes_total', 'result="failed"')]: '0+1x60',
-      [metric('passes_total', 'result="done"')]: '0+10x60',
+      [metric('fleetreload_passes_total', 'result="failed"')]: '0+1x60',
+      [metric('fleetreload_passes_total', 'result="done"')]: '0+10x60',
     },
     at: '30m',
     fires: null,
@@ -384,9 +394,9 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadMessagesLate',
     when: 'a receiver is away, and is asked every five minutes',
     series: {
-      [metric('messages_total', 'receiver="team",result="away"')]:
+      [metric('fleetreload_messages_total', 'receiver="team",result="away"')]:
         '1 2 3 4 4 5 5 5 5 6x4 7x4 8x4 9x4 10x4',
-      [metric('messages_total', 'receiver="bus",result="accepted"')]: '0+1x40',
+      [metric('fleetreload_messages_total', 'receiver="bus",result="accepted"')]: '0+1x40',
     },
     at: '28m',
     fires: { labels: { receiver: 'team' }, says: 'team does not take messages about rollouts' },
@@ -394,7 +404,9 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadMessagesLate',
     when: 'a receiver was away for two minutes',
-    series: { [metric('messages_total', 'receiver="team",result="away"')]: '0 0 0 1 3 4 4x40' },
+    series: {
+      [metric('fleetreload_messages_total', 'receiver="team",result="away"')]: '0 0 0 1 3 4 4x40',
+    },
     at: '20m',
     fires: null,
   },

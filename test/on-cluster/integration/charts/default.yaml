@@ -600,7 +600,7 @@ spec:
     - { name: slots, port: 9443, targetPort: slots }
 ---
 # Source: fleet-reload/templates/services.yaml
-# Exposes metrics from all operator and webhook replicas. The `leader` metric identifies the active one.
+# Exposes metrics from all operator and webhook replicas. The `fleetreload_leader` metric identifies the active one.
 apiVersion: v1
 kind: Service
 metadata:
