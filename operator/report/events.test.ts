@@ -46,6 +46,11 @@ const opened = (waves: number): Progress => ({
     approvedBy: null,
   })),
 });
+const adopted = (reason: 'Adopted' | 'AdoptedAgain'): Progress => ({
+  ...INITIAL_PROGRESS,
+  stable: 'r1',
+  reasons: [{ reason, revision: 'r1' }],
+});
 const held: Progress = {
   ...rolling,
   phase: 'Paused',
@@ -53,7 +58,14 @@ const held: Progress = {
 };
 
 const cases: [before: Progress | null, after: Progress, reason: string | null, why: string][] = [
-  [null, { ...INITIAL_PROGRESS, stable: 'r1' }, 'Adopted', 'the first content is stable at once'],
+  [null, adopted('Adopted'), null, 'a new policy finds nothing to change'],
+  [null, adopted('AdoptedAgain'), 'Adopted', 'a new policy restores an earlier stable revision'],
+  [
+    { ...INITIAL_PROGRESS, phase: 'Paused' },
+    adopted('Adopted'),
+    'Resumed',
+    'a missing source came',
+  ],
   [{ ...INITIAL_PROGRESS, stable: 'r1' }, rolling, 'RolloutStarted', 'there is a new candidate'],
   [opened(1), opened(2), 'WaveOpened', 'the next wave opened'],
   [held, opened(1), 'WaveOpened', 'the first wave was waited for, and opened'],

@@ -204,8 +204,9 @@ function failedEvent(before: Progress, after: Progress): Event | null {
     return warning(codeOf(reasons), `rollout ${rollout}: ${message}`);
   if (before.candidate !== null && candidate === null)
     return normal('CalledBack', `rollout ${rollout}: ${message}`);
-  if (stable !== null && before.stable === null) return normal('Adopted', message);
-  return null;
+  const isFirstStable = stable !== null && before.stable === null;
+  // Most policies begin with the content that their pods already run. That is no news.
+  return isFirstStable && codeOf(reasons) !== 'Adopted' ? normal('Adopted', message) : null;
 }
 
 /** The Event for a hold that began or ended, such as an approval, a window or a freeze. */

@@ -167,9 +167,6 @@ withoutPods(
 );
 
 withoutPods('a dry run gets the real response, and creates no Event', async (fleet) => {
-  await until('the adoption has its Event', async () =>
-    (await fleet.events()).some(({ reason }) => reason === 'Adopted'),
-  );
   const before = await fleet.events();
   assert.ok(await isInjected(fleet));
   const odd = aPod('odd-2', BY_SUB_PATH);

@@ -62,9 +62,9 @@ story(
       'reloadpolicy/web',
       `--timeout=${HANG_TIMEOUT}`,
     ]);
-    // One Event for the adoption, at most one for each of the three waves, and two more.
-    const events = await fleet.events();
-    assert.ok(events.length <= 1 + 3 + 2, events.map(({ reason }) => reason).join(' '));
+    // At most one Event for each of the three waves, and two more. The policy may be seen before its source.
+    const events = (await fleet.events()).filter(({ reason }) => reason !== 'SourceMissing');
+    assert.ok(events.length <= 3 + 2, events.map(({ reason }) => reason).join(' '));
   },
 );
 
