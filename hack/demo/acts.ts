@@ -1,6 +1,6 @@
 /**
  * The acts of the demo. Each act edits the config of nginx, collects facts about the rollout, and checks promises against them.
- * A promise is a claim that the demo prints, such as "no request failed".
+ * A promise is a claim that the demo checks, such as "no request failed".
  */
 
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -19,6 +19,8 @@ import { live } from './screen.ts';
 
 export type Act = {
   readonly title: string;
+  /** What happens, in one line. The demo prints it only if the promises were kept. */
+  readonly story: string;
   /** `edit` is a ConfigMap in hack/demo/edits. `version` is the text that nginx serves with it. */
   readonly edit: string;
   readonly version: string;
@@ -127,13 +129,15 @@ const FIRST_BAKE_MS = 8000;
 
 export const ACTS: readonly Act[] = [
   {
-    title: 'A good edit',
+    title: 'A good edit of the ConfigMap (v2)',
+    story: 'One pod tried it first. Then it went to three pods, and then to all ten.',
     edit: 'hack/demo/edits/1-good.yaml',
     version: 'v2',
     promises: (facts) => promisesOfSuccess(facts, 'v2'),
   },
   {
-    title: 'A bad edit, which nginx refuses',
+    title: 'An edit with a typo (v3)',
+    story: 'One pod got it, and its nginx did not load it. The pod was rolled back.',
     edit: 'hack/demo/edits/2-bad.yaml',
     version: 'v3',
     promises: (facts) => ({
@@ -142,13 +146,15 @@ export const ACTS: readonly Act[] = [
     }),
   },
   {
-    title: 'Git applies the bad edit again',
+    title: 'The same typo is applied again (v3)',
+    story: 'Fleet Reload remembered that it had failed, and gave it to no pod.',
     edit: 'hack/demo/edits/3-bad-again.yaml',
     version: 'v3',
     promises: promisesOfQuarantine,
   },
   {
-    title: 'A slow poison, which nginx takes',
+    title: 'An edit that loads, and breaks the health check a little later (v4)',
+    story: 'One pod served it, failed, and was rolled back. No other pod got it.',
     edit: 'hack/demo/edits/4-poison.yaml',
     version: 'v4',
     promises: (facts) => ({
@@ -157,13 +163,15 @@ export const ACTS: readonly Act[] = [
     }),
   },
   {
-    title: 'The fix',
+    title: 'The fix (v5)',
+    story: 'One pod tried it first. Then it went to three pods, and then to all ten.',
     edit: 'hack/demo/edits/5-fix.yaml',
     version: 'v5',
     promises: (facts) => promisesOfSuccess(facts, 'v5'),
   },
   {
-    title: 'A bad edit, and nginx -t is asked before any pod',
+    title: 'Another bad edit (v6), now with nginx -t as a check in the policy',
+    story: 'The check failed before the rollout began, so no pod got the edit.',
     edit: 'hack/demo/edits/6-bad-before-any-pod.yaml',
     version: 'v6',
     checker: ['/usr/sbin/nginx', '-t'],
@@ -236,7 +244,7 @@ function commonPromises(facts: Facts, version: string): Promises {
  */
 export async function releaseBadly(
   signal: AbortSignal,
-): Promise<{ readonly message: string; readonly promises: Promises }> {
+): Promise<{ readonly message: string; readonly result: string; readonly promises: Promises }> {
   // Collects a line `POD REVISION` for each pod, including those that the rollback deletes.
   const seenPods = new Set<string>();
   const watch = [
@@ -266,11 +274,12 @@ export async function releaseBadly(
   const answers = await Promise.all(
     (await podUrls('checkout')).map((url) => fetchOnce(url).catch(() => '')),
   );
+  const onOldConfig = answers.filter((it) => it === 'v1').length;
   const promises = {
     'one pod got it': reached.length === 1,
     'it was rolled back': outcome === 'RolledBack',
     'helm failed': hasHelmFailed,
-    'all four serve v1': answers.filter((it) => it === 'v1').length === 4,
+    'all four serve v1': onOldConfig === 4,
   };
-  return { message, promises };
+  return { message, result: `${onOldConfig} pods serve the old config.`, promises };
 }

@@ -7,10 +7,10 @@
  */
 
 import { median } from '../bench/findings.ts';
-import { ACTS, perform, type Promises, releaseBadly, type Act, type Facts } from './acts.ts';
+import { ACTS, perform, type Promises, releaseBadly, type Facts } from './acts.ts';
 import { createObserver, install, REQUESTS_A_SECOND, serviceUrl, podUrls } from './cluster.ts';
 import { startLoad, fetchOnce } from './load.ts';
-import { line, live, runAsMain, say, seconds, title } from './screen.ts';
+import { describeAct, live, runAsMain, say, seconds, title } from './screen.ts';
 import { until, apply } from './kubectl.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { styleText } from 'node:util';
@@ -26,29 +26,26 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   if (!(await until(() => observer.status().phase, 20)))
     throw new Error("the policy's status cannot be watched");
   say(styleText('bold', 'Fleet Reload: a bad change stops at one pod'));
-  say(
-    `   Ready after ${seconds(Date.now() - startedAt)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`,
-  );
+  say(`The setup took ${seconds(Date.now() - startedAt)}.`);
   const reportPlainPods = await editPlainPods(signal);
 
-  title(
-    1,
-    'With the label alone: a bad release of a chart',
-    'kubectl label namespace shop fleetreload.dev/protect=true; helm upgrade --wait',
-  );
+  say();
+  say('Four nginx pods, with only a namespace label: fleetreload.dev/protect=true');
+  title(1, 'A helm upgrade with a typo in the config');
   live('one of four pods gets the release');
-  const { message, promises } = await releaseBadly(signal);
-  line('message', message);
-  const broken = [...reportPromises(promises)];
+  const { promises, ...release } = await releaseBadly(signal);
+  const story = 'One pod got it and failed. It was rolled back, and Helm reported an error.';
+  const broken = [...reportAct({ story, ...release }, promises)];
 
   say();
-  say(styleText('bold', 'With a written policy: ten nginx pods reload for six edits'));
+  say(`Ten nginx pods with a ReloadPolicy, under ${REQUESTS_A_SECOND} requests a second.`);
+  say('They reload without a restart. Each step applies a file of hack/demo/edits.');
   const firstPodTimesMs: number[] = [];
   for (const [index, act] of ACTS.entries()) {
-    title(index + 2, act.title, `kubectl apply -f ${act.edit}`);
+    title(index + 2, act.title);
     const facts = await perform(act, observer, load);
-    reportAct(act, facts);
-    broken.push(...reportPromises(act.promises(facts)));
+    const texts = { story: act.story, result: describeResult(facts), message: facts.message };
+    broken.push(...reportAct(texts, act.promises(facts)));
     const first = msUntilFirstReload(facts);
     if (facts.reload?.status?.outcome === 'Succeeded' && first !== null)
       firstPodTimesMs.push(first);
@@ -56,9 +53,11 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
 
   say();
   await reportPlainPods();
-  const firstPod = `good edits' first pod +${median(firstPodTimesMs).toFixed(0)} ms (median)`;
-  line('in all', `${load.requests()} requests, ${load.failed()} failed; ${firstPod}`);
-  if (load.failed() > 0) line('', `the last failure: ${load.lastFailure()}`);
+  say(
+    `With Fleet Reload, a good edit reached its first pod after ${seconds(median(firstPodTimesMs))}.`,
+  );
+  say(`In all, ${load.failed()} of ${load.requests()} requests failed.`);
+  if (load.failed() > 0) say(`The last failure: ${load.lastFailure()}`);
   const allKept = broken.length === 0 && load.failed() === 0;
   say(
     allKept
@@ -68,30 +67,22 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   return allKept;
 }
 
-function reportAct(act: Act, facts: Facts): void {
-  const { reload } = facts;
-  const succeeded = reload?.status?.outcome === 'Succeeded';
-  const runs = [...facts.serving].map(([version, pods]) => `${version} on ${pods}`).join(', ');
-  line(
-    'runs',
-    `${runs}; ${reload ? `${reload.status?.outcome ?? 'not ended'} after ${describeWaves(facts)}` : 'no rollout'}`,
-  );
-  line('message', facts.message);
-  const first = msUntilFirstReload(facts);
-  const requests = `${facts.failed}/${facts.requests} requests failed`;
-  const reach = `${facts.reached} of 10 got ${act.version}, ${facts.servedBy} served it`;
-  if (succeeded) line('times', `first pod +${first} ms, all ${allConfirmed(facts)}; ${requests}`);
-  else line('blast', `${reach}${first === null ? '' : `; first +${first} ms`}; ${requests}`);
+/** Prints how an act went, and returns its broken promises. */
+function reportAct(
+  texts: Parameters<typeof describeAct>[0],
+  promises: Promises,
+): readonly string[] {
+  const broken = Object.keys(promises).filter((claim) => !promises[claim]);
+  for (const text of describeAct(texts, broken)) say(text);
+  return broken;
 }
 
-/** Prints the promises, and returns the broken ones. */
-function reportPromises(promises: Promises): readonly string[] {
-  const { kept = [], broken = [] } = Object.groupBy(Object.keys(promises), (claim) =>
-    promises[claim] ? 'kept' : 'broken',
-  );
-  line('kept', kept.join('; '));
-  for (const claim of broken) line(styleText('red', 'BROKEN'), claim);
-  return broken;
+/** Such as `10 pods serve v2 after 14.1 s. 0 of 1786 requests failed.` */
+function describeResult(facts: Facts): string {
+  const serving = [...facts.serving].map(([version, pods]) => `${pods} pods serve ${version}`);
+  const hasSucceeded = facts.reload?.status?.outcome === 'Succeeded';
+  const time = hasSucceeded ? ` after ${seconds(msUntilLastReload(facts))}` : '';
+  return `${serving.join(', ')}${time}. ${facts.failed} of ${facts.requests} requests failed.`;
 }
 
 /** Returns the time from the response to the PATCH until the first reload, or null if no pod reloaded. */
@@ -100,15 +91,10 @@ function msUntilFirstReload({ answers, applied }: Facts): number | null {
   return firedAt ? Math.round(firedAt - applied.answeredAt) : null;
 }
 
-/** Formats the number of pods, and the time until the last pod confirmed its reload. */
-function allConfirmed({ answers, applied }: Facts): string {
+/** Returns the time until the last pod confirmed its reload. */
+function msUntilLastReload({ answers, applied }: Facts): number {
   const last = Math.max(...answers.map(({ firedAt, tookMs }) => (firedAt ?? 0) + (tookMs ?? 0)));
-  return `${answers.length} +${seconds(last - applied.answeredAt)}`;
-}
-
-function describeWaves({ reload }: Facts): string {
-  const pods = (reload?.status?.waves ?? []).map(({ pods }) => pods);
-  return pods.length === 1 ? `a wave of ${pods[0]}` : `waves of ${pods.join(', ')}`;
+  return last - applied.answeredAt;
 }
 
 /**
@@ -135,15 +121,9 @@ async function editPlainPods(signal: AbortSignal): Promise<() => Promise<void>> 
       return delaysSeconds.length === urls.length || null;
     }, 150);
     const range = `${Math.min(...delaysSeconds).toFixed(0)} to ${Math.max(...delaysSeconds).toFixed(0)} s`;
-    if (isComplete)
-      line(
-        'contrast',
-        `a plain mount: all ${urls.length} pods got its edit unchecked, after ${range}`,
-      );
-    else
-      line(
-        'contrast',
-        `a plain mount: ${delaysSeconds.length} of ${urls.length} pods were rewritten within the time`,
-      );
+    const reached = isComplete
+      ? `all ${urls.length} pods unchecked, after ${range}`
+      : `only ${delaysSeconds.length} of ${urls.length} pods while we waited`;
+    say(`Without Fleet Reload, an edit reached ${reached}.`);
   };
 }

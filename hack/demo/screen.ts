@@ -29,6 +29,16 @@ export function title(number: number, text: string, note = ''): void {
   say(styleText('bold', `${number}  ${text}`) + (note && styleText('gray', `   ${note}`)));
 }
 
+/** The two lines under an act's heading. Broken promises replace the story, which would be untrue. */
+export function describeAct(
+  { story, result, message }: Readonly<Record<'story' | 'result' | 'message', string>>,
+  broken: readonly string[],
+): readonly string[] {
+  const faults = broken.map((claim) => `${styleText('red', 'BROKEN')}: ${claim}`);
+  const lines = broken.length === 0 ? [story] : [...faults, `The status says: ${message}`];
+  return [...lines, result].map((text) => `   ${text}`);
+}
+
 /** Wraps text at spaces, and cuts it after three lines. */
 export function wrap(text: string, width: number): readonly string[] {
   const lines: string[] = [''];
