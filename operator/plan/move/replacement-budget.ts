@@ -52,7 +52,8 @@ export function replacementBudget(
   // `stranded` counts the pods of a DaemonSet on lost nodes.
   const downCount = missing + stranded + unready.length + aboutToGo - tolerated;
 
-  // It creates the lowest missing ordinal first, so each further eviction would delay the higher ones.
+  // An ordered StatefulSet creates the lowest missing ordinal first, so each further eviction
+  // would delay the higher ones.
   if (owner.isOrdered && downCount > 0) return 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
   const used = downCount + undeleted - countAwaitingTemplate(snapshot, owner, unready);
