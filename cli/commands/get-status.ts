@@ -14,12 +14,9 @@ import {
   getPolicy,
   findReload,
 } from '../cluster/objects.ts';
-import {
-  needsLabel,
-  previewProtection,
-  type ProtectionRow,
-  readProtection,
-} from '../doctor/protection.ts';
+import { previewProtection } from '../doctor/preview-protection.ts';
+import type { ProtectionRow } from '../doctor/protection-row.ts';
+import { needsLabel, readProtection } from '../doctor/protection.ts';
 import { readFailure } from '../cluster/failure.ts';
 import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
 import { renderFailure } from '../show/failure.ts';

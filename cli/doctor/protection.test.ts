@@ -10,12 +10,9 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { countUnprotected, readProtectable } from '../../lib/policy/protection.ts';
 import { aPolicy, healthy, STABLE } from '../testing/objects.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import {
-  checkProtection,
-  describeWorkload,
-  readProtection,
-  type WorkloadState,
-} from './protection.ts';
+import { describeWorkload } from './describe-workload.ts';
+import type { WorkloadState } from './protection-row.ts';
+import { checkProtection, readProtection } from './protection.ts';
 
 const container = { name: 'app', readinessProbe: {}, envFrom: [{ configMapRef: { name: 'web' } }] };
 const template = {

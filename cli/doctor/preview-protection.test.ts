@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { previewProtection } from './protection.ts';
+import { previewProtection } from './preview-protection.ts';
 
 const aProxy = (spec: object) => ({
   kind: 'Deployment',

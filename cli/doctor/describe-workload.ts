@@ -1,0 +1,179 @@
+/** Makes the row of a workload: its protected pods, its deliveries, and what is broken now. */
+
+import { describeAdditions } from './additions.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import { hasReason, isGenerated, takesNoPods, readsLive } from '../../lib/inject/claim.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { type RawWorkload, type WorkloadKind, stripWorkload } from '../../lib/kube/workloads.ts';
+import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
+import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { isReady } from '../cluster/pods.ts';
+import { previewLabel, type Surroundings } from '../preview/label.ts';
+import { findBlindness, listJudges } from './judges.ts';
+import { explainUnexamined, nameOtherWorkload } from './other-workloads.ts';
+import type { NamedWorkload } from '../cluster/workloads.ts';
+import type { ProtectionRow, WorkloadState } from './protection-row.ts';
+import { findGap, gapIn, findGapOfOther, findApiReads, protectedBy } from './workload-gaps.ts';
+
+export function readWorkload(kind: WorkloadKind, raw: RawWorkload) {
+  const workload = readProtectable(kind, raw);
+  return {
+    namespace: raw.metadata.namespace ?? '',
+    workload,
+    template: raw.spec?.template as PodManifest,
+    wanted: stripWorkload(kind, raw).wanted,
+    previewIn: (surroundings: Surroundings) =>
+      workload.isOptedOut ? undefined : previewLabel(kind, raw, surroundings),
+  };
+}
+
+export function describeWorkload(state: WorkloadState): ProtectionRow {
+  const { namespace, workload, policies, pods, preview } = state;
+  const enforcing = policies.filter(isEnforcing);
+  const deliveries = describeDeliveries(state);
+  const isAllLive =
+    deliveries.length > 0 && deliveries.every(({ delivery }) => delivery === 'Live');
+  const judging = preview?.policy && !isAllLive ? [preview.policy] : enforcing;
+  const name = `${workload.ref.kind.toLowerCase()}/${workload.ref.name}`;
+  return {
+    namespace,
+    workload: name,
+    policies: policies.map(({ metadata }) => metadata.name),
+    pods: pods.length,
+    protectedPods: countProtected(pods, enforcing),
+    judgedBy: [
+      ...new Set(judging.flatMap((policy) => listJudges(policy, state.template, state.wanted))),
+    ],
+    deliveries: [...deliveries, ...describeAdditions(pods, deliveries)],
+    gap: findGap(state, name, enforcing),
+    blindSpots: [...findApiReads(state), ...new Set(enforcing.flatMap(findBlindness))],
+    isExamined: true,
+    problem: findProblem(state, name),
+  };
+}
+
+/** The other policies only observe, are leaving, or leave edits to Kubernetes. */
+function isEnforcing(policy: ReloadPolicy): boolean {
+  return !takesNoPods(policy) && !readsLive(policy);
+}
+
+function countProtected(pods: readonly Pod[], enforcing: readonly ReloadPolicy[]): number {
+  if (enforcing.length === 0) return 0;
+  const isOwnedByEach = enforcing.map(protectedBy);
+  return pods.filter((pod) => isOwnedByEach.every((isOwned) => isOwned(pod))).length;
+}
+
+/** These rows follow from the pods and their policies alone. */
+export function describeOtherWorkloads(
+  allPods: readonly Pod[],
+  allPolicies: readonly ReloadPolicy[],
+): ProtectionRow[] {
+  return [...Map.groupBy(allPods, (pod) => pod.namespace)].flatMap(([namespace, inNamespace]) => {
+    const policiesOf = indexPolicies(
+      allPolicies.filter(({ metadata }) => metadata.namespace === namespace),
+    );
+    return [...Map.groupBy(inNamespace, nameOtherWorkload)].map(([workload, pods]) => {
+      const policies = [...new Set(pods.flatMap(policiesOf))];
+      const enforcing = policies.filter(isEnforcing);
+      const names = policies.map(({ metadata }) => metadata.name);
+      return {
+        ...describeUnexamined(namespace, workload),
+        policies: names,
+        pods: pods.length,
+        protectedPods: countProtected(pods, enforcing),
+        blindSpots: [...new Set(enforcing.flatMap(findBlindness))],
+        deliveries: describeDeliveries({ policies }),
+        gap: findGapOfOther(namespace, pods, enforcing),
+      };
+    });
+  });
+}
+
+/** A Rollout has none if it refers to an object that we have not read, or is that of Kruise. */
+export function hasTemplate({ kind, spec }: NamedWorkload): boolean {
+  return kind !== 'Rollout' || spec?.template?.spec?.containers?.[0] !== undefined;
+}
+
+export function describeUnexamined(
+  namespace: string,
+  workload: string,
+  object?: NamedWorkload,
+): ProtectionRow {
+  const message = `not examined: ${explainUnexamined(object)}`;
+  return {
+    namespace,
+    workload,
+    policies: [],
+    pods: 0,
+    protectedPods: 0,
+    judgedBy: [],
+    deliveries: [],
+    problem: null,
+    gap: { message, command: '' },
+    blindSpots: [],
+    isExamined: false,
+  };
+}
+
+/** The pods are read directly, because a policy reports failing pods only after a while, and may not exist. */
+export function findProblem(
+  {
+    namespace,
+    policies,
+    pods,
+    wanted = 0,
+  }: Pick<WorkloadState, 'namespace' | 'policies' | 'pods' | 'wanted'>,
+  name: string,
+): ProtectionRow['problem'] {
+  const ready = pods.filter(isReady).length;
+  const isDown = wanted > 0 && ready === 0;
+  const degraded = policies.find(({ status }) => status?.phase === 'Degraded');
+  const reporting =
+    degraded ?? policies.find((it) => hasReason(it, 'SourceMissing', 'SecretRevoked'));
+  const cause = reporting?.status?.message ?? pods.find((it) => it.trouble)?.trouble?.message;
+  // A few unready pods are normal during a rolling update.
+  const areMostUnready = ready < wanted / 2;
+  if (!areMostUnready && cause === undefined) return null;
+  const isOnlyAtRisk = degraded === undefined && reporting !== undefined && ready >= wanted;
+  const health = isOnlyAtRisk ? 'at risk' : 'degraded';
+  const state = `is ${isDown ? 'down' : health} (${ready} of ${wanted} pods are Ready)`;
+  const pod = pods.find((it) => !isReady(it));
+  const object = pod ? `pod/${pod.name}` : name;
+  const command = reporting ? `reload get ${reporting.metadata.name}` : `describe ${object}`;
+  return { isDown, ...gapIn(namespace)(cause ? `${state}: ${cause}` : state, command) };
+}
+
+function describeDeliveries({
+  preview,
+  policies,
+}: Pick<WorkloadState, 'preview' | 'policies'>): ProtectionRow['deliveries'] {
+  const chosen =
+    preview?.deliveries.sources ??
+    policies
+      .flatMap(({ status }) => status?.deliveries ?? [])
+      .map((it) => ({ ...it, source: keyOfSource(it) }));
+  const handWritten = policies.filter((it) => !isGenerated(it) && !takesNoPods(it));
+  return [
+    ...chosen.map(({ source, delivery, reason }) =>
+      preview?.sidecarRefusal
+        ? { source, delivery: 'Live', why: preview.sidecarRefusal }
+        : { source, delivery, why: sayDeliveryReason(reason) },
+    ),
+    ...handWritten.flatMap((policy) =>
+      sourcesOfPolicy(policy).map((source) => ({
+        source: keyOfSource(source),
+        delivery: deliveryByHandle(policy, source),
+        why: `policy ${policy.metadata.name} says so`,
+      })),
+    ),
+  ];
+}
+
+function deliveryByHandle({ spec: { handle } }: ReloadPolicy, source: Source): Delivery {
+  if (source.live) return 'Live';
+  if (handle.restart || handle.restartOn?.sources?.includes(keyOfSource(source))) return 'Restart';
+  return handle.fileWatch ? 'Watch' : 'Reload';
+}

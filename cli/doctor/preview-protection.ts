@@ -1,0 +1,82 @@
+/** Tells which workloads of rendered manifests would be protected. It needs no cluster. */
+
+import { z } from 'zod';
+import { WORKLOADS } from '../../lib/kube/workloads.ts';
+import { indexPolicies } from '../../lib/policy/protection.ts';
+import { describeIssues, isObject } from '../../lib/text/json.ts';
+import { parsePolicies, sameNamespace } from '../manifests/files.ts';
+import { type AnyObject, findSurroundings, type LabelPreview } from '../preview/label.ts';
+import { Misuse } from '../terminal/outcome.ts';
+import { runsPods } from './other-workloads.ts';
+import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
+import type { ProtectionRow } from './protection-row.ts';
+import {
+  readWorkload,
+  describeWorkload,
+  hasTemplate,
+  describeUnexamined,
+} from './describe-workload.ts';
+import { findApiReads } from './workload-gaps.ts';
+
+/** The rows for rendered manifests, as if they were applied to a namespace with the label. */
+export function previewProtection(manifests: readonly unknown[]): readonly ProtectionRow[] {
+  const objects = manifests.filter((it) => isObject(it) && isObject(it['metadata'])) as AnyObject[];
+  const surroundings = findSurroundings(objects);
+  const policiesOf = indexPolicies(parsePolicies(objects));
+
+  return objects.flatMap((written) => {
+    const object = withReferredTemplate(written as NamedWorkload, objects as NamedWorkload[]);
+    const kind = WORKLOADS.find((it) => it.kind === object.kind)?.kind;
+    const metadata: Partial<AnyObject['metadata']> = written.metadata;
+    const { namespace = '', name } = metadata;
+    if (kind === undefined || !hasTemplate(object))
+      return runsPods(object)
+        ? describeUnexamined(namespace, `${object.kind.toLowerCase()}/${name}`, object)
+        : [];
+    checkWorkload(object);
+    const found = { ...readWorkload(kind, object), classOf: surroundings.classOf };
+    const { workload } = found;
+    if (!workload.readsConfig && findApiReads({ ...found, policies: [] }).length === 0) return [];
+
+    const policies = policiesOf(workload).filter((it) =>
+      sameNamespace(it, object.metadata.namespace),
+    );
+    const needsPreview = workload.readsConfig && policies.length === 0;
+    const preview = needsPreview ? found.previewIn(surroundings) : undefined;
+    const row = describeWorkload({ ...found, namespaceLabels: null, policies, pods: [], preview });
+    return { ...row, problem: null, gap: findGapInManifest(row, preview) };
+  });
+}
+
+const Annotated = z.object({ annotations: z.record(z.string(), z.string().nullable()).nullish() });
+const Named = z.object({ name: z.string() });
+const WorkloadManifest = z.object({
+  metadata: Annotated.extend(Named.shape),
+  spec: z.object({
+    template: z.object({
+      metadata: Annotated.nullish(),
+      spec: z.object({ containers: z.array(Named), volumes: z.array(Named).nullish() }),
+    }),
+  }),
+});
+
+/** Throws `Misuse` for a manifest that the API server would refuse, too. */
+function checkWorkload(object: NamedWorkload): void {
+  const { error } = WorkloadManifest.safeParse(object);
+  if (error)
+    throw new Misuse(
+      `${object.kind} ${object.metadata.name} is not valid: ${describeIssues(error)}`,
+    );
+}
+
+function findGapInManifest(
+  { gap, deliveries }: ProtectionRow,
+  preview: LabelPreview | undefined,
+): ProtectionRow['gap'] {
+  if (gap?.isChosen) return { ...gap, command: '' };
+  const live = deliveries.filter(({ delivery }) => delivery === 'Live').map(({ source }) => source);
+  const message =
+    preview?.deliveries.mistake ??
+    (live.length > 0 ? `nothing stops a bad edit of ${live.join(', ')}` : null);
+  return message === null ? null : { message, command: '' };
+}

@@ -1,0 +1,68 @@
+/**
+ * A workload is protected if a bad edit of its config would be stopped before it reaches all pods. There is one row for each
+ * workload that reads config or is broken.
+ *
+ * "The label" is `fleetreload.dev/protect=true` on a Namespace: the operator then generates a
+ * policy for each workload. A "gap" is the reason why a workload is not protected. A source with
+ * the delivery Live is read directly, so its edits bypass the waves.
+ */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import type { Labels } from '../../lib/kube/client.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { Protectable } from '../../lib/policy/protection.ts';
+import type { ClassLookup } from '../../lib/policy/read-policy.ts';
+import type { LabelPreview } from '../preview/label.ts';
+
+/**
+ * `gap` says what is missing, and has the command that fixes it. `isChosen` marks a deliberate gap,
+ * such as an opt-out. `awaitsPolicy` marks one that the operator should close by itself.
+ */
+export type ProtectionRow = {
+  readonly namespace: string;
+  /** As kubectl names it: `deployment/web`. */
+  readonly workload: string;
+  readonly policies: readonly string[];
+  readonly pods: number;
+  readonly protectedPods: number;
+  /** What would detect a bad edit, such as `readiness` or `http gate`. */
+  readonly judgedBy: readonly string[];
+  /** How an edit of each source arrives. Without a policy: how it would arrive with the label. */
+  readonly deliveries: readonly {
+    readonly source: string;
+    readonly delivery: string;
+    readonly why: string;
+  }[];
+  /** What is broken now, and the command that says more. */
+  readonly problem: {
+    readonly isDown: boolean;
+    readonly message: string;
+    readonly command: string;
+  } | null;
+  readonly gap: {
+    readonly message: string;
+    readonly command: string;
+    readonly isChosen?: true;
+    readonly awaitsPolicy?: true;
+  } | null;
+  /** The gaps that stay even if every pod is pinned or has the sidecar. */
+  readonly blindSpots: readonly string[];
+  /** False if the workload's pod template is not known. */
+  readonly isExamined: boolean;
+};
+
+/** `namespaceLabels` is null if the user may not read the Namespace. */
+export type WorkloadState = {
+  readonly namespace: string;
+  readonly namespaceLabels: Labels | null;
+  readonly workload: Protectable;
+  readonly template: PodManifest;
+  readonly policies: readonly ReloadPolicy[];
+  readonly pods: readonly Pod[];
+  /** How many pods the workload wants. */
+  readonly wanted?: number;
+  /** What the label would do. Set only for a workload without a policy. */
+  readonly preview?: LabelPreview | undefined;
+  readonly classOf?: ClassLookup;
+};
