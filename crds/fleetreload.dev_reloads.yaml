@@ -156,6 +156,10 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 128
+                summary:
+                  description: What the rollout changes, such as "ConfigMap web-config, default.conf".
+                  type: string
+                  maxLength: 253
                 changedBy:
                   description: The field manager that edited the source, such as kubectl-client-side-apply.
                   type: string

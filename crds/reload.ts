@@ -65,6 +65,11 @@ export const ReloadSpec = ruled(
     change: changeName
       .optional()
       .describe("The value of the policy's spec.change when the rollout started."),
+    summary: z
+      .string()
+      .max(253)
+      .optional()
+      .describe('What the rollout changes, such as "ConfigMap web-config, default.conf".'),
     changedBy: z
       .string()
       .max(253)

@@ -233,7 +233,7 @@ export function readLiveContents(
   );
 }
 
-/** The dashboard shows the first 8 digits of a revision. Returns the one revision that begins with `typed`, or else `typed` itself. */
+/** Messages and the dashboard show the first 8 digits of a revision. Returns the one revision that begins with `typed`, or else `typed` itself. */
 export function expandRevision(typed: string, revisions: Iterable<string>): string {
   const [only, another] = new Set(
     [...revisions].filter((revision) => typed.length >= 4 && revision.startsWith(typed)),

@@ -28,6 +28,7 @@ import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { timeOf } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
 
 export const history = clusterCommand<{
   readonly output?: Format;
@@ -152,7 +153,7 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
 
   const revisions = indexRevisions([policy], rollouts);
   const [before, after] = [revisions.get(from), revisions.get(to ?? '')];
-  if (before === undefined) return refused(`revision ${from} is no longer kept`);
+  if (before === undefined) return refused(shortenDigests(`revision ${from} is no longer kept`));
   // An edit has no copy until its rollout begins.
   const contents = await Promise.all(
     after === undefined
@@ -163,7 +164,8 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
         ],
   );
   const text = renderChanges(...contents, paint);
-  return done(`${name}: from ${from} to ${to ?? 'the live sources'}\n${text || 'nothing differs'}`);
+  const range = shortenDigests(`from ${from} to ${to ?? 'the live sources'}`);
+  return done(`${name}: ${range}\n${text || 'nothing differs'}`);
 }
 
 /** Unchanged sources are not read, so a user without access to Secrets still sees the edit of a ConfigMap. */

@@ -31,6 +31,7 @@ import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
 import { WAVES_MAX } from '../../crds/rollout.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { causeOf } from '../../operator/plan/state/index.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
 
 /** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
 const REASON = new Option(
@@ -245,7 +246,9 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
     // The current rollout is itself a return to an earlier revision, so a repeated undo must not
     // abort it. With --now, its remaining waves are skipped.
     if (candidate !== null && isGoingBack && (to ?? candidate) === candidate) {
-      const message = `${name}-${progress.rollout} is already returning to ${candidate}`;
+      const message = shortenDigests(
+        `${name}-${progress.rollout} is already returning to ${candidate}`,
+      );
       if (!hasWaves(policy)) return done(`${message}, without waves`);
       return skipWaits
         ? await promoteFully(cluster, policy, reason)
@@ -282,7 +285,7 @@ async function goBack(
   // the bad revision again. The operator would refuse that too, but would advise a retry of r2.
   if (to === undefined && policy.status?.quarantined?.some((it) => it.revision === revision))
     return refused(
-      `${name} is already undone: ${revision} was rolled back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
+      `${name} is already undone: ${shortenDigests(revision)} was rolled back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
     );
   const outcome = await requestRevision(cluster, policy, { action: 'Undo', revision, reason });
   if (outcome.exitCode !== 0) return outcome;
@@ -307,7 +310,9 @@ function hasWaves({ status }: ReloadPolicy): boolean {
 }
 
 function promoteFully(cluster: Cluster, policy: ReloadPolicy, reason: string): Promise<Outcome> {
-  const successText = `goes back to ${policy.status?.candidateRevision} without waiting for waves`;
+  const successText = shortenDigests(
+    `goes back to ${policy.status?.candidateRevision} without waiting for waves`,
+  );
   return requestAction(cluster, policy, 'Promote', reasonField({ reason }), successText);
 }
 

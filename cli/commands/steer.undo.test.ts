@@ -79,7 +79,10 @@ test('between rollouts, undo shows how long the waves take and suggests the fast
 test('undo --now skips the waves', async () => {
   const { writes, output } = await undo(`--to ${CANDIDATE} --now`, healthy, goingBack);
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`, 'Promote']);
-  assert.match(output, new RegExp(`^web-7 goes back to ${CANDIDATE} without waiting for waves`));
+  assert.match(
+    output,
+    new RegExp(`^web-7 goes back to ${CANDIDATE.slice(0, 8)} without waiting for waves`),
+  );
 });
 
 test('during a rollout, undo returns the pods to stable', async () => {
@@ -91,7 +94,7 @@ test('during a rollout, undo returns the pods to stable', async () => {
 test('a second undo does not return the pods to the bad revision', async () => {
   assert.deepEqual(await undo('', goingBack), {
     writes: [],
-    output: `web-7 is already returning to ${CANDIDATE}. If that is too slow: kubectl reload undo web --now\n`,
+    output: `web-7 is already returning to ${CANDIDATE.slice(0, 8)}. If that is too slow: kubectl reload undo web --now\n`,
   });
   assert.deepEqual((await undo('--now', goingBack)).writes, ['Promote']);
 });
@@ -153,7 +156,7 @@ test('a return to the previous revision has no waves to promote, and a second un
     });
     assert.deepEqual(await undo('--now', withoutWaves), {
       writes: [],
-      output: `web-7 is already returning to ${CANDIDATE}, without waves\n`,
+      output: `web-7 is already returning to ${CANDIDATE.slice(0, 8)}, without waves\n`,
     });
   }
 });

@@ -9,6 +9,7 @@ import { createActions } from './actions.ts';
 import { watchCluster, type Live, type LiveView } from './live.ts';
 import { type Dashboard, serve, type ServeOptions, type Site, type Write } from './server.ts';
 import { readRemainingContents, indexRevisions } from '../cluster/objects.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
 
 /** The whole state of the page, sent as one line after each change. `now` is this machine's time in ms: the browser's clock may differ. */
 export type PageUpdate = LiveView & {
@@ -100,7 +101,8 @@ async function diffRevisions(
   const sides = ['from', 'to'].map((side) => {
     const revision = query.get(side) ?? '';
     const sources = sourcesByRevision.get(revision);
-    if (sources === undefined) throw new Error(`revision ${revision} is no longer kept`);
+    if (sources === undefined)
+      throw new Error(shortenDigests(`revision ${revision} is no longer kept`));
     return sources;
   });
   const contentReads = sides.map((sources) => readRemainingContents({ kube, namespace }, sources));

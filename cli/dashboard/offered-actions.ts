@@ -10,6 +10,7 @@ import {
   whyNothingToUndo,
   isRolloutPaused,
 } from '../actions/request.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
 
 export type OfferedAction = {
   readonly name: string;
@@ -91,6 +92,7 @@ export function offeredActions({
       reason: 'optional' as const,
       whyUnavailable: whyNotRunning,
       ...button,
+      effect: shortenDigests(button.effect),
     };
     const hasRight = rights.has(right);
     return {

@@ -47,7 +47,7 @@ test('each pod has its revision, and one that refused says why', () => {
       revision: STABLE,
       mark: '✗',
       state: 'refused',
-      message: `refused ${CANDIDATE}: unknown directive`,
+      message: `refused ${CANDIDATE.slice(0, 8)}: unknown directive`,
     },
     { name: 'web-c', revision: '', mark: '?', state: 'not known' },
   ]);

@@ -17,6 +17,7 @@ import {
 } from '../migrate/migrate.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 import { toPublicReason } from '../../lib/model/public-reasons.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
 
 /**
  * The result of one check. `problem` says what is wrong and what to change, and is null if the check passed. With `unknown`, the check
@@ -44,8 +45,8 @@ export async function runCheck(
 
 /** Renders `✓ title`, `✗ title: problem` or `? title: problem`. */
 export function renderFinding({ title, problem, unknown }: Finding): string {
-  if (problem === null) return `✓ ${title}\n`;
-  return `${unknown ? '?' : '✗'} ${title}: ${problem}\n`;
+  if (problem === null) return shortenDigests(`✓ ${title}\n`);
+  return shortenDigests(`${unknown ? '?' : '✗'} ${title}: ${problem}\n`);
 }
 
 /** The rights that the commands need. */

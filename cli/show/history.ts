@@ -5,6 +5,7 @@ import { sealOf } from '../../lib/policy/policy-reloads.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { formatDuration, renderTable } from './screen.ts';
 import type { ObservedEdit } from '../../lib/model/progress.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
 
 /** Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far. */
 export function renderRollouts(
@@ -55,7 +56,7 @@ function describeResult(
   { isFirst, pods, ready, message }: ObservedEdit,
   isNewest: boolean,
 ): string {
-  if (message !== null) return oneLine(message);
+  if (message !== null) return shortenDigests(oneLine(message));
   if (pods === 0)
     return isFirst ? 'no edit: observing began' : 'not known: no pod has started on it';
   if (ready > 0) return 'pods that started on it became Ready';

@@ -78,8 +78,8 @@ web  Progressing
    │  └─ ✓ web-a  9c01d2e4b6a83f2a  Confirmed
    ├─ ● wave 2  up to 50%  2 in all, open, approved by alice
    │  └─ ✗ web-b  3f2a9c01d2e4b6a8  refused
-   │        refused 9c01d2e4b6a83f2a: nginx master 7 kept
-   │        its workers 12, 13 for 3s after SIGHUP
+   │        refused 9c01d2e4: nginx master 7 kept its
+   │        workers 12, 13 for 3s after SIGHUP
    ├─ ○ wave 3  up to 100%
    └─ not updated
       ├─ ! web-d    3f2a9c01d2e4b6a8  in trouble, not Ready

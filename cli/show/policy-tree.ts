@@ -17,6 +17,7 @@ import { describeWarnings } from '../cluster/objects.ts';
 import { withEditor } from './history.ts';
 import { type Colour, formatDuration, progressBar, type Branch, type Piece } from './screen.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
 
 /** `reload` belongs to the current or last rollout, and is null if there is none. `pods` is a Problem if the user may not read pods. */
 export type PolicySnapshot = {
@@ -254,7 +255,10 @@ function describeReport(report: PodReport, ready: boolean): PodState {
   if (report.trouble)
     return { mark: ['yellow', '!'], state: 'in trouble', message: report.trouble };
   if (!report.isAcknowledged)
-    return { mark: ['cyan', '●'], state: `is assigned ${report.assignment?.revision ?? ''}` };
+    return {
+      mark: ['cyan', '●'],
+      state: shortenDigests(`is assigned ${report.assignment?.revision ?? ''}`),
+    };
   return {
     mark: ready ? ['green', '✓'] : ['yellow', '!'],
     state: report.running?.proof ?? 'has not reported yet',
@@ -271,5 +275,5 @@ function currentRefusal(
   const hasAppliedSince = running?.revision === refused.revision;
   const endedWithoutFailure = outcome === 'Succeeded' || outcome === 'Superseded';
   if (!isFromThisRollout || hasAppliedSince || endedWithoutFailure) return null;
-  return `refused ${refused.revision}: ${refused.message}`;
+  return shortenDigests(`refused ${refused.revision}: ${refused.message}`);
 }

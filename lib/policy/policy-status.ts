@@ -7,7 +7,7 @@
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
 import { parseSourceKey } from '../../crds/source.ts';
 import type { SourceDelivery } from '../model/delivery.ts';
-import { cut } from '../text/cut.ts';
+import { cut, shortenDigests } from '../text/cut.ts';
 import type { Memory, StoredProgress } from '../../crds/memory.ts';
 import { FAILED_PODS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type {
@@ -26,6 +26,7 @@ import { INITIAL_PROGRESS } from '../model/progress.ts';
 import { readFailure, readReason } from '../model/reasons.ts';
 import type { Verdict } from '../model/verdict.ts';
 import { toPublicReason } from '../model/public-reasons.ts';
+import { toStatusProse } from './prose.ts';
 
 const VERDICTS = {
   pass: 'Pass',
@@ -75,6 +76,7 @@ export function buildStatus(
   const { progress, verdict, generation, gates = [], deliveries = [] } = facts;
   const stored = storeProgress(progress);
   const { phase } = progress;
+  const message = toStatusProse(verdict.message, progress, facts.memory);
   const { reasons = [] } = stored;
   // Findings change the public phase and reasons. The planner's own are then kept in the memory.
   const hasFindings = verdict.phase !== phase || verdict.findings.length > 0;
@@ -86,7 +88,7 @@ export function buildStatus(
     ...(facts.change !== undefined && { change: facts.change }),
     ...stored,
     phase: verdict.phase,
-    message: cut(verdict.message, MESSAGE_MAX),
+    message,
     reasons: [...cutTexts(verdict.findings), ...reasons].slice(0, REASONS_MAX),
     ...(facts.sourceRevision !== undefined && { sourceRevision: facts.sourceRevision }),
     revisions: facts.revisions.map(revisionInStatus),
@@ -102,7 +104,7 @@ export function buildStatus(
       gates: gates.map(toGateStatus),
     }),
     failedPods: listFailedPods(facts),
-    conditions: buildConditions(facts, before),
+    conditions: buildConditions(facts, message, before),
     memory: {
       progress: { ...stored.memory?.progress, ...(hasFindings && { phase, reasons }) },
       ...cutTexts(Object.fromEntries(nonEmptyMemory)),
@@ -128,6 +130,7 @@ function toGateStatus({ gate, kind, message, rates, isUnjudged }: GateVerdict) {
 /** A condition keeps its `lastTransitionTime` until its status changes. */
 function buildConditions(
   { verdict, generation, now }: StatusFacts,
+  message: string,
   before: ReloadPolicyStatus | undefined,
 ) {
   return verdict.conditions.map((condition) => {
@@ -137,7 +140,10 @@ function buildConditions(
     return {
       ...condition,
       reason: toPublicReason(condition.reason),
-      message: cut(condition.message, MESSAGE_MAX),
+      message:
+        condition.message === verdict.message
+          ? message
+          : cut(shortenDigests(condition.message), MESSAGE_MAX),
       observedGeneration: generation,
       lastTransitionTime: unchanged?.lastTransitionTime ?? timeOf(now),
     };
@@ -227,7 +233,7 @@ function listFailedPods({
   const refusing = pods
     .flatMap(({ name, refused }) => {
       if (!refused || !relevantRevisions.includes(refused.revision)) return [];
-      const message = `refused ${refused.revision}: ${refused.message}`;
+      const message = shortenDigests(`refused ${refused.revision}: ${refused.message}`);
       return [{ name, message: cut(message, LISTED_MESSAGE_MAX) }];
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -23,3 +23,14 @@ export function cut(text: string, max: number, sizeOf = (part: string) => part.l
 export function copyOf(text: string): string {
   return JSON.parse(JSON.stringify(text)) as string;
 }
+
+/** A digest as a word of its own. It is not part of a name, path or number, and not in quotes. */
+const DIGEST = /(?<![\w"./=-]| -n )([0-9a-f]{8})[0-9a-f]{8}(?![\w"/-]|\.\w)/g;
+
+/**
+ * Cuts each digest to eight characters, which the plugin's commands accept. Names such as
+ * `web-config-<digest>` stay whole, because kubectl needs them.
+ */
+export function shortenDigests(prose: string): string {
+  return prose.replace(DIGEST, '$1');
+}

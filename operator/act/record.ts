@@ -26,6 +26,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { type CommandArguments, withNextCommand } from '../../lib/model/next-command.ts';
 import { FINDINGS } from '../../lib/model/verdict.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
+import { collectNotes } from './rollout-notes.ts';
 
 export type Recorded = {
   /** The policy as the API server has it after the write. */
@@ -126,6 +127,7 @@ function buildMemory(
     digestKey: context.revisions.keyFingerprint(policy.metadata.namespace),
     ...(files > FEW_FILES && { files }),
     names: observed.names,
+    ...collectNotes(observed, progress, context.cache.failedProbes.get(policy.metadata.uid)),
     ...(situation.harm && { harm: situation.harm }),
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
     ...(whyAllLive(input) !== null && { readsLive: true }),

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Observed } from '../observe/observe.ts';
-import { encryptFailedLog, keepFailedLog, withLogCommands } from './app-log.ts';
+import { encryptFailedLog, keepFailedLog, lookUpFailedProbe, withLogCommands } from './app-log.ts';
 import { type Context, createLeaderCache } from './context.ts';
 
 const ROLLING = { ...INITIAL_PROGRESS, rollout: 2, candidate: 'r2' };
@@ -17,6 +17,7 @@ function aRefusal(handle: object): Observed {
     situation: {
       pods: [{ ...pod, refused: { revision: 'r2', message: 'no' } }],
       progress: ROLLING,
+      now: 0,
       measured: { measurements: new Map([['errors', [{ kind: 'compared', shape: 'wrong <_>' }]]]) },
     },
   } as unknown as Observed;
@@ -51,4 +52,17 @@ test('the log of a failed canary is encrypted, even if its pod uses no Secret', 
   const kept = context.cache.failedLogs.get('p');
   assert.equal(kept?.log.encrypted.keyName, 'key');
   assert.doesNotMatch(JSON.stringify(kept), /hunter2/);
+});
+
+test('a rollback does not wait for the lookup of a probe, and survives its error', async () => {
+  const answer = Promise.withResolvers();
+  const context = {
+    kube: { list: () => answer.promise },
+    cache: createLeaderCache(Date.now),
+  } as unknown as Context;
+  const failed = { reason: 'PodNotReady', message: 'web-1 is not Ready' } as const;
+  assert.equal(lookUpFailedProbe(aRefusal({}), { ...ROLLING, failed }, context), 3_000);
+  answer.reject(new Error('forbidden'));
+  await new Promise(setImmediate);
+  assert.equal(context.cache.failedProbes.size, 0);
 });

@@ -6,11 +6,12 @@
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Measured, TargetPod, Progress } from '../../lib/model/situation.ts';
+import type { Measured, Millis, TargetPod, Progress } from '../../lib/model/situation.ts';
 import type { Context } from './context.ts';
 import { readFailedLog } from '../../lib/kube/pod-log.ts';
 import { encryptLog } from '../../lib/policy/encrypted-log.ts';
-import { isByPerson } from '../../lib/model/reasons.ts';
+import { isByPerson, isHealthFailure } from '../../lib/model/reasons.ts';
+import { readFailedProbe } from '../../lib/kube/failed-probe.ts';
 
 /**
  * Adds `kubectl logs` to the message of each pod that refused an edit. An app that reloads on a
@@ -57,6 +58,36 @@ export async function keepFailedLog(
   cache.logsToEncrypt.set(policy.metadata.uid, { rollout, log: { ...log, lines } });
 }
 
+/** A reconcile follows after this time, to record a probe's answer that has come late. */
+const PROBE_LOOKUP_MS: Millis = 3_000;
+
+/**
+ * Begins to look up the probe that a canary has just failed. Nothing waits for the answer, and an
+ * error only loses it. Returns when to reconcile again, or null if there is nothing to look up.
+ */
+export function lookUpFailedProbe(
+  { policy, pods, situation }: Observed,
+  progress: Progress,
+  { kube, cache }: Pick<Context, 'kube' | 'cache'>,
+): Millis | null {
+  const { rollout, startedAt } = progress;
+  const failure = findFailure(progress);
+  if (!failure || !isHealthFailure(failure.reason)) return null;
+  if (newlyFailedCandidate(situation.progress, progress) === null) return null;
+  const named = situation.pods.find(({ name }) => failure.message.startsWith(`${name} `));
+  const pod = named && pods.get(named.uid);
+  if (!pod) return null;
+  const hasEnded = failure.reason === 'PodRestarted' || pod.trouble?.cause === 'ended';
+  readFailedProbe(kube, pod, { since: startedAt ?? 0, hasEnded })
+    .then((probe) => probe && cache.failedProbes.set(policy.metadata.uid, { rollout, probe }))
+    .catch(() => null);
+  return situation.now + PROBE_LOOKUP_MS;
+}
+
+function findFailure({ failed, quarantined, rollout }: Progress) {
+  return failed ?? quarantined.findLast((it) => it.rollout === rollout);
+}
+
 /** The log lines that a gate has found too often. Its verdict may not quote them. */
 function quoteShapes(measured: Measured | null): readonly string[] {
   return [...(measured?.measurements ?? [])].flatMap(([gate, measurements]) => {
@@ -91,6 +122,6 @@ export async function encryptFailedLog(
 function newlyFailedCandidate(before: Progress | null, after: Progress): string | null {
   if (before?.rollout !== after.rollout) return null;
   if (before.failed !== null) return null;
-  const failure = after.failed ?? after.quarantined.findLast((it) => it.rollout === after.rollout);
+  const failure = findFailure(after);
   return failure === undefined || isByPerson(failure.reason) ? null : before.candidate;
 }

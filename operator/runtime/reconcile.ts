@@ -7,7 +7,7 @@ import { forgetKept } from '../report/history/forget-kept.ts';
 import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { type Observed, observe } from '../observe/observe.ts';
-import { encryptFailedLog, keepFailedLog, withLogCommands } from './app-log.ts';
+import { encryptFailedLog, keepFailedLog, lookUpFailedProbe, withLogCommands } from './app-log.ts';
 import { plan } from '../plan/steps/index.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
@@ -43,6 +43,7 @@ import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { shieldPods } from '../act/shield-pods.ts';
 import { answerRequests } from '../report/history/answer-requests.ts';
+import { toProse } from '../../lib/policy/prose.ts';
 
 /** A stored copy of a source cannot be deleted while a terminating pod refers to it. The deletion is tried again after this time. */
 const CLEANUP_RETRY_MS: Millis = 2_000;
@@ -81,6 +82,7 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
   const pinnable = withPinnableSources(observed, planned.progress, unstored);
   const hasLeft = hasPolicyLeft(planned);
 
+  const probeKnownAt = lookUpFailedProbe(observed, planned.progress, context);
   await keepFailedLog(observed, planned.progress, context);
   await context.gates.keepBaseline(observed.policy, planned.baseline);
 
@@ -124,7 +126,7 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
     await writeStableCopies(observed, planned.progress, context);
   await emitLeftOut(observed.policy, observed.selected, context);
   const renewAt = nextRenewalAt(status, observed.situation.now);
-  return earliest([planned.wakeAt, requeueAt, tryAgainAt, renewAt]);
+  return earliest([planned.wakeAt, requeueAt, tryAgainAt, renewAt, probeKnownAt]);
 }
 
 /** `act` removes the mark. If it stays, the webhook stops relying on the leader for this policy. */
@@ -264,7 +266,10 @@ async function reportChange(
     message: sayReasons(reasons),
   };
   const events = [
-    ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)),
+    ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)).map((it) => ({
+      ...it,
+      message: toProse(it.message, progress, status.memory),
+    })),
     ...alarmEvents(policy.status, status),
     ...madeLiveEvents(policy.status, status),
     ...mistakeEvents(policy.status, status),

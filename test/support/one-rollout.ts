@@ -125,7 +125,7 @@ export function assertLastedAtLeast({ status }: Reload, ms: number): void {
 }
 
 const REFUSED =
-  /GET 127\.0\.0\.1:8080\/version answered "v\d" for (6|[0-5](\.\d+)?)s, not "v\d"; back on [0-9a-f]{16}; kubectl logs \S/;
+  /GET 127\.0\.0\.1:8080\/version answered "v\d" for (6|[0-5](\.\d+)?)s, not "v\d"; back on [0-9a-f]{8}; kubectl logs \S/;
 
 /**
  * Asserts a rollback to v1 in a fleet of three apps that watch their files, after the canary

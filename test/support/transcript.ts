@@ -67,7 +67,10 @@ function masking(namespace: string): (text: string) => string {
   return (text) =>
     text
       .replaceAll(namespace, '<namespace>')
-      .replaceAll(/\b[0-9a-f]{16}\b/g, masked('revision'))
+      .replaceAll(/\b[0-9a-f]{16}\b/g, (digest) => masked('revision')(digest.slice(0, 8)))
+      .replaceAll(/(?<![\w-])[0-9a-f]{8}(?![\w-])/g, (digest) =>
+        masked('revision')(digest).replace('<', '<short '),
+      )
       // All pods share one mask, because the choice of the canary is random.
       .replaceAll(/\bweb-[0-9a-z]{6,10}-[0-9a-z]{5}\b/g, '<pod>')
       .replaceAll(/\bweb-(?:undo|retry)-[0-9a-z]{5}\b/g, masked('request'))

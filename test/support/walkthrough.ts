@@ -87,6 +87,7 @@ function escaped(text: string): string {
 function masked(text: string): string {
   return text
     .replaceAll(/\b[0-9a-f]{16}\b/g, '<revision>')
+    .replaceAll(/(?<![\w.-])[0-9a-f]{8}(?![\w-])/g, '<short revision>')
     .replaceAll(/\b([a-z][a-z0-9-]*?)-[0-9a-f]{6,10}-[0-9a-z]{5}\b/g, '<pod of $1>')
     .replaceAll(/\b(master|workers?) [0-9]+(, [0-9]+)*/g, '$1 <pid>')
     .replaceAll(/\b\d{4}-\d\d-\d\dT[0-9:.]+Z/g, '<time>')

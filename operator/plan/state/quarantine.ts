@@ -9,7 +9,7 @@ import type {
   Revision,
   Target,
 } from '../../../lib/model/situation.ts';
-import { cut } from '../../../lib/text/cut.ts';
+import { cut, shortenDigests } from '../../../lib/text/cut.ts';
 import { causeOf } from './causes.ts';
 import type { State } from './rollout.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -38,7 +38,7 @@ export function addToQuarantine(
     ...(specs !== undefined && { specs }),
     at: now,
     reason,
-    message: cut(message, LISTED_MESSAGE_MAX),
+    message: cut(shortenDigests(message), LISTED_MESSAGE_MAX),
     rollout: rollout.number,
     ...(causeOf(rollout).isLastTry && { isFinal: true }),
   };

@@ -98,7 +98,12 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
 
   // A bake begins only when the pods of the wave are Ready.
   const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
-  if (wasReadyWhenBakeBegan) return failedAnswer('PodNotReady', `${notReady} any more`);
+  if (wasReadyWhenBakeBegan) {
+    // Only its readiness probe makes a running container unready.
+    const isByProbe = restarts.length === 0 && hasReloaded(pod);
+    const failedProbe = `${name} failed its readiness probe after the reload`;
+    return failedAnswer('PodNotReady', isByProbe ? failedProbe : `${notReady} any more`);
+  }
 
   const extraMs = needsTimeToStart(snapshot, pod, running) ? START_MS : 0;
   return failAfterTimeout(snapshot, appliedAt + extraMs, 'PodNotReady', notReady);

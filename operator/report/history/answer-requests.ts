@@ -17,6 +17,7 @@ import {
 } from '../../observe/actions-and-requests.ts';
 import type { Observed } from '../../observe/observe.ts';
 import type { ReportContext } from '../report-context.ts';
+import { shortenDigests } from '../../../lib/text/cut.ts';
 
 /** The number of answered requests that are kept for each policy. Reloads are the lasting record. */
 export const MAX_ANSWERED_REQUESTS = 20;
@@ -48,7 +49,7 @@ function answerRevisionRequest(
 ): RequestAnswer | null {
   // `answer.reload` names the request that the planner has answered.
   if (answer?.reload !== requestName(request)) return null;
-  if (answer.refused !== null) return { refused: answer.refused };
+  if (answer.refused !== null) return { refused: shortenDigests(answer.refused) };
   // A retry that only lifts a quarantine needs no rollout. Neither does an undo that stays on the adopted revision.
   const hasRollout =
     request.spec.action === 'Undo' ? rollout > 0 : rollout > (before?.rollout ?? 0);

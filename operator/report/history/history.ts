@@ -164,6 +164,7 @@ function reloadSpecOf(
   const change = isLive
     ? (reading.changes?.find((it) => it !== policy.spec.change) ?? policy.spec.change)
     : undefined;
+  const summary = policy.status?.memory?.summary;
   return {
     policy: policy.metadata.name,
     rollout: after.rollout,
@@ -172,6 +173,7 @@ function reloadSpecOf(
     ...(from !== null && { from }),
     ...(fromSources && { fromSources }),
     ...(change !== undefined && { change }),
+    ...(summary !== undefined && { summary }),
     ...(changedBy !== null && { changedBy }),
     reason: cut(sayStart(after.startedBy), MESSAGE_MAX),
   };

@@ -6,7 +6,7 @@
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
-import { cut } from '../../../lib/text/cut.ts';
+import { cut, shortenDigests } from '../../../lib/text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isSince, runsOrIsAskedFor } from '../../plan/pods/index.ts';
@@ -16,6 +16,7 @@ import { wavesOf } from '../../../lib/policy/policy-status.ts';
 import { DUE } from '../messages/message.ts';
 import { sealOf } from '../../../lib/policy/policy-reloads.ts';
 import type { Outcome } from '../../../crds/rollout.ts';
+import { toProse } from '../../../lib/policy/prose.ts';
 
 /** The pods that had the candidate when a rollout ended or began to roll back. */
 export type PodsOnCandidate = {
@@ -164,12 +165,17 @@ function timeFields(progress: Progress): Pick<ReloadStatus, 'waves' | 'startTime
   return { waves: wavesOf(progress), ...(startedAt !== null && { startTime: timeOf(startedAt) }) };
 }
 
-function outcomeFields({ outcome, reasons }: Progress, { now }: Transition): ReloadStatus {
+function outcomeFields(progress: Progress, { now, policy }: Transition): ReloadStatus {
+  const { outcome, reasons } = progress;
   // After a success, further reasons describe the policy at that moment, and not the rollout.
   const own = reasons[0]?.reason === 'Succeeded' ? reasons.slice(0, 1) : reasons;
   return outcome === null
     ? {}
-    : { outcome, message: cut(sayReasons(own), MESSAGE_MAX), completionTime: timeOf(now) };
+    : {
+        outcome,
+        message: cut(toProse(sayReasons(own), progress, policy.status?.memory), MESSAGE_MAX),
+        completionTime: timeOf(now),
+      };
 }
 
 function supersededFields(
@@ -177,7 +183,9 @@ function supersededFields(
   ownProgress: Progress | null,
   { policy, now }: Transition,
 ): ReloadStatus {
-  const failed = ownProgress?.failed ? `; it had failed: ${ownProgress.failed.message}` : '';
+  const failed = ownProgress?.failed
+    ? `; it had failed: ${shortenDigests(ownProgress.failed.message)}`
+    : '';
   const message = cut(`superseded by ${policy.metadata.name}-${rollout}${failed}`, MESSAGE_MAX);
   return { outcome: 'Superseded', message, completionTime: timeOf(now) };
 }
@@ -275,7 +283,7 @@ function acknowledgedIn(
     by,
     ...(reason !== null && { reason }),
     time: timeOf(at),
-    ...(refused !== null && { refused: cut(refused, LISTED_MESSAGE_MAX) }),
+    ...(refused !== null && { refused: cut(shortenDigests(refused), LISTED_MESSAGE_MAX) }),
   }));
   return { actions };
 }

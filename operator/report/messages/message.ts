@@ -8,6 +8,8 @@ import { z } from 'zod';
 import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
 import { parseJsonFlag } from '../../../lib/text/json.ts';
 import { Problem } from '../../../lib/text/problem.ts';
+import { shortenDigests } from '../../../lib/text/cut.ts';
+import { nameRollout } from '../../../lib/policy/prose.ts';
 
 /** The subject of a message. The last message of a rollout has its outcome as the kind. */
 export type MessageKind = (typeof MESSAGE_KINDS)[number];
@@ -114,7 +116,7 @@ function messageOf(
     : undefined;
   const clusterPrefix = cluster && `${cluster}: `;
   const changeSuffix = change === undefined ? '' : ` (change ${oneLine(change)})`;
-  const subject = `${clusterPrefix}${namespace}/${policy}, rollout ${rollout}${changeSuffix}`;
+  const subject = `${clusterPrefix}${namespace}/${policy}, ${nameRollout(rollout, spec.summary)}${changeSuffix}`;
   return {
     id: `${uid}-${isApproval ? `${kind}-${wave}` : kind}`,
     kind,
@@ -131,7 +133,7 @@ function messageOf(
     ...(isApproval && { wave }),
     ...(command !== undefined && { command }),
     ...(digest !== undefined && { digest }),
-    text: `${subject} ${describe()}`,
+    text: `${subject} ${shortenDigests(describe())}`,
   };
 
   function describe(): string {

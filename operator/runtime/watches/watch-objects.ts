@@ -161,7 +161,7 @@ export function watchObjects({
       const reload = intern(stripReload(raw), 'apiVersion');
       return {
         ...reload,
-        spec: intern(reload.spec, 'sources', 'fromSources', 'changedBy', 'reason'),
+        spec: intern(reload.spec, 'sources', 'fromSources', 'summary', 'changedBy', 'reason'),
       };
     },
     onChange: ({ object }) =>

@@ -29,6 +29,7 @@ test('a Reload is a record: its status can be written, what it records cannot be
       { kind: 'ConfigMap', name: 'checkout-config', digest: '3f2a9c01d2e4b6a8' },
       { kind: 'Secret', name: 'checkout-tls' },
     ],
+    summary: 'ConfigMap checkout-config, app.conf',
     changedBy: 'kubectl-client-side-apply',
     reason: 'the sources changed',
   };
@@ -63,6 +64,7 @@ test('a Reload is a record: its status can be written, what it records cannot be
     from: null,
     fromSources: [],
     sources: null,
+    summary: 'Secret other',
     changedBy: 'me',
     reason: 'another',
   };

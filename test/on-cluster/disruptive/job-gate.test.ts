@@ -24,7 +24,7 @@ storyWithoutPermission(
     const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
     assert.match(
       message ?? '',
-      /^gate job: the operator may not create Jobs here: set jobGate: true in the values of its Helm release; /,
+      /^rollout \d+ \(ConfigMap [^)]+\): gate job: the operator may not create Jobs here: set jobGate: true in the values of its Helm release; /,
     );
     await applyOperator(['jobGate=true']);
     const { metadata, status, spec } = await fleet.ended(fleet.status().rollout ?? 0);

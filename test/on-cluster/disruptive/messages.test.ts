@@ -68,7 +68,10 @@ story('two rollouts are announced, traced and audited', async (stage) => {
         (kind) => listener.received(`/${kind}`).at(-1)?.body ?? '',
       );
       const successText = uniqueEvents(listener)[2]?.data.text ?? '';
-      assert.match(successText, new RegExp(`^test: ${namespace}/web, rollout 1 succeeded: `));
+      assert.match(
+        successText,
+        new RegExp(`^test: ${namespace}/web, rollout 1 \\(ConfigMap [^)]+\\) succeeded: `),
+      );
       assert.equal(JSON.parse(slack ?? '').text, successText);
       assert.ok(teams?.includes(JSON.stringify(successText)));
       assert.deepEqual(JSON.parse(webhook ?? ''), {

@@ -72,7 +72,10 @@ story(
         'it is given up',
         (it) => it.quarantined?.at(-1)?.rollout === start.rollout,
       );
-      assert.match(fleet.status().message ?? '', new RegExp(`^${canary} `));
+      assert.match(
+        fleet.status().message ?? '',
+        new RegExp(`^rollout \\d+ \\(ConfigMap [^)]+\\): ${canary} `),
+      );
       assert.deepEqual(reloadCountsExcept(canary, fleet, start), [0, 0]);
     });
     await waitUntilAllServe(fleet, 'v1');
@@ -109,7 +112,8 @@ story('a rollout waits, and reports why, if the workload is scaled to zero', asy
   await fleet.until(
     'it says so',
     ({ phase, message }) =>
-      phase === 'Progressing' && message === 'waiting for pods: there are none',
+      phase === 'Progressing' &&
+      /^rollout \d+ \(ConfigMap [^)]+\): waiting for pods: there are none$/.test(message ?? ''),
   );
   await fleet.patch(SHORT_BAKE);
   // No pod is Ready for a moment. An app that is still starting must not be asked to reload.

@@ -72,7 +72,7 @@ story(
     const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
     assert.match(
       message ?? '',
-      /^gate errors: Prometheus at http:\S+ refuses the query: .*parse error/,
+      /^rollout \d+ \(ConfigMap [^)]+\): gate errors: Prometheus at http:\S+ refuses the query: .*parse error/,
     );
     await gated(fleet, { metrics: [errorsGate(address)] });
     assert.equal((await fleet.ended(fleet.status().rollout ?? 0)).status?.outcome, 'Succeeded');
@@ -110,7 +110,9 @@ story(
     const messages = fleet.statuses().flatMap(({ message }) => message ?? []);
     assert.ok(
       messages.some((message) =>
-        message.startsWith(`wave 1 of 2 is baking: ${canary} restarted after it applied`),
+        new RegExp(
+          `^rollout \\d+ \\(ConfigMap [^)]+\\): wave 1 of 2 is baking: ${canary} restarted after it applied`,
+        ).test(message),
       ),
       'it was said',
     );

@@ -119,7 +119,9 @@ withTwoPods(
     assert.equal(reload.status?.outcome, 'RolledBack');
     assert.match(
       reload.status?.message ?? '',
-      new RegExp(`^${canary} (restarted after it applied|applied \\S+, and is not Ready any more)`),
+      new RegExp(
+        `^${canary} (restarted after it applied|failed its readiness probe after the reload|applied \\S+, and is not Ready any more)`,
+      ),
     );
     await fleet.waitForReadyPods(2);
     await fleet.serves('v1');

@@ -43,7 +43,7 @@ story(
     );
     assert.match(
       fleet.status().message ?? '',
-      /^1 of 2 pods have been failing since revision [0-9a-f]{16} .* kubectl reload undo/,
+      /^1 of 2 pods have been failing since revision [0-9a-f]{8} .* kubectl reload undo/,
     );
     const [waited, doctor, tree] = await Promise.all(
       ['wait web', 'doctor', 'get web'].map((line) => runPlugin(namespace, line)),

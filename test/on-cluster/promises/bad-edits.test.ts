@@ -101,7 +101,16 @@ story(
     fleet.pods().forEach(releasePoison);
     const reload = await fleet.ended(rollout);
     assert.equal(reload.status?.outcome, 'RolledBack');
-    assert.match(reload.status?.message ?? '', /^web-\S+ applied \S+, and is not Ready any more$/);
+    assert.match(
+      reload.status?.message ?? '',
+      /^web-\S+ failed its readiness probe after the reload \(GET \/healthz answered 503\)$/,
+    );
+    const subject = `rollout ${rollout} (ConfigMap web-config, default.conf): `;
+    const isExplained = ({ message = '' }: { readonly message?: string | undefined }) =>
+      message.startsWith(subject) && message.includes(`${reload.status?.message}`);
+    await fleet.until('the status names the change and the probe', isExplained);
+    await fleet.until('so does an Event', async () => (await fleet.events()).some(isExplained));
+    for (const { message } of await fleet.events()) assert.doesNotMatch(message, / [0-9a-f]{16}/);
     assert.deepEqual(counts(await fleet.waitForReloads(before, 2)), [0, 0, 0, 2]);
     await fleet.serves('v1');
   },

@@ -47,7 +47,7 @@ story(
       return status();
     };
     for (const [fault, cause] of [
-      [{ healthz: 503 }, /not Ready/],
+      [{ healthz: 503 }, /not Ready|failed its readiness probe/],
       [{ orders: 502 }, /gate orders/],
     ] as const) {
       const { outcome, wave, message = '' } = await rollOut('bad', fault);

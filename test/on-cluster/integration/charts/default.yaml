@@ -218,7 +218,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list, watch, create, update, delete]
-  # Record Events, and list them to find out why a StatefulSet or DaemonSet cannot create a pod, which its status does not show.
+  # Record Events, and list them to find out why a StatefulSet or DaemonSet cannot create a pod, or which probe a canary failed.
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]

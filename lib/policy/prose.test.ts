@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { INITIAL_PROGRESS } from '../model/progress.ts';
+import { listReasons } from '../model/reasons.ts';
+import type { Progress } from '../model/situation.ts';
+import type { SourceContent } from '../sources/content.ts';
+import { buildStatus } from './policy-status.ts';
+import { summarizeChange, toProse, toStatusProse } from './prose.ts';
+
+const DIGEST = 'f963294a80318eb1';
+const NOTES = { summary: 'ConfigMap web, a.conf' };
+const ROLLING = { ...INITIAL_PROGRESS, rollout: 3, candidate: DIGEST };
+
+function aFailure(text: string): Progress {
+  const failure = { reason: 'PodNotReady', revision: DIGEST } as const;
+  const quarantined = [{ ...failure, at: 0, rollout: 3, message: text }];
+  return { ...ROLLING, candidate: null, quarantined, reasons: [{ ...failure, text }] };
+}
+
+test('no reason and no scenario puts a long digest into a message, and fields keep theirs', () => {
+  const ofReasons = listReasons().map(({ words }) => words.replaceAll('…', DIGEST));
+  const ofScenarios = globSync('test/node-only/scenarios/**/*.txt')
+    .flatMap(
+      (file) =>
+        readFileSync(file, 'utf8').match(
+          /(?<=^ +(Healthy|Progressing|Paused|Degraded), .*?: ).*/gm,
+        ) ?? [],
+    )
+    // An app's answer in quotes is a value, and stays whole.
+    .map((message) => message.replaceAll(/\br\d+(-\w+)*\b(?!")/g, DIGEST));
+  assert.ok(ofScenarios.length > 100);
+  const rest = {
+    generation: 1,
+    memory: NOTES,
+    revisions: [],
+    observed: [],
+    pods: [],
+    departing: 0,
+    assignments: [],
+    now: 0,
+  };
+  for (const message of new Set([...ofReasons, ...ofScenarios])) {
+    const conditions = [{ type: 'Ready', status: 'False', reason: 'Baking', message }] as const;
+    const verdict = {
+      phase: 'Progressing',
+      message,
+      conditions,
+      findings: [],
+      failing: [],
+      protectedCount: 0,
+      changesAt: null,
+    } as const;
+    const status = buildStatus({ ...rest, progress: ROLLING, verdict }, undefined);
+    assert.doesNotMatch(`${status.message} ${toProse(message, ROLLING)}`, /[0-9a-f]{9}/);
+    assert.equal(status.conditions?.[0]?.message, status.message);
+    assert.equal(status.candidateRevision, DIGEST);
+  }
+});
+
+for (const text of [
+  `web-config-${DIGEST}`,
+  `kubectl logs -n ${DIGEST}`,
+  `answered "${DIGEST}"`,
+  '0.1234567890123456',
+  DIGEST.repeat(4),
+])
+  test(`${text} stays whole`, () => assert.equal(toProse(text, ROLLING), text));
+
+test('a failure names its rollout, the change, the probe and its answer', () => {
+  const failedProbe = { pod: 'web-1', kind: 'readiness', answer: 'GET / answered 503' };
+  const say = (text: string) => toStatusProse(text, aFailure(text), { ...NOTES, failedProbe });
+  assert.equal(
+    say('web-1 failed its readiness probe after the reload'),
+    'rollout 3 (ConfigMap web, a.conf): web-1 failed its readiness probe after the reload (GET / answered 503)',
+  );
+  assert.match(
+    say(`web-1 runs ${DIGEST}; more`),
+    /runs f963294a \(its readiness probe failed: GET \/ answered 503\); more$/,
+  );
+  assert.doesNotMatch(say('web-10 is not Ready'), /503/);
+});
+
+test('a message about something else does not name the last rollout', () => {
+  const paused = { ...aFailure('no'), reasons: [{ reason: 'PolicyPaused' }] } as const;
+  assert.equal(toStatusProse('paused', paused, NOTES), 'paused');
+});
+
+test('a message that is read back from the status does not grow', () => {
+  const once = toStatusProse('unknown', ROLLING, NOTES);
+  assert.equal(toStatusProse(once, ROLLING, NOTES), once);
+});
+
+test('the subject never pushes the command out of a long message', () => {
+  for (const length of [450, 490, 512])
+    assert.match(toStatusProse('run kubectl'.padStart(length, 'x'), ROLLING, NOTES), /kubectl$/);
+});
+
+test('a summary has the changed keys of a ConfigMap, and no key of a Secret', () => {
+  const source = (kind: SourceContent['kind'], data: Record<string, string>): SourceContent => ({
+    kind,
+    name: 'web',
+    digest: JSON.stringify(data),
+    files: Object.entries(data).map(([key, value]) => ({ key, bytes: Buffer.from(value) })),
+  });
+  const from = [source('ConfigMap', { a: '1', b: '1', c: '1' }), source('Secret', { k: '1' })];
+  const to = [source('ConfigMap', { a: '1', b: '2', d: '1' }), source('Secret', { k: '2' })];
+  assert.equal(summarizeChange(from, to, []), 'ConfigMap web, b, c, 1 more and Secret web');
+  assert.equal(summarizeChange(from, from, ['Deployment web']), 'the template of Deployment web');
+});

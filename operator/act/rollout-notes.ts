@@ -1,0 +1,30 @@
+/** Collects what the messages say about the last rollout: what it changes, and which probe failed. */
+
+import type { FailedProbe } from '../../lib/kube/failed-probe.ts';
+import type { Progress } from '../../lib/model/situation.ts';
+import { type RolloutNotes, summarizeChange } from '../../lib/policy/prose.ts';
+import type { Observed } from '../observe/observe.ts';
+
+export type FoundProbe = { readonly rollout: number; readonly probe: FailedProbe };
+
+/** The notes stay in the status until the next rollout, because the candidate's content does not. */
+export function collectNotes(
+  { policy: { status }, contents }: Observed,
+  progress: Progress,
+  found: FoundProbe | undefined,
+): RolloutNotes {
+  const kept = status?.rollout === progress.rollout ? status.memory : undefined;
+  const summary = kept?.summary ?? summarize(progress, contents);
+  const failedProbe = found?.rollout === progress.rollout ? found.probe : kept?.failedProbe;
+  return { ...(summary && { summary }), ...(failedProbe && { failedProbe }) };
+}
+
+function summarize(
+  { rollout, stable, candidate, releases }: Progress,
+  contents: Observed['contents'],
+): string {
+  const [from, to] = [stable, candidate].map((it) => contents.find(({ name }) => name === it));
+  if (from === undefined || to === undefined) return '';
+  const workloads = releases.filter((it) => it.rollout === rollout).map(({ owner }) => owner);
+  return summarizeChange(from.sources, to.sources, [...new Set(workloads)]);
+}
