@@ -13,7 +13,7 @@ import {
 } from '../../test/third-party/partners/servers.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { machine } from '../../test/support/machine.ts';
-import { applyOperator, SYSTEM } from '../../test/support/operator.ts';
+import { applyOperator, SYSTEM, USUAL_LEASE } from '../../test/support/operator.ts';
 import { sidecarPolicy } from './fake-pods.ts';
 import { type BenchCluster, type Findings, median } from './findings.ts';
 
@@ -38,7 +38,7 @@ export async function externalBench(cluster: BenchCluster): Promise<Findings> {
   cluster.after(() =>
     kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']),
   );
-  await applyOperator(['externalConfig.enabled=true', `egress.allow={${hostIp}}`]);
+  await applyOperator([...USUAL_LEASE, 'externalConfig.enabled=true', `egress.allow={${hostIp}}`]);
   const rows: (readonly (string | number)[])[] = [];
   const starts = [
     () => startStore(cluster, etcdAt(hostIp)),
@@ -86,10 +86,18 @@ export async function externalBench(cluster: BenchCluster): Promise<Findings> {
       promisedMs,
     ]);
   }
-  const columns = ['change', 'median ms', 'longest ms', 'promised ms'];
+  const columns = ['change', 'median ms', 'longest ms', 'target'];
   const description = `Until the first of three pods serves it, by a handle that reloads. ${ROUNDS} rounds.`;
   return {
-    tables: [{ title: 'From a change elsewhere to the canary', description, columns, rows }],
+    tables: [
+      {
+        title: 'From a change elsewhere to the canary',
+        description,
+        columns,
+        judged: ['median ms'],
+        rows,
+      },
+    ],
     broken: [],
   };
 }

@@ -15,6 +15,7 @@ const MAX_REPEATS = 10;
 const PODS = 8;
 /** The leader is killed when this number of pods has the edit. */
 const PODS_BEFORE_KILL = 3;
+const PROMISED_SECONDS = 5;
 const TIMEOUT_MS = 300_000;
 
 type Round = {
@@ -56,6 +57,7 @@ export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
     'next pod: median s',
     'longest',
     'twice',
+    'target',
   ];
   const rows = [toRow('hot reload', hotReloads), toRow('restart', restarts)];
   // Only hot reloads count. A pod that is created without a leader starts on stable, so it may be replaced twice.
@@ -64,7 +66,13 @@ export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
     .map(({ twice }) => `${twice} pods were told twice`);
   return {
     tables: [
-      { title: 'The leader is killed in the middle of a rollout', description, columns, rows },
+      {
+        title: 'The leader is killed in the middle of a rollout',
+        description,
+        columns,
+        judged: ['next pod: median s', 'longest'],
+        rows,
+      },
     ],
     broken,
   };
@@ -157,5 +165,6 @@ function toRow(handle: string, rounds: readonly Round[]) {
     ...seconds(rounds.map(({ takeoverMs }) => takeoverMs)),
     ...seconds(rounds.map(({ nextPodMs }) => nextPodMs)),
     twice,
+    PROMISED_SECONDS,
   ];
 }

@@ -12,11 +12,13 @@ export type BenchCluster = Cluster & { readonly after: (cleanup: () => unknown) 
  */
 export type Findings = { readonly tables: readonly Table[]; readonly broken: readonly string[] };
 
-/** `description` describes how the values were measured. */
+/** `description` describes how the values were measured. A number in the column `target` is the upper limit of its row. */
 export type Table = {
   readonly title: string;
   readonly description: string;
   readonly columns: readonly string[];
+  /** The columns that the target applies to. The default is all. */
+  readonly judged?: readonly string[];
   readonly rows: readonly (readonly (string | number)[])[];
 };
 
@@ -29,6 +31,29 @@ export function renderTable({ title, description, columns, rows }: Table): strin
   const rule = `|${widths.map((width, i) => (i === 0 ? `:${'-'.repeat(width + 1)}` : `${'-'.repeat(width + 1)}:`)).join('|')}|`;
   const [head = [], ...body] = cells;
   return [`### ${title}`, '', description, '', line(head), rule, ...body.map(line)].join('\n');
+}
+
+/** Renders rows for the table in docs/operations/limits.md: benchmark, what, measured and target. */
+export function renderRows(benchmark: string, { tables, broken }: Findings): readonly string[] {
+  const rows = [
+    ...tables.flatMap((table) => table.rows.map((row) => summarizeRow(table, row.map(String)))),
+    ...broken.map((message) => [message.split('\n')[0]?.replaceAll('|', '\\|'), '**failed**', '']),
+  ];
+  return rows.map((cells, i) => `| ${i === 0 ? `\`${benchmark}\`` : ''} | ${cells.join(' | ')} |`);
+}
+
+/** Joins the values of a row into one cell. A value that misses its target is bold. */
+function summarizeRow({ columns, judged = columns }: Table, row: readonly string[]) {
+  const target = row[columns.indexOf('target')] ?? '';
+  const hasLimit = /^[\d.]+$/.test(target);
+  const values = columns.flatMap((column, i) => {
+    const value = row[i] ?? '-';
+    if (i === 0 || column === 'target' || value === '-') return [];
+    const isWithinLimit = Number.parseFloat(value) <= Number(target);
+    const text = hasLimit && judged.includes(column) && !isWithinLimit ? `**${value}**` : value;
+    return column === 'measured' ? text : `${column}: ${text}`;
+  });
+  return [row[0], values.join('; '), target];
 }
 
 /** One measured value, with its name and its target. */

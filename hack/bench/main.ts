@@ -1,16 +1,19 @@
 /**
  * Runs the benchmarks, and prints each result beside the promised value.
  *
- *     node hack/bench/main.ts [plan] [errors] [sidecar] [writes] [scale] [tenants] [link] [dashboard] [rollout] [releases] [upgrade] [failover] [webhook] [external] [shared]
+ *     node hack/bench/main.ts [plan] [errors] [sidecar] [writes] [scale] [tenants] [link] [dashboard] [rollout] [releases] [upgrade] [failover] [webhook] [external] [shared] [peers]
  *
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0 skips that part), LINK_SIZES='1000 10000' (`link`), SHARED_SIZES='1 100' (`shared`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
- * `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane. `rollout`, `releases`, `upgrade`, `failover`, `webhook`, `external` and `shared` need a whole cluster.
- * hack/suites/bench.sh starts both. The exit code is 1 if a count exceeds its promised limit. Times never change the exit code.
+ * `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane. `rollout`, `releases`, `upgrade`, `failover`, `webhook`, `external`, `shared` and `peers` need a whole cluster.
+ * hack/suites/bench.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds its promised limit. Times never change the exit code.
+ * dist/bench/measurements.md has the last result of each benchmark, as the table of docs/operations/limits.md.
  */
 
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
 import { createCluster } from '../../test/support/cluster.ts';
+import { peersBench } from './peers.ts';
 import { planBench } from './plan.ts';
 import { releasesBench } from './releases.ts';
 import { rolloutBench } from './rollout.ts';
@@ -26,7 +29,10 @@ import { tenantsBench } from './tenants.ts';
 import { upgradeBench } from './upgrade.ts';
 import { webhookBench } from './webhook.ts';
 import { writesBench } from './writes.ts';
-import { type BenchCluster, type Findings, renderTable } from './findings.ts';
+import { type BenchCluster, type Findings, renderRows, renderTable } from './findings.ts';
+
+const ROWS_FOLDER = 'dist/bench/rows';
+const TABLE_HEAD = '| benchmark | what | measured | target |\n|---|---|---|---|\n';
 
 const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   plan: planBench,
@@ -44,6 +50,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   webhook: () => runOnCluster(webhookBench),
   external: () => runOnCluster(externalBench),
   shared: () => runOnCluster(sharedBench),
+  peers: () => runOnCluster(peersBench),
 };
 
 // `process.exit` runs the exit handlers, which kill the child processes.
@@ -62,12 +69,36 @@ console.log(
 const broken: string[] = [];
 for (const [name, bench] of Object.entries(BENCHES)) {
   if (requested.length > 0 && !requested.includes(name)) continue;
-  const findings = await bench();
+  // This row stays if the process crashes or is killed.
+  saveRows(name, { tables: [], broken: [`${name} did not finish`] });
+  const findings = await runBench(name, bench);
+  saveRows(name, findings);
   for (const table of findings.tables) console.log(`\n${renderTable(table)}`);
   broken.push(...findings.broken);
 }
 for (const promise of broken) console.error(`\nbroken: ${promise}`);
-if (broken.length > 0) process.exitCode = 1;
+// A benchmark that threw may have left timers and child processes.
+if (broken.length > 0) process.exit(1);
+
+async function runBench(
+  name: string,
+  bench: () => Findings | Promise<Findings>,
+): Promise<Findings> {
+  try {
+    return await bench();
+  } catch (error) {
+    console.error(error);
+    return { tables: [], broken: [`${name} threw ${String(error)}`] };
+  }
+}
+
+function saveRows(name: string, findings: Findings): void {
+  mkdirSync(ROWS_FOLDER, { recursive: true });
+  writeFileSync(`${ROWS_FOLDER}/${name}.md`, `${renderRows(name, findings).join('\n')}\n`);
+  const files = Object.keys(BENCHES).map((it) => `${ROWS_FOLDER}/${it}.md`);
+  const rows = files.filter(existsSync).map((file) => readFileSync(file, 'utf8'));
+  writeFileSync('dist/bench/measurements.md', TABLE_HEAD + rows.join(''));
+}
 
 async function runOnCluster(
   bench: (cluster: BenchCluster) => Promise<Findings>,

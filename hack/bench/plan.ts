@@ -31,10 +31,13 @@ export function planBench(): Findings {
   const rows = [...moments()].map(([name, situation]) => [
     name,
     median(measurePlan(situation)).toFixed(1),
+    PROMISED_MS,
   ]);
-  const description = `\`plan()\` over ${PODS} pods in waves 1, 50%, 100%, in ms of the thread's CPU time. Promised: ${PROMISED_MS} ms.`;
+  const description = `\`plan()\` over ${PODS} pods in waves 1, 50%, 100%, in ms of the thread's CPU time.`;
   return {
-    tables: [{ title: 'Planning', description, columns: ['moment', 'median CPU'], rows }],
+    tables: [
+      { title: 'Planning', description, columns: ['moment', 'median CPU ms', 'target'], rows },
+    ],
     broken: [],
   };
 }

@@ -51,7 +51,7 @@ export async function podBench(): Promise<Findings> {
   ];
   const description = `The sidecar as a process of its own, as its image starts it, beside a real app that is told by HTTP and answers with what it runs: ${RELOADS.toLocaleString('en')} reloads of 1 KiB, one after the other. Private memory is what nobody else has a share of: node's own program is one for all pods of a node. Medians of ${ROUNDS}.`;
   return {
-    tables: [{ title: 'Sidecar', description, columns: ['', 'promised', 'measured'], rows }],
+    tables: [{ title: 'Sidecar', description, columns: ['', 'target', 'measured'], rows }],
     broken: [],
   };
 }

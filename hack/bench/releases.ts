@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
-import { installOperator } from '../../test/support/operator.ts';
+import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
 import {
   APPROVAL,
   all,
@@ -24,18 +24,24 @@ const ROUNDS = Number(process.env.ROUNDS ?? 3);
  */
 const SETTLE_MS = 110_000;
 const REST_MS = 30_000;
-const CHANGES = {
-  'a new version, the same config': (round: number) => ({ version: `v${round}` }),
-  'a new version and new config': (round: number) => ({
-    version: `w${round}`,
-    config: `${round + 1}`,
-  }),
-};
+/** `target` turns the seconds without a policy into the most that are allowed with one. */
+const CHANGES = [
+  {
+    change: 'a new version, the same config, s',
+    valuesOf: (round: number) => ({ version: `v${round}` }),
+    target: (seconds: number) => seconds + 3,
+  },
+  {
+    change: 'a new version and new config, s',
+    valuesOf: (round: number) => ({ version: `w${round}`, config: `${round + 1}` }),
+    target: (seconds: number) => seconds * 1.1,
+  },
+];
 
 export async function releasesBench(): Promise<Findings> {
   const cluster = await createCluster();
   try {
-    await installOperator(cluster);
+    await installOperator(cluster, USUAL_LEASE);
     const policy = { waves: [{ upTo: '100%', bake: '0s' }] };
     // Both fleets and their surge have to fit on a node with two cores.
     const shape = {
@@ -47,7 +53,7 @@ export async function releasesBench(): Promise<Findings> {
     await plain.kubectl('delete', 'reloadpolicy', 'web');
     const managed = await createReleasedFleet('restart', 'bench-ours', shape, cluster);
     const rows = [];
-    for (const [change, valuesOf] of Object.entries(CHANGES)) {
+    for (const { change, valuesOf, target } of CHANGES) {
       const rounds: { plain: number; managed: number }[] = [];
       for (let round = 2; round < 2 + ROUNDS; round++)
         rounds.push({
@@ -57,16 +63,24 @@ export async function releasesBench(): Promise<Findings> {
       const plainSeconds = median(rounds.map((it) => it.plain));
       const managedSeconds = median(rounds.map((it) => it.managed));
       const ratio = managedSeconds / plainSeconds;
-      rows.push([change, plainSeconds.toFixed(1), managedSeconds.toFixed(1), ratio.toFixed(2)]);
+      rows.push([
+        change,
+        plainSeconds.toFixed(1),
+        managedSeconds.toFixed(1),
+        ratio.toFixed(2),
+        target(plainSeconds).toFixed(1),
+      ]);
     }
     const requests = await countRequestsWhileHeld(cluster);
+    rows.push(['requests for two held Deployments at rest', '-', requests, '-', 0]);
     const description = `Kubernetes' default strategy, one wave, no bake. Median seconds of ${ROUNDS} rounds, until kubectl rollout status ends. Two held Deployments, one refused and one that waits for approval, caused ${requests} requests of the operator in ${REST_MS / 1000} s.`;
     return {
       tables: [
         {
           title: `A release of ${PODS} pods`,
           description,
-          columns: ['change', 'without a policy', 'with one', 'ratio'],
+          columns: ['change', 'without a policy', 'with one', 'ratio', 'target'],
+          judged: ['with one'],
           rows,
         },
       ],

@@ -4,7 +4,7 @@
  */
 
 import { kubectl } from '../../test/support/kubectl.ts';
-import { installOperator } from '../../test/support/operator.ts';
+import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
 import { type BenchCluster, type Findings, median } from './findings.ts';
 import { waitUntil } from './measure.ts';
@@ -14,7 +14,7 @@ const ROUNDS = Number(process.env.ROUNDS ?? 3);
 
 /** Compares a hot reload with a restart: the same edit, the same number of pods, one wave, on a real node. */
 export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
-  await installOperator(cluster);
+  await installOperator(cluster, USUAL_LEASE);
   const createFleet = async (namespace: string, handle: object) => {
     const policy = { handle, waves: [{ upTo: '100%', bake: '0s' }] };
     // `filesAlone`: the app takes no environment variables from its config, so it can hot reload.

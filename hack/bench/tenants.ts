@@ -69,24 +69,34 @@ export async function tenantsBench(cluster: BenchCluster): Promise<Findings> {
       (baseline) => `${(median(times) / median(baseline.times)).toFixed(2)} ×`,
     );
     return [
-      beside,
+      `beside ${beside}`,
       editsPerSecond.toFixed(0),
       median(times).toFixed(0),
       Math.max(...times).toFixed(0),
       ...ratios,
+      times === withPolicies.times ? PROMISED_SLOWDOWN : '',
     ];
   });
   const description = `From the edit of a source until the first of three pods is told, median of ${ROLLOUTS} rollouts. In another namespace ${EDITS_PER_SECOND} edits a second are tried, every ${LARGE_EVERY}th of a source of 1 MiB. Promised: ${PROMISED_SLOWDOWN} × at most.`;
   const columns = [
-    'beside',
+    '',
     'edits a second',
     'median ms',
     'most ms',
     'of nothing',
     'of edits alone',
+    'target',
   ];
   return {
-    tables: [{ title: 'A quiet tenant beside a noisy one', description, columns, rows }],
+    tables: [
+      {
+        title: 'A quiet tenant beside a noisy one',
+        description,
+        columns,
+        judged: ['of nothing', 'of edits alone'],
+        rows,
+      },
+    ],
     broken: [],
   };
 }

@@ -6,8 +6,8 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { importImage } from '../../test/support/kubectl.ts';
-import { installOperator } from '../../test/support/operator.ts';
+import { importImage, isShared } from '../../test/support/kubectl.ts';
+import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { secondsSince } from '../../test/third-party/apps/measure.ts';
 import { installLabelled, installTwin } from '../../test/third-party/apps/play.ts';
 import { selectRows } from '../../test/third-party/apps/rows.ts';
@@ -35,7 +35,7 @@ type Pair = readonly [labelled: Upgrade, twin: Upgrade];
 type Round = { readonly busy: Pair; readonly idle: Pair; readonly refusalSeconds: number };
 
 export async function upgradeBench(cluster: BenchCluster): Promise<Findings> {
-  await installOperator(cluster);
+  await installOperator(cluster, isShared() ? [] : USUAL_LEASE);
   await importImage('nginx');
   const upstreams = await startUpstreams(cluster.signal);
   const removeSides = () =>
@@ -119,7 +119,8 @@ function tabulate(rounds: readonly Round[]): Table {
       render(pairs.map(([labelled]) => labelled[figure])),
       render(pairs.map(([, twin]) => twin[figure])),
       render(pairs.map(([labelled, twin]) => labelled[figure] - twin[figure])),
-      `${MAX_DELAY_SECONDS} later`,
+      '-',
+      MAX_DELAY_SECONDS,
     ];
   };
   const refusal = render(rounds.map((it) => it.refusalSeconds));
@@ -127,13 +128,14 @@ function tabulate(rounds: readonly Round[]): Table {
     title: 'A change to three nginx pods, with and without the label',
     description:
       'All installs are changed at once. Seconds from the change: the median, and each round in brackets. Infinity is a failure or a timeout.',
-    columns: ['', 'labelled', 'twin', 'later by', 'target'],
+    columns: ['', 'labelled', 'twin', 'later by', 'after', 'target'],
+    judged: ['later by', 'after'],
     rows: [
       ['with traffic: live on all pods', ...compare('busy', 'liveSeconds')],
       ['with traffic: Helm green', ...compare('busy', 'helmSeconds')],
       ['without traffic: live on all pods', ...compare('idle', 'liveSeconds')],
       ['without traffic: Helm green', ...compare('idle', 'helmSeconds')],
-      ['the canary exits: edit refused', refusal, '-', '-', MAX_REFUSAL_SECONDS],
+      ['the canary exits: edit refused', '-', '-', '-', refusal, MAX_REFUSAL_SECONDS],
     ],
   };
 }

@@ -8,7 +8,7 @@ import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { type Kube, pathIn, POLICIES } from '../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
-import { installOperator } from '../../test/support/operator.ts';
+import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { sidecarPolicy } from './fake-pods.ts';
 import { type BenchCluster, type Findings, median, p99 } from './findings.ts';
 import { collectSpans, connectTraced, type Span } from './spans.ts';
@@ -51,7 +51,7 @@ export async function webhookBench(cluster: BenchCluster): Promise<Findings> {
   const traced = await connectTraced();
   cluster.after(traced.close);
   const spans = await collectSpans(SPANS_SOCKET, isWebhookCall, cluster);
-  await installOperator(cluster);
+  await installOperator(cluster, USUAL_LEASE);
   await makePolicies(cluster);
   const rounds: Round[] = [];
   for (const podCase of [SMALL, LARGE]) {
@@ -115,11 +115,12 @@ function findings(all: readonly Round[], spans: readonly Span[]): Findings {
       ({ startMs, endMs, events }) => (events['Request completed'] ?? endMs) - startMs,
     );
     return [
-      name,
+      `a ${name} pod`,
       calls.length,
       ...[median(latenciesMs), p99(latenciesMs), Math.max(...latenciesMs)].map((ms) =>
         ms.toFixed(1),
       ),
+      PROMISED_MS,
     ];
   });
   const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 15 containers, 40 volumes and 3,000 variables. The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;
@@ -128,7 +129,8 @@ function findings(all: readonly Round[], spans: readonly Span[]): Findings {
       {
         title: 'Injection by the webhook',
         description,
-        columns: ['pod', 'calls', 'median ms', 'p99 ms', 'longest ms'],
+        columns: ['pod', 'calls', 'median ms', 'p99 ms', 'longest ms', 'target'],
+        judged: ['p99 ms'],
         rows,
       },
     ],

@@ -61,27 +61,24 @@ export async function writesBench(cluster: BenchCluster): Promise<Findings> {
         : []),
     ],
   );
-  const description = `A row for each rollout, by the API server's audit log, up to ${QUIET_MS / 1000} s of silence. Waves are those that opened. Promised: at most 2 per wave + 4 to policies and Reloads, Events at most 1 per wave + 2, at any size. The edited ConfigMap gets at most 3 more.`;
-  const columns = [
-    'pods',
-    'kind',
-    'waves',
-    'policy and Reload',
-    'Events',
-    'on the ConfigMap',
-    'other',
-  ];
-  return {
-    tables: [
-      {
-        title: 'Writes to the API server',
-        description,
-        columns,
-        rows: rollouts.map(Object.values),
-      },
-    ],
-    broken,
-  };
+  const description = `The highest count of ${ROUNDS} rollouts at each size (${SIZES.join(', ')} pods), by the API server's audit log, up to ${QUIET_MS / 1000} s of silence. Waves are those that opened. Promised: at most 2 per wave + 4 to policies and Reloads, Events at most 1 per wave + 2, at any size. The edited ConfigMap gets at most 3 more.`;
+  const groups = Map.groupBy(rollouts, ({ kind, waves }) => `a ${kind} edit, until wave ${waves}`);
+  const rows = [...groups].flatMap(([name, group]) => {
+    const most = (count: 'waves' | keyof ReturnType<typeof countWrites>) =>
+      Math.max(...group.map((it) => it[count]));
+    return [
+      [
+        `${name}: writes to policy and Reload`,
+        most('statusWrites'),
+        maxStatusWrites(most('waves')),
+      ],
+      ['… Events on the policy', most('events'), maxEvents(most('waves'))],
+      ['… Events on the ConfigMap', most('sourceEvents'), MAX_SOURCE_EVENTS],
+      ['… other writes', most('other'), 0],
+    ];
+  });
+  const columns = ['', 'measured', 'target'];
+  return { tables: [{ title: 'Writes to the API server', description, columns, rows }], broken };
 }
 
 function countWrites(writes: readonly ApiRequest[], sourceEvents: number) {

@@ -1,6 +1,7 @@
 #!/bin/bash
 ## Measure the figures of docs/operations/limits.md (ONLY=plan)
 # bench.sh: measures the figures of docs/operations/limits.md. ONLY="plan link" picks benchmarks. KEEP=1 keeps the last cluster.
+# The table is left in dist/bench/measurements.md. `peers` needs Go, to build Stakater Reloader.
 . "$(dirname "$0")/../make/lib.sh"
 
 # picked NAME...: prints the names that ONLY has, or all of them.
@@ -10,7 +11,7 @@ picked() {
 }
 read -ra in_process <<<"$(picked plan errors sidecar)"
 read -ra on_control_plane <<<"$(picked writes scale tenants link dashboard)"
-read -ra on_cluster <<<"$(picked rollout releases upgrade failover webhook external shared)"
+read -ra on_cluster <<<"$(picked rollout releases upgrade failover webhook external shared peers)"
 for name in ${ONLY:-}; do
   [[ " ${in_process[*]} ${on_control_plane[*]} ${on_cluster[*]} " != *" $name "* ]] || continue
   echo "There is no benchmark $name. docs/operations/limits.md lists them." >&2
@@ -28,11 +29,22 @@ else
 fi
 cd "$ROOT"
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
-if [ -n "${on_control_plane[*]}" ]; then
-  mkdir -p dist/bench
-  rm -f dist/bench/*.log
+mkdir -p dist/bench
+rm -f dist/bench/*.log
+[ -n "${ONLY:-}" ] || rm -rf dist/bench/rows
+failed=''
+measure() {
+  local start=$SECONDS
+  node hack/bench/main.ts "$1" || failed+=" $1"
+  echo "$1 took $((SECONDS - start)) s."
+}
+
+for name in "${in_process[@]}"; do measure "$name"; done
+[ -z "${on_control_plane[*]}" ] || on_exit 'cluster_end bench'
+# Each benchmark gets a new cluster: `scale`, for example, leaves 50,000 pods behind.
+for name in "${on_control_plane[@]}"; do
   cluster_down bench
-  on_exit 'cluster_end bench'
+  rm -f dist/bench/audit.log
   export APISERVER_FLAGS=$audit
   # The pods are made up, and so are their ReplicaSets: these controllers would replace both.
   KCM_FLAGS=--controllers=-deployment-controller,-replicaset-controller progress 'starting a control plane' test/cluster/up.sh --name bench --control-plane
@@ -40,11 +52,8 @@ if [ -n "${on_control_plane[*]}" ]; then
   # There is no node to run it on: the benches start it as a process of its own, with the rights of the release. It asks for Secrets, too.
   "$HELM" install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace --set replicas=0,injection.replicas=0 --set secrets.enabled=true >/dev/null
   "$KUBECTL" delete mutatingwebhookconfiguration fleet-reload >/dev/null # no webhook runs
-fi
-without_nodes=("${in_process[@]}" "${on_control_plane[@]}")
-[ -z "${without_nodes[*]}" ] || node hack/bench/main.ts "${without_nodes[@]}"
-[ -n "${on_cluster[*]}" ] || exit 0
-mkdir -p dist/bench
+  measure "$name"
+done
 # The API server's histogram of webhooks is coarse; its spans have every call. They go through a file, since its network is another than ours.
 cat >dist/bench/tracing.yaml <<S
 apiVersion: apiserver.config.k8s.io/v1
@@ -52,5 +61,13 @@ kind: TracingConfiguration
 endpoint: unix://$ROOT/dist/bench/spans.sock
 S
 export APISERVER_FLAGS="$audit --tracing-config-file=$ROOT/dist/bench/tracing.yaml"
-cluster_fresh bench
-for name in "${on_cluster[@]}"; do node hack/bench/main.ts "$name"; done
+for name in "${on_cluster[@]}"; do
+  [ "$name" != peers ] || echo 'peers builds Stakater Reloader if it is not cached, which takes about 20 minutes.'
+  rm -f dist/bench/audit.log
+  cluster_fresh bench
+  measure "$name"
+done
+echo 'The table is in dist/bench/measurements.md.'
+[ -n "$failed" ] || exit 0
+echo "Failed:$failed" >&2
+exit 1
