@@ -11,8 +11,10 @@ import {
   TEMPLATE_HASH,
 } from '../../lib/kube/pod-marks.ts';
 import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
+import { PROBE_LABEL } from '../../lib/kube/webhook-probe.ts';
 import { deriveDigestKeys, digestKeyOf, digestOf } from '../../lib/sources/content.ts';
 import { COPY_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
+import { apply, manifest } from '../../test/on-cluster/twin/stage/api.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import {
   containerNamed,
@@ -51,8 +53,7 @@ export async function scaleBench(): Promise<Findings> {
   try {
     if (NAMESPACES > 0) ofNamespaces = await measureNamespaces(cluster.kube, NAMESPACES);
     if (SIZES.length === 0) return ofNamespaces;
-    // The operator replaces no pods while the webhook is down, so fake a Ready webhook pod.
-    await makePods(SYSTEM, ['webhook'], { 'app.kubernetes.io/name': 'fleet-reload-webhook' });
+    await fakeWebhook(cluster.kube);
     for (const size of SIZES) {
       await grow(cluster.kube, size);
       measured.set(`${size} workloads`, await measure(cluster, size));
@@ -72,6 +73,29 @@ export async function scaleBench(): Promise<Findings> {
     tables: [...ofNamespaces.tables, table],
     broken: hasWritten ? ['the operator writes at rest'] : ofNamespaces.broken,
   };
+}
+
+/**
+ * The operator replaces no pods while the webhook has no Ready pod, or does not answer the probe.
+ * No webhook runs here. So this fakes a pod, and rejects the probe: a rejected probe holds nothing.
+ */
+async function fakeWebhook(kube: Kube): Promise<void> {
+  await makePods(SYSTEM, ['webhook'], { 'app.kubernetes.io/name': 'fleet-reload-webhook' });
+  const name = 'reject-probe';
+  const create = (kind: string, spec: object) =>
+    apply(kube, manifest('admissionregistration.k8s.io/v1', kind, name, { spec }));
+  const leases = { apiGroups: ['coordination.k8s.io'], apiVersions: ['v1'], resources: ['leases'] };
+  await create('ValidatingAdmissionPolicy', {
+    matchConstraints: {
+      resourceRules: [{ ...leases, operations: ['CREATE'] }],
+      objectSelector: { matchExpressions: [{ key: PROBE_LABEL, operator: 'Exists' }] },
+    },
+    validations: [{ expression: 'false' }],
+  });
+  await create('ValidatingAdmissionPolicyBinding', {
+    policyName: name,
+    validationActions: ['Deny'],
+  });
 }
 
 /**
