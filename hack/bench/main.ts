@@ -1,11 +1,11 @@
 /**
  * Runs the benchmarks, and prints each result beside the promised value.
  *
- *     node hack/bench/main.ts [plan] [errors] [sidecar] [writes] [scale] [tenants] [link] [dashboard] [rollout] [releases] [upgrade] [failover] [webhook] [external] [shared] [peers]
+ *     node hack/bench/main.ts [plan] [errors] [sidecar] [writes] [scale] [tenants] [link] [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared] [peers]
  *
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0 skips that part), LINK_SIZES='1000 10000' (`link`), SHARED_SIZES='1 100' (`shared`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
- * `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane. `rollout`, `releases`, `upgrade`, `failover`, `webhook`, `external`, `shared` and `peers` need a whole cluster.
+ * `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane. `rollout`, `start`, `releases`, `upgrade`, `failover`, `webhook`, `external`, `shared` and `peers` need a whole cluster.
  * hack/suites/bench.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds its promised limit. Times never change the exit code.
  * dist/bench/measurements.md has the last result of each benchmark, as the table of docs/operations/limits.md.
  */
@@ -25,6 +25,7 @@ import { linkBench } from './link.ts';
 import { podBench } from './pod.ts';
 import { scaleBench } from './scale.ts';
 import { sharedBench } from './shared.ts';
+import { startBench } from './start.ts';
 import { tenantsBench } from './tenants.ts';
 import { upgradeBench } from './upgrade.ts';
 import { webhookBench } from './webhook.ts';
@@ -44,6 +45,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   link: linkBench,
   dashboard: dashboardBench,
   rollout: () => runOnCluster(rolloutBench),
+  start: () => runOnCluster(startBench),
   releases: releasesBench,
   upgrade: () => runOnCluster(upgradeBench),
   failover: () => runOnCluster(failoverBench),
