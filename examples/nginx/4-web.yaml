@@ -28,7 +28,7 @@ spec:
             - { name: FLEETRELOAD_OPERATOR, value: "fleet-reload.fleet-reload-system.svc:8443" }
             - { name: FLEETRELOAD_HEALTH_PORT, value: none }
           startupProbe:
-            exec: { command: [/usr/bin/node, --disable-sigusr1, --jitless, /app/sidecar.cjs, startup] }
+            exec: { command: [/usr/bin/node, --disable-sigusr1, /app/sidecar.cjs, startup] }
             periodSeconds: 1
             timeoutSeconds: 15 # it waits for 10 s at most, and then says for what
             failureThreshold: 86400 # with no files to start on it waits, and says for what; a restart would not help

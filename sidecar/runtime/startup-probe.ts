@@ -8,7 +8,7 @@ export type Startup = () => { readonly ready: boolean; readonly message: string 
 
 const READY = 'ready';
 const POLL_MS = 50;
-const RETRY_MS = 200;
+const RETRY_MS = 20;
 /**
  * The probe tries to connect for CONNECT_MS, and the sidecar then holds it for up to WAIT_MS. The
  * kubelet's timeout is longer than both waits, so it shows the probe's message before it retries.

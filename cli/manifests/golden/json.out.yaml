@@ -98,7 +98,6 @@
                 "command": [
                   "/usr/bin/node",
                   "--disable-sigusr1",
-                  "--jitless",
                   "/app/sidecar.cjs",
                   "startup"
                 ]

@@ -37,7 +37,6 @@ spec:
             command:
             - /usr/bin/node
             - --disable-sigusr1
-            - --jitless
             - /app/sidecar.cjs
             - startup
           periodSeconds: 1

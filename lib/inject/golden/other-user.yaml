@@ -86,7 +86,6 @@ pod:
             command:
               - /usr/bin/node
               - --disable-sigusr1
-              - --jitless
               - /app/sidecar.cjs
               - startup
           periodSeconds: 1
