@@ -72,6 +72,8 @@ export function createLeaderCache(now: () => Millis) {
     logsToEncrypt: new Map<string, { readonly rollout: number; readonly log: AppLog }>(),
     /** The probe that a canary failed in the last failed rollout. */
     failedProbes: new Map<string, FoundProbe>(),
+    /** When the lookup of that probe should have ended. */
+    probeLookupEnds: new Map<string, Millis>(),
     /** The current stage of the rollout, for its trace. */
     stages: new Map<string, Stage | null>(),
   };
