@@ -63,9 +63,15 @@ for (const text of [
   `kubectl logs -n ${DIGEST}`,
   `answered "${DIGEST}"`,
   '0.1234567890123456',
+  'gate bytes: 1125899906842624 is above 5',
   DIGEST.repeat(4),
 ])
   test(`${text} stays whole`, () => assert.equal(toProse(text, ROLLING), text));
+
+test('a revision without a letter is cut too', () => {
+  const stable = '1234567890123456';
+  assert.equal(toProse(`back on ${stable}`, { ...ROLLING, stable }), 'back on 12345678');
+});
 
 test('a failure names its rollout, the change, the probe and its answer', () => {
   const failedProbe = { pod: 'web-1', kind: 'readiness', answer: 'GET / answered 503' };

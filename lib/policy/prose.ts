@@ -55,8 +55,9 @@ export function nameRollout(rollout: number, summary: string | undefined): strin
 
 /** Completes a message. If it begins with `rollout 3`, that gets the summary. */
 export function toProse(message: string, progress: Progress, notes: RolloutNotes = {}): string {
-  const { rollout } = progress;
-  return withProbe(shortenDigests(message), progress, notes).replace(
+  const { rollout, stable, candidate, quarantined } = progress;
+  const revisions = [stable, candidate, ...quarantined.map(({ revision }) => revision)];
+  return shortenDigests(withProbe(shortenDigests(message), progress, notes), revisions).replace(
     new RegExp(`^rollout ${rollout}\\b(?! \\()`),
     () => nameRollout(rollout, notes.summary),
   );

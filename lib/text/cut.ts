@@ -25,12 +25,14 @@ export function copyOf(text: string): string {
 }
 
 /** A digest as a word of its own. It is not part of a name, path or number, and not in quotes. */
-const DIGEST = /(?<![\w"./=-]| -n )([0-9a-f]{8})[0-9a-f]{8}(?![\w"/-]|\.\w)/g;
+const DIGEST = /(?<![\w"./=-]| -n )[0-9a-f]{16}(?![\w"/-]|\.\w)/g;
 
 /**
  * Cuts each digest to eight characters, which the plugin's commands accept. Names such as
- * `web-config-<digest>` stay whole, because kubectl needs them.
+ * `web-config-<digest>` stay whole, because kubectl needs them. A word without a letter may
+ * be a number, so it is cut only if it is one of `revisions`.
  */
-export function shortenDigests(prose: string): string {
-  return prose.replace(DIGEST, '$1');
+export function shortenDigests(prose: string, revisions: readonly (string | null)[] = []): string {
+  const isDigest = (word: string) => /[a-f]/.test(word) || revisions.includes(word);
+  return prose.replace(DIGEST, (word) => (isDigest(word) ? word.slice(0, 8) : word));
 }
