@@ -161,7 +161,6 @@ export async function serveRequests(
   return await createListener({ port, limits: METRICS_LIMITS, clock, enter });
 }
 
-/** A registry, with a function to register each type of metric. */
 /** Every program's metrics have one prefix. Five well-known names are the exception. */
 export type MetricName =
   | `fleetreload_${string}`
@@ -171,6 +170,7 @@ export type MetricName =
   | 'reload_duration_seconds'
   | 'current_config_version';
 
+/** A registry, with a function to register each type of metric. */
 export type Metered = ReturnType<typeof createRegistry>;
 
 /**
