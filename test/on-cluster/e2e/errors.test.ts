@@ -175,7 +175,7 @@ suite('signals and baselines', { concurrency: true }, () => {
     await fleet.edit(appConfig('v2'));
     await waitForMessage(
       fleet,
-      /^(rollout \d+[^:]*: )?gate errors: 2 pods did almost no work: 0, against [\d,]+ before the change/,
+      /^rollout \d+ \(ConfigMap [^)]+\): gate errors: 2 pods did almost no work: 0, against [\d,]+ before the change/,
     );
     assert.match(fleet.status().waves?.[0]?.gates ?? '', /not judged: web-\S+ did almost no work/);
     await until('the pods are back', () => fleet.status().outcome === 'RolledBack');
