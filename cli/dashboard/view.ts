@@ -10,7 +10,7 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../lib/model/words.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import { describeWarnings, rolloutsOf } from '../cluster/objects.ts';
-import { withEditor } from '../show/history.ts';
+import { describeRollout, withEditor } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
 import { Problem } from '../../lib/text/problem.ts';
@@ -188,7 +188,7 @@ function rolloutView({ metadata, spec, status = {} }: Reload): RolloutView {
     outcome: status.undoneIn === undefined ? (status.outcome ?? null) : 'Undone',
     startTime: status.startTime ?? metadata.creationTimestamp ?? null,
     completionTime: status.completionTime ?? null,
-    why: oneLine(withEditor(spec.reason, spec.changedBy)),
+    why: oneLine(describeRollout(spec)),
     message: oneLine(status.message ?? ''),
   };
 }

@@ -142,3 +142,9 @@ test('the estimate states that it excludes approvals', () => {
     /^It takes about 2m, not counting approvals: /,
   );
 });
+
+test('the history says what each rollout changed', () => {
+  const reload = aReload(7, { summary: 'ConfigMap web, a.conf' }, {});
+  const table = renderRollouts([reload], { wide: false, now: NOW });
+  assert.match(table, / ConfigMap web, a\.conf: the sources changed /);
+});

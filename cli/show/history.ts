@@ -25,11 +25,17 @@ export function renderRollouts(
       metadata.creationTimestamp
         ? formatDuration(now - Date.parse(metadata.creationTimestamp))
         : '',
-      withEditor(spec.reason, spec.changedBy),
+      describeRollout(spec),
       ...(wide ? [spec.from ?? '', message] : []),
     ];
   });
   return renderTable(wide ? [...heads, 'FROM', 'MESSAGE'] : heads, rows);
+}
+
+/** What a recorded rollout changed, and its cause. */
+export function describeRollout({ reason, changedBy, summary }: Reload['spec']): string {
+  const cause = withEditor(reason, changedBy);
+  return summary ? `${oneLine(summary)}: ${cause}` : cause;
 }
 
 /** Adds the editor to the cause of a rollout: `the sources changed (edited by helm)`. */

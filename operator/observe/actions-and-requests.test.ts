@@ -56,7 +56,7 @@ test('kept revisions include the live ones, those in the history, and the predec
 test('a request for a revision that is not kept gets a list of the kept ones', () =>
   assert.equal(
     whyMissing('r9'),
-    `revision r9 is not kept: the available revisions are r3, ${r2}, ${r1}, ${r0}`,
+    `revision "r9" is not kept: the available revisions are "r3", "${r2}", "${r1}", "${r0}"`,
   ));
 
 test('a forged history entry that names a source outside the policy is ignored', () => {

@@ -185,13 +185,14 @@ function readRetryOrUndo(
   const kept = [...keptRevisions(policy, reloads).keys()];
   const missing = kept.includes(revision)
     ? null
-    : `revision ${revision} is not kept: ${describeKept(kept)}`;
+    : `revision "${revision}" is not kept: ${describeKept(kept)}`;
   return { ...common, kind: 'goTo', missing };
 }
 
+/** The quotes keep each name whole in the message, because a ReloadRequest needs all 16 digits. */
 function describeKept(kept: readonly Revision[]): string {
   if (kept.length === 0) return 'none is';
-  const named = kept.slice(0, MAX_NAMED_REVISIONS);
+  const named = kept.slice(0, MAX_NAMED_REVISIONS).map((revision) => `"${revision}"`);
   const omitted = kept.length - named.length;
   const more = omitted > 0 ? `, and ${omitted} more` : '';
   return `the available revisions are ${named.join(', ')}${more}`;

@@ -286,7 +286,10 @@ withOnePod(
     const before = fleet.reloadCounts();
     const { rollout, stableRevision = '' } = fleet.status();
     for (const [revision, message] of [
-      ['0123456789abcdef', /^revision 01234567 is not kept: the available revisions are /],
+      [
+        '0123456789abcdef',
+        /^revision "0123456789abcdef" is not kept: the available revisions are "[0-9a-f]{16}"/,
+      ],
       [stableRevision, /is already stable$/],
     ] as const) {
       const { refused } = await request(fleet, { action: 'Undo', revision, reason: 'just so' });
