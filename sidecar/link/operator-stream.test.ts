@@ -180,9 +180,11 @@ for (const [answer, isReachable] of [
     server.on('upgrade', (_, socket) => {
       socket.on('error', () => {}).end(`HTTP/1.1 ${answer}\r\nContent-Length: 1\r\n\r\n.`);
     });
-    const { link, warnings } = aSession(t, await listen(t, server), () => [ca.ca], { queuedMs: 0 });
-    await until('it is refused', () => warnings.length > 0);
-    assert.equal(link.isReachable(), isReachable);
+    const afterTries: boolean[] = [];
+    const onLost = (): void => void afterTries.push(link.isReachable());
+    const { link } = aSession(t, await listen(t, server), () => [ca.ca], { queuedMs: 0, onLost });
+    await until('it is refused', () => afterTries.length > 0);
+    assert.equal(afterTries[0], isReachable);
     assert.equal(link.countSignsOfLife(), 0, 'an edit is still copied if the operator then goes');
   });
 
@@ -201,6 +203,13 @@ for (const [queuedMs, isReachable, title] of [
     await until('it is refused', () => warnings.some((line) => line.includes('ECONNREFUSED')));
     assert.equal(link.isReachable(), false);
   });
+
+test('a wait in the queue counts before it has ended', async (t) => {
+  const server = createServer((socket) => socket.on('error', () => {}).resume());
+  const { link, warnings } = aSession(t, await listen(t, server), () => ['a CA'], { queuedMs: 0 });
+  await until('it waits', link.isReachable);
+  assert.deepEqual(warnings, []);
+});
 
 /** Returns HOST:PORT. */
 async function listen(t: TestContext, server: Server): Promise<string> {

@@ -74,13 +74,12 @@ export function createStream(options: StreamOptions) {
   let lastLogged = '';
   let closed = false;
   let signsOfLife = 0;
-  /** When the present try's TCP connection was accepted. Null once the operator has answered. */
+  /** When the present try's TCP connection was accepted. Null once the operator has answered, or the try has ended. */
   let waitingSince: number | null = null;
   /** The last try ended in the operator's queue, or with its answer `busy`. */
   let isOperatorBusy = false;
 
   const dial = (): void => {
-    waitingSince = null;
     try {
       socket = connect(options, () => (waitingSince = performance.now()));
     } catch (error) {
@@ -138,6 +137,7 @@ export function createStream(options: StreamOptions) {
       clearTimeout(silenceTimer);
       if (connected && !isSilent) signsOfLife++;
       isOperatorBusy = refusal === BUSY || wasQueued(waitingSince, options);
+      waitingSince = null;
       socket = null;
       options.onLost();
       if (performance.now() - dialedAt > MIN_HEALTHY_STREAM_MS) failedTries = 0;
@@ -171,7 +171,8 @@ export function createStream(options: StreamOptions) {
       return true;
     },
     /** The stream is open, or the operator is alive and has yet to admit it. */
-    isReachable: (): boolean => isOperatorBusy || socket?.readyState === WebSocket.OPEN,
+    isReachable: (): boolean =>
+      isOperatorBusy || wasQueued(waitingSince, options) || socket?.readyState === WebSocket.OPEN,
     /**
      * Counts the operator's signs of life: each ping, each frame, and each close of a working
      * stream that our silence timer did not cause. runtime/follow-live.ts uses the count to tell
@@ -222,10 +223,11 @@ function connectWithin(ms: number, options: ConnectionOptions): TLSSocket {
   const { host = '' } = options;
   const socket = connectByTls({ ...options, path: undefined, servername: isIP(host) ? '' : host });
   socket.once('connectionAttempt', () => {
-    const timeout = setTimeout(
-      () => socket.destroy(new Error(`no answer within ${seconds(ms)}`)),
-      ms,
-    );
+    const giveUp = () => {
+      if (socket.connecting) socket.destroy(new Error(`no answer within ${seconds(ms)}`));
+    };
+    // A process that was short of CPU runs its timers first. The answer may be waiting behind them.
+    const timeout = setTimeout(() => setImmediate(giveUp), ms);
     socket.once('connect', () => clearTimeout(timeout));
     socket.once('close', () => clearTimeout(timeout));
   });
