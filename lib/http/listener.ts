@@ -7,6 +7,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { Cancel, Clock } from '../process/process.ts';
 import { createBucket, type Rate } from '../limits/limiters.ts';
 import { type IncomingHttpHeaders, STATUS_CODES } from 'node:http';
+import { createAcceptFirst } from './accept-first.ts';
 
 export type ListenerOptions = {
   /** Default: all addresses. */
@@ -17,6 +18,8 @@ export type ListenerOptions = {
   readonly clock: Clock;
   /** Hands an admitted connection to the server. No byte of it has been read yet. */
   readonly enter: (socket: Socket) => void;
+  /** Thousands of clients may dial at once, and the kernel must ignore none: see accept-first.ts. */
+  readonly expectsCrowd?: boolean;
   /** Called when a new connection is dropped because the queue is full. */
   readonly onBusy?: (() => void) | undefined;
 };
@@ -25,6 +28,8 @@ export type Listener = Awaited<ReturnType<typeof createListener>>;
 
 /** The kernel's backlog. The default of 511 is too small when all sidecars dial at once, and a refused dial costs a second. */
 const BACKLOG = 4096;
+/** Linux allows no longer backlog by default. But several sockets can share a port, and each has its own. */
+const CROWD_SOCKETS = 8;
 
 /** TCP keepalive probes start after this time. Then ten probes follow, one a second. */
 export const KEEPALIVE_MS = 16_000;
@@ -48,38 +53,49 @@ export async function createListener({
   clock,
   enter,
   onBusy,
+  expectsCrowd,
 }: ListenerOptions) {
-  const admission = createAdmission(clock, limits);
+  const acceptFirst = expectsCrowd ? createAcceptFirst() : null;
+  const admission = createAdmission(clock, limits, acceptFirst?.takeTurn);
   const open = new Set<Socket>();
-  const listener = createServer(TCP, (socket) => {
+  const onConnection = (socket: Socket) => {
     socket.on('error', () => socket.destroy());
+    acceptFirst?.accepted();
     if (!admission.admit(socket, () => enter(socket))) {
       onBusy?.();
       return void socket.destroy();
     }
     open.add(socket);
     socket.once('close', () => open.delete(socket));
-  });
-  await new Promise<void>((resolve, reject) =>
-    listener.once('error', reject).listen({ port, host, backlog: BACKLOG }, resolve),
-  );
+  };
+  const reusePort = expectsCrowd === true && port !== 0 && process.platform === 'linux';
+  const listen = async () => {
+    const server = createServer(TCP, onConnection);
+    await new Promise<void>((resolve, reject) =>
+      server.once('error', reject).listen({ port, host, backlog: BACKLOG, reusePort }, resolve),
+    );
+    return server;
+  };
+  const first = await listen();
+  const servers = [first];
+  if (reusePort) while (servers.length < CROWD_SOCKETS) servers.push(await listen());
 
-  const closed = new Promise<void>((resolve) => listener.once('close', resolve));
+  const closed = servers.map((server) => new Promise((resolve) => server.once('close', resolve)));
   const shut = () => {
-    listener.close();
+    for (const server of servers) server.close();
     admission.shut();
   };
   return {
-    port: (listener.address() as AddressInfo).port,
+    port: (first.address() as AddressInfo).port,
     // The server must call this to keep a connection open beyond `limits.timeoutMs`.
     completeHandshake: admission.completeHandshake,
     /** Accepts no more connections, and cuts those that have not completed their handshake. */
     shut,
     /** Like `shut`, but cuts all connections. */
-    close: () => {
+    close: async () => {
       shut();
       for (const socket of open) socket.destroy();
-      return closed;
+      await Promise.all(closed);
     },
   };
 }
@@ -135,7 +151,11 @@ const RETRY_MS = 20;
  * Addresses take turns, so many connections from one address do not delay the others.
  * The queue limits connections per second, and handshakes under way. One address gets only a part of the handshakes.
  */
-export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) {
+export function createAdmission(
+  clock: Clock,
+  limits: Limits = LISTENER_LIMITS,
+  takeTurn = () => true,
+) {
   const takeToken = createBucket(limits, clock);
   const handshakes = createHandshakes(clock, limits, () => admitWaiting());
   /** The waiting connections, by address. The first address is served next. */
@@ -167,21 +187,23 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) 
   /** Lets in every connection whose turn it is. */
   function admitWaiting(): void {
     if (isShut) return;
+    // If no slot can be freed for an address, none can for an address with as many handshakes.
+    let maxUnderWay = limits.maxHandshakesPerAddress;
     for (const [from, queue] of queues) {
       const underWay = handshakes.countFrom(from);
-      if (underWay >= limits.maxHandshakesPerAddress) continue;
+      if (underWay >= maxUnderWay) continue;
       // All slots are taken. A slow handshake of a busier address may be cut to free one.
       if (handshakes.isFull()) {
         if (!handshakes.hasSlow()) return retryLater();
         if (!handshakes.freeSlot(underWay + 1)) {
           retryLater();
-          // If one address without handshakes cannot enter, no other can.
           if (underWay === 0) return;
+          maxUnderWay = underWay;
           continue;
         }
       }
       closeExpired(queue);
-      if (queue.size > 0 && !takeToken()) return retryLater();
+      if (queue.size > 0 && !(takeTurn() && takeToken())) return retryLater();
       const [first] = queue;
       queues.delete(from);
       if (first === undefined) continue;
