@@ -14,7 +14,7 @@ import {
   createBuckets,
   createExpiring,
 } from './limiters.ts';
-import type { LinkPod } from '../../operator/link/authenticate.ts';
+import type { LinkPod } from '../../operator/link/token-review.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 
 const pod = (n: number, namespace = 'shop'): LinkPod => ({

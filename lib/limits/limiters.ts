@@ -135,6 +135,9 @@ export const ALLOWED: { readonly pod: Rates; readonly namespace: Rates } = {
   },
 };
 
+/** Longer than the time between two pings. Otherwise each answer to a ping would make new buckets. */
+const KEEP_BUCKET_MS = 60_000;
+
 type Sender = { readonly uid: string; readonly namespace: string };
 
 export type Allowance = ReturnType<typeof createAllowance>;
@@ -146,8 +149,8 @@ export type Allowance = ReturnType<typeof createAllowance>;
 export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED) {
   const bucketsFor = ({ dials, frames, bytes }: Rates) => ({
     dials: createBuckets(dials, clock),
-    frames: createBuckets(frames, clock),
-    bytes: createBuckets(bytes, clock),
+    frames: createBuckets(frames, clock, KEEP_BUCKET_MS),
+    bytes: createBuckets(bytes, clock, KEEP_BUCKET_MS),
   });
   const [pods, namespaces] = [bucketsFor(allowed.pod), bucketsFor(allowed.namespace)];
   return {
@@ -190,14 +193,15 @@ export function createBucket(
 
 const MAX_BUCKETS = 100_000;
 
-/** A token bucket for each key. A bucket that has become full again is forgotten. */
+/** A token bucket for each key. A bucket that has been full for `keepMs` is forgotten. */
 export function createBuckets(
   rate: Rate,
   clock: Pick<Clock, 'now'>,
+  keepMs = 0,
 ): (key: string, count?: number) => boolean {
   const buckets = createExpiring<(count?: number) => boolean>(MAX_BUCKETS, clock.now);
   return (key, count) => {
-    const until = clock.now() + (rate.burst / rate.perSecond) * 1000;
+    const until = clock.now() + (rate.burst / rate.perSecond) * 1000 + keepMs;
     const bucket = buckets.get(key);
     if (bucket !== undefined) {
       buckets.extend(key, until);
