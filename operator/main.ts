@@ -13,7 +13,8 @@ import {
   runProgram,
 } from '../lib/process/process.ts';
 import { createLink, type SeenPod } from './link/link.ts';
-import { tokenReview } from './link/authenticate.ts';
+import { tokenReview } from './link/token-review.ts';
+import { keysReader } from './link/token-signatures.ts';
 import { createMetrics } from './report/metrics/registry.ts';
 import { type Options, parseOptions } from './options.ts';
 import { deriveDigestKeys, digestKeyOf } from '../lib/sources/content.ts';
@@ -28,6 +29,8 @@ import { policyWithUid } from '../lib/policy/read-policy.ts';
 import { createWatches } from './runtime/watches/watches.ts';
 import { serveMonitoring } from '../lib/http/endpoints.ts';
 import { Problem } from '../lib/text/problem.ts';
+
+const TUNE_HEAP_MS = 30_000;
 
 runProgram('fleet-reload', parseOptions(process.argv.slice(2), process.env), run);
 
@@ -100,25 +103,19 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
       for (const { sync } of syncers) sync();
     },
   });
-  const tuneHeap = createHeapTuner();
   // The server that sidecars connect to.
   const link = await createLink({
     port: options.linkPort,
     groups: options.linkGroups,
     serving: ca.serving,
     review: tokenReview(kube),
+    readKeys: keysReader(kube),
     podOf: (address) => findSidecarPod(watches, address),
     redact: createRedactor(watches, machineClock),
     onChange: lead.linkChanged,
     onAck: lead.acked,
     log,
-    counters: {
-      ...metrics.counters,
-      streams: (count) => {
-        metrics.counters.streams(count);
-        tuneHeap(count);
-      },
-    },
+    counters: metrics.counters,
   });
   link.trust(ca.bundle);
   metrics.serves(ca.serving.cert, ca.bundle);
@@ -143,6 +140,12 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   const httpServers = await serveMonitoring(options, metrics.registry, whyUnready);
 
   await watchesSynced;
+  // Pods count and not streams, because the speed is needed most while the sidecars connect.
+  const tuneHeap = createHeapTuner(
+    () => watches.pods.list().filter((it) => it.managed || it.sidecars).length,
+  );
+  tuneHeap();
+  machineClock.every(TUNE_HEAP_MS, tuneHeap);
   const digestKeys = deriveDigestKeys(digestKey);
   const sources = sourceReader(kube, watches.versionOf, digestKeys, options.copyLabels);
   const revisions = {

@@ -135,6 +135,8 @@ export type CallOptions = {
   readonly query?: Query | undefined;
   /** PartialObjectMetadata in place of whole objects: get, list and watch. */
   readonly metadataOnly?: boolean | undefined;
+  /** The media type of the answer, for a path that refuses `application/json`. */
+  readonly accept?: string | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly timeoutMs?: number | undefined;
   /** In bytes, by `sizeOfJson`. A larger answer is not parsed: KubeError 'AnswerTooLarge'. */
@@ -267,9 +269,9 @@ function withQuery(path: string, query: Query = {}): string {
   return params.size === 0 ? path : `${path}?${params.toString()}`;
 }
 
-function acceptHeader(as: string, { metadataOnly }: CallOptions): { accept: string } {
+function acceptHeader(as: string, { metadataOnly, accept = 'application/json' }: CallOptions): { accept: string } {
   return {
-    accept: metadataOnly ? `application/json;as=${as};g=meta.k8s.io;v=v1` : 'application/json',
+    accept: metadataOnly ? `application/json;as=${as};g=meta.k8s.io;v=v1` : accept,
   };
 }
 

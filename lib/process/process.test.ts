@@ -2,10 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createHeapTuner } from './process.ts';
 
-test('V8 favours speed over size only while many streams are open', () => {
+test('V8 favours speed over size only while there are many sidecars', () => {
   const calls: string[] = [];
-  let streams = 0;
-  const tuneHeap = createHeapTuner((flag) => calls.push(`${streams} ${flag}`));
-  for (streams of [1, 499, 500, 10_000, 499, 0]) tuneHeap(streams);
-  assert.deepEqual(calls, ['500 --no-optimize-for-size', '499 --optimize-for-size']);
+  let sidecars = 0;
+  const tuneHeap = createHeapTuner(
+    () => sidecars,
+    (flag) => calls.push(`${sidecars} ${flag}`),
+  );
+  for (sidecars of [1, 499, 500, 10_000, 499, 0]) tuneHeap();
+  assert.deepEqual(calls, [
+    '500 --no-optimize-for-size --heap-growing-percent=50',
+    '499 --optimize-for-size --heap-growing-percent=20',
+  ]);
 });

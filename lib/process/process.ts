@@ -37,15 +37,21 @@ export function keepHeapSmall(): void {
   setFlagsFromString('--optimize-for-size');
 }
 
-/** From this number of streams, `keepHeapSmall` costs much CPU, and saves only a small share of the memory. */
-const MANY_STREAMS = 500;
+/** From this number of sidecars, a small heap costs much CPU, and saves only a small share of the memory. */
+const MANY_SIDECARS = 500;
+/** The image starts with the same percentage: see `OPERATOR_FLAGS`. */
+const FOR_SIZE = '--optimize-for-size --heap-growing-percent=20';
+const FOR_SPEED = '--no-optimize-for-size --heap-growing-percent=50';
 
-/** Returns a function to call with the number of open streams. It suspends `keepHeapSmall` while there are many. */
-export function createHeapTuner(setFlags = setFlagsFromString): (streams: number) => void {
+/** Returns a function to call now and then. It suspends `keepHeapSmall` while there are many sidecars. */
+export function createHeapTuner(
+  countSidecars: () => number,
+  setFlags = setFlagsFromString,
+): () => void {
   let hadMany = false;
-  return (streams) => {
-    const hasMany = streams >= MANY_STREAMS;
-    if (hasMany !== hadMany) setFlags(hasMany ? '--no-optimize-for-size' : '--optimize-for-size');
+  return () => {
+    const hasMany = countSidecars() >= MANY_SIDECARS;
+    if (hasMany !== hadMany) setFlags(hasMany ? FOR_SPEED : FOR_SIZE);
     hadMany = hasMany;
   };
 }

@@ -14,7 +14,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { WebSocket } from 'ws';
 import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { issue } from '../../lib/pki/certificates.ts';
-import type { Review } from './authenticate.ts';
+import type { Review } from './token-review.ts';
 import { GOODBYE_MS } from './pod-stream.ts';
 import {
   anAssignment,

@@ -5,7 +5,8 @@ import type { Socket } from 'node:net';
 import { createServer } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { LINK_PATH, SUBPROTOCOL, GROUPS } from '../../lib/protocol/protocol.ts';
-import { type Authenticate, linkAddress, type LinkPod } from './authenticate.ts';
+import { type Authenticate, linkAddress } from './authenticate.ts';
+import type { LinkPod } from './token-review.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
@@ -108,6 +109,7 @@ export async function accept(options: AcceptOptions) {
     clock: options.clock,
     // A sidecar may have given up while it waited. Half open, its connection would keep a handshake's slot, and the queue would never drain.
     enter: (socket) => server.emit('connection', Object.assign(socket, { allowHalfOpen: false })),
+    expectsCrowd: true,
     onBusy: () => counters.refused('busy'),
   });
   return {

@@ -5,14 +5,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createAuthenticator } from './authenticate.ts';
 import {
-  createAuthenticator,
   type LinkPod,
   parseTokenReview,
   type Review,
   type TokenReview,
   tokenReview,
-} from './authenticate.ts';
+} from './token-review.ts';
 import { aPod, tokenOf } from './testing/a-link.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 

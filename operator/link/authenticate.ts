@@ -2,27 +2,29 @@
 
 import { hash } from 'node:crypto';
 import { z } from 'zod';
-import type { V1TokenReview } from '@kubernetes/client-node';
-import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { createBucket, createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import type { Counters, Refusal } from './counters.ts';
+import type { Counters } from './counters.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
 import { parseJson } from '../../lib/text/json.ts';
-
-/** A refusal has `pod` only if the API server confirmed that the token belongs to that pod. */
-export type AuthResult =
-  | { readonly kind: 'pod'; readonly pod: LinkPod }
-  | { readonly kind: 'refused'; readonly reason: Refusal; readonly pod?: LinkPod };
+import type { AuthResult, LinkPod, Review } from './token-review.ts';
+import { type SignatureOptions, withSignatureCheck } from './token-signatures.ts';
 
 export type Authenticate = (authorization: string | undefined) => Promise<AuthResult>;
 
 export type AuthenticateOptions = {
   readonly review: Review;
+  /** Without this, every token is reviewed. */
+  readonly readKeys?: SignatureOptions['readKeys'] | undefined;
   /** Looks in our own cache of pods: a token is good only as long as its pod is there. */
-  readonly podOf: (uid: string) => (Omit<LinkPod, 'uid'> & { readonly phase?: string }) | undefined;
+  readonly podOf: (uid: string) => WatchedPod | undefined;
   readonly clock: Pick<Clock, 'now'>;
   readonly counters: Pick<Counters, 'reviewed'>;
+};
+
+export type WatchedPod = Omit<LinkPod, 'uid'> & {
+  readonly phase?: string;
+  readonly terminating?: boolean;
 };
 
 const MAX_TOKEN_BYTES = 16 * 1024;
@@ -39,11 +41,12 @@ const REVIEW_RATE = { perSecond: 500, burst: 500 };
 const UNKNOWN_POD_REVIEW_RATE = { perSecond: 20, burst: 100 };
 
 /**
- * Authenticates sidecars with one TokenReview for each new token. The result is cached by the token's hash until the token expires.
+ * Authenticates sidecars by checking each new token once. The result is cached by the token's hash until the token expires.
  * A token whose claims name another audience is refused without a review. The function rejects if the API server does not answer.
  */
 export function createAuthenticator({
   review,
+  readKeys = () => Promise.resolve(null),
   podOf,
   clock,
   counters,
@@ -53,14 +56,22 @@ export function createAuthenticator({
   const accepted = createExpiring<AuthResult>(MAX_ACCEPTED, clock.now);
   const refused = createExpiring<AuthResult>(MAX_REFUSED, clock.now);
   const inFlight = new Map<string, Promise<AuthResult>>();
+  const check = withSignatureCheck({
+    review: (token) => {
+      counters.reviewed();
+      return review(token);
+    },
+    readKeys,
+    isAlive: (uid) => podOf(uid)?.terminating === false,
+    clock,
+  });
 
   const reviewAndCache = async (
     token: string,
     tokenHash: string,
     { expiresAt }: Claims,
   ): Promise<AuthResult> => {
-    counters.reviewed();
-    const answer = await review(token);
+    const answer = await check(token);
     if (answer.kind !== 'pod') refused.set(tokenHash, answer, clock.now() + REFUSAL_CACHE_MS);
     else accepted.set(tokenHash, answer, expiresAt - CACHE_EXPIRY_MARGIN_MS);
     return answer;
@@ -135,41 +146,6 @@ export function claimsOf(token: string): Claims | null {
     expiresAt: exp * 1000,
     podUid: kubernetes?.pod?.uid ?? null,
   };
-}
-
-/** The pod of a stream. Only the token decides which pod it is, and nothing that the sidecar sends. */
-export type LinkPod = { readonly uid: string; readonly namespace: string; readonly name: string };
-
-/** Asks the API server about a token. An outage throws. */
-export type Review = (token: string) => Promise<AuthResult>;
-
-export type TokenReview = ApiFields<V1TokenReview, 'status'>;
-
-/** Asks the API server, by a TokenReview for our audience. */
-export function tokenReview(kube: { create<T>(path: string, body: object): Promise<T> }): Review {
-  return async (token) => {
-    const body = {
-      apiVersion: 'authentication.k8s.io/v1',
-      kind: 'TokenReview',
-      spec: { token, audiences: [AUDIENCE] },
-    };
-    return parseTokenReview(
-      await kube.create<TokenReview>('/apis/authentication.k8s.io/v1/tokenreviews', body),
-    );
-  };
-}
-
-export function parseTokenReview({ status }: TokenReview): AuthResult {
-  // A server that does not know audiences leaves them out: then the token may be for anybody.
-  if (!status?.authenticated || !status.audiences?.includes(AUDIENCE))
-    return { kind: 'refused', reason: 'invalid_token' };
-  const extra = (name: string) => status.user?.extra?.[`authentication.kubernetes.io/${name}`]?.[0];
-  const namespace = /^system:serviceaccount:([^:]+):[^:]+$/.exec(status.user?.username ?? '')?.[1];
-  const [name, uid] = [extra('pod-name'), extra('pod-uid')];
-  // A pod has a ServiceAccount of its own namespace, so the user's name tells the pod's namespace.
-  return namespace && name && uid
-    ? { kind: 'pod', pod: { uid, namespace, name } }
-    : { kind: 'refused', reason: 'not_a_pod' };
 }
 
 /**

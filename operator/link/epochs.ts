@@ -6,7 +6,7 @@
  */
 
 import { type Epoch, compareEpochs } from '../../lib/protocol/protocol.ts';
-import type { LinkPod } from './authenticate.ts';
+import type { LinkPod } from './token-review.ts';
 import type { Log, Cancel, Clock } from '../../lib/process/process.ts';
 import type { Counters } from './counters.ts';
 import type { Election } from '../../lib/kube/lease.ts';

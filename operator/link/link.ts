@@ -7,7 +7,8 @@ import { once } from 'node:events';
 import type { WebSocket } from 'ws';
 import { accept, type AcceptOptions } from './accept.ts';
 import { createAllowance } from '../../lib/limits/limiters.ts';
-import { createAuthenticator, type LinkPod, type Review } from './authenticate.ts';
+import { createAuthenticator, type AuthenticateOptions, type WatchedPod } from './authenticate.ts';
+import type { LinkPod } from './token-review.ts';
 import { type Clock, machineClock } from '../../lib/process/process.ts';
 import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
 import { createFileLists, createTransferTurns } from './send-files.ts';
@@ -18,17 +19,16 @@ import { type GateQuestion, type GateAnswer, PING_MS } from '../../lib/protocol/
 export type Link = Awaited<ReturnType<typeof createLink>>;
 
 export type LinkOptions = Pick<AcceptOptions, 'host' | 'port' | 'serving' | 'groups' | 'limits'> &
-  Pick<RosterOptions, 'log' | 'redact' | 'onChange' | 'onAck'> & {
-    readonly review: Review;
+  Pick<RosterOptions, 'log' | 'redact' | 'onChange' | 'onAck'> &
+  Pick<AuthenticateOptions, 'review' | 'readKeys'> & {
     /** Looks for a sidecar's pod in our own cache. `managed`: the pod has a sidecar of ours. */
     readonly podOf: (uid: string) => SeenPod | undefined;
     readonly counters?: Counters | undefined;
     readonly clock?: Clock | undefined;
   };
 
-export type SeenPod = Omit<LinkPod, 'uid'> & {
+export type SeenPod = WatchedPod & {
   readonly managed: boolean;
-  readonly phase?: string;
   readonly ip?: string | null;
 };
 
@@ -97,7 +97,7 @@ export async function createLink(options: LinkOptions) {
     else if (!podOf(pod.uid)) roster.forget(pod.uid);
   };
 
-  const authenticate = createAuthenticator({ review: options.review, podOf, clock, counters });
+  const authenticate = createAuthenticator({ ...options, clock, counters });
   const acceptor = await accept({
     ...options,
     clock,

@@ -21,7 +21,7 @@ import {
   type Want,
   compareEpochs,
 } from '../../lib/protocol/protocol.ts';
-import type { LinkPod } from './authenticate.ts';
+import type { LinkPod } from './token-review.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Ending, ENDINGS } from './counters.ts';
 import {

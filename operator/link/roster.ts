@@ -16,7 +16,7 @@ import {
   type Try,
 } from '../../lib/protocol/protocol.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
-import type { LinkPod } from './authenticate.ts';
+import type { LinkPod } from './token-review.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
 import type { Session } from './pod-stream.ts';
 import {

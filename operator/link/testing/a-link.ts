@@ -20,7 +20,8 @@ import {
 } from '../../../lib/protocol/protocol.ts';
 import { encodeSidecarFrame } from '../../../lib/protocol/wire-names.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
-import { claimsOf, type LinkPod } from '../authenticate.ts';
+import { claimsOf } from '../authenticate.ts';
+import type { LinkPod } from '../token-review.ts';
 import { NO_COUNTERS } from '../counters.ts';
 import { type LinkOptions, createLink } from '../link.ts';
 import type { Assignment } from '../roster.ts';

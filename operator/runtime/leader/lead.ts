@@ -8,7 +8,7 @@ import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { type Kube, pathOf, PODS, type KubeObject } from '../../../lib/kube/client.ts';
 import { namespaceOf } from '../../../lib/kube/cache.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
-import type { LinkPod } from '../../link/authenticate.ts';
+import type { LinkPod } from '../../link/token-review.ts';
 import type { Listener } from '../watches/watch-objects.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createCaPublisher } from './ca.ts';

@@ -12,7 +12,8 @@ import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { createQueue } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
-import { type LinkPod, partsOf } from '../../link/authenticate.ts';
+import { partsOf } from '../../link/authenticate.ts';
+import type { LinkPod } from '../../link/token-review.ts';
 import { machineClock } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 import { createMessenger } from '../../report/messages/messenger.ts';
@@ -37,6 +38,7 @@ import { progressOf } from '../../../lib/policy/policy-status.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from '../../link/epochs.ts';
 import { createChangedPods, createLoop } from './loop.ts';
+import { isRoutine } from './report-bursts.ts';
 import { createWebhookHealth } from './webhook-health.ts';
 import { findCounters } from '../../observe/observe-deliveries.ts';
 
@@ -135,6 +137,9 @@ export function createLeadership(options: LeadershipOptions) {
   const podChanged = createChangedPods((pod) =>
     watches.policiesOf(pod).forEach((key) => enqueue(key)),
   );
+  const podReported = createChangedPods((pod) =>
+    watches.policiesOf(pod).forEach((key) => loop.enqueueAfterBurst(key)),
+  );
   /** The namespaces whose pods must be matched to policies again. Edits in a row share one run, because a run is expensive. */
   const rematchQueue = createQueue({
     workers: 1,
@@ -195,7 +200,8 @@ export function createLeadership(options: LeadershipOptions) {
     linkChanged: (address: string) => {
       const pod = watches.podAt(address);
       if (pod === undefined) return;
-      podChanged(pod);
+      if (isRoutine(link.report(address))) podReported(pod);
+      else podChanged(pod);
       epoch.checkPods();
     },
     /** A sidecar has applied or refused a revision. This updates metrics. */

@@ -9,6 +9,8 @@ import { reconcile } from '../reconcile.ts';
 import type { Context } from '../context.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { policyIn } from '../../../lib/policy/read-policy.ts';
+import { machineClock } from '../../../lib/process/process.ts';
+import { createReportBursts } from './report-bursts.ts';
 
 /** The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long this replica has led. */
 export function restMs(pods: number, leadershipMs: number): number {
@@ -38,6 +40,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
   const { log, metrics, cache, now } = context;
   const policyAt = (key: string) => policyIn(context.policies.get(key));
   const uidOf = (key: string) => policyAt(key)?.metadata.uid ?? null;
+  const countPods = (key: string) => policyAt(key)?.status?.pods?.total ?? 0;
   const queue: Queue = createQueue({
     workers: WORKERS,
     perNamespace: WORKERS_PER_NAMESPACE,
@@ -61,7 +64,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
         if (uid !== null && uid !== uidOf(key)) forgetPolicy(key, uid);
       }
     },
-    restMs: (key) => restMs(policyAt(key)?.status?.pods?.total ?? 0, now() - context.lead.since),
+    restMs: (key) => restMs(countPods(key), now() - context.lead.since),
     onError: (key, error, retryDelayMs) => {
       const [namespace, policy] = key.split('/');
       const fields = { namespace, policy, retryInMs: Math.round(retryDelayMs) };
@@ -79,8 +82,11 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
     },
   });
   metrics.queue(queue.depth);
+  const enqueue = (key: string) => queue.addAfter(key, DEBOUNCE_MS);
+  const addToBurst = createReportBursts(enqueue, machineClock);
   return {
-    enqueue: (key: string) => queue.addAfter(key, DEBOUNCE_MS),
+    enqueue,
+    enqueueAfterBurst: (key: string) => addToBurst(key, countPods(key)),
     enqueueInBackground: queue.addInBackground,
     stop: queue.stop,
   };

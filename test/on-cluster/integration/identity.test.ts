@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { type ClientOptions, WebSocket } from 'ws';
 import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { keepAuthority } from '../../../lib/pki/authority.ts';
@@ -25,7 +26,8 @@ import {
   tokenOf,
   tokenOfPod,
 } from '../../support/bound-tokens.ts';
-import { tokenReview } from '../../../operator/link/authenticate.ts';
+import { tokenReview } from '../../../operator/link/token-review.ts';
+import { keysReader, withSignatureCheck } from '../../../operator/link/token-signatures.ts';
 
 const POD_IP = '127.0.0.1';
 const OTHER_IP = '127.0.0.2';
@@ -217,6 +219,24 @@ test("a deleted pod's token is refused even if a new pod has the same name", asy
   pods.set(next.uid, { ...next, managed: true, ip: POD_IP });
   assert.match(await refusal(dial(token)), /^401 /);
   assert.equal(link.report(next.uid), undefined);
+});
+
+test("the API server's public keys save the review of a second pod, and not that of a forged token", async () => {
+  const [first, second] = await Promise.all([aTargetPod(), aTargetPod()]);
+  const keys = await keysReader(kube)();
+  const reviewed: string[] = [];
+  const check = withSignatureCheck({
+    review: (token) => (reviewed.push(token), tokenReview(kube)(token)),
+    readKeys: () => Promise.resolve(keys),
+    isAlive: (uid) => pods.has(uid),
+    clock: Date,
+  });
+  await check(first.token);
+  await setImmediate();
+  assert.deepEqual(await check(second.token), await tokenReview(kube)(second.token));
+  const forged = second.token.replace(/[^.]+$/, first.token.split('.')[2] ?? '');
+  assert.deepEqual(await check(forged), { kind: 'refused', reason: 'invalid_token' });
+  assert.deepEqual(reviewed, [first.token, forged]);
 });
 
 type TargetPod = { readonly pod: BoundPod; readonly token: string };

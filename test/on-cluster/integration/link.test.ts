@@ -28,7 +28,7 @@ import {
   tokenOfPod,
 } from '../../support/bound-tokens.ts';
 import { until } from '../../support/until.ts';
-import { tokenReview } from '../../../operator/link/authenticate.ts';
+import { tokenReview } from '../../../operator/link/token-review.ts';
 
 const namespace = `link-${randomBytes(4).toString('hex')}`;
 const serverName = `fleet-reload.${namespace}.svc`;
