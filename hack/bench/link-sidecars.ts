@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import tls from 'node:tls';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperatorStream } from '../../sidecar/link/operator-stream.ts';
+import { createLiveFollower } from '../../sidecar/runtime/follow-live.ts';
 import { type Dial, type Range, startFakeSidecar } from './fake-sidecar.ts';
 
 export type CrowdCommand =
@@ -11,6 +12,8 @@ export type CrowdCommand =
   | { readonly kind: 'count' }
   /** Simulates the operator's Service losing or regaining its endpoint. Without one, dials fail. */
   | { readonly kind: 'endpoint'; readonly isPresent: boolean }
+  /** The kubelet has written an edit into the live volume of every pod. */
+  | { readonly kind: 'live edit' }
   /** Resets all counts except `connected`. */
   | { readonly kind: 'begin anew' };
 
@@ -19,6 +22,8 @@ export type Count = {
   readonly acked: number;
   /** The number of acks for which a real sidecar would have told its app to reload. */
   readonly fired: number;
+  /** The sidecars that gave up on the operator, and passed a live edit on without waves. */
+  readonly unstaged: number;
   /** Times are in ms on the monotonic clock, which all processes share. */
   readonly firstAssignedAt: number;
   readonly lastAckedAt: number;
@@ -26,11 +31,13 @@ export type Count = {
 
 /** The pause keeps the dials below the operator's rate limit. */
 const BETWEEN_DIALS_MS = 20;
+const LIVE_POLL_MS = 5_000;
 const PODS_PER_NODE = 100;
 const ZERO_COUNT: Count = {
   connected: 0,
   acked: 0,
   fired: 0,
+  unstaged: 0,
   firstAssignedAt: Number.POSITIVE_INFINITY,
   lastAckedAt: 0,
 };
@@ -38,6 +45,8 @@ const ZERO_COUNT: Count = {
 const NO_ENDPOINT = new Error('the Service has no endpoint');
 
 let hasEndpoint = true;
+let liveEdits = 0;
+const liveFollowers: (() => void)[] = [];
 const sessions: OperatorStream[] = [];
 let count: { -readonly [field in keyof Count]: Count[field] } = { ...ZERO_COUNT };
 
@@ -50,6 +59,9 @@ process.on('message', (command: CrowdCommand) => {
     case 'endpoint':
       hasEndpoint = command.isPresent;
       return;
+    case 'live edit':
+      liveEdits += 1;
+      return;
     case 'begin anew':
       count = { ...ZERO_COUNT, connected: count.connected };
   }
@@ -58,10 +70,13 @@ process.on('disconnect', () => {
   for (const session of sessions) session.close();
 });
 spreadSourceAddresses();
+setInterval(() => liveFollowers.forEach((poll) => poll()), LIVE_POLL_MS).unref();
 
 async function dialAll(dials: readonly Dial[], ackDelayMs: Range): Promise<void> {
   for (const dial of dials) {
-    sessions.push(startCountedSidecar(dial, ackDelayMs));
+    const session = startCountedSidecar(dial, ackDelayMs);
+    sessions.push(session);
+    liveFollowers.push(followLive(session));
     await sleep(BETWEEN_DIALS_MS);
   }
 }
@@ -91,6 +106,20 @@ function startCountedSidecar(dial: Dial, ackDelayMs: Range): OperatorStream {
     },
     ackDelayMs,
   );
+}
+
+/** The real sidecar's rule for when it gives up on the operator. */
+function followLive({ isReachable, countSignsOfLife }: OperatorStream): () => void {
+  return createLiveFollower({
+    isReachable,
+    countSignsOfLife,
+    readVersion: () => String(liveEdits),
+    copy: () => {
+      count.unstaged += 1;
+      return true;
+    },
+    now: monotonicMs,
+  });
 }
 
 function monotonicMs(): number {

@@ -1,8 +1,10 @@
 // Benchmarks the link: the TLS streams between the real operator and thousands of fake sidecars.
 
+import { randomUUID } from 'node:crypto';
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Kube, pathIn, POLICIES } from '../../lib/kube/client.ts';
+import { CUT_OFF_MS } from '../../sidecar/runtime/follow-live.ts';
 import { createCluster } from '../../test/support/cluster.ts';
 import { dialsFor, makeNamespace, makePods, sidecarPolicy } from './fake-pods.ts';
 import { bySize, type Figure, type Findings, median } from './findings.ts';
@@ -10,34 +12,59 @@ import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';
 import { startOperator } from './operator.ts';
 import { connectCrowd } from './sidecar-crowd.ts';
 
-const SIZES = (process.env.LINK_SIZES ?? '1000 10000').split(' ').map(Number);
+const SIZES = (process.env.LINK_SIZES ?? '10000').split(' ').map(Number);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
+/** A checkout of an earlier commit, with its node_modules. Its operator is measured first, with the same sidecars. */
+const BASELINE = process.env.BASELINE;
 const IDLE_MS = 30_000;
 /** After a burst, V8 runs a few more garbage collections. */
 const SETTLE_MS = 45_000;
-/** The row that counts the reloads which a restart of the operator caused. There must be none. */
-const RELOADS_AFTER_RESTART = '… signals';
+/** A starved operator runs for a tenth of the time, and for longer than a sidecar waits for a lost one. */
+const STARVED = { runMs: 20, stopMs: 180, forMs: CUT_OFF_MS + 30_000 };
+/** The target of the counts that fail the run. */
+const NONE = '0';
 
-/** Measures the memory of one stream, and the CPU time of all streams: at rest, in a rollout, and after the operator restarts. */
+type Fleet = Awaited<ReturnType<typeof connectFleet>>;
+
+/** Measures the memory of one stream, and the CPU time of all streams: after the operator restarts, at rest, and in a rollout. */
 export async function linkBench(): Promise<Findings> {
   const cluster = await createCluster();
+  const baseline = new Map<string, readonly Figure[]>();
   const measured = new Map<string, readonly Figure[]>();
+  const starved = new Map<string, readonly Figure[]>();
   try {
-    for (const size of SIZES) measured.set(`${size} sidecars`, await measure(cluster.kube, size));
+    for (const size of SIZES) {
+      await using fleet = await connectFleet(cluster.kube, size);
+      if (BASELINE) baseline.set(`${size}, baseline`, await measure(fleet, BASELINE));
+      // This comes first, so that the measured restart does not include an upgrade from the baseline.
+      starved.set(`${size} sidecars`, await starveRestart(fleet));
+      measured.set(`${size} sidecars`, await measure(fleet));
+    }
   } finally {
     await cluster.close();
   }
-  const description = `Each fake sidecar has its own TLS session and pod-bound token. Rollouts are medians of ${ROUNDS}. The targets are for 10,000.`;
-  const hasReloadedAfterRestart = [...measured.values()]
-    .flat()
-    .some(([what, , value]) => what === RELOADS_AFTER_RESTART && value > 0);
   return {
-    tables: [{ title: 'Link', description, ...bySize(measured) }],
-    broken: hasReloadedAfterRestart ? ['a restart of the operator signalled pods'] : [],
+    tables: [
+      {
+        title: 'Link',
+        description: `Each fake sidecar has its own TLS session and pod-bound token. Rollouts are medians of ${ROUNDS}. The targets are for 10,000.`,
+        ...bySize(new Map([...baseline, ...measured])),
+      },
+      {
+        title: 'A starved restart',
+        description: 'An edit arrives while the operator restarts, with a tenth of a core.',
+        ...bySize(starved),
+      },
+    ],
+    broken: [...measured.values(), ...starved.values()]
+      .flat()
+      .filter(([, target, value]) => target === NONE && value > 0)
+      .map(([what, , value]) => `${what}: ${value}`),
   };
 }
 
-async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
+/** Creates a policy with that many pods, starts an operator, and waits until all sidecars have their first files. */
+async function connectFleet(kube: Kube, size: number) {
   const namespace = `link-${size}`;
   const sources = `/api/v1/namespaces/${namespace}/configmaps`;
   await makeNamespace(kube, namespace);
@@ -45,7 +72,7 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name: 'web' },
-    data: dataOf(0),
+    data: newData(),
   });
   await kube.create(
     pathIn(POLICIES, namespace),
@@ -53,61 +80,112 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
   );
   const names = Array.from({ length: size }, (_, i) => `web-${i}`);
   const pods = await makePods(namespace, names, { app: 'web' });
-  const { pid, link, ports, stop } = await startOperator(kube);
-  const dials = await dialsFor(kube, pods, link);
-  await untilIdle(pid);
-  const unconnectedMb = memoryOf(pid).rssMb;
+  let operator = await startOperator(kube, undefined, BASELINE);
+  const dials = await dialsFor(kube, pods, operator.link);
+  await untilIdle(operator.pid);
+  const unconnectedMb = memoryOf(operator.pid).rssMb;
   // The sidecars ack at once, because the time of the app is not measured here.
   const crowd = await connectCrowd(dials, { least: 0, most: 0 });
   await waitUntil('all have their first files', async () => (await crowd.count()).acked >= size);
+  return {
+    size,
+    crowd,
+    unconnectedMb,
+    edit: () => kube.patch(`${sources}/web`, { data: newData() }, 'merge'),
+    /** Returns the pid of the new operator, when it is ready. An edit reaches the pods' live volumes meanwhile. */
+    restart: async (checkout?: string) => {
+      crowd.setEndpoint(false);
+      await operator.stop();
+      await waitUntil('all are away', async () => (await crowd.count()).connected === 0);
+      crowd.resetCounts();
+      crowd.editLive();
+      operator = await startOperator(kube, operator.ports, checkout);
+      crowd.setEndpoint(true);
+      return operator.pid;
+    },
+    untilBack: () =>
+      waitUntil('all are back', async () => (await crowd.count()).connected === size),
+    [Symbol.asyncDispose]: async () => {
+      crowd.close();
+      await operator.stop();
+    },
+  };
+}
+
+async function measure(fleet: Fleet, checkout?: string): Promise<readonly Figure[]> {
+  const pid = await fleet.restart(checkout);
+  const readyAt = performance.now();
+  await fleet.untilBack();
+  const reconnectMs = performance.now() - readyAt;
+  await untilIdle(pid);
+  const [restartCpuMs, { fired, unstaged }] = [cpuMsOf(pid), await fleet.crowd.count()];
+
   await sleep(SETTLE_MS);
   const [connectedMb, settledCpuMs] = [memoryOf(pid).rssMb, cpuMsOf(pid)];
   await sleep(IDLE_MS);
   const restingShare = (cpuMsOf(pid) - settledCpuMs) / IDLE_MS;
 
-  // `ms`: from the first assignment to the last ack. `cpuMs`: from the edit until the operator is idle, less its use at rest.
-  const rollouts: { readonly ms: number; readonly cpuMs: number }[] = [];
-  for (let round = 1; round <= ROUNDS; round++) {
-    crowd.resetCounts();
-    const [from, cpuBefore] = [performance.now(), cpuMsOf(pid)];
-    await kube.patch(`${sources}/web`, { data: dataOf(round) }, 'merge');
-    await waitUntil('all have acked', async () => (await crowd.count()).acked >= size);
-    const { firstAssignedAt, lastAckedAt } = await crowd.count();
-    await untilIdle(pid);
-    rollouts.push({
-      ms: lastAckedAt - firstAssignedAt,
-      cpuMs: cpuMsOf(pid) - cpuBefore - (performance.now() - from) * restingShare,
-    });
-  }
-
-  // Restart the operator. All sidecars have to reconnect, and none may reload its app (`fired`).
-  crowd.setEndpoint(false);
-  await stop();
-  crowd.resetCounts();
-  const next = await startOperator(kube, ports);
-  crowd.setEndpoint(true);
-  const readyAt = performance.now();
-  await waitUntil('all are back', async () => (await crowd.count()).connected === size);
-  const reconnectMs = performance.now() - readyAt;
-  await untilIdle(next.pid);
-  const [restartCpuMs, { fired }] = [cpuMsOf(next.pid), await crowd.count()];
-  crowd.close();
-  await next.stop();
+  const edits = [];
+  for (let round = 1; round <= ROUNDS; round++)
+    edits.push(await measureEdit(fleet, pid, restingShare));
   return [
     // Each row has a label, a target, and the measured value.
-    ['memory a session, KB', '60', ((connectedMb - unconnectedMb) * 1000) / size],
+    [
+      'memory for each sidecar, KB',
+      '60',
+      ((connectedMb - fleet.unconnectedMb) * 1000) / fleet.size,
+    ],
     ['RSS, MB', '', connectedMb],
-    ['at rest, % of a core', '2.5', restingShare * 100],
-    ['1 KiB to all and all acks, s', '1.5', median(rollouts.map(({ ms }) => ms)) / 1000],
-    ['… CPU of the operator, s', '2', median(rollouts.map(({ cpuMs }) => cpuMs)) / 1000],
-    ['restart: all are back, s after it is ready', '30', reconnectMs / 1000],
-    ['… CPU of the operator, s', '', restartCpuMs / 1000],
-    [RELOADS_AFTER_RESTART, '0', fired],
+    ['highest RSS, MB', '', memoryOf(pid).peakMb],
+    ['CPU at rest, % of a core', '2.5', restingShare * 100],
+    ['edit: until all have confirmed 1 KiB, s', '1.5', median(edits.map(({ ms }) => ms)) / 1000],
+    ['edit: CPU of the operator, s', '2', median(edits.map(({ cpuMs }) => cpuMs)) / 1000],
+    ['restart: from Ready until all are back, s', '30', reconnectMs / 1000],
+    ['restart: CPU of the operator, s', '', restartCpuMs / 1000],
+    ['restart: reloads that it caused', NONE, fired],
+    ['restart: pods that got an edit without waves', NONE, unstaged],
     ['load average', '', loadavg()[1] ?? 0],
   ];
 }
 
+/** `ms`: from the first assignment to the last ack. `cpuMs`: from the edit until the operator is idle, less its use at rest. */
+async function measureEdit({ crowd, size, edit }: Fleet, pid: number, restingShare: number) {
+  crowd.resetCounts();
+  const [from, cpuBefore] = [performance.now(), cpuMsOf(pid)];
+  await edit();
+  await waitUntil('all have acked', async () => (await crowd.count()).acked >= size);
+  const { firstAssignedAt, lastAckedAt } = await crowd.count();
+  await untilIdle(pid);
+  return {
+    ms: lastAckedAt - firstAssignedAt,
+    cpuMs: cpuMsOf(pid) - cpuBefore - (performance.now() - from) * restingShare,
+  };
+}
+
+/** On a fast machine, all sidecars are back before any could give up. This restart keeps them waiting. */
+async function starveRestart({
+  crowd,
+  size,
+  restart,
+  untilBack,
+}: Fleet): Promise<readonly Figure[]> {
+  const pid = await restart();
+  const until = performance.now() + STARVED.forMs;
+  while (performance.now() < until) {
+    process.kill(pid, 'SIGSTOP');
+    await sleep(STARVED.stopMs);
+    process.kill(pid, 'SIGCONT');
+    await sleep(STARVED.runMs);
+  }
+  const waiting = size - (await crowd.count()).connected;
+  await untilBack();
+  return [
+    [`starved restart: sidecars that waited over ${STARVED.forMs / 1000} s`, '', waiting],
+    ['starved restart: pods that got an edit without waves', NONE, (await crowd.count()).unstaged],
+  ];
+}
+
 /** Returns 1 KiB of config. */
-function dataOf(version: number): object {
-  return { app: `version: ${version}\n`.padEnd(1024, 'key: value\n') };
+function newData(): object {
+  return { app: `version: ${randomUUID()}\n`.padEnd(1024, 'key: value\n') };
 }

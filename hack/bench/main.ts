@@ -3,7 +3,7 @@
  *
  *     node hack/bench/main.ts [plan] [errors] [sidecar] [writes] [scale] [tenants] [link] [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared] [peers]
  *
- * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0 skips that part), LINK_SIZES='1000 10000' (`link`), SHARED_SIZES='1 100' (`shared`), POLICIES=100 EDITS=10 (`tenants`),
+ * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0 skips that part), LINK_SIZES=10000 BASELINE=folder (`link`), SHARED_SIZES='1 100' (`shared`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
  * `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane. `rollout`, `start`, `releases`, `upgrade`, `failover`, `webhook`, `external`, `shared` and `peers` need a whole cluster.
  * hack/suites/bench.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds its promised limit. Times never change the exit code.

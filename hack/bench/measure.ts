@@ -24,11 +24,12 @@ export function cpuMsOf(pid: number): number {
 
 /** Resolves when the process has used less than a tenth of a core for three seconds. */
 export async function untilIdle(pid: number): Promise<void> {
-  for (let idleSeconds = 0; idleSeconds < 3; ) {
-    const before = cpuMsOf(pid);
-    await sleep(1000);
-    idleSeconds = cpuMsOf(pid) - before < 100 ? idleSeconds + 1 : 0;
-  }
+  // The seconds count together, because pings to thousands of sidecars fall into one of three.
+  let before: number;
+  do {
+    before = cpuMsOf(pid);
+    await sleep(3000);
+  } while (cpuMsOf(pid) - before >= 300);
 }
 
 /** Pages that no other process has, in MB of 10^6 bytes. */

@@ -7,8 +7,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { resolve } from 'node:path';
 import type { Kube } from '../../lib/kube/client.ts';
-import { bundle, MALLOC_ENV, OPERATOR_FLAGS } from '../images/programs.ts';
+import type * as Programs from '../images/programs.ts';
 import { waitUntil } from './measure.ts';
 
 /** A running operator. It has the bundle, flags and variables of its image, and uses the chart's ServiceAccount. */
@@ -30,8 +31,6 @@ const NAMESPACE = 'fleet-reload-system';
 const ACCOUNT = 'fleet-reload';
 /** The operator's user name in the audit log. */
 const OPERATOR_USER = `system:serviceaccount:${NAMESPACE}:${ACCOUNT}`;
-/** The flags of the image's entrypoint. */
-const IMAGE_FLAGS = ['--disable-sigusr1', ...OPERATOR_FLAGS];
 /**
  * Puts the ServiceAccount's files where a pod has them, in a private mount namespace, so the
  * operator uses in-cluster credentials. Loading a kubeconfig would add 50 MB to its memory.
@@ -43,8 +42,14 @@ const POD_SETUP_SCRIPT = [
   'exec "$@"',
 ].join(' && ');
 
-/** Starts the operator and waits until it is ready. Throws if it exits first. Its log is dist/bench/operator.log. */
-export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator> {
+/**
+ * Starts the operator and waits until it is ready. Throws if it exits first. Its log is dist/bench/operator.log.
+ * `checkout` is the folder with its sources and node_modules.
+ */
+export async function startOperator(kube: Kube, ports?: Ports, checkout = '.'): Promise<Operator> {
+  const { bundle, MALLOC_ENV, OPERATOR_FLAGS } = (await import(
+    resolve(checkout, 'hack/images/programs.ts')
+  )) as typeof Programs;
   mkdirSync(`${FOLDER}/serviceaccount`, { recursive: true });
   writeFileSync(`${FOLDER}/operator.mjs`, await bundle('operator/main.ts', 'esm'));
   await writeAccount(kube);
@@ -55,10 +60,13 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
   };
   // The Lease is long, so that the operator keeps it on a busy machine.
   const lease = '--lease-duration 120s --renew-deadline 100s';
-  const flags = `--link-port ${link} --http-port ${metrics} --probe-port ${http} --slot-port 0 --role fleet-reload-protected:${ACCOUNT} ${lease}`;
+  // An earlier commit may not know this flag. bench.sh gives its operator all rights instead.
+  const role = checkout === '.' ? `--role fleet-reload-protected:${ACCOUNT}` : '';
+  const flags = `--link-port ${link} --http-port ${metrics} --probe-port ${http} --slot-port 0 ${role} ${lease}`;
   const program = [
     process.execPath,
-    ...IMAGE_FLAGS,
+    '--disable-sigusr1',
+    ...OPERATOR_FLAGS,
     ...`${process.env.NODE_FLAGS ?? ''} ${FOLDER}/operator.mjs ${flags}`.trim().split(/ +/),
   ];
   const startedAt = performance.now();

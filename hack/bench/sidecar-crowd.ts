@@ -19,6 +19,8 @@ export type Crowd = {
    * So no dial reaches an operator that is still starting, as in a real cluster.
    */
   readonly setEndpoint: (isPresent: boolean) => void;
+  /** Stands for the kubelet, which writes an edit into the live volume of every pod. */
+  readonly editLive: () => void;
   readonly close: () => void;
 };
 
@@ -54,6 +56,9 @@ export async function connectCrowd(dials: readonly Dial[], ackDelayMs: Range): P
     setEndpoint: (isPresent) => {
       for (const child of processes) send(child, { kind: 'endpoint', isPresent });
     },
+    editLive: () => {
+      for (const child of processes) send(child, { kind: 'live edit' });
+    },
     close: () => {
       for (const child of processes) child.disconnect();
     },
@@ -67,12 +72,13 @@ async function countOf(child: ChildProcess): Promise<Count> {
 }
 
 function sum(counts: readonly Count[]): Count {
-  const sumOf = (field: 'connected' | 'acked' | 'fired') =>
+  const sumOf = (field: 'connected' | 'acked' | 'fired' | 'unstaged') =>
     counts.reduce((total, count) => total + count[field], 0);
   return {
     connected: sumOf('connected'),
     acked: sumOf('acked'),
     fired: sumOf('fired'),
+    unstaged: sumOf('unstaged'),
     firstAssignedAt: Math.min(...counts.map(({ firstAssignedAt }) => firstAssignedAt)),
     lastAckedAt: Math.max(...counts.map(({ lastAckedAt }) => lastAckedAt)),
   };

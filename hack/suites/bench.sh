@@ -1,6 +1,7 @@
 #!/bin/bash
 ## Measure the figures of docs/operations/limits.md (ONLY=plan)
 # bench.sh: measures the figures of docs/operations/limits.md. ONLY="plan link" picks benchmarks. KEEP=1 keeps the last cluster.
+# With BASELINE=folder, `link` also measures the operator of that checkout.
 # The table is left in dist/bench/measurements.md. `peers` needs Go, to build Stakater Reloader.
 . "$(dirname "$0")/../make/lib.sh"
 
@@ -52,6 +53,9 @@ for name in "${on_control_plane[@]}"; do
   # There is no node to run it on: the benches start it as a process of its own, with the rights of the release. It asks for Secrets, too.
   "$HELM" install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace --set replicas=0,injection.replicas=0 --set secrets.enabled=true >/dev/null
   "$KUBECTL" delete mutatingwebhookconfiguration fleet-reload >/dev/null # no webhook runs
+  if [ "$name" = link ] && [ -n "${BASELINE:-}" ]; then
+    "$KUBECTL" create clusterrolebinding baseline --clusterrole=cluster-admin --serviceaccount=fleet-reload-system:fleet-reload >/dev/null
+  fi
   measure "$name"
 done
 # The API server's histogram of webhooks is coarse; its spans have every call. They go through a file, since its network is another than ours.
