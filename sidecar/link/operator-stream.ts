@@ -46,7 +46,10 @@ export type StreamOptions = {
   readonly connectMs?: number;
 };
 
-/** A restarted operator admits sidecars one by one, which takes 30 s for 10,000 pods. A sidecar that reconnects loses its turn. */
+/**
+ * A restarted operator admits sidecars one by one, and a sidecar that reconnects loses its turn.
+ * While TLS is unanswered, Node waits twice this time.
+ */
 const HANDSHAKE_MS = 30_000;
 /**
  * The operator's queue comes before TLS, so it shows only as a connection that stays unanswered
