@@ -177,7 +177,9 @@ export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): Co
   const target = signalTarget(spec.handle);
   if (target === null) return [];
   const users = new Map<string, ContainerUsers[number]>();
-  const oldestFirst = pods.filter((pod) => pod.users !== undefined).toSorted((a, b) => a.bornAt - b.bornAt || (a.uid < b.uid ? -1 : 1));
+  const oldestFirst = pods
+    .filter((pod) => pod.users !== undefined)
+    .toSorted((a, b) => a.bornAt - b.bornAt || (a.uid < b.uid ? -1 : 1));
   const isSignalled = (container: string) => (target.container ?? container) === container;
   for (const pod of oldestFirst)
     for (const [container, user] of Object.entries(pod.users ?? {}))

@@ -269,7 +269,10 @@ function withQuery(path: string, query: Query = {}): string {
   return params.size === 0 ? path : `${path}?${params.toString()}`;
 }
 
-function acceptHeader(as: string, { metadataOnly, accept = 'application/json' }: CallOptions): { accept: string } {
+function acceptHeader(
+  as: string,
+  { metadataOnly, accept = 'application/json' }: CallOptions,
+): { accept: string } {
   return {
     accept: metadataOnly ? `application/json;as=${as};g=meta.k8s.io;v=v1` : accept,
   };

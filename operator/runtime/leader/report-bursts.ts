@@ -15,7 +15,9 @@ const MAX_WAITS = 20;
 
 /** A refusal starts a rollback, and a starting pod waits for its files. Neither may wait. */
 export function isRoutine(report: Report | undefined): boolean {
-  return report !== undefined && report.booted && report.running !== null && report.refused === null;
+  return (
+    report !== undefined && report.booted && report.running !== null && report.refused === null
+  );
 }
 
 /** Returns the function to call for each routine report, with its policy's key and number of pods. */
