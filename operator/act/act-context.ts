@@ -9,7 +9,7 @@ import type { Millis } from '../../lib/model/situation.ts';
 import type { Metrics } from '../report/metrics/registry.ts';
 import type { ReportContext } from '../report/report-context.ts';
 import type { Traces } from '../report/traces/traces.ts';
-import type { FoundProbe } from './rollout-notes.ts';
+import type { ProbeLookup } from './rollout-notes.ts';
 
 /** The clients and caches that the leading replica passes to `act/`, which carries out a plan. */
 export type ActContext = Pick<
@@ -51,6 +51,6 @@ type ActCache = {
   readonly wroteAt: (uid: string) => Millis | null;
   readonly failingSince: ReadonlyMap<string, Millis>;
   readonly unmoved: ReadonlyMap<string, ReadonlySet<string>>;
-  readonly failedProbes: ReadonlyMap<string, FoundProbe>;
+  readonly probeLookups: ReadonlyMap<string, ProbeLookup>;
   readonly unreplaced: Map<string, ReadonlyMap<string, string>>;
 };

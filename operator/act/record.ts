@@ -127,7 +127,7 @@ function buildMemory(
     digestKey: context.revisions.keyFingerprint(policy.metadata.namespace),
     ...(files > FEW_FILES && { files }),
     names: observed.names,
-    ...collectNotes(observed, progress, context.cache.failedProbes.get(policy.metadata.uid)),
+    ...collectNotes(observed, progress, context.cache.probeLookups.get(policy.metadata.uid)),
     ...(situation.harm && { harm: situation.harm }),
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
     ...(whyAllLive(input) !== null && { readsLive: true }),

@@ -1,21 +1,27 @@
 /** Collects what the messages say about the last rollout: what it changes, and which probe failed. */
 
 import type { FailedProbe } from '../../lib/kube/failed-probe.ts';
-import type { Progress } from '../../lib/model/situation.ts';
+import type { Millis, Progress } from '../../lib/model/situation.ts';
 import { type RolloutNotes, summarizeChange } from '../../lib/policy/prose.ts';
 import type { Observed } from '../observe/observe.ts';
 
-export type FoundProbe = { readonly rollout: number; readonly probe: FailedProbe };
+export type ProbeLookup = {
+  readonly rollout: number;
+  readonly endsAt: Millis;
+  /** Null until the failed probe is found. */
+  probe: FailedProbe | null;
+};
 
 /** The notes stay in the status until the next rollout, because the candidate's content does not. */
 export function collectNotes(
   { policy: { status }, contents }: Observed,
   progress: Progress,
-  found: FoundProbe | undefined,
+  lookup: ProbeLookup | undefined,
 ): RolloutNotes {
   const kept = status?.rollout === progress.rollout ? status.memory : undefined;
   const summary = kept?.summary ?? summarize(progress, contents);
-  const failedProbe = found?.rollout === progress.rollout ? found.probe : kept?.failedProbe;
+  const found = lookup?.rollout === progress.rollout ? lookup.probe : null;
+  const failedProbe = found ?? kept?.failedProbe;
   return { ...(summary && { summary }), ...(failedProbe && { failedProbe }) };
 }
 

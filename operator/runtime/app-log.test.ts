@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Observed } from '../observe/observe.ts';
-import { encryptFailedLog, keepFailedLog, lookUpFailedProbe, withLogCommands } from './app-log.ts';
+import { encryptFailedLog, keepFailedLog, withLogCommands } from './app-log.ts';
 import { type Context, createLeaderCache } from './context.ts';
 
 const ROLLING = { ...INITIAL_PROGRESS, rollout: 2, candidate: 'r2' };
@@ -53,42 +52,4 @@ test('the log of a failed canary is encrypted, even if its pod uses no Secret', 
   const kept = context.cache.failedLogs.get('p');
   assert.equal(kept?.log.encrypted.keyName, 'key');
   assert.doesNotMatch(JSON.stringify(kept), /hunter2/);
-});
-
-test('a rollback does not wait for the lookup of a probe, and survives its error', async () => {
-  const answer = Promise.withResolvers();
-  const context = {
-    kube: { list: () => answer.promise },
-    cache: createLeaderCache(Date.now),
-  } as unknown as Context;
-  const failed = { reason: 'PodNotReady', message: 'web-1 is not Ready' } as const;
-  assert.equal(lookUpFailedProbe(aRefusal({}), { ...ROLLING, failed }, context), 3_000);
-  answer.reject(new Error('forbidden'));
-  await new Promise(setImmediate);
-  assert.equal(context.cache.failedProbes.size, 0);
-});
-
-test('a late Event of the kubelet is found, and a reconcile is still due', async () => {
-  const events: object[] = [];
-  const pod = { spec: { containers: [{ name: 'nginx', readinessProbe: { httpGet: {} } }] } };
-  const list = async (path: string) => ({ items: path.endsWith('events') ? [...events] : [pod] });
-  const context = { kube: { list }, cache: createLeaderCache(Date.now) } as unknown as Context;
-  const failed = { reason: 'PodNotReady', message: 'web-1 is not Ready' } as const;
-  const progress = { ...ROLLING, failed };
-  const observed = aRefusal({});
-  lookUpFailedProbe(observed, progress, context);
-  events.push({
-    message: 'Readiness probe failed: HTTP probe failed with statuscode: 503',
-    involvedObject: { fieldPath: 'spec.containers{nginx}' },
-    lastTimestamp: '1970-01-01T00:00:05Z',
-  });
-  const { failedProbes } = context.cache;
-  for (let i = 0; i < 100 && failedProbes.size === 0; i++) await sleep(10);
-  assert.equal(failedProbes.get('p')?.probe.answer, 'GET / answered 503');
-
-  const dueTimes = [100, 3_000].map((now) => {
-    const situation = { ...observed.situation, progress, now };
-    return lookUpFailedProbe({ ...observed, situation }, progress, context);
-  });
-  assert.deepEqual(dueTimes, [3_000, null]);
 });

@@ -13,7 +13,7 @@ import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status
 import type { ReportContext } from '../report/report-context.ts';
 import type { Stage } from '../report/traces/spans.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
-import type { FoundProbe } from '../act/rollout-notes.ts';
+import type { ProbeLookup } from '../act/rollout-notes.ts';
 
 /**
  * The dependencies of a reconcile: all that its steps need.
@@ -70,10 +70,8 @@ export function createLeaderCache(now: () => Millis) {
     failedLogs: new Map<string, FailedLog>(),
     /** Such a log, until it is encrypted. */
     logsToEncrypt: new Map<string, { readonly rollout: number; readonly log: AppLog }>(),
-    /** The probe that a canary failed in the last failed rollout. */
-    failedProbes: new Map<string, FoundProbe>(),
-    /** When the lookup of that probe should have ended. */
-    probeLookupEnds: new Map<string, Millis>(),
+    /** The search for the probe that a canary failed in the last failed rollout. */
+    probeLookups: new Map<string, ProbeLookup>(),
     /** The current stage of the rollout, for its trace. */
     stages: new Map<string, Stage | null>(),
   };
