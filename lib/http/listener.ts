@@ -3,7 +3,7 @@
  * It is admitted when the limits allow, and then has a limited time for its handshake: TLS, the request and authentication.
  */
 
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type ListenOptions, type Socket } from 'node:net';
 import type { Cancel, Clock } from '../process/process.ts';
 import { createBucket, type Rate } from '../limits/limiters.ts';
 import { type IncomingHttpHeaders, STATUS_CODES } from 'node:http';
@@ -28,7 +28,7 @@ export type Listener = Awaited<ReturnType<typeof createListener>>;
 
 /** The kernel's backlog. The default of 511 is too small when all sidecars dial at once, and a refused dial costs a second. */
 const BACKLOG = 4096;
-/** Linux allows no longer backlog by default. But several sockets can share a port, and each has its own. */
+/** By default, Linux limits one socket's backlog to 4,096 connections. So a crowd gets this many sockets on the same port. */
 const CROWD_SOCKETS = 8;
 
 /** TCP keepalive probes start after this time. Then ten probes follow, one a second. */
@@ -68,17 +68,12 @@ export async function createListener({
     open.add(socket);
     socket.once('close', () => open.delete(socket));
   };
-  const reusePort = expectsCrowd === true && port !== 0 && process.platform === 'linux';
-  const listen = async () => {
-    const server = createServer(TCP, onConnection);
-    await new Promise<void>((resolve, reject) =>
-      server.once('error', reject).listen({ port, host, backlog: BACKLOG, reusePort }, resolve),
-    );
-    return server;
-  };
-  const first = await listen();
-  const servers = [first];
-  if (reusePort) while (servers.length < CROWD_SOCKETS) servers.push(await listen());
+  const address = { host, port, backlog: BACKLOG };
+  // With port 0, the kernel could pick a port that another listener shares.
+  const servers =
+    expectsCrowd && port !== 0
+      ? await listenOnSharedPort(address, onConnection)
+      : ([await listen(address, onConnection)] as const);
 
   const closed = servers.map((server) => new Promise((resolve) => server.once('close', resolve)));
   const shut = () => {
@@ -86,7 +81,7 @@ export async function createListener({
     admission.shut();
   };
   return {
-    port: (first.address() as AddressInfo).port,
+    port: (servers[0].address() as AddressInfo).port,
     // The server must call this to keep a connection open beyond `limits.timeoutMs`.
     completeHandshake: admission.completeHandshake,
     /** Accepts no more connections, and cuts those that have not completed their handshake. */
@@ -98,6 +93,22 @@ export async function createListener({
       await Promise.all(closed);
     },
   };
+}
+
+async function listen(options: ListenOptions, onConnection: (socket: Socket) => void) {
+  const server = createServer(TCP, onConnection);
+  await new Promise<void>((resolve, reject) =>
+    server.once('error', reject).listen(options, resolve),
+  );
+  return server;
+}
+
+/** Opens up to `CROWD_SOCKETS` sockets. On a system that cannot share a port, it opens one. */
+async function listenOnSharedPort(options: ListenOptions, onConnection: (socket: Socket) => void) {
+  const tryShared = () => listen({ ...options, reusePort: true }, onConnection).catch(() => null);
+  const first = (await tryShared()) ?? (await listen(options, onConnection));
+  const others = await Promise.all(Array.from({ length: CROWD_SOCKETS - 1 }, tryShared));
+  return [first, ...others.filter((it) => it !== null)] as const;
 }
 
 /**
@@ -126,7 +137,7 @@ export type Limits = Rate & {
 
 /**
  * The limits of the sidecars' port. Behind a NAT all pods of a node share an address, so the limits for one address fit a node's pods.
- * `maxWaiting` is the number that can be admitted in 30 s. After that time a sidecar gives up its dial.
+ * `maxWaiting` is the number that can be admitted in 30 s. A sidecar waits 60 s for the first answer, which limits `maxWaitMs`.
  */
 export const LISTENER_LIMITS: Limits = {
   perSecond: 400,
@@ -135,7 +146,7 @@ export const LISTENER_LIMITS: Limits = {
   maxHandshakesPerAddress: 64,
   maxWaiting: 12_000,
   maxWaitingPerAddress: 500,
-  maxWaitMs: 28_000,
+  maxWaitMs: 55_000,
   timeoutMs: 5_000,
   /** Most handshakes are faster, even when all pods dial. A handshake that is cut has to be repeated. */
   slowAfterMs: 1_000,
