@@ -164,6 +164,8 @@ export function sealOf(
     metadata.name,
     ...SEALED_SPEC.map((field) => [field, spec[field]]),
     ...SEALED_STATUS.map((field) => [field, status[field]]),
+    // Records from before this field existed keep their digest.
+    ...(spec.summary === undefined ? [] : [['summary', spec.summary]]),
   ];
   return hash('sha256', JSON.stringify(record, sortKeys), 'hex');
 }

@@ -169,6 +169,8 @@ test('a record is sealed with its actions and the history limit, and ignores lat
   );
   assert.equal(status.digest, sealOf(record, status));
   assert.notEqual(status.digest, sealOf(record, { ...status, actions: [] }));
+  const spec = { ...record.spec, summary: 'another change' };
+  assert.notEqual(status.digest, sealOf({ ...record, spec }, status));
 });
 
 test('a record is not created or closed twice when the watch lags', async () => {
