@@ -140,7 +140,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   const httpServers = await serveMonitoring(options, metrics.registry, whyUnready);
 
   await watchesSynced;
-  // Pods count and not streams, because the speed is needed most while the sidecars connect.
+  // This counts pods instead of open streams, so the heap can grow before the sidecars connect.
   const tuneHeap = createHeapTuner(
     () => watches.pods.list().filter((it) => it.managed || it.sidecars).length,
   );

@@ -138,7 +138,7 @@ serviceAccount:
   # Annotations for the ServiceAccount that the chart creates.
   annotations: {}
 
-# Resource requests and limits for the operator. 10,000 connected sidecars use about three quarters of the default memory limit.
+# Resource requests and limits for the operator. 10,000 connected sidecars use up to 85 % of the default memory limit.
 resources:
   requests: { cpu: 50m, memory: 128Mi }
   limits: { memory: 1Gi }
