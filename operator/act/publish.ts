@@ -21,7 +21,7 @@ import {
 import type { ActContext } from './act-context.ts';
 
 /** Publishing yields to the event loop after this many bytes. Until it yields, the written bytes stay in memory about three times over. */
-const MAX_BYTES_BEFORE_YIELD = 8 * 1024 * 1024;
+const MAX_BYTES_BEFORE_YIELD = 1024 * 1024;
 /** The approximate size of an assignment without its files. */
 const ASSIGNMENT_BYTES = 1024;
 
