@@ -256,7 +256,8 @@ test('after a cold start, the gap is reported, and no pod is restarted', async (
   await kubectl(['delete', 'pods', '--all', '--all-namespaces', '--force']);
   await restoreNodes();
   await Promise.all(pairs.flatMap(({ ours, twin }) => [ours.comesTo('one'), twin.comesTo('one')]));
-  await until('the gap is reported', () => pairs.every((it) => !it.isProtected()), WAIT_MS);
+  const isGapReported = () => pairs.every((it) => it.reportsUnprotectedPods());
+  await until('the gap is reported', isGapReported, WAIT_MS);
   assert.ok(allPods.list(SYSTEM).every(({ spec }) => spec.priority > 0));
 
   const before = pairs.map(({ ours }) => ours.uids());

@@ -69,8 +69,8 @@ export async function createPair(name: string, shape: Shape = {}) {
   );
   const release = (value: string) => Promise.all([ours.release(value), twin.release(value)]);
   const status = () => policies.list(name)[0]?.status;
-  const isProtected = () =>
-    status()?.conditions?.find(({ type }) => type === 'Protected')?.status === 'True';
+  const findProtected = () => status()?.conditions?.find(({ type }) => type === 'Protected');
+  const isProtected = () => findProtected()?.status === 'True';
 
   await release('one');
   await Promise.all([ours.comesTo('one'), twin.comesTo('one')]);
@@ -87,6 +87,9 @@ export async function createPair(name: string, shape: Shape = {}) {
     twin,
     status,
     isProtected,
+    /** `Protected` is also False while the webhook is away. These reasons are about the pods. */
+    reportsUnprotectedPods: () =>
+      ['Unmanaged', 'SidecarMissing'].includes(findProtected()?.reason ?? ''),
     release,
     /** The twin needs a restart to get the edit, unless it watches its file. */
     edit: (value: string) =>
