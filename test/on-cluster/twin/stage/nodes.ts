@@ -5,7 +5,7 @@ import { apply, manifest } from './api.ts';
 import { nodeLabel, RUN_LABEL } from './manifests.ts';
 
 export const REAL_NODE = 'node-1';
-/** The test cluster takes a node for lost after 20 s. */
+/** Kubernetes treats a node without heartbeats as lost. */
 const HEARTBEAT_MS = 5_000;
 
 /** Returns a function that removes the nodes. */
