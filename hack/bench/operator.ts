@@ -6,9 +6,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { resolve } from 'node:path';
 import type { Kube } from '../../lib/kube/client.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
 import type * as Programs from '../images/programs.ts';
 import { waitUntil } from './measure.ts';
 
@@ -53,11 +53,7 @@ export async function startOperator(kube: Kube, ports?: Ports, checkout = '.'): 
   mkdirSync(`${FOLDER}/serviceaccount`, { recursive: true });
   writeFileSync(`${FOLDER}/operator.mjs`, await bundle('operator/main.ts', 'esm'));
   await writeAccount(kube);
-  const { link, http, metrics } = ports ?? {
-    link: await freePort(),
-    http: await freePort(),
-    metrics: await freePort(),
-  };
+  const { link, http, metrics } = ports ?? (await pickPorts());
   // The Lease is long, so that the operator keeps it on a busy machine.
   const lease = '--lease-duration 120s --renew-deadline 100s';
   // An earlier commit may not know this flag. bench.sh gives its operator all rights instead.
@@ -117,12 +113,9 @@ function addressOf({ server }: Kube): NodeJS.ProcessEnv {
   return { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port || '443' };
 }
 
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0);
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  return address !== null && typeof address === 'object' ? address.port : 0;
+async function pickPorts(): Promise<Ports> {
+  const [link = 0, http = 0, metrics = 0] = await freePorts(3);
+  return { link, http, metrics };
 }
 
 async function isReady(port: number): Promise<boolean> {

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { connect, type ListenOptions, Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import { freePorts } from '../../test/support/free-ports.ts';
 import { machineClock } from '../process/process.ts';
 import { createListener, LISTENER_LIMITS } from './listener.ts';
 
@@ -23,14 +24,8 @@ async function aListener(t: TestContext, port: number) {
   return listener;
 }
 
-async function aFreePort(t: TestContext): Promise<number> {
-  const { port, close } = await aListener(t, 0);
-  await close();
-  return port;
-}
-
 test('a crowd is served by several sockets, and all of them close', async (t) => {
-  const port = await aFreePort(t);
+  const [port = 0] = await freePorts(1);
   const { mock } = t.mock.method(Server.prototype, 'listen');
   const listener = await aListener(t, port);
   const listening = mock.calls.filter(({ result }) => result?.listening);
@@ -43,7 +38,7 @@ test('a crowd is served by several sockets, and all of them close', async (t) =>
 });
 
 test('a crowd is served although the kernel refuses to share a port', async (t) => {
-  const port = await aFreePort(t);
+  const [port = 0] = await freePorts(1);
   const listen = Reflect.get(Server.prototype, 'listen');
   t.mock.method(Server.prototype, 'listen', function (this: Server, ...args: [ListenOptions]) {
     if (args[0].reusePort) this.emit('error', new Error('ENOTSUP'));
