@@ -111,7 +111,5 @@ function isSignedBy(text: string, key: KeyObject | undefined): boolean {
   // Decoding skips stray characters. Such variants of one token could fill the cache of tokens.
   if (signature.toString('base64url') !== text.slice(at + 1)) return false;
   const signed = Buffer.from(text.slice(0, at));
-  // RSA needs no options, and Node verifies faster without them.
-  if (key.asymmetricKeyType === 'rsa') return verify('sha256', signed, key, signature);
   return verify('sha256', signed, { key, dsaEncoding: 'ieee-p1363' }, signature);
 }
