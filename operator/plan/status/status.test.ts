@@ -448,7 +448,7 @@ test('a blocked webhook is never green, and the status names its port', () => {
   for (const pods of [[], ['pinned'], ['plain']] as const) {
     const { summary, protection } = judge(pods, { situation });
     assert.match(summary, /^Paused Ready=(False|Unknown) WebhookBlocked, Protected=False/);
-    assert.match(protection, /unless its nodes are down, open TCP port 9443/);
+    assert.match(protection, /unless the webhook's nodes are down, open TCP port 9443/);
   }
 });
 
