@@ -30,6 +30,7 @@ test('a crowd is served by several sockets, and all of them close', async (t) =>
   const listener = await aListener(t, port);
   const listening = mock.calls.filter(({ result }) => result?.listening);
   assert.equal(listening.length, process.platform === 'linux' ? 8 : 1);
+  assert.equal(listener.lacksSockets, process.platform !== 'linux');
   const answers = await Promise.all(Array.from({ length: 40 }, () => text(connect(port, host))));
   assert.deepEqual(new Set(answers), new Set(['hello']));
 
@@ -44,7 +45,8 @@ test('a crowd is served although the kernel refuses to share a port', async (t) 
     if (args[0].reusePort) this.emit('error', new Error('ENOTSUP'));
     else Reflect.apply(listen, this, args);
   });
-  await aListener(t, port);
+  const { lacksSockets } = await aListener(t, port);
+  assert.equal(lacksSockets, true);
   assert.equal(await text(connect(port, host)), 'hello');
 });
 

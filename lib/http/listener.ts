@@ -70,10 +70,10 @@ export async function createListener({
   };
   const address = { host, port, backlog: BACKLOG };
   // With port 0, the kernel could pick a port that another listener shares.
-  const servers =
-    expectsCrowd && port !== 0
-      ? await listenOnSharedPort(address, onConnection)
-      : ([await listen(address, onConnection)] as const);
+  const sharesPort = expectsCrowd === true && port !== 0;
+  const servers = sharesPort
+    ? await listenOnSharedPort(address, onConnection)
+    : ([await listen(address, onConnection)] as const);
 
   const closed = servers.map((server) => new Promise((resolve) => server.once('close', resolve)));
   const shut = () => {
@@ -82,6 +82,8 @@ export async function createListener({
   };
   return {
     port: (servers[0].address() as AddressInfo).port,
+    /** A crowd is expected, but the system has refused some of its sockets. */
+    lacksSockets: sharesPort && servers.length < CROWD_SOCKETS,
     // The server must call this to keep a connection open beyond `limits.timeoutMs`.
     completeHandshake: admission.completeHandshake,
     /** Accepts no more connections, and cuts those that have not completed their handshake. */

@@ -40,6 +40,9 @@ export type AcceptOptions = {
   readonly onStream: (stream: WebSocket, pod: LinkPod, from: string) => void;
 };
 
+const SHORT_BACKLOG =
+  "this node's kernel refuses SO_REUSEPORT. If thousands of sidecars dial at once, some may pass an edit on without waves. For such a fleet, run the operator on another node";
+
 /** Listens for sidecars over TLS, and upgrades authenticated requests to WebSockets. Every other request gets an HTTP error. */
 export async function accept(options: AcceptOptions) {
   const { counters } = options;
@@ -112,6 +115,8 @@ export async function accept(options: AcceptOptions) {
     expectsCrowd: true,
     onBusy: () => counters.refused('busy'),
   });
+  if (listener.lacksSockets)
+    options.log.warn({ port: listener.port, message: SHORT_BACKLOG }, 'port not shared');
   return {
     port: listener.port,
     /** Uses another certificate for new connections. Streams stay open. */
