@@ -17,10 +17,10 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { isInProvedLastWave, type Release, type View } from '../state/index.ts';
-import { byOwner } from '../pods/index.ts';
+import { byOwner, isServing } from '../pods/index.ts';
 import { allowedInRelease, countOldCanaries } from '../waves/index.ts';
 import { capOtherSets } from './capped-sets.ts';
-import { type Sized, sizeOf, sizeStableSet } from './stable-set.ts';
+import { secureBeforeGrowth, type Sized, sizeOf, sizeStableSet } from './stable-set.ts';
 
 /** Also sizes the sets for a rollback: a template that waits or has failed has a reach of 0. */
 export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
@@ -43,7 +43,11 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
     evictable: areNewPodsBlocked(release, pods) ? dispensable : 0,
     mayLookComplete: stage === 'open' && isInProvedLastWave(view.rollout),
   });
-  return [...capped, stableSet];
+  const serving = Map.groupBy(pods.filter(isServing), (pod) => pod.template);
+  const stopsServingPods = capped.some(
+    ({ set, size }) => size < Math.min(sizeOf(set), serving.get(set.name)?.length ?? 0),
+  );
+  return [...capped, stopsServingPods ? secureBeforeGrowth(release, stableSet) : stableSet];
 }
 
 /** New pods cannot be created or scheduled, for example because a quota or the nodes are full. */

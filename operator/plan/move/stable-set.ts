@@ -54,6 +54,17 @@ export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   return { set: from, bound: { role: 'stable', pods: mayLack }, size: Math.max(floor, size) };
 }
 
+/**
+ * Other sets shrink before the stable set grows, and they count on its pods. If its controller may
+ * still take those away, the set first gets a floor at its present size. It grows a reconcile later.
+ */
+export function secureBeforeGrowth({ owner, from }: Release, planned: Sized): Sized {
+  const size = sizeOf(from);
+  const floor = from.bound?.role === 'stable' ? owner.wanted - from.bound.pods : 0;
+  if (planned.size <= size || floor >= size) return planned;
+  return { set: from, bound: { role: 'stable', pods: owner.wanted - size }, size };
+}
+
 function countExtraPods(release: Release, counts: PodCounts): number {
   // The other sets can shrink only when more stable pods are Ready, so those start early.
   const isRollingBack = counts.inOtherSets > counts.reach;
