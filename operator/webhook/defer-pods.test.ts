@@ -42,7 +42,11 @@ function aWebhook({ policies = [], leader = 20_000, tookMs = 0, isPinned, reques
   const leaderSays = { answer: leader };
   const answer = createWebhook({
     inject: () => [],
-    policiesFor: async () => (clock.turn(tookMs), policies),
+    policiesFor: async () => {
+      clock.turn(tookMs);
+      if (tookMs > 0) await setImmediate();
+      return policies;
+    },
     pin: async ({ pod }) => (isPinned ? { kind: 'pinned', pod } : { kind: 'none', message: '' }),
     beginDeferral: createDeferrals({
       known: () => policies,
@@ -94,6 +98,13 @@ test('a leader that gives up on the policy ends the wait, and one that is busy d
     await setImmediate();
     assert.equal((await review()).allowed, answer === 0);
   }
+});
+
+test('a slow review admits its pod if the leader has given up since the last try', async () => {
+  const { review, leaderSays } = aWebhook({ tookMs: 2_000 });
+  assert.equal((await review()).allowed, false);
+  leaderSays.answer = 0;
+  assert.equal((await review()).allowed, true);
 });
 
 test('a leader that hangs does not make the review time out', async () => {

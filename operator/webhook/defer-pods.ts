@@ -57,8 +57,11 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
     const readDeadline = () => deadlines(key, () => askDeadline(question));
     const isReconciled = (policy: ReloadPolicy) =>
       selects(policy.spec.targets, identity) && !awaitsFirstReconcile(policy);
+    const askInAdvance = async () => {
+      if (!ended.get(key) && clock.now() < (await readDeadline())) await askAgain(key, question);
+    };
     return {
-      end: clock.after(ASK_AFTER_MS, () => void readDeadline()),
+      end: clock.after(ASK_AFTER_MS, () => void askInAdvance()),
       isDue: async (timeLeftMs) => {
         const wasSlow = clock.now() - startedAt >= SLOW_REVIEW_MS;
         const isOperatorLate = wasSlow || !known(namespace).some(isReconciled);
@@ -79,7 +82,7 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
     return answer === 'away' ? 0 : clock.now() + answer;
   }
 
-  /** Runs while the controller waits for its next try. Without an answer, the deadline stays. */
+  /** Runs beside a slow review, and before the next try. Without an answer, the deadline stays. */
   async function askAgain(key: string, question: DeferQuestion): Promise<void> {
     const answer = await askDefer(question);
     if (answer === 0) ended.set(key, true, clock.now() + DEADLINE_CACHE.ttlMs);
