@@ -12,11 +12,12 @@ const FAILED: Progress = {
   ...ROLLING,
   failed: { reason: 'PodNotReady', message: 'web-1 is not Ready' },
 };
+const PROBE = { httpGet: {} };
 const POD = {
   uid: 'u',
   name: 'web-1',
   namespace: 'shop',
-  spec: { containers: [{ name: 'nginx', readinessProbe: { httpGet: {} } }] },
+  spec: { containers: [{ name: 'nginx', readinessProbe: PROBE, livenessProbe: PROBE }] },
 };
 const EVENT = {
   message: 'Readiness probe failed: HTTP probe failed with statuscode: 503',
@@ -25,7 +26,7 @@ const EVENT = {
 };
 
 /** `lookUp` stands for a reconcile that plans a rollback. `progress` is what the status says. */
-function aFailedCanary(listEvents: () => Promise<object[]>) {
+function aFailedCanary(listEvents: () => Promise<object[]>, trouble?: object) {
   const list = async (path: string) => ({
     items: path.endsWith('events') ? await listEvents() : [POD],
   });
@@ -33,7 +34,7 @@ function aFailedCanary(listEvents: () => Promise<object[]>) {
   const lookUp = (progress = ROLLING, now = 0) => {
     const observed = {
       policy: { metadata: { uid: 'p' } },
-      pods: new Map([['u', POD]]),
+      pods: new Map([['u', { ...POD, trouble }]]),
       situation: { pods: [POD], progress, now },
     } as unknown as Observed;
     return lookUpFailedProbe(observed, FAILED, { kube: { list }, cache } as unknown as Context);
@@ -56,6 +57,14 @@ test('a late Event of the kubelet is found, and a reconcile is still due', async
   await until('the probe is found', () => found() !== null);
   assert.equal(found()?.answer, 'GET / answered 503');
   assert.deepEqual([lookUp(FAILED, 100), lookUp(FAILED, 3_000)], [3_000, null]);
+});
+
+test('readiness is not blamed for a container that its liveness probe has stopped cleanly', async () => {
+  const liveness = { ...EVENT, message: EVENT.message.replace('Readiness', 'Liveness') };
+  const { lookUp, found } = aFailedCanary(async () => [liveness, EVENT], { cause: 'config' });
+  lookUp();
+  await until('the probe is found', () => found() !== null);
+  assert.equal(found()?.kind, 'liveness');
 });
 
 test('while the status cannot be written, retries begin no further lookup', () => {

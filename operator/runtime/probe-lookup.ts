@@ -40,7 +40,8 @@ function begin(
   if (!pod) return null;
 
   const { rollout, startedAt } = progress;
-  const hasEnded = failure.reason === 'PodRestarted' || pod.trouble?.cause === 'ended';
+  // Any trouble counts, because an app that the kubelet stops may exit with 0.
+  const hasEnded = failure.reason === 'PodRestarted' || pod.trouble != null;
   const lookup: ProbeLookup = { rollout, endsAt: situation.now + LOOKUP_MS, probe: null };
   poll(() => readFailedProbe(kube, pod, { since: startedAt ?? 0, hasEnded }))
     .then((probe) => (lookup.probe = probe))
