@@ -233,7 +233,7 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
   async ({
     cluster,
     args: [typed = ''],
-    options: { to: typedRevision, now: skipWaits, reason = 'undone' },
+    options: { to: typedRevision, now: skipWaits, reason = 'no reason given' },
   }) => {
     const policy = await getPolicy(cluster, typed);
     const { name } = policy.metadata;

@@ -73,7 +73,7 @@ function findRemedy(policy: ReloadPolicy, seen: SeenSignals | null): string | nu
     return `check gates.errors.${counter === undefined ? 'pattern' : 'counter'}, ${orGate}`;
   return seen.sources.includes('FailureCounters')
     ? `name a request counter in gates.errors.counter, ${orGate}`
-    : `turn on an access log or request metrics, ${orGate}`;
+    : `if the app had traffic, turn on an access log or request metrics, ${orGate}`;
 }
 
 /** The operator's record, without the gates that the policy has since removed or switched off. */
