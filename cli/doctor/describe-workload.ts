@@ -16,7 +16,14 @@ import { findBlindness, listJudges } from './judges.ts';
 import { explainUnexamined, nameOtherWorkload } from './other-workloads.ts';
 import type { NamedWorkload } from '../cluster/workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
-import { findGap, gapIn, findGapOfOther, findApiReads, protectedBy } from './workload-gaps.ts';
+import {
+  findGap,
+  gapIn,
+  findGapOfOther,
+  findApiReads,
+  findUnlistedSources,
+  protectedBy,
+} from './workload-gaps.ts';
 
 export function readWorkload(kind: WorkloadKind, raw: RawWorkload) {
   const workload = readProtectable(kind, raw);
@@ -49,7 +56,11 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     ],
     deliveries: [...deliveries, ...describeAdditions(pods, deliveries)],
     gap: findGap(state, name, enforcing),
-    blindSpots: [...findApiReads(state), ...new Set(enforcing.flatMap(findBlindness))],
+    blindSpots: [
+      ...findApiReads(state),
+      ...findUnlistedSources(state, enforcing),
+      ...new Set(enforcing.flatMap(findBlindness)),
+    ],
     isExamined: true,
     problem: findProblem(state, name),
   };

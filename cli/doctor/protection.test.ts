@@ -138,6 +138,16 @@ test('before a rollout, a row promises no signal, even if the pod names a metric
   assert.deepEqual(row.blindSpots, []);
 });
 
+test('config that no written policy lists is a gap', () => {
+  const envFrom = [...container.envFrom, { secretRef: { name: 'db' } }];
+  const withSecret = { ...template, spec: { containers: [{ ...container, envFrom }] } };
+  const gapsOf = (...policies: ReloadPolicy[]) =>
+    describeWorkload({ ...fullyProtected, template: withSecret, policies }).blindSpots.join();
+  assert.match(gapsOf(policyOf()), /^nothing stops a bad edit of Secret\/db, which the policy/);
+  assert.equal(gapsOf(policyOf(), policyOf({ sources: [{ secret: { name: 'db' } }] })), '');
+  assert.equal(gapsOf(policyOf({ sources: [] })), '');
+});
+
 for (const [spec, seen, judges, remedy, why] of [
   [{}, { sources: ['AccessLog'] }, 'errors (access log)', /^$/, 'requests were compared'],
   [
