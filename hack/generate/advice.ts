@@ -144,6 +144,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'A pod with the edit had more [errors](../concepts/errors.md), and was rolled back. The edit is automatically tried on another pod.',
   Undecided:
     'A pod failed, but the edit may not be the cause. The edit gets a second try. Look for a cause that all pods share.',
+  CanaryNotReady:
+    'Wait if the app starts slowly. Otherwise revert the edit, or run `kubectl reload abort POLICY`.',
   CanaryFailing: 'Read `kubectl logs POD --previous` now: a rollback deletes the pod.',
   NoWaves:
     'All pods change at the pace of their workload, and a failure may not be rolled back. Monitor the app.',

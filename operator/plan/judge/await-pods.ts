@@ -19,6 +19,7 @@ import {
   appliedBeforeBake,
   type AwaitedPod,
   findBlocker,
+  findStartingCanary,
   sayBaking,
   sayRolling,
 } from './wave-reasons.ts';
@@ -48,8 +49,13 @@ export function waitForAnswers(view: ActiveView): Wait {
   const deadlines = awaited.map(({ until }) => until);
   if (rollout.kind === 'Baking' && keepsBaking(view, awaited))
     return waitAndKeepBake(view, sayBaking(view, awaited), earliest(deadlines));
+  const slowAt = findStartingCanary(view, awaited)?.slowAt ?? 0;
   // `settleDeadlines`: a pod that is unready right after its reload has a limited time to recover.
-  const until = earliest([...deadlines, ...settleDeadlines(view)]);
+  const until = earliest([
+    ...deadlines,
+    ...settleDeadlines(view),
+    slowAt > view.now ? slowAt : null,
+  ]);
   return waitAndResetBake(sayRolling(view, awaited), until);
 }
 

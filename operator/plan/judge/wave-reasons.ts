@@ -2,8 +2,15 @@
  * Gives the status reason of a wave that is waiting for pods. await-pods.ts decides about its bake.
  */
 
-import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
-import { awaitingPods, baking, countWave, firstNames, sentence } from '../../../lib/model/words.ts';
+import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
+import {
+  awaitingPods,
+  baking,
+  countWave,
+  firstNames,
+  formatTime,
+  sentence,
+} from '../../../lib/model/words.ts';
 import {
   type ActiveView,
   bakingSince,
@@ -21,6 +28,9 @@ import {
   whyReloadsWait,
   whyReplacementsWait,
 } from '../move/index.ts';
+
+/** A shorter start is not worth a write of the status. */
+const SLOW_START_MS: Millis = 30_000;
 
 export type AwaitedPod = { readonly pod: TargetPod } & Extract<PodAnswer, { kind: 'awaited' }>;
 
@@ -75,7 +85,29 @@ export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Re
   const rolling = next.length === 0 ? [] : rollingOwners(view).map(({ name }) => name);
   if (rolling.length > 0) return { reason: 'ReleaseInProgress', names: firstNames(rolling) };
   const yetToBeAsked = next.filter(({ asked }) => asked === null);
-  return whyReloadsWait(view, yetToBeAsked) ?? awaitingPods(candidate, rollout.wave, policy);
+  return (
+    whyReloadsWait(view, yetToBeAsked) ??
+    saySlowCanary(view, awaited) ??
+    awaitingPods(candidate, rollout.wave, policy)
+  );
+}
+
+function saySlowCanary(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
+  const canary = findStartingCanary(view, awaited);
+  if (canary === undefined || view.now < canary.slowAt) return null;
+  return { reason: 'CanaryNotReady', names: [canary.name], at: formatTime(canary.failsAt) };
+}
+
+/** The new pod that has been starting the longest. In later waves, it would change too often. */
+export function findStartingCanary(view: ActiveView, awaited: readonly AwaitedPod[]) {
+  if (view.rollout.wave > 0) return undefined;
+  const starting = awaited.flatMap(({ pod, until }) => {
+    const begunAt = pod.pin?.begunAt ?? null;
+    if (begunAt === null || until === null) return [];
+    if (!runsCandidate(pod, view) || !isYetToServe(pod)) return [];
+    return { name: pod.name, slowAt: begunAt + SLOW_START_MS, failsAt: until };
+  });
+  return starting.toSorted((a, b) => a.slowAt - b.slowAt || a.name.localeCompare(b.name))[0];
 }
 
 /** A container that is running again after an exit has no `trouble`, but has not recovered yet. */
