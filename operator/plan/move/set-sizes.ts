@@ -17,7 +17,7 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { isInProvedLastWave, type Release, type View } from '../state/index.ts';
-import { byOwner, isServing } from '../pods/index.ts';
+import { byOwner } from '../pods/index.ts';
 import { allowedInRelease, countOldCanaries } from '../waves/index.ts';
 import { capOtherSets } from './capped-sets.ts';
 import { secureBeforeGrowth, type Sized, sizeOf, sizeStableSet } from './stable-set.ts';
@@ -43,11 +43,9 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
     evictable: areNewPodsBlocked(release, pods) ? dispensable : 0,
     mayLookComplete: stage === 'open' && isInProvedLastWave(view.rollout),
   });
-  const serving = Map.groupBy(pods.filter(isServing), (pod) => pod.template);
-  const stopsServingPods = capped.some(
-    ({ set, size }) => size < Math.min(sizeOf(set), serving.get(set.name)?.length ?? 0),
-  );
-  return [...capped, stopsServingPods ? secureBeforeGrowth(release, stableSet) : stableSet];
+  // Starting pods count, too, because the controller may see them Ready before we do.
+  const isAnyShrinking = capped.some(({ set, size }) => size < sizeOf(set));
+  return [...capped, isAnyShrinking ? secureBeforeGrowth(release, stableSet) : stableSet];
 }
 
 /** New pods cannot be created or scheduled, for example because a quota or the nodes are full. */

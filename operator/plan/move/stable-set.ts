@@ -60,6 +60,7 @@ export function sizeStableSet(release: Release, counts: PodCounts): Sized {
  */
 export function secureBeforeGrowth({ owner, from }: Release, planned: Sized): Sized {
   const size = sizeOf(from);
+  // The floor `rest` does not count, because the webhook may drop it.
   const floor = from.bound?.role === 'stable' ? owner.wanted - from.bound.pods : 0;
   if (planned.size <= size || floor >= size) return planned;
   return { set: from, bound: { role: 'stable', pods: owner.wanted - size }, size };

@@ -1,0 +1,38 @@
+/** A release has run ahead while the webhook was down, so its ReplicaSets have no bounds. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+
+for (const [state, serving, seconds] of [
+  ['Ready', 2, 0],
+  ['starting', 1, 27],
+] as const)
+  test(`the stable set gets a floor before the new set loses a pod that is ${state}`, async () => {
+    const waves = [
+      { upTo: 1, bakeMs: 60_000, approval: false, spread: null },
+      { upTo: '100%', bakeMs: 60_000, approval: false, spread: null },
+    ] as const;
+    const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+    fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 };
+    fleet.app.startsInMs = 30_000;
+    fleet.cluster.webhook = 'unreachable';
+    fleet.isWebhookAway = true;
+    fleet.text = 'good 2';
+    fleet.release('v2');
+    const countNewPods = () => fleet.serving.filter((pod) => pod.templateHash === 'v2').length;
+    assert.ok(await fleet.runs(120, () => countNewPods() === serving));
+    await fleet.runs(seconds);
+
+    fleet.cluster.webhook = 'answers';
+    fleet.isWebhookAway = false;
+    const nextWrites = () => {
+      fleet.reconcile();
+      return fleet.last?.sets.map(({ template, size, bound }) => [template, size, bound]);
+    };
+    assert.deepEqual(nextWrites(), [
+      ['web-v1', 2, { role: 'stable', pods: 2 }],
+      ['web-v2', 1, { role: 'candidate', pods: 1 }],
+    ]);
+    assert.deepEqual(nextWrites(), [['web-v1', 3, { role: 'stable', pods: 1 }]]);
+  });
