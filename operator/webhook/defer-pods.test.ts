@@ -39,7 +39,7 @@ type Given = {
 
 function aWebhook({ policies = [], leader = 20_000, tookMs = 0, isPinned, request }: Given = {}) {
   const clock = turnedClock();
-  const leaderSays = { answer: leader };
+  const leaderSays = { answer: leader, times: 0 };
   const answer = createWebhook({
     inject: () => [],
     policiesFor: async () => {
@@ -50,7 +50,10 @@ function aWebhook({ policies = [], leader = 20_000, tookMs = 0, isPinned, reques
     pin: async ({ pod }) => (isPinned ? { kind: 'pinned', pod } : { kind: 'none', message: '' }),
     beginDeferral: createDeferrals({
       known: () => policies,
-      askDefer: async () => await leaderSays.answer,
+      askDefer: async () => {
+        leaderSays.times += 1;
+        return await leaderSays.answer;
+      },
       clock,
     }),
     onAnswer: () => {},
@@ -105,6 +108,13 @@ test('a slow review admits its pod if the leader has given up since the last try
   assert.equal((await review()).allowed, false);
   leaderSays.answer = 0;
   assert.equal((await review()).allowed, true);
+});
+
+test('each try costs the leader one question, beside the one for the deadline', async () => {
+  const { review, leaderSays } = aWebhook({ tookMs: 2_000 });
+  await review();
+  await review();
+  assert.equal(leaderSays.times, 3);
 });
 
 test('a leader that hangs does not make the review time out', async () => {

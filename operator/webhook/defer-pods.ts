@@ -54,11 +54,19 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
 
     const startedAt = clock.now();
     const key = `${namespace}/${controller}`;
-    const readDeadline = () => deadlines(key, () => askDeadline(question));
+    let isFirstTry = false;
+    const readDeadline = () =>
+      deadlines(key, () => {
+        isFirstTry = true;
+        return askDeadline(question);
+      });
+    let asking: Promise<void> | undefined;
+    const askAgainOnce = () => (asking ??= askAgain(key, question));
     const isReconciled = (policy: ReloadPolicy) =>
       selects(policy.spec.targets, identity) && !awaitsFirstReconcile(policy);
     const askInAdvance = async () => {
-      if (!ended.get(key) && clock.now() < (await readDeadline())) await askAgain(key, question);
+      const deadline = await readDeadline();
+      if (!isFirstTry && !ended.get(key) && clock.now() < deadline) await askAgainOnce();
     };
     return {
       end: clock.after(ASK_AFTER_MS, () => void askInAdvance()),
@@ -67,7 +75,7 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
         const isOperatorLate = wasSlow || !known(namespace).some(isReconciled);
         if (!isOperatorLate || configIn(withoutAdditions(pod)).length === 0) return false;
         const isDue = !ended.get(key) && (await isBefore(readDeadline(), timeLeftMs - ANSWER_MS));
-        if (isDue) void askAgain(key, question);
+        if (isDue) void askAgainOnce();
         return isDue;
       },
     };
@@ -82,7 +90,7 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
     return answer === 'away' ? 0 : clock.now() + answer;
   }
 
-  /** Runs beside a slow review, and before the next try. Without an answer, the deadline stays. */
+  /** Runs beside a slow review, or else before the next try. Without an answer, the deadline stays. */
   async function askAgain(key: string, question: DeferQuestion): Promise<void> {
     const answer = await askDefer(question);
     if (answer === 0) ended.set(key, true, clock.now() + DEADLINE_CACHE.ttlMs);
