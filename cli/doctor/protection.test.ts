@@ -148,6 +148,16 @@ test('config that no written policy lists is a gap', () => {
   assert.equal(gapsOf(policyOf({ sources: [] })), '');
 });
 
+test("kustomize's hash and the additions of inject are no gap", () => {
+  const volumes = [
+    { name: 'generated', configMap: { name: 'web-7c8d9bk4t2' } },
+    { name: 'seed', configMap: { name: 'web-stable' } },
+    { name: 'fleet-logins', secret: { secretName: 'admin' } },
+  ];
+  const injected = { ...template, spec: { ...template.spec, volumes } };
+  assert.deepEqual(describeWorkload({ ...fullyProtected, template: injected }).blindSpots, []);
+});
+
 for (const [spec, seen, judges, remedy, why] of [
   [{}, { sources: ['AccessLog'] }, 'errors (access log)', /^$/, 'requests were compared'],
   [

@@ -1,15 +1,15 @@
 /** Finds why a workload is not protected, and the command that fixes it. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOfPolicy } from '../../crds/source.ts';
+import { sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
 import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
 import { isGenerated, alwaysReplacesPods, ownedBy, readsLive } from '../../lib/inject/claim.ts';
+import { LOGIN_VOLUME } from '../../lib/inject/filled-volumes.ts';
 import { hasOptInLabel, optInCommand, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { configIn } from '../../lib/kube/pod-spec.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { whyUnprotected } from '../../lib/policy/protection.ts';
-import { isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
-import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { indexReferences, isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
 import { findApiConfigMaps } from './api-config-maps.ts';
 import { explainUnprotected } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
@@ -159,8 +159,13 @@ export function findUnlistedSources(
   const coversAll = (policy: ReloadPolicy) =>
     isGenerated(policy) || policy.spec.sources.length === 0;
   if (enforcing.length === 0 || enforcing.some(coversAll)) return [];
-  const listed = new Set(enforcing.flatMap(sourcesOfPolicy).map(keyOfSource));
-  const unlisted = configIn(template.spec).filter((source) => !listed.has(source));
+  const listed = enforcing.flatMap(sourcesOfPolicy);
+  // `kubectl reload inject` adds the sidecar's logins and our stable copies to the template.
+  const volumes = template.spec.volumes?.filter(({ name }) => !LOGIN_VOLUME.test(name)) ?? [];
+  const unlisted = configIn({ ...template.spec, volumes }).filter((reference) => {
+    const { isLive, hasStable } = indexReferences([reference, withoutHash(reference)]);
+    return !listed.some((source) => isLive(source) || hasStable(source));
+  });
   if (unlisted.length === 0) return [];
   return [
     `nothing stops a bad edit of ${unlisted.join(', ')}, which the policy's sources do not list`,
