@@ -76,7 +76,9 @@ export function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Rea
 /** The bake has not begun. The reason names the most useful cause of the wait. */
 export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
   const { rollout, candidate, policy } = view;
-  const failing = awaited.filter(({ pod }) => runsCandidate(pod, view) && isInTrouble(pod));
+  const failing = awaited.filter(
+    ({ pod, isExcused }) => runsCandidate(pod, view) && (isExcused || isInTrouble(pod)),
+  );
   if (failing.length > 0)
     return { reason: 'CanaryFailing', revision: candidate, text: sayAll(failing) };
 

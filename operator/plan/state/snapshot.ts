@@ -124,6 +124,8 @@ export type PodAnswer =
       readonly message: string;
       /** The pod has a problem that the revision cannot have caused, such as a missing node. */
       readonly isOutside?: true;
+      /** Another workload's restart excuses the pod. `until` is then only the time to look again. */
+      readonly isExcused?: true;
     }
   | { readonly kind: 'failed'; readonly failure: Failure };
 

@@ -35,7 +35,7 @@ export function excuseByDependencies<Canary extends TargetPod>(
   const isOverdue = now >= outage.endsAt + timeoutMs(policy, pod.pin);
   if (answer.kind !== 'failed' || isOverdue || failsByItself(pod, outage)) return answer;
   const message = `${pod.name} may need ${outage.name}, which is restarting for the same edit`;
-  return { kind: 'awaited', until: now + POLL_MS, message };
+  return { kind: 'awaited', until: now + POLL_MS, message, isExcused: true };
 }
 
 /** The outage that ends last. Its `endsAt` is in the future while the dependency is starting. */
