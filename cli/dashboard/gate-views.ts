@@ -4,6 +4,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import type { Comparison } from '../../lib/model/situation.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { toFailureProse } from '../../lib/policy/prose.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayVerdict } from '../../lib/model/words.ts';
 import type { GateLine } from './gate-lines.ts';
@@ -64,7 +65,12 @@ const READINESS_FAILURES = ['PodRestarted', 'PodNotReady', 'Undecided'];
 function readinessView(status: Status): GateView {
   const failure = lastFailure(status);
   if (failure && READINESS_FAILURES.includes(failure.reason))
-    return { name: 'readiness', verdict: 'Fail', message: oneLine(failure.message), line: null };
+    return {
+      name: 'readiness',
+      verdict: 'Fail',
+      message: oneLine(toFailureProse(failure.message, status.memory)),
+      line: null,
+    };
   const verdict = status.candidateRevision && status.bakeStartTime ? 'Pass' : null;
   return {
     name: 'readiness',

@@ -136,6 +136,16 @@ for (const [status, verdict, message] of [
     assert.equal(gates.find(({ name }) => name === 'readiness')?.verdict, verdict);
   });
 
+test('the gate readiness names the probe that failed, and its answer', () => {
+  const failedProbe = { pod: 'web-a', kind: 'startup', answer: 'GET / answered 503' };
+  const policy = aPolicy({
+    ...failedFor('PodRestarted'),
+    memory: { ...remembering({}).memory, failedProbe },
+  });
+  const { gates } = policyView({ policy, reloads: [], pods: [] });
+  assert.equal(gates[0]?.message, 'web-a failed (its startup probe failed: GET / answered 503)');
+});
+
 for (const [outcome, state] of [
   ['Succeeded', 'promoted'],
   ['RolledBack', 'ended'],

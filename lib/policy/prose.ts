@@ -55,9 +55,12 @@ export function nameRollout(rollout: number, summary: string | undefined): strin
 
 /** Completes a message. If it begins with `rollout 3`, that gets the summary. */
 export function toProse(message: string, progress: Progress, notes: RolloutNotes = {}): string {
-  const { rollout, stable, candidate, quarantined } = progress;
+  const { rollout, stable, candidate, quarantined, reasons } = progress;
+  const failures = reasons.flatMap((it) =>
+    isHealthFailure(it.reason) && 'text' in it ? it.text : [],
+  );
   const revisions = [stable, candidate, ...quarantined.map(({ revision }) => revision)];
-  return shortenDigests(withProbe(shortenDigests(message), progress, notes), revisions).replace(
+  return shortenDigests(withProbe(shortenDigests(message), failures, notes), revisions).replace(
     new RegExp(`^rollout ${rollout}\\b(?! \\()`),
     () => nameRollout(rollout, notes.summary),
   );
@@ -84,13 +87,20 @@ function isAboutRollout({ rollout, candidate, quarantined, reasons }: Progress):
   return reasons.some((it) => it.reason === failure.reason && it.revision === failure.revision);
 }
 
-/** Adds the probe's answer to the part of the failure that is about its pod. */
-function withProbe(message: string, { reasons }: Progress, { failedProbe }: RolloutNotes): string {
+/** The message of a stored failure, with the answer of its probe. */
+export function toFailureProse(message: string, notes: RolloutNotes = {}): string {
+  return withProbe(shortenDigests(message), [message], notes);
+}
+
+/** Adds the probe's answer to the part of a failure that is about its pod. */
+function withProbe(
+  message: string,
+  failures: readonly string[],
+  { failedProbe }: RolloutNotes,
+): string {
   if (failedProbe === undefined) return message;
   const { pod, kind, answer } = failedProbe;
-  const part = reasons
-    .flatMap((it) => (isHealthFailure(it.reason) && 'text' in it ? it.text.split('; ') : []))
-    .find((it) => it.startsWith(`${pod} `));
+  const part = failures.flatMap((it) => it.split('; ')).find((it) => it.startsWith(`${pod} `));
   if (part === undefined) return message;
   const probe = `${kind} probe`;
   const detail = part.includes(probe) ? answer : `its ${probe} failed: ${answer}`;

@@ -246,10 +246,11 @@ function historyItem(
 
 /** `lines` is an array of lines, an error message, or null during the fetch. */
 export function diff(rollout, lines) {
+  const name = (revision) => h('code', { title: revision }, short(revision));
   const diffLine = ({ kind, text }) => h(`div.${kind}`, {}, text);
   return [
     h('h2', {}, 'What changed', h('span.count', {}, `rollout ${rollout.rollout}`)),
-    h('p.muted', {}, h('code', {}, rollout.from), ' → ', h('code', {}, rollout.revision)),
+    h('p.muted', {}, name(rollout.from), ' → ', name(rollout.revision)),
     Array.isArray(lines)
       ? h(
           'div.diff',
