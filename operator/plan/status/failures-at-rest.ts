@@ -48,7 +48,9 @@ function sayFailing(
   const [first] = failing;
   if (first === undefined || failing.length < total * FAILING_SHARE) return [];
   const example = `${first.name}: ${first.message}`;
-  const text = mayUndo(progress)
+  // After an undo, pods may still be recovering from the undone revision, and a second undo is refused.
+  const isStableSuspect = mayUndo(progress) && progress.startedBy?.kind !== 'Undo';
+  const text = isStableSuspect
     ? `${failing.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, kubectl reload undo goes back`
     : `${failing.length} of ${total} pods fail (${example})`;
   return [{ reason: 'PodsFailing', text }];

@@ -309,6 +309,14 @@ test('pods that fail after a success are counted, and the message names the revi
   assert.doesNotMatch(judge(['crashing'], { progress: { outcome: 'RolledBack' } }).message, /undo/);
 });
 
+test('pods that fail after an undo are not blamed on the restored revision', () => {
+  const startedBy = { kind: 'Undo', by: 'alice', reason: null } as const;
+  assert.equal(
+    judge(['crashing', 'pinned'], { progress: { startedBy } }).message,
+    '1 of 2 pods fail (web-1: container app ended with exit code 1)',
+  );
+});
+
 test('the Protected condition lists every gap with its remedy', () => {
   const { protection } = judge(['plain', 'older', 'unpinned', 'pinned'], {
     input: { unseen: ['db'], restless: ['ConfigMap leader'] },
