@@ -59,6 +59,12 @@ const held: Progress = {
 
 const cases: [before: Progress | null, after: Progress, reason: string | null, why: string][] = [
   [null, adopted('Adopted'), null, 'a new policy finds nothing to change'],
+  [
+    null,
+    { ...adopted('Adopted'), reasons: [...adopted('Adopted').reasons, { reason: 'Unmanaged' }] },
+    null,
+    'a new policy has only older pods',
+  ],
   [null, adopted('AdoptedAgain'), 'Adopted', 'a new policy restores an earlier stable revision'],
   [
     { ...INITIAL_PROGRESS, phase: 'Paused' },

@@ -206,7 +206,8 @@ function failedEvent(before: Progress, after: Progress): Event | null {
     return normal('CalledBack', `rollout ${rollout}: ${message}`);
   const isFirstStable = stable !== null && before.stable === null;
   // Most policies begin with the content that their pods already run. That is no news.
-  return isFirstStable && codeOf(reasons) !== 'Adopted' ? normal('Adopted', message) : null;
+  const isNews = !reasons.some(({ reason }) => reason === 'Adopted');
+  return isFirstStable && isNews ? normal('Adopted', message) : null;
 }
 
 /** The Event for a hold that began or ended, such as an approval, a window or a freeze. */
