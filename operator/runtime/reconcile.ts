@@ -264,7 +264,7 @@ async function reportChange(
     candidate,
     stable,
     reason: codeOf(reasons),
-    message: sayReasons(reasons),
+    message: toProse(sayReasons(reasons), progress, status.memory),
   };
   const events = [
     ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)).map((it) => ({
