@@ -187,6 +187,11 @@ test('a namespace that sends too many requests is throttled without affecting ot
   for (let i = 0; i < 2_250; i++)
     answers.push(await ask({ ...QUESTION, policy: 'flood', isHurried: true }));
   assert.equal(answers.indexOf('away'), 2_000);
+  const deferMs = await aLeaderClient(port).askDefer({
+    namespace: 'flood',
+    workload: 'Deployment web',
+  });
+  assert.equal(deferMs, 'away', 'an answer of 0 would end the wait of its first pods');
   assert.equal(await ask(), 'r1');
 });
 

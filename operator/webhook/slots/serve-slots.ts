@@ -74,6 +74,7 @@ const TIMEOUTS = {
   keepAliveTimeout: 60_000,
 };
 
+const THROTTLED: HttpReply = { status: 429, body: 'too many requests from this namespace' };
 const PATHS = [SLOT_PATH, HOLD_PATH, DEFER_PATH, FAILING_PATH];
 
 /** Serves the leader's side of the PATHS. Only the webhook may call them. */
@@ -163,10 +164,8 @@ export async function serveSlots({
     if (question === undefined)
       return { status: 400, body: 'the body is not a valid defer question' };
     const { namespace, workload } = question;
-    return {
-      status: 200,
-      body: JSON.stringify(mayAsk(namespace) ? deferMs(namespace, workload) : 0),
-    };
+    if (!mayAsk(namespace)) return THROTTLED;
+    return { status: 200, body: JSON.stringify(deferMs(namespace, workload)) };
   }
 
   function findNamespace(policy: string): string {
@@ -182,7 +181,7 @@ export async function serveSlots({
     decide: (isHurried: boolean) => Promise<unknown>,
   ): Promise<HttpReply> {
     const namespace = namespaceByPolicy.get(policy) ?? findNamespace(policy);
-    if (!mayAsk(namespace)) return { status: 429, body: 'too many requests from this namespace' };
+    if (!mayAsk(namespace)) return THROTTLED;
     const reservation = waiting.reserve(namespace);
     try {
       const decision = await decide(isHurried || !reservation.fits(1));
