@@ -29,6 +29,7 @@ import { createPolicyGenerator } from '../../act/generate-policies.ts';
 import { countUnprotectedByNamespace } from '../../report/metrics/unprotected-workloads.ts';
 import { createDeferral } from './deferral.ts';
 import { sweepBounds } from '../../act/sweep-bounds.ts';
+import { wakeControllers } from '../../act/wake-controllers.ts';
 import { createDetached } from '../../act/detached-queue.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
@@ -155,6 +156,7 @@ export function createLeadership(options: LeadershipOptions) {
   const revisionCollector = createCollector(context);
   const detachedPods = createDetached(context);
   const boundSweeper = sweepBounds(watches.templatesOf, context);
+  const controllerWaker = wakeControllers(context);
   const messenger = createMessenger({
     ...context,
     messages: options.messages,
@@ -236,6 +238,7 @@ export function createLeadership(options: LeadershipOptions) {
         revisionCollector,
         detachedPods,
         boundSweeper,
+        controllerWaker,
         checks,
         webhook,
         messenger,

@@ -71,6 +71,8 @@ class PolicySlots {
    * to null.
    */
   deleteAskedAt: number | null = null;
+  /** The pods whose delete was refused since a reconcile last acted. */
+  refused = new Set<string>();
   /** Slots of the open wave whose pods no reconcile has seen yet. */
   readonly taken = new Map<string, TakenSlot>();
   /** The ConfigMaps and Secrets of pods that are being created, until a reconcile has examined them. */
@@ -93,6 +95,8 @@ const WATCH_LAG_MS = 250;
 const DECISION_MS = 2_250;
 /** The limit for each policy. A later reconcile finds further references in the pods themselves. */
 const MAX_EXPECTED = 100;
+/** The limit for each policy, because reviews can be forged. */
+const MAX_REFUSED = 100;
 
 export type SlotsOptions = {
   readonly now: () => number;
@@ -122,6 +126,8 @@ export function createSlots({
   /** The last reconcile failed before it had acted, so the offer and the deletions may be outdated. */
   const hasFailed = (uid: string) => failingSince.has(uid) && unfinishedSince.has(uid);
   const isOutage = (since?: number | null) => now() >= (since ?? Infinity) + OUTAGE_AFTER_MS;
+  const cannotDecide = (uid: string, { deleteAskedAt }: PolicySlots) =>
+    isOutage(unfinishedSince.get(uid)) || isOutage(deleteAskedAt);
   const keysInOutage = (sinceByKey: ReadonlyMap<string, number>) =>
     [...sinceByKey].flatMap(([key, since]) => (isOutage(since) ? key : []));
 
@@ -172,10 +178,23 @@ export function createSlots({
           DECISION_MS,
         );
       }
-      if (isOutage(unfinishedSince.get(uid)) || isOutage(state.deleteAskedAt)) return 'undecided';
+      if (cannotDecide(uid, state)) return 'undecided';
       // While the reconcile is late or being retried, the delete is refused, and the controller tries again.
       const awaitsReconcile = deletion() !== 'allowed' && state.deleteAskedAt !== null;
-      return awaitsReconcile || deletion() === 'refused' || deletion() === 'deciding';
+      const isKept = awaitsReconcile || deletion() === 'refused' || deletion() === 'deciding';
+      if (isKept && state.refused.size < MAX_REFUSED) state.refused.add(pod);
+      return isKept;
+    },
+    /** By policy uid: the pods whose delete was refused just before an outage. Each is returned once. */
+    takeStalled: (): ReadonlyMap<string, ReadonlySet<string>> => {
+      const stalled = new Map<string, ReadonlySet<string>>();
+      for (const [uid, state] of stateByPolicy) {
+        if (state.refused.size === 0) continue;
+        if (cannotDecide(uid, state)) stalled.set(uid, state.refused);
+        const hasActed = !unfinishedSince.has(uid) && state.deleteAskedAt === null;
+        if (hasActed || stalled.has(uid)) state.refused = new Set();
+      }
+      return stalled;
     },
     /** Reconciles are failing, and none has seen the pod's template. That template may need newer content than the offer has. */
     isUndecided: (uid: string, request: SlotRequest): boolean =>

@@ -282,6 +282,13 @@ test('the operator can detach a pod from its ReplicaSet and give it back', async
   );
 });
 
+test('the operator can annotate a pod to wake its controller', async () => {
+  const metadata = { annotations: { 'fleetreload.dev/woken-at': '2027-01-01T00:00:00.000Z' } };
+  await assert.doesNotReject(
+    operator.patch(`${at('pods')}/web-5d9c7b-x1`, { metadata }, 'merge', DRY),
+  );
+});
+
 test('the operator cannot detach a pod from a controller other than a ReplicaSet', async () => {
   const { metadata } = await admin
     .get<{ readonly metadata: { readonly uid: string } }>(`${at('configmaps')}/web`)

@@ -1140,9 +1140,9 @@ spec:
         || variables.labels[?key] == variables.labelsBefore[?key]))
       message: the operator cannot change pod labels other than pod-template-hash
     - expression: >-
-        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation']
+        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation', 'fleetreload.dev/woken-at']
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
-      message: the operator cannot change pod annotations other than cluster-autoscaler.kubernetes.io/safe-to-evict and fleetreload.dev/refused-generation
+      message: the operator cannot change pod annotations other than cluster-autoscaler.kubernetes.io/safe-to-evict, fleetreload.dev/refused-generation and fleetreload.dev/woken-at
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)

@@ -1,0 +1,67 @@
+/**
+ * A StatefulSet's or DaemonSet's controller backs off for up to 17 minutes after refused deletes.
+ * Usually that does not matter, because the operator replaces the pods. While a policy's reconciles
+ * fail, only the controller can. Any change of a pod ends its backoff, so we annotate one.
+ */
+
+import { pathOf, PODS } from '../../lib/kube/client.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { createQueue, type Queue } from '../../lib/kube/queue.ts';
+import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
+import type { Millis } from '../../lib/model/situation.ts';
+import { policyWithUid } from '../../lib/policy/read-policy.ts';
+import type { ActContext } from './act-context.ts';
+
+/** Nothing reads this annotation. */
+const WOKEN_ANNOTATION = 'fleetreload.dev/woken-at';
+const POLL_MS: Millis = 2_000;
+
+type WakeContext = Pick<
+  ActContext,
+  'kube' | 'pods' | 'policies' | 'slots' | 'lead' | 'log' | 'now'
+>;
+
+/** Runs apart from the reconciles, because those may hang. */
+export function wakeControllers(context: WakeContext): Pick<Queue, 'stop'> {
+  const { kube, slots, lead, log, now } = context;
+  const queue = createQueue({
+    workers: 1,
+    work: async (key) => {
+      for (const [policyUid, names] of slots.takeStalled())
+        for (const pod of onePerWorkload(policyUid, names, context)) await wake(pod).catch(warn);
+      queue.addAfter(key, POLL_MS);
+    },
+    onError: (_, error) => warn(error),
+  });
+  queue.add('controllers');
+  return queue;
+
+  async function wake({ namespace, name, uid }: Pod): Promise<void> {
+    if (!lead.isLeading()) return;
+    log.info({ namespace, pod: name }, "the policy is failing: waking the pod's controller");
+    const annotations = { [WOKEN_ANNOTATION]: new Date(now()).toISOString() };
+    await kube.patch(
+      pathOf(PODS, { namespace, name }),
+      { metadata: { uid, annotations } },
+      'merge',
+    );
+  }
+
+  /** The write is not repeated: the controller still tries again after its backoff. */
+  function warn(error: unknown): void {
+    log.warn({ message: String(error) }, 'the controller of a pod could not be woken');
+  }
+}
+
+function onePerWorkload(
+  policyUid: string,
+  names: ReadonlySet<string>,
+  { policies, pods }: WakeContext,
+): readonly Pod[] {
+  const policy = policyWithUid(policies.list(), policyUid);
+  if (policy === undefined) return [];
+  const named = pods
+    .list(policy.metadata.namespace)
+    .filter(({ name, owner }) => names.has(name) && owner !== null && ownsPodsDirectly(owner));
+  return [...new Map(named.map((pod) => [pod.owner?.key, pod])).values()];
+}
