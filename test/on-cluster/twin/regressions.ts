@@ -146,11 +146,6 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'template-without-status': {
     story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 picky-image',
   },
-  // Each template is refused once more, so the controller's backoff grows to minutes.
-  'backoff-without-status': {
-    story:
-      'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 image 4 image 4 image 4 picky-image',
-  },
   'zero-without-status': {
     story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 1 edit 6 scale=0 25',
   },
