@@ -28,7 +28,7 @@ import {
   recordOpened,
   rollsOutWith,
 } from '../releases/index.ts';
-import { createView, findUnhealthy } from '../waves/index.ts';
+import { createSnapshot, findUnhealthy } from '../waves/index.ts';
 import { approvalNeeded, openWave } from './open-wave.ts';
 
 export type Start = {
@@ -56,8 +56,8 @@ export function startRollout(view: View, state: State, start: Start): State {
     request: null,
   };
 
-  // The pods have other roles in the new rollout, so the first wave needs a new view.
-  const next = createView(view.situation, pending);
+  // The pods have other roles in the new rollout, so the first wave needs a new snapshot.
+  const next = createSnapshot(view.situation, pending);
   const approval = approvalNeeded(next);
   if (approval === null) return openWave({ ...next, rollout, candidate: start.revision });
   return { ...pending, rollout: { ...rollout, pace: 'Held' }, reasons: approval };

@@ -36,8 +36,19 @@ const FORGET_RESTART_MS: Millis = 300_000;
 /** The time for a pod of a new template to pull its image. A registry may be down for a moment. */
 const IMAGE_TIMEOUT_MS: Millis = 90_000;
 
-export function readAnswer(snapshot: Snapshot, observed: TargetPod, revision: Revision): PodAnswer {
-  const pod = forgetOldRestarts(snapshot, observed);
+export function readAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAnswer {
+  return createAnswerReader(snapshot, revision)(pod);
+}
+
+/** Like `readAnswer`, but quicker for many pods. */
+export function createAnswerReader(snapshot: Snapshot, revision: Revision) {
+  // Without a rollback, a Ready pod's old restarts would stop the rollout for good.
+  const canGoBack = canRestoreStable(snapshot);
+  return (pod: TargetPod): PodAnswer =>
+    judgePod(snapshot, canGoBack ? pod : forgetOldRestarts(snapshot, pod), revision);
+}
+
+function judgePod(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAnswer {
   const answer = isReplaced(pod)
     ? excuseByDependencies(snapshot, pod, (it) => judgeReplacedPod(snapshot, it, revision))
     : readSidecarAnswer(snapshot, pod, revision);
@@ -53,11 +64,10 @@ function isReplaced(pod: TargetPod): pod is ReplacedPod {
   return !reloadsInPlace(pod);
 }
 
-/** Drops a Ready pod's old restarts if no rollback is possible, so that the rollout can go on. */
 function forgetOldRestarts(snapshot: Snapshot, pod: TargetPod): TargetPod {
   const isRecent = (at: Millis) => at > snapshot.now - FORGET_RESTART_MS;
   const hasOldRestarts = !pod.startedAt.every(isRecent);
-  if (!hasOldRestarts || !pod.ready || canRestoreStable(snapshot)) return pod;
+  if (!hasOldRestarts || !pod.ready) return pod;
   return { ...pod, startedAt: pod.startedAt.filter(isRecent) };
 }
 

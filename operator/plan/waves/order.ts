@@ -4,7 +4,7 @@
 
 import { hash } from 'node:crypto';
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { causeOf, isActive, type Snapshot } from '../state/index.ts';
+import { causeOf, isActive, type Snapshot, type View } from '../state/index.ts';
 import {
   isCrashing,
   isFailing,
@@ -47,6 +47,17 @@ export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
     .map(({ pod }) => pod);
 }
 
+/** Whether `orderPods` would repeat the order of that view. The check is far quicker than the sort. */
+export function keepsOrder(view: View, next: Snapshot): boolean {
+  if (next.pods !== view.pods || next.candidate !== view.candidate) return false;
+  const [fresh, nextFresh] = [freshPods(view), freshPods(next)];
+  return next.pods.every(
+    (pod) =>
+      groupOf(view, pod, fresh) === groupOf(next, pod, nextFresh) &&
+      goesFirst(view, pod) === goesFirst(next, pod),
+  );
+}
+
 function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]): number {
   if (pod.pin?.blocked != null) return GROUPS.blocked;
   if (goesFirst(snapshot, pod)) return GROUPS.failing;
@@ -58,7 +69,10 @@ function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]
   return isOnSuperseded(pod, snapshot) ? GROUPS.offStable : GROUPS.usual;
 }
 
-/** A sort key, lowest first: a hex digest, or a zero-padded number for a StatefulSet's pod. */
+/**
+ * A sort key, lowest first: a hex digest, or a zero-padded number for a StatefulSet's pod.
+ * `keepsOrder` must compare all that this reads from the snapshot.
+ */
 function rankInGroup(snapshot: Snapshot, pod: TargetPod): string {
   const { uid, ordinal } = pod;
   // Each revision gets different canaries, and a restarted operator picks the same ones again.

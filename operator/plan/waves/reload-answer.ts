@@ -36,6 +36,8 @@ const KUBELET_LAG_MS: Millis = 10_000;
 /** The extra time for an app that starts on the revision, instead of reloading it. */
 const START_MS: Millis = 300_000;
 
+const APPLIED: PodAnswer = { kind: 'applied' };
+
 export function readSidecarAnswer(
   snapshot: Snapshot,
   pod: TargetPod,
@@ -64,7 +66,7 @@ export function readSidecarAnswer(
   }
   if (countBlamedRestarts(snapshot, pod, running) > policy.restarts)
     return failedAnswer('PodRestarted', `${name} restarted after it applied ${revision}`);
-  if (pod.ready || skipsReadiness(snapshot, pod)) return { kind: 'applied' };
+  if (pod.ready || skipsReadiness(snapshot, pod)) return APPLIED;
   return judgeUnreadyPod(snapshot, pod, running);
 }
 

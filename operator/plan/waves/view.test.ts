@@ -36,3 +36,21 @@ test('a view follows its state, and is built again only if more than the reasons
   assert.deepEqual(next.order, viewOf(situation, other).order);
   assert.deepEqual(next.answers, viewOf(situation, other).answers);
 });
+
+test('pods are sorted again only if the new state moves one of them', () => {
+  const fleet = aFleet(20);
+  fleet.reconcile();
+  fleet.source = { kind: 'present', revision: 'r2' };
+  const { progress } = fleet.reconcile();
+  const observed = fleet.situation();
+  const name = viewOf(observed, progress).order[5]?.name;
+  const bornAt = observed.now + 5_000;
+  const pods = observed.pods.map((pod) => (pod.name === name ? { ...pod, bornAt } : pod));
+  const first = viewOf({ ...observed, pods }, progress);
+  assert.equal(first.order.at(-1)?.name, name, 'a pod that is younger than the rollout goes last');
+
+  const orderIfStartedAt = (startedAt: number) =>
+    withState(first, loadState({ ...progress, startedAt })).order;
+  assert.equal(orderIfStartedAt(bornAt - 3_000), first.order);
+  assert.equal(orderIfStartedAt(bornAt + 3_000)[5]?.name, name);
+});

@@ -24,8 +24,8 @@ import {
   type View,
 } from '../state/index.ts';
 import { findReleases } from '../releases/index.ts';
-import { readAnswer } from './answer.ts';
-import { orderPods } from './order.ts';
+import { createAnswerReader } from './answer.ts';
+import { keepsOrder, orderPods } from './order.ts';
 import { selectParticipants } from './participants.ts';
 import { reachedPods } from './reached-pods.ts';
 import { ALL_AT_ONCE } from './waves.ts';
@@ -51,14 +51,16 @@ export function createSnapshot(situation: PlanInput, state: State): Snapshot {
   return { ...facts, releases, pods, owners };
 }
 
-export function createView(situation: PlanInput, state: State): View {
+/** `earlier` only saves time: the result is the same without it. */
+export function createView(situation: PlanInput, state: State, earlier?: View): View {
   const snapshot = createSnapshot(situation, state);
   const { candidate } = snapshot;
   if (candidate === null) return { ...snapshot, order: [], reached: [], answers: [] };
 
-  const order = orderPods(snapshot);
+  const order = earlier && keepsOrder(earlier, snapshot) ? earlier.order : orderPods(snapshot);
   const reached = reachedPods(snapshot, order);
-  const answers = reached.map((pod) => ({ pod, answer: readAnswer(snapshot, pod, candidate) }));
+  const answerOf = createAnswerReader(snapshot, candidate);
+  const answers = reached.map((pod) => ({ pod, answer: answerOf(pod) }));
   return { ...snapshot, order, reached, answers };
 }
 
@@ -66,7 +68,7 @@ export function createView(situation: PlanInput, state: State): View {
 export function withState(view: View, state: State): View {
   // Most reconciles change only the reasons. No field follows from those, and sorting pods is slow.
   const differsOnlyInReasons = isDeepStrictEqual({ ...view.state, reasons: state.reasons }, state);
-  return differsOnlyInReasons ? { ...view, state } : createView(view.situation, state);
+  return differsOnlyInReasons ? { ...view, state } : createView(view.situation, state, view);
 }
 
 /** Like `withState`, for a rollout that stays active. */
