@@ -85,7 +85,7 @@ export async function record(
     deliveries: input.deliveries,
     pods: situation.pods,
     sourceRevision: reading.kind === 'present' ? reading.revision.name : lastReadRevision,
-    departing: input.serving.length - situation.pods.length,
+    departing: input.departing.length,
     verdict: withNextCommand(
       verdict,
       progress.reasons,
@@ -225,18 +225,20 @@ function statusPreconditions(
   );
 }
 
-/** Collects what the status says beside the rollout: which pods serve, which of them the policy protects (`guarded`), and why not the others. */
+/** Collects what the status says beside the rollout: which pods serve, which of them the policy protects, and why not the others. */
 function collectStatusInput(
   observed: Observed,
   { sees, policies, gates }: ActContext,
 ): StatusInput {
   const { policy, situation, selected, addresses, references, restless } = observed;
-  const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));
-  const serving = selected.filter((pod) => targets.has(pod.uid) || isBeingRemoved(pod));
+  // A policy with a conflict has no pods.
+  const vitals = situation.pods.length === 0 ? [] : selected.filter(isTargetPod);
+  const departing = selected.filter(isBeingRemoved);
+  const unmanaged = new Set(situation.pods.filter((pod) => !pod.managed).map(({ uid }) => uid));
   // A pod that has only inline config needs no pin.
   const needsNoPin = isGenerated(policy) && policy.spec.sources.length === 0;
   const isGuarded = (pod: Pod) => {
-    if (targets.get(pod.uid)?.managed === false) return false;
+    if (unmanaged.has(pod.uid)) return false;
     const hasSidecar = addresses.has(pod.uid);
     const isPinned = pod.slot !== undefined;
     const isManagedAndBeingRemoved = pod.managed && isBeingRemoved(pod);
@@ -247,8 +249,11 @@ function collectStatusInput(
     (ref) => ref.startsWith('Secret/') && !sees.secrets(policy.metadata.namespace),
   );
   return {
-    serving,
-    guarded: new Set(serving.filter(isGuarded).map(({ uid }) => uid)),
+    vitals,
+    departing,
+    unguarded: new Set(
+      [...vitals, ...departing].filter((pod) => !isGuarded(pod)).map(({ uid }) => uid),
+    ),
     awaitingSidecar: observed.awaitingSidecar,
     unsafeToRestart: observed.unsafeToRestart,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,

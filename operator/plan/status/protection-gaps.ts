@@ -41,13 +41,12 @@ export type Gap = { readonly reason: keyof typeof GAP_EFFECTS; readonly text: st
 
 /** Observations that only the status needs. No step of a rollout reads them. */
 export type StatusInput = {
-  /**
-   * All pods that can serve: the target pods, the detached ones, and terminating ones that are
-   * still Ready.
-   */
-  readonly serving: readonly PodVitals[];
-  /** The `serving` pods that are pinned, or have the policy's sidecar. */
-  readonly guarded: ReadonlySet<Uid>;
+  /** One for each pod of the situation. */
+  readonly vitals: readonly PodVitals[];
+  /** Detached and terminating pods that are still Ready. Their health does not count. */
+  readonly departing: readonly PodVitals[];
+  /** The pods of both lists that have neither a pin nor the policy's sidecar. */
+  readonly unguarded: ReadonlySet<Uid>;
   /** The pods without the sidecar that `pinCommand` replaces. */
   readonly awaitingSidecar?: ReadonlySet<Uid>;
   /** The pods without the sidecar that only a person may replace. */
@@ -213,7 +212,7 @@ function findOlderPods(pods: readonly TargetPod[], input: StatusInput): readonly
 function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
   // `findOlderPods` reports the pods with `mayBeOlder`.
   const unpinned = pods.filter(
-    ({ uid, managed, pin }) => managed && !input.guarded.has(uid) && !pin?.mayBeOlder,
+    ({ uid, managed, pin }) => managed && input.unguarded.has(uid) && !pin?.mayBeOlder,
   );
   if (unpinned.length === 0) return [];
   const text = sayPods(unpinned, pods, 'read the live objects', sayHowToPin(input));
@@ -223,8 +222,9 @@ function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): reado
 /** A detached pod is in no wave, but it serves until its successor is Ready. */
 function findUnpinnedDetached(
   { removed, workloads }: Situation,
-  { guarded }: StatusInput,
+  { departing, unguarded }: StatusInput,
 ): readonly Gap[] {
+  const guarded = new Set(departing.map(({ uid }) => uid)).difference(unguarded);
   const names = removed
     .filter(({ uid, isUnpinned }) => isUnpinned && !guarded.has(uid))
     .filter(({ uid }) => workloads.some(({ detached }) => detached.includes(uid)))

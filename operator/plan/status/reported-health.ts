@@ -56,7 +56,8 @@ export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
   // If only one pod is Ready, it may have taken over from a pod that is now a standby.
   const takeoverAt = ready.length === 1 ? ready[0]?.readySince : undefined;
   const periods = pods
-    .flatMap((pod) => failingPeriod(pod, takeoverAt) ?? [])
+    .map((pod) => failingPeriod(pod, takeoverAt))
+    .filter((period) => period !== null)
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const current = periods.filter(({ from, until }) => from <= now && now < until);
   const changes = periods.flatMap(({ from, until }) => [from, until]);
@@ -74,7 +75,7 @@ export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
  */
 function failingPeriod(pod: PodVitals, takeoverAt: Millis | undefined) {
   const { name, bornAt, readySince, unreadySince, trouble, containers } = pod;
-  const loopEnds = containers.flatMap((it) => crashLoopEnd(it) ?? []);
+  const loopEnds = containers.map(crashLoopEnd).filter((end) => end !== null);
   const isDown = readySince === undefined && !isStandby(pod, takeoverAt);
   if (!isDown && loopEnds.length === 0) return null;
 

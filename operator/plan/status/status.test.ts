@@ -67,12 +67,13 @@ function judge(kinds: readonly PodKind[], { progress, input, situation }: Given 
       ...progress,
     },
     {
-      serving: all.map((pod) => ({
+      vitals: all.map((pod) => ({
         ...pod,
         ...(pod.kind === 'crashing' ? crashing : { readySince: 1, unreadySince: null }),
       })),
-      guarded: new Set(
-        all.filter(({ kind }) => kind === 'pinned' || kind === 'crashing').map(({ uid }) => uid),
+      departing: [],
+      unguarded: new Set(
+        all.filter(({ kind }) => kind !== 'pinned' && kind !== 'crashing').map(({ uid }) => uid),
       ),
       pinCommand: 'kubectl reload pin web -n shop',
       whyLeftOut: () => null,
@@ -155,13 +156,13 @@ for (const [kinds, given, summary, why] of [
   ],
   [
     ['crashing'],
-    { input: { serving: [crashesAtStart] } },
+    { input: { vitals: [crashesAtStart] } },
     'Progressing Ready=False PodsFailing, Protected=True 1',
     'a new pod crashes at its start after an edit',
   ],
   [
     ['crashing'],
-    { input: { serving: [crashesAtStart] }, progress: { rollout: 0, outcome: null } },
+    { input: { vitals: [crashesAtStart] }, progress: { rollout: 0, outcome: null } },
     'Progressing Ready=False NoPodServing, Protected=True 1',
     'the first pod of an install may be waiting for its database',
   ],
@@ -414,7 +415,7 @@ const wanting = (wanted: number) => ({ workloads: [{ wanted }] }) as unknown as 
 const nextStart = { reason: 'AwaitingNextStart', revision: 'r3', names: ['web-1'] } as const;
 
 for (const [kinds, given, phase, why] of [
-  [['pinned'], { input: { serving: [starting] } }, 'Progressing', 'its pod has never been Ready'],
+  [['pinned'], { input: { vitals: [starting] } }, 'Progressing', 'its pod has never been Ready'],
   [[], { situation: wanting(1) }, 'Progressing', 'its only pod is gone'],
   [
     [],

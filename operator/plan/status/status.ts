@@ -13,11 +13,7 @@ import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
 import { judgeHealth } from './reported-health.ts';
 
 export function judgeStatus(situation: Situation, progress: Progress, input: StatusInput): Verdict {
-  const { pods, now } = situation;
-  // `input.serving` also has detached and terminating pods. Their health does not count.
-  const selected = new Set(pods.map(({ uid }) => uid));
-  const vitals = input.serving.filter(({ uid }) => selected.has(uid));
-  const health = judgeHealth(vitals, now);
+  const health = judgeHealth(input.vitals, situation.now);
   const { failing, changesAt } = health;
 
   // A policy is not in force if, for example, it only observes, is leaving, or lacks a right.
@@ -27,7 +23,8 @@ export function judgeStatus(situation: Situation, progress: Progress, input: Sta
   const gaps = isInForce ? findGaps(situation, input) : [];
 
   const checked = checkPhase(situation, progress, health, gaps, input.lastRead);
-  const ownSummary = checkServing(checked, situation, progress, input.serving);
+  const serving = [...input.vitals, ...input.departing];
+  const ownSummary = checkServing(checked, situation, progress, serving);
   const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
   const protection = isInForce
     ? sayProtection(gaps, input, progress)
@@ -38,11 +35,12 @@ export function judgeStatus(situation: Situation, progress: Progress, input: Sta
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
 }
 
-/** Pods with a pin or a sidecar (`guarded`) count only if edits really go through us. */
+/** Pods with a pin or a sidecar count only if edits really go through us. */
 function countProtectedPods(input: StatusInput): number {
   const seesAllSources = input.unseen.length === 0;
   const readsAllConfigLive = whyAllLive(input) !== null;
-  return seesAllSources && !readsAllConfigLive ? input.guarded.size : 0;
+  if (!seesAllSources || readsAllConfigLive) return 0;
+  return input.vitals.length + input.departing.length - input.unguarded.size;
 }
 
 /**

@@ -594,10 +594,10 @@ function findFalseStatus(
   pods: readonly Pod[],
 ): string | null {
   const serving = pods.filter((pod) => pod.readySince !== undefined || isTargetPod(pod));
-  const guarded = new Set(serving.flatMap(({ uid, slot }) => (slot === undefined ? [] : uid)));
   const podView = {
-    serving,
-    guarded,
+    vitals: serving.filter(isTargetPod),
+    departing: serving.filter((pod) => !isTargetPod(pod)),
+    unguarded: new Set(serving.flatMap(({ uid, slot }) => (slot === undefined ? uid : []))),
     pinCommand: '',
     whyLeftOut: () => null,
     jobs: 0,
