@@ -200,16 +200,22 @@ export function ownedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
  */
 export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>): SidecarOf {
   const namedSidecar = sidecarNameFor(metadata.name);
-  const sources = sourcesOf(spec.sources);
-  return ({ managed: hasUnnamedSidecar, sidecars = [], refersTo = [] }) => {
-    if (sidecars.includes(namedSidecar)) return namedSidecar;
+  /** The pods of a template share their list of references, so one answer serves them all. */
+  let last: { readonly refersTo: Pod['refersTo']; readonly isOurs: boolean } | undefined;
+  return ({ managed: hasUnnamedSidecar, sidecars, refersTo }) => {
+    if (sidecars?.includes(namedSidecar)) return namedSidecar;
     if (!hasUnnamedSidecar) return null;
-    const stableReferences = refersTo.filter((ref) => ref.endsWith('-stable'));
-    // A sidecar that was written by hand may have no source to start on.
-    if (stableReferences.length === 0) return SIDECAR_CONTAINER;
-    const startsOnOurSource = sources.some(indexReferences(stableReferences).hasStable);
-    return startsOnOurSource ? SIDECAR_CONTAINER : null;
+    if (last === undefined || last.refersTo !== refersTo)
+      last = { refersTo, isOurs: claimsUnnamedSidecar(spec, refersTo) };
+    return last.isOurs ? SIDECAR_CONTAINER : null;
   };
+}
+
+function claimsUnnamedSidecar(spec: ReloadPolicy['spec'], refersTo: Pod['refersTo'] = []): boolean {
+  const stableReferences = refersTo.filter((ref) => ref.endsWith('-stable'));
+  // A sidecar that was written by hand may have no source to start on.
+  if (stableReferences.length === 0) return true;
+  return sourcesOf(spec.sources).some(indexReferences(stableReferences).hasStable);
 }
 
 /**

@@ -29,9 +29,10 @@ export function selects(
   return owner?.name === workload.name && owner.kind === workload.kind;
 }
 
-export function matches({ matchLabels, matchExpressions = [] }: Selector, labels: Labels): boolean {
+export function matches({ matchLabels, matchExpressions }: Selector, labels: Labels): boolean {
   // This runs for every pod and policy of a namespace, so it allocates nothing.
   for (const key in matchLabels) if (labels[key] !== matchLabels[key]) return false;
+  if (matchExpressions === undefined) return true;
   return matchExpressions.every(({ key, operator, values = [] }) => {
     const value = labels[key];
     switch (operator) {

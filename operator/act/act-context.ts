@@ -3,6 +3,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { LimitRange } from '../../lib/kube/namespace-limits.ts';
 import type { Store } from '../../lib/kube/reflector.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 import type { Link } from '../link/link.ts';
 import type { ObserveContext } from '../observe/observe-context.ts';
 import type { Millis } from '../../lib/model/situation.ts';
@@ -32,6 +33,7 @@ export type ActContext = Pick<
 > & {
   readonly kube: Kube;
   readonly limitRanges: Pick<Store<LimitRange>, 'list'>;
+  readonly podOf: (uid: string) => Pod | undefined;
   /** The connections to the sidecars. */
   readonly link: Pick<Link, 'report' | 'assign' | 'withdraw'>;
   readonly metrics: Metrics;

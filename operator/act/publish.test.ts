@@ -2,26 +2,22 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import { appOf, publish } from './publish.ts';
 import type { Progress } from '../../lib/model/situation.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
+import type { Assignment } from '../link/roster.ts';
 import type { ActContext } from './act-context.ts';
 
 const pod = (id: string | null) =>
   ({ containers: [{ name: 'nginx', id, ready: id !== null, starts: [] }] }) as unknown as Pod;
-const policy = (container: string) =>
-  ({
-    handle: { signal: { signal: 'SIGHUP', process: 'nginx', container } },
-  }) as unknown as ReloadPolicySpec;
 
 test('appRuns is false for a stopped container, and true for an unknown container so that the sidecar reports the mistake', () => {
-  assert.deepEqual(appOf(pod('abc'), policy('nginx')), { containerId: 'abc', appRuns: true });
-  assert.deepEqual(appOf(pod(null), policy('nginx')), { containerId: null, appRuns: false });
-  assert.deepEqual(appOf(pod('abc'), policy('ngnix')), { containerId: null, appRuns: true });
+  assert.deepEqual(appOf(pod('abc'), 'nginx'), { containerId: 'abc', appRuns: true });
+  assert.deepEqual(appOf(pod(null), 'nginx'), { containerId: null, appRuns: false });
+  assert.deepEqual(appOf(pod('abc'), 'ngnix'), { containerId: null, appRuns: true });
 });
 
 test('the app may run as a native sidecar', () => {
@@ -29,7 +25,7 @@ test('the app may run as a native sidecar', () => {
     ...pod('abc'),
     nativeSidecars: [{ name: 'proxy', ready: true, id: 'def', starts: [], endedAt: null }],
   };
-  assert.deepEqual(appOf(proxied, policy('proxy')), { containerId: 'def', appRuns: true });
+  assert.deepEqual(appOf(proxied, 'proxy'), { containerId: 'def', appRuns: true });
 });
 
 test('only the candidate is sent with its files; deleted and replaced pods get no assignment', async () => {
@@ -85,15 +81,53 @@ test('a leader that loses its Lease between two batches does not send the second
   );
 });
 
+test('each pod gets its own attempt and the state of its own app', async () => {
+  const content = contentOf('one');
+  const rows = [
+    ['2.1', 'a'],
+    ['2.1', 'b'],
+    ['2.1', null],
+    ['2.2', null],
+  ] as const;
+  const pods = rows.map(([, id], i) => ({ ...podWithUid(`${i}`), ...pod(id) }));
+  const assignments = rows.map(([attempt], i) => ({
+    uid: `${i}`,
+    pod: `web-${i}`,
+    revision: content.name,
+    attempt,
+  }));
+  const publishFor = async (container?: string) => {
+    const { sent, context } = aContext(pods, () => true);
+    await publish(
+      observedWith(pods, [content], container),
+      { assignments, progress: {} as Progress },
+      context,
+    );
+    return sent;
+  };
+  assert.deepEqual(
+    (await publishFor('nginx')).map((it) => [it.attempt, it.containerId]),
+    rows,
+  );
+  assert.deepEqual(
+    (await publishFor()).map((it) => it.appRuns),
+    [true, true, false, false],
+  );
+});
+
 function podWithUid(uid: string, app = 'web'): Pod {
   return { ...pod('abc'), uid, namespace: 'shop', name: `web-${uid}`, labels: { app } };
 }
 
 /** The pods as the reconcile observed them, all connected. */
-function observedWith(pods: readonly Pod[], contents: readonly RevisionContent[]): Observed {
+function observedWith(
+  pods: readonly Pod[],
+  contents: readonly RevisionContent[],
+  container?: string,
+): Observed {
   const spec = {
     sources: [{ configMap: { name: 'web' } }],
-    handle: { timeout: '20s', signal: { signal: 'SIGHUP', process: 'nginx' } },
+    handle: { timeout: '20s', signal: { signal: 'SIGHUP', process: 'nginx', container } },
   };
   const fleet = pods.map(({ uid }) => ({ uid, managed: true, link: { kind: 'connected' } }));
   return {
@@ -108,13 +142,16 @@ function observedWith(pods: readonly Pod[], contents: readonly RevisionContent[]
 /** The current state of the cache, which may be newer than the observation. */
 function aContext(pods: readonly Pod[], isLeading: () => boolean) {
   const assigned: string[] = [];
-  const byKey = new Map(pods.map((it) => [`shop/${it.name}`, it]));
-  const assign = (uid: string, { enclosed = {} }: { enclosed?: object }) =>
-    assigned.push(`${uid}: ${Object.keys(enclosed).length} enclosed`);
+  const byUid = new Map(pods.map((it) => [it.uid, it]));
+  const sent: Assignment[] = [];
+  const assign = (uid: string, assignment: Assignment) => {
+    sent.push(assignment);
+    assigned.push(`${uid}: ${Object.keys(assignment.enclosed ?? {}).length} enclosed`);
+  };
   const context = {
     link: { assign, withdraw: () => {} },
     lead: { isLeading },
-    pods: { get: (key: string) => byKey.get(key) },
+    podOf: (uid: string) => byUid.get(uid),
   };
-  return { assigned, context: context as unknown as ActContext };
+  return { assigned, sent, context: context as unknown as ActContext };
 }

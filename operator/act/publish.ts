@@ -11,7 +11,7 @@ import { sourcesOf } from '../../crds/source.ts';
 import type { Handle, Verify, Assign } from '../../lib/protocol/protocol.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Plan } from '../../lib/model/situation.ts';
+import type { Assignment, Plan } from '../../lib/model/situation.ts';
 import {
   enclosedOf,
   pathOfSource,
@@ -29,17 +29,16 @@ const ASSIGNMENT_BYTES = 1024;
 export async function publish(
   { policy, pods, addresses, contents, situation }: Observed,
   { assignments, progress }: Pick<Plan, 'assignments' | 'progress'>,
-  { link, lead, pods: currentPods }: Pick<ActContext, 'link' | 'lead' | 'pods'>,
+  { link, lead, podOf }: Pick<ActContext, 'link' | 'lead' | 'podOf'>,
 ): Promise<void> {
   const { spec } = policy;
-  const connected = new Set(
-    situation.pods.filter((pod) => pod.link.kind === 'connected').map(({ uid }) => uid),
-  );
-  const toSend = assignments.filter(({ uid }) => connected.has(uid));
-  const assigned = new Set(toSend.map(({ uid }) => uid));
+  const assigned = new Map<string, Assignment>();
+  for (const assignment of assignments) assigned.set(assignment.uid, assignment);
   // A disconnected pod must not get an old assignment when it returns. The next reconcile decides its revision.
+  for (const pod of situation.pods) if (pod.link.kind !== 'connected') assigned.delete(pod.uid);
   for (const [uid, address] of addresses) if (!assigned.has(uid)) link.withdraw(address);
   const handle = handleOf(spec);
+  const container = signalTarget(spec.handle)?.container;
   const timeoutMs = millis(spec.handle.timeout);
   const policySources = sourcesOf(spec.sources).map(pathOfSource);
   // A source that was removed from the policy is still part of the stable revision.
@@ -57,7 +56,8 @@ export async function publish(
     ]),
   );
   let bytesWritten = 0;
-  for (const { uid, revision, attempt } of toSend) {
+  let last: Omit<Assign, 'type' | 'epoch'> | undefined;
+  for (const { uid, revision, attempt } of assigned.values()) {
     if (bytesWritten > MAX_BYTES_BEFORE_YIELD) {
       await nextTurn();
       if (!lead.isLeading()) return;
@@ -67,23 +67,30 @@ export async function publish(
     const pod = pods.get(uid);
     const address = addresses.get(uid);
     if (payload === undefined || pod === undefined || address === undefined) continue;
-    if (!isUnchanged(pod, currentPods.get(`${pod.namespace}/${pod.name}`))) continue;
+    if (!isUnchanged(pod, podOf(uid))) continue;
     const { content, sources, enclosed } = payload;
     bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
-    const { containerId, appRuns } = appOf(pod, spec);
-    const assignment = {
-      revision,
-      content: content.content,
-      attempt,
-      sources,
-      files: content.files,
-      enclosed,
-      handle,
-      timeoutMs,
-      containerId,
-      appRuns,
-    };
-    link.assign(address, assignment, content.bytes);
+    const { containerId, appRuns } = appOf(pod, container);
+    // The link keeps each assignment, so pods with equal ones share the object.
+    if (
+      last?.revision !== revision ||
+      last.attempt !== attempt ||
+      last.containerId !== containerId ||
+      last.appRuns !== appRuns
+    )
+      last = {
+        revision,
+        content: content.content,
+        attempt,
+        sources,
+        files: content.files,
+        enclosed,
+        handle,
+        timeoutMs,
+        containerId,
+        appRuns,
+      };
+    link.assign(address, last, content.bytes);
   }
 }
 
@@ -97,9 +104,8 @@ function isUnchanged({ uid, labels }: Pod, current: Pod | undefined): boolean {
 /** Finds the container that the handle names. Without a name, `appRuns` is true if any app container runs. */
 export function appOf(
   { containers, nativeSidecars = [] }: Pod,
-  { handle }: ReloadPolicySpec,
+  name: string | undefined,
 ): Pick<Assign, 'containerId' | 'appRuns'> {
-  const name = signalTarget(handle)?.container;
   if (name === undefined)
     return { containerId: null, appRuns: containers.some(({ id }) => id !== null) };
   const isMatch = (container: Container) => container.name === name;

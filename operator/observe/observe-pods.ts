@@ -64,16 +64,14 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const pods = hasConflict ? [] : withMissingKeys(selected.filter(isTargetPod), contents);
   const addresses = addressesIn(pods, policy);
   const revisionNameOf = createNaming(reconcileInput);
-  const reportOf = (pod: Pod) => context.link.report(addresses.get(pod.uid) ?? '');
   const runningOf = (pod: Pod) => {
-    const running = reportOf(pod)?.running;
+    const running = context.link.report(addresses.get(pod.uid) ?? '')?.running;
     return running ? (revisionNameOf(running) ?? 'other') : undefined;
   };
 
   const isOurs = ownedBy(policy);
   const isLeaving = isLeavingNow(reconcileInput, pods, context);
-  const running = pods.flatMap((pod) => runningOf(pod) ?? []);
-  const { isReplacing, isReplacingNext } = judgeRestartOn(reconcileInput, pods, running);
+  const { isReplacing, isReplacingNext } = judgeRestartOn(reconcileInput, pods, runningOf);
   const isObserving = policy.spec.mode === 'Observe';
 
   const input = buildPodInput(reconcileInput, context);
@@ -94,7 +92,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     if (usesReplacement && isSystemNamespace) return systemPod(pod, input);
     if (isLeaving) return leavingPod(pod, isOurs(pod), input);
     if (hasOldPin(policy, pod)) return restartingPod(pod, input);
-    const hasSidecar = addresses.has(pod.uid);
+    const address = addresses.get(pod.uid);
+    const hasSidecar = address !== undefined;
     const reloaded = () => ({
       hasSidecar,
       running: runningOf(pod),
@@ -111,7 +110,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     return sidecarPod(
       pod,
       hasSidecar,
-      reportOf(pod),
+      context.link.report(address ?? ''),
       input.topologyOf(pod),
       revisionNameOf,
       signalledContainer,
@@ -162,7 +161,7 @@ function createNaming({ progress, contents }: ReconcileInput): Naming {
 function judgeRestartOn(
   { policy, progress, workloads, reading, contents }: ReconcileInput,
   pods: readonly Pod[],
-  running: readonly Revision[],
+  runningOf: (pod: Pod) => Revision | undefined,
 ) {
   const { restartOn } = policy.spec.handle;
   if (restartOn === undefined) return { isReplacing: false, isReplacingNext: false };
@@ -172,6 +171,7 @@ function judgeRestartOn(
     progress,
     selected: workloads.selected,
   };
+  const running = [...new Set(pods.map(runningOf))].filter((it) => it !== undefined);
   const hasOldPins = pods.some((pod) => hasOldPin(policy, pod));
   const isReplacing = hasOldPins || isReplacedNow(restartOn, { ...input, running });
   if (isReplacing || reading.kind !== 'present') return { isReplacing, isReplacingNext: false };

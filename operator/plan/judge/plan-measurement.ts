@@ -28,15 +28,16 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
   // The canaries are compared with the `control`: the pods on stable. That leaves out the pods
   // that this reconcile sends to the candidate. If only a template rolls out, no revision changes.
   const changesRevision = candidate !== stable;
-  const leaving = assignments.filter(({ revision }) => changesRevision && revision === candidate);
-  const leavingUids = new Set(leaving.map(({ uid }) => uid));
+  const control = new Set(controlPods(view));
+  for (const { uid, revision } of assignments)
+    if (changesRevision && revision === candidate) control.delete(uid);
   return {
     rollout: rollout.number,
     wave: rollout.wave,
     since: rollout.since,
     candidate,
     canary: canaryPods(view).map(({ uid }) => uid),
-    control: controlPods(view).filter((uid) => !leavingUids.has(uid)),
+    control: [...control],
     ...(rollout.isUrgent && stable !== null && { alsoOn: stable }),
     // The gates are told if a failure would be final, or would not be rolled back.
     ...(causeOf(rollout).isLastTry && { isLastTry: true }),

@@ -49,9 +49,10 @@ export function admitPods(
   candidate: Revision,
   reached: readonly TargetPod[],
 ): Admission {
-  const inWave = new Set(reached);
-  const outsideWave = view.pods.filter((pod) => !inWave.has(pod) && !hasSlot(view, pod));
-  const returning = returningPods(view, outsideWave);
+  const withoutSlot = view.pods.filter((pod) => !hasSlot(view, pod));
+  const returningOutsideWave = new Set(returningPods(view, withoutSlot));
+  for (const pod of reached) returningOutsideWave.delete(pod);
+  const returning = [...returningOutsideWave];
   const budget = createBudget(view, { isHeld: currentHold(view) !== null, returning });
   const admitted = new Map<Uid, Attempt>();
   const waiting = new Set<Uid>();

@@ -4,7 +4,7 @@
  * silent.
  */
 
-import type { Assignment, Millis } from '../../../lib/model/situation.ts';
+import type { Assignment, Millis, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
 import { type Driver, hasRevokedSecret, type View } from '../state/index.ts';
 import {
@@ -72,6 +72,12 @@ function answerDeadlines(
   { pods, policy, now }: View,
   assignments: readonly Assignment[],
 ): readonly (Millis | null)[] {
+  // A shortcut for large fleets, in which all pods usually run what they should.
+  const revision = assignments[0]?.revision;
+  const isSettled = ({ asked, refused, running }: TargetPod) =>
+    asked === null && refused === null && running?.revision === revision;
+  if (assignments.every((it) => it.revision === revision) && pods.every(isSettled)) return [];
+
   const assigned = new Map<string, Assignment>();
   for (const assignment of assignments) assigned.set(assignment.uid, assignment);
   return pods.map((pod) => {

@@ -79,6 +79,7 @@ export function contextOf(
         return [...self().watches.pods.known.values()];
       },
     },
+    podOf: (uid) => self().watches.pods.known.get(uid),
     freezes,
     nodes: {
       get: (name) => self().watches.nodes.known.get(name),
