@@ -147,11 +147,11 @@ export type Allowance = ReturnType<typeof createAllowance>;
  * use up the tokens of its namespace.
  */
 export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED) {
-  const bucketsFor = ({ dials, frames, bytes }: Rates) => ({
-    dials: createBuckets(dials, clock),
-    frames: createBuckets(frames, clock, KEEP_BUCKET_MS),
-    bytes: createBuckets(bytes, clock, KEEP_BUCKET_MS),
-  });
+  const bucketsFor = ({ dials, frames, bytes }: Rates) => {
+    const keepMs = Math.max(refillMs(frames), refillMs(bytes)) + KEEP_BUCKET_MS;
+    const create = () => ({ frames: fullBucket(frames), bytes: fullBucket(bytes) });
+    return { dials: createBuckets(dials, clock), traffic: keepWhileUsed(create, keepMs, clock) };
+  };
   const [pods, namespaces] = [bucketsFor(allowed.pod), bucketsFor(allowed.namespace)];
   return {
     /** Whether the pod may have a stream now. */
@@ -164,8 +164,13 @@ export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOW
       { uid, namespace }: Sender,
       bytes: number,
     ): 'too_many_frames' | 'too_many_bytes' | null => {
-      if (!pods.frames(uid) || !namespaces.frames(namespace)) return 'too_many_frames';
-      return pods.bytes(uid, bytes) && namespaces.bytes(namespace, bytes) ? null : 'too_many_bytes';
+      const now = clock.now();
+      const own = pods.traffic(uid, now);
+      const shared = namespaces.traffic(namespace, now);
+      if (!takeTokens(own.frames, 1, now) || !takeTokens(shared.frames, 1, now))
+        return 'too_many_frames';
+      const fits = takeTokens(own.bytes, bytes, now) && takeTokens(shared.bytes, bytes, now);
+      return fits ? null : 'too_many_bytes';
     },
   };
 }
@@ -174,42 +179,56 @@ export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOW
 export type Rate = { readonly perSecond: number; readonly burst: number };
 
 /** A token bucket. The returned function takes `count` tokens, or takes none and returns false. */
-export function createBucket(
-  { perSecond, burst }: Rate,
-  clock: Pick<Clock, 'now'>,
-): (count?: number) => boolean {
-  let tokens = burst;
-  let refilledAt = clock.now();
-  return (count = 1) => {
-    const now = clock.now();
-    // A wall clock that was set back changes nothing.
-    tokens = Math.min(burst, tokens + (Math.max(0, now - refilledAt) / 1000) * perSecond);
-    refilledAt = now;
-    if (tokens < count) return false;
-    tokens -= count;
-    return true;
-  };
+export function createBucket(rate: Rate, clock: Pick<Clock, 'now'>): (count?: number) => boolean {
+  const bucket = fullBucket(rate);
+  return (count = 1) => takeTokens(bucket, count, clock.now());
+}
+
+type Bucket = { readonly rate: Rate; tokens: number; refilledAt: number };
+
+function fullBucket(rate: Rate): Bucket {
+  return { rate, tokens: rate.burst, refilledAt: 0 };
+}
+
+function takeTokens(bucket: Bucket, count: number, now: number): boolean {
+  const { burst, perSecond } = bucket.rate;
+  // A wall clock that was set back changes nothing.
+  const refill = (Math.max(0, now - bucket.refilledAt) / 1000) * perSecond;
+  bucket.tokens = Math.min(burst, bucket.tokens + refill);
+  bucket.refilledAt = now;
+  if (bucket.tokens < count) return false;
+  bucket.tokens -= count;
+  return true;
 }
 
 const MAX_BUCKETS = 100_000;
 
-/** A token bucket for each key. A bucket that has been full for `keepMs` is forgotten. */
+/** A token bucket for each key. A bucket that is full again is forgotten. */
 export function createBuckets(
   rate: Rate,
   clock: Pick<Clock, 'now'>,
-  keepMs = 0,
 ): (key: string, count?: number) => boolean {
-  const buckets = createExpiring<(count?: number) => boolean>(MAX_BUCKETS, clock.now);
-  return (key, count) => {
-    const until = clock.now() + (rate.burst / rate.perSecond) * 1000 + keepMs;
-    const bucket = buckets.get(key);
-    if (bucket !== undefined) {
-      buckets.extend(key, until);
-      return bucket(count);
-    }
-    const take = createBucket(rate, clock);
-    buckets.set(key, take, until);
-    return take(count);
+  const bucketOf = keepWhileUsed(() => fullBucket(rate), refillMs(rate), clock);
+  return (key, count = 1) => {
+    const now = clock.now();
+    return takeTokens(bucketOf(key, now), count, now);
+  };
+}
+
+function refillMs({ burst, perSecond }: Rate): number {
+  return (burst / perSecond) * 1000;
+}
+
+/** Creates a value for each key, and keeps it for at least `keepMs` after its last use. */
+function keepWhileUsed<T>(create: () => T, keepMs: number, clock: Pick<Clock, 'now'>) {
+  const values = createExpiring<T>(MAX_BUCKETS, clock.now);
+  return (key: string, now: number): T => {
+    const until = now + keepMs;
+    const kept = values.extend(key, until);
+    if (kept !== undefined) return kept;
+    const value = create();
+    values.set(key, value, until);
+    return value;
   };
 }
 
@@ -245,12 +264,13 @@ export function createExpiring<T>(max: number, now: () => number) {
       deleteExpired();
     },
     delete: (key: string): void => void entries.delete(key),
-    /** Changes when an existing value expires. This costs a tenth of `set`. */
-    extend: (key: string, until: number): void => {
+    /** Changes when a value expires, and returns it. Unlike `get`, it may find an expired value. This costs a tenth of `set`. */
+    extend: (key: string, until: number): T | undefined => {
       const found = entries.get(key);
-      if (found === undefined) return;
+      if (found === undefined) return undefined;
       found.until = until;
       found.isExtended = true;
+      return found.value;
     },
     get size() {
       return entries.size;
