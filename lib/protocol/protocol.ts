@@ -136,7 +136,8 @@ export type Want = {
  * - Booted: the files were in place before the app started, so nothing was fired.
  * - Adopted: the pod had these files already.
  */
-export type Proof = 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
+export const PROOFS = ['Delivered', 'Confirmed', 'Booted', 'Adopted'] as const;
+export type Proof = (typeof PROOFS)[number];
 
 /** The result of one (revision, attempt). `agoMs` comes from the sidecar's monotonic clock, so no two wall clocks are compared. */
 export type Outcome =

@@ -14,7 +14,7 @@ import type {
 import { startedPods } from '../../plan/pods/index.ts';
 import type { Counter } from 'prom-client';
 import { Outcome as OutcomeField } from '../../../crds/rollout.ts';
-import type { Proof } from '../../../lib/protocol/protocol.ts';
+import { type Proof, PROOFS } from '../../../lib/protocol/protocol.ts';
 import type { Metered, MetricName } from '../../../lib/http/endpoints.ts';
 import { progressDeadline } from '../../plan/judge/index.ts';
 import { hasCandidate } from '../../plan/state/index.ts';
@@ -278,7 +278,7 @@ function policyCounters(metered: Metered) {
   const seriesByPolicy = new Map<string, Map<string, Series>>();
   const seriesOf = ({ namespace, policy }: Policy) =>
     seriesByPolicy.get(`${namespace}/${policy}`) ?? new Map<string, Series>();
-  const allCounters = [verdicts, total, success, failure, rollouts, actions];
+  const allCounters = [verdicts, rollouts, actions];
   const count = (metric: Counter, labels: Series['labels'], by = 1) => {
     const series = seriesOf(labels);
     const id = JSON.stringify([allCounters.indexOf(metric), labels]);
@@ -297,8 +297,10 @@ function policyCounters(metered: Metered) {
       reason: Proof | 'refused',
       tookMs: number | null,
     ) => {
-      for (const metric of [total, isApplied ? success : failure])
-        count(metric, { namespace, policy, reason });
+      // `count` is too slow for thousands of pods. `remove` knows these series without it.
+      const labels = { namespace, policy, reason };
+      total.inc(labels);
+      (isApplied ? success : failure).inc(labels);
       if (tookMs !== null) duration.observe({ namespace, policy }, tookMs / 1000);
     },
     rolledOut: (namespace: string, policy: string, outcome: Outcome) =>
@@ -329,6 +331,8 @@ function policyCounters(metered: Metered) {
       for (const { metric, labels } of seriesOf(policy).values()) metric.remove(labels);
       seriesByPolicy.delete(`${policy.namespace}/${policy.policy}`);
       duration.remove(policy);
+      for (const reason of [...PROOFS, 'refused'])
+        for (const metric of [total, success, failure]) metric.remove({ ...policy, reason });
     },
   };
 }

@@ -34,7 +34,8 @@ import { createDetached } from '../../act/detached-queue.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
-import { policyWithUid, policiesIn, policyIn } from '../../../lib/policy/read-policy.ts';
+import { selects } from '../../../lib/kube/selector.ts';
+import { policyWithUid, policiesIn } from '../../../lib/policy/read-policy.ts';
 import { progressOf } from '../../../lib/policy/policy-status.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from '../../link/epochs.ts';
@@ -288,6 +289,8 @@ export function createLeadership(options: LeadershipOptions) {
   }
 
   function policiesSelecting(pod: Pod): readonly ReloadPolicy[] {
-    return watches.policiesOf(pod).flatMap((key) => policyIn(watches.policies.get(key)) ?? []);
+    return policiesIn(watches.policies.list(pod.namespace)).filter(({ spec }) =>
+      selects(spec.targets, pod),
+    );
   }
 }
