@@ -1,5 +1,6 @@
 /** Accepts the connections of sidecars: TLS, the HTTP request, authentication, and the upgrade to a WebSocket. */
 
+import { constants } from 'node:crypto';
 import { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer } from 'node:tls';
@@ -47,7 +48,12 @@ const SHORT_BACKLOG =
 export async function accept(options: AcceptOptions) {
   const { counters } = options;
   const logRefusal = createRefusalLog(options.log, options.clock);
-  const tls = { minVersion: 'TLSv1.2', ecdhCurve: options.groups ?? GROUPS } as const;
+  const tls = {
+    minVersion: 'TLSv1.2',
+    ecdhCurve: options.groups ?? GROUPS,
+    // Sidecars never resume a session, so encrypting tickets for them is wasted work.
+    secureOptions: constants.SSL_OP_NO_TICKET,
+  } as const;
   const server = createServer({ ...tls, ...options.serving }, (socket) =>
     readHead(socket, (head) => {
       // Headers that are too long count as a token that is too long.
