@@ -160,6 +160,7 @@ export function partsOf(address: string): {
   readonly podUid: string;
   readonly container: string | null;
 } {
-  const [podUid = '', container = null] = address.split('/');
-  return { podUid, container };
+  const slash = address.indexOf('/');
+  if (slash === -1) return { podUid: address, container: null };
+  return { podUid: address.slice(0, slash), container: address.slice(slash + 1) };
 }

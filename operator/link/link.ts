@@ -11,6 +11,7 @@ import { createAuthenticator, type AuthenticateOptions, type WatchedPod } from '
 import type { LinkPod } from './token-review.ts';
 import { type Clock, machineClock } from '../../lib/process/process.ts';
 import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
+import { createAssignmentEncoder } from './encode-assignments.ts';
 import { createFileLists, createTransferTurns } from './send-files.ts';
 import { createRoster, type RosterOptions, type Roster } from './roster.ts';
 import { createSession, GOODBYE_MS, MAX_WAITING_BYTES } from './pod-stream.ts';
@@ -47,6 +48,7 @@ export async function createLink(options: LinkOptions) {
   const heartbeat = createHeartbeat(clock);
   const turn = createTransferTurns(MAX_CONCURRENT_TRANSFERS);
   const listOf = createFileLists();
+  const encode = createAssignmentEncoder();
   const rateLimits = createAllowance(clock);
   const openStreams = new Set<WebSocket>();
   /** The IP address of each sidecar's stream, by uid. */
@@ -84,6 +86,7 @@ export async function createLink(options: LinkOptions) {
         counters,
         turn,
         listOf,
+        encode,
         countFrame: rateLimits.countFrame,
         log,
         ...events,

@@ -18,6 +18,7 @@ import {
   type FromSidecar,
   type Hello,
   type GateQuestion,
+  type Try,
   type Want,
   compareEpochs,
 } from '../../lib/protocol/protocol.ts';
@@ -34,6 +35,7 @@ import {
   transfer,
   type TransferTurn,
 } from './send-files.ts';
+import type { EncodeAssignment } from './encode-assignments.ts';
 import { parseFrame } from './sidecar-frames.ts';
 import { isSameTry } from './report.ts';
 
@@ -51,6 +53,7 @@ export type SessionOptions = {
   /** Waits for a turn to send files: few pods are sent files at once. */
   readonly turn: TransferTurn;
   readonly listOf: ListOf;
+  readonly encode: EncodeAssignment;
   readonly hello: (hello: Hello) => void;
   /** Called with the ack of the assignment in flight. Before the first assignment, it is called for the attempt that the hello named. */
   readonly ack: (ack: Ack) => void;
@@ -75,7 +78,7 @@ const MAX_LATE_FRAMES = 1_000;
  * `ack`. Each is accepted once.
  */
 type SentAssignment = {
-  readonly assign: Assign;
+  readonly assign: Pick<Assign, keyof Try | 'epoch' | 'files'>;
   /** The epoch at which this attempt was first sent. */
   readonly since: Epoch;
   readonly bytesOf: BytesOf;
@@ -198,7 +201,8 @@ export function createSession(options: SessionOptions) {
     if (isEpochRefusal(frame) && compareEpochs(frame.epoch, sent.assign.epoch) !== 0)
       return counters.ignored('ack');
     sent.isAcked = true;
-    options.ack(frame);
+    // All reports share the assignment's strings, so that reconciles compare them by pointer.
+    options.ack({ ...frame, revision: sent.assign.revision, content: sent.assign.content });
   }
 
   function handleWant(frame: Want): void {
@@ -246,7 +250,8 @@ export function createSession(options: SessionOptions) {
   function sendFrame(frame: FromOperator): void {
     if (endReason) return;
     if (stream.bufferedAmount > MAX_WAITING_BYTES) return end('slow');
-    stream.send(JSON.stringify(frame));
+    const json = frame.type === 'assign' ? options.encode(frame) : JSON.stringify(frame);
+    stream.send(json, { binary: false });
   }
 
   return {
@@ -255,10 +260,11 @@ export function createSession(options: SessionOptions) {
     /** Returns false if the stream has ended. `since` is the epoch at which this attempt was first sent: older acks are ignored. */
     sendAssign: (assign: Assign, since: Epoch, bytesOf: BytesOf): boolean => {
       if (endReason) return false;
-      const list = options.listOf(assign.files);
+      const { revision, content, attempt, epoch, files } = assign;
+      const list = options.listOf(files);
       // The assignment is kept until the next one, without the bytes that it encloses.
       inFlight = {
-        assign: { ...assign, enclosed: undefined },
+        assign: { revision, content, attempt, epoch, files },
         since,
         bytesOf,
         list,

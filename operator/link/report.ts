@@ -64,7 +64,8 @@ export function afterAssign(report: Report, assignment: Assign, now: number): Re
   const isAlreadyAnswered = asked === null && isSettled(report, assignment);
   const isAlreadyInFlight = asked !== null && isSameTry(asked, assignment);
   if (isAlreadyAnswered || isAlreadyInFlight) return report;
-  return { ...report, asked: { ...tryOf(assignment), at: now } };
+  const { content, revision, attempt } = assignment;
+  return { ...report, asked: { content, revision, attempt, at: now } };
 }
 
 /** The report after the ack of the assignment in flight. Returns the same object if the ack changes nothing. */

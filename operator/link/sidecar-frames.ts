@@ -8,6 +8,7 @@ import {
   type FromSidecar,
   type Hello,
   MAX_REVISION_FILES,
+  PROOFS,
   PROTOCOL_VERSION,
   type SourcePath,
   type Want,
@@ -50,7 +51,7 @@ const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const revision = z.string().regex(/^[-.a-z0-9]{1,253}$/);
 const attempt = z.string().regex(/^[-.a-zA-Z0-9]{1,63}$/);
 /** How the sidecar knows that the app has the revision. */
-const proof = z.enum(['Delivered', 'Confirmed', 'Booted', 'Adopted']);
+const proof = z.enum(PROOFS);
 const epoch: z.ZodType<Epoch> = z.tuple([nonNegativeInt, nonNegativeInt]).readonly();
 const source = z
   .string()
@@ -102,9 +103,7 @@ const gateAnswerSchema = z.object({
   wrong: safeText.nullable(),
 }) satisfies z.ZodType<GateAnswer>;
 
-const frameSchema: z.ZodType<FromSidecar> = z.discriminatedUnion('type', [
-  helloSchema,
-  wantSchema,
-  ackSchema,
-  gateAnswerSchema,
-]);
+const frameSchema: z.ZodType<FromSidecar> = z.compile(
+  z.discriminatedUnion('type', [helloSchema, wantSchema, ackSchema, gateAnswerSchema]),
+  { strict: true },
+);

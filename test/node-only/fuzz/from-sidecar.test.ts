@@ -12,6 +12,7 @@ import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { WebSocket } from 'ws';
+import { createAssignmentEncoder } from '../../../operator/link/encode-assignments.ts';
 import { createAllowance } from '../../../lib/limits/limiters.ts';
 import { ENDINGS, NO_COUNTERS } from '../../../operator/link/counters.ts';
 import { MAX_FRAME_BYTES } from '../../../operator/link/sidecar-frames.ts';
@@ -179,6 +180,7 @@ function aStream(startsWithHello: boolean) {
     countFrame,
     turn: async () => noop,
     listOf: () => null,
+    encode: createAssignmentEncoder(),
     hello: (hello) => void hellos.push(hello),
     ack: (ack) => void acks.push(ack),
     answer: noop,

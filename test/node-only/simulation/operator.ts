@@ -3,6 +3,7 @@ import type { Gates } from '../../../operator/gates/measuring.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import { NO_COUNTERS } from '../../../operator/link/counters.ts';
 import { createRoster, type Roster } from '../../../operator/link/roster.ts';
+import { createAssignmentEncoder } from '../../../operator/link/encode-assignments.ts';
 import { createSession } from '../../../operator/link/pod-stream.ts';
 import { reconcile } from '../../../operator/runtime/reconcile.ts';
 import { collectRevisions } from '../../../operator/report/history/collect.ts';
@@ -188,6 +189,7 @@ export function accept(context: Context, operator: Operator, pod: Pod): void {
       counters: NO_COUNTERS,
       turn: async () => () => {},
       listOf: () => null,
+      encode: createAssignmentEncoder(),
       answer: () => {},
       ...callbacks,
     });

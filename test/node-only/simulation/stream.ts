@@ -29,8 +29,8 @@ export function openStream(pod: string, operator: Operator): Stream {
     socket.readyState = CLOSED;
     down.push(null);
   };
-  const send = (data: string | Uint8Array, _?: unknown, sent?: () => void) => {
-    if (socket.readyState === OPEN) down.push(data);
+  const send = (data: string | Buffer, { binary }: { binary: boolean }, sent?: () => void) => {
+    if (socket.readyState === OPEN) down.push(binary ? data : data.toString());
     sent?.();
   };
   const socket = Object.assign(new EventEmitter(), {
