@@ -673,7 +673,7 @@ spec:
             failureThreshold: 60
           resources:
             limits:
-              memory: 1Gi
+              memory: 1536Mi
             requests:
               cpu: 50m
               memory: 128Mi

@@ -31,6 +31,8 @@ import { serveMonitoring } from '../lib/http/endpoints.ts';
 import { Problem } from '../lib/text/problem.ts';
 
 const TUNE_HEAP_MS = 30_000;
+/** The first list of pods fills the heap within seconds. */
+const TUNE_HEAP_AT_START_MS = 500;
 
 runProgram('fleet-reload', parseOptions(process.argv.slice(2), process.env), run);
 
@@ -139,11 +141,12 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   });
   const httpServers = await serveMonitoring(options, metrics.registry, whyUnready);
 
-  await watchesSynced;
   // This counts pods instead of open streams, so the heap can grow before the sidecars connect.
   const tuneHeap = createHeapTuner(
     () => watches.pods.list().filter((it) => it.managed || it.sidecars).length,
   );
+  const stopTuning = machineClock.every(TUNE_HEAP_AT_START_MS, tuneHeap);
+  await watchesSynced.finally(stopTuning);
   tuneHeap();
   machineClock.every(TUNE_HEAP_MS, tuneHeap);
   const digestKeys = deriveDigestKeys(digestKey);

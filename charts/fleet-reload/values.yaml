@@ -138,10 +138,10 @@ serviceAccount:
   # Annotations for the ServiceAccount that the chart creates.
   annotations: {}
 
-# Resource requests and limits for the operator. 10,000 connected sidecars use up to 85 % of the default memory limit.
+# Resource requests and limits for the operator. 10,000 connected sidecars use up to 900 MB.
 resources:
   requests: { cpu: 50m, memory: 128Mi }
-  limits: { memory: 1Gi }
+  limits: { memory: 1536Mi }
 # Additional environment variables for the operator, such as [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://otel-collector.monitoring:4318"}]. See docs/operations/traces.md.
 env: []
 # The PriorityClass to use, such as system-cluster-critical. If empty, the chart creates a non-preempting class that is scheduled ahead of apps.

@@ -11,7 +11,7 @@ test('V8 favours speed over size only while there are many sidecars', () => {
   );
   for (sidecars of [1, 499, 500, 10_000, 499, 0]) tuneHeap();
   assert.deepEqual(calls, [
-    '500 --no-optimize-for-size --heap-growing-percent=50',
+    '500 --no-optimize-for-size --heap-growing-percent=100',
     '499 --optimize-for-size --heap-growing-percent=20',
   ]);
 });

@@ -41,7 +41,7 @@ export function keepHeapSmall(): void {
 const MANY_SIDECARS = 500;
 /** The image starts with the same percentage: see `OPERATOR_FLAGS`. */
 const FOR_SIZE = '--optimize-for-size --heap-growing-percent=20';
-const FOR_SPEED = '--no-optimize-for-size --heap-growing-percent=50';
+const FOR_SPEED = '--no-optimize-for-size --heap-growing-percent=100';
 
 /** Returns a function to call now and then. It suspends `keepHeapSmall` while there are many sidecars. */
 export function createHeapTuner(

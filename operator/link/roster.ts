@@ -29,6 +29,7 @@ import {
   afterAck,
 } from './report.ts';
 import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
+import { createRoutineLog, type LogRoutine } from './routine-log.ts';
 import { type BytesOf, isLong } from './send-files.ts';
 
 export type RosterOptions = {
@@ -47,7 +48,10 @@ export type RosterOptions = {
 
 export type Roster = ReturnType<typeof createRoster>;
 
-type FrameContext = RosterOptions & { readonly epochs: SeenEpochs };
+type FrameContext = RosterOptions & {
+  readonly epochs: SeenEpochs;
+  readonly logRoutine: LogRoutine;
+};
 
 /** The callbacks of one stream. */
 export type StreamEvents = {
@@ -60,18 +64,14 @@ export function createRoster(options: RosterOptions) {
   const { clock, log, counters = NO_COUNTERS, isManaged = () => true, onChange } = options;
   const pods = new Map<string, PodState>();
   const epochs = createSeenEpochs({ log, counters, isManaged });
-  const context: FrameContext = { ...options, epochs };
+  const context: FrameContext = { ...options, epochs, logRoutine: createRoutineLog(log, clock) };
   const checkFits = createFitCheck();
   let ca: { readonly pem: string; readonly digest: string } | null = null;
 
   const stateOf = (uid: string): PodState => {
-    const pod = pods.get(uid) ?? {
-      report: undefined,
-      session: null,
-      seen: null,
-      assigned: null,
-      unanswered: null,
-    };
+    const known = pods.get(uid);
+    if (known) return known;
+    const pod = { report: undefined, session: null, seen: null, assigned: null, unanswered: null };
     pods.set(uid, pod);
     return pod;
   };
@@ -106,9 +106,13 @@ export function createRoster(options: RosterOptions) {
     assign: (uid: string, assignment: Assignment, bytes: BytesOf): void => {
       const pod = stateOf(uid);
       const { assigned } = pod;
-      const isSame = assigned !== null && isSameTry(assigned.assignment, assignment);
-      if (!isSame) checkFits(assignment);
-      pod.assigned = { assignment, bytes, since: isSame ? assigned.since : null };
+      if (assigned !== null && isSameTry(assigned.assignment, assignment)) {
+        assigned.assignment = assignment;
+        assigned.bytes = bytes;
+      } else {
+        checkFits(assignment);
+        pod.assigned = { assignment, bytes, since: null };
+      }
       sendAssignment(uid, pod);
     },
     /** Withdraws the assignment, so that a later stream does not get it. */
@@ -186,8 +190,8 @@ type PodState = {
   seen: Epoch | null;
   /** The pod's assignment, and the epoch at which it was first sent. */
   assigned: {
-    readonly assignment: Assignment;
-    readonly bytes: BytesOf;
+    assignment: Assignment;
+    bytes: BytesOf;
     since: Epoch | null;
   } | null;
   /** An attempt that was sent and has no ack yet. A hello may have reported its outcome already. */
@@ -214,12 +218,8 @@ function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
   if (epoch === null) return false;
   // `enclosed` has the bytes of files. A pod that already has the content does not need them.
   const hasContent = report.running?.content === assignment.content;
-  const assign: Assign = {
-    type: 'assign',
-    epoch,
-    ...assignment,
-    ...(hasContent && { enclosed: undefined }),
-  };
+  const enclosed = hasContent ? undefined : assignment.enclosed;
+  const assign: Assign = { ...assignment, enclosed, type: 'assign', epoch };
   if (!session.sendAssign(assign, assigned.since ?? epoch, assigned.bytes)) return false;
   assigned.since ??= epoch;
   pod.report = afterAssign(report, assign, now);
@@ -233,7 +233,7 @@ function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
  */
 function alreadyRunsContent(
   { running, asked, refused }: Report,
-  lastSent: Assign,
+  lastSent: Try,
   assignment: Assignment,
 ): boolean {
   return (
@@ -300,7 +300,7 @@ function handleHello(
 
 /** Handles a sidecar's answer to its assignment. */
 function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameContext): void {
-  const { clock, log, counters, epochs, onChange, onAck } = context;
+  const { clock, counters, epochs, onChange, onAck } = context;
   const ack =
     frame.outcome.kind === 'refused'
       ? { ...frame, outcome: redacted(pod, frame.outcome, context) }
@@ -319,7 +319,7 @@ function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameCont
   const isChanged = state.report !== before;
   if (wasAwaited) state.unanswered = null;
   if (wasAwaited || isChanged) {
-    logAck(log, pod, ack);
+    logAck(context, pod, ack);
     counters?.acked(ack.outcome.kind === 'applied' ? ack.outcome.proof : 'refused');
     onAck?.(pod, ack);
   }
@@ -337,14 +337,14 @@ function redacted<T extends { readonly message: string }>(
 
 /** `firedAt` is the pod's clock, for reports only. */
 function logAck(
-  log: Log,
+  { log, logRoutine }: FrameContext,
   { namespace, name }: LinkPod,
   { revision, attempt, outcome, firedAt, tookMs }: Ack,
 ): void {
   const fields = { namespace, pod: name, revision, attempt, firedAt, tookMs };
   switch (outcome.kind) {
     case 'applied':
-      return log.info({ ...fields, proof: outcome.proof }, 'pod applied');
+      return logRoutine({ ...fields, proof: outcome.proof }, 'pod applied');
     case 'refused':
       return log.warn({ ...fields, message: outcome.message }, 'pod refused');
   }
