@@ -140,6 +140,12 @@ async function measure(fleet: Fleet, checkout?: string): Promise<readonly Figure
     ['CPU at rest, % of a core', '2.5', restingShare * 100],
     ['edit: until all have confirmed 1 KiB, s', '1.5', median(edits.map(({ ms }) => ms)) / 1000],
     ['edit: CPU of the operator, s', '2', median(edits.map(({ cpuMs }) => cpuMs)) / 1000],
+    // The median leaves out the first edit, which compiles code, and a rare full garbage collection.
+    [
+      'edit: the same as a mean, s',
+      '',
+      edits.reduce((sum, { cpuMs }) => sum + cpuMs, 0) / ROUNDS / 1000,
+    ],
     ['restart: from Ready until all are back, s', '30', reconnectMs / 1000],
     ['restart: CPU of the operator, s', '', restartCpuMs / 1000],
     ['restart: reloads that it caused', NONE, fired],
