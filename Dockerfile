@@ -35,7 +35,7 @@ COPY --from=build /out/operator/ /
 WORKDIR /app
 USER 65532
 ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=65536
-ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--max-semi-space-size=16", "--heap-growing-percent=20", "--external-memory-accounted-in-global-limit", "--max-old-space-size=4096", "--max-inlined-bytecode-size-cumulative=150", "/app/operator.mjs"]
+ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--max-semi-space-size=16", "--heap-growing-percent=20", "--external-memory-accounted-in-global-limit", "--max-old-space-size=4096", "/app/operator.mjs"]
 CMD []
 
 FROM runtime AS sidecar

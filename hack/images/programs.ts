@@ -31,8 +31,6 @@ export const OPERATOR_FLAGS: readonly string[] = [
   // That limit for all memory is at most twice this value, in MiB. The default follows the pod's memory limit, and with 1 GiB
   // 10,000 streams would reach it. This flag reserves no memory, and the kernel still enforces the pod's limit.
   '--max-old-space-size=4096',
-  // With the default of 920, compiling takes a tenth of the CPU in a large rollout, and the code is no faster.
-  '--max-inlined-bytecode-size-cumulative=150',
 ];
 
 /** A sidecar runs in every pod of an app that reloads, so memory matters more than speed. */
