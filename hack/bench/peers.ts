@@ -108,7 +108,9 @@ export async function peersBench(cluster: BenchCluster): Promise<Findings> {
 
 /** Runs Reloader on the node, with the admin's rights. Returns its pid. */
 async function startReloader({ after }: BenchCluster): Promise<number> {
-  const output = execFileSync('test/third-party/neighbours/build.sh', { encoding: 'utf8' });
+  const output = execFileSync('test/third-party/neighbours/build.sh', ['tool'], {
+    encoding: 'utf8',
+  });
   const program = `${output.trim().split('\n').at(-1)}/Reloader`;
   const child = spawn('test/cluster/cluster', ['in', program], { stdio: 'ignore' });
   after(() => child.kill('SIGKILL'));
