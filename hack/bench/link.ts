@@ -13,8 +13,9 @@ import { startOperator } from './operator.ts';
 import { connectCrowd } from './sidecar-crowd.ts';
 
 const SIZES = (process.env.LINK_SIZES ?? '10000').split(' ').map(Number);
-const ROUNDS = Number(process.env.ROUNDS ?? 3);
-/** A checkout of an earlier commit, with its node_modules. Its operator is measured first, with the same sidecars. */
+/** One edit can cost twice as much as the next, so a median needs many. */
+const ROUNDS = Number(process.env.ROUNDS ?? 9);
+/** A checkout of an earlier commit, with its node_modules. Its operator runs beside ours, with a fleet of the same size. */
 const BASELINE = process.env.BASELINE;
 const IDLE_MS = 30_000;
 /** After a burst, V8 runs a few more garbage collections. */
@@ -25,6 +26,9 @@ const STARVED = { runMs: 20, stopMs: 180, forMs: CUT_OFF_MS + 30_000 };
 const NONE = '0';
 
 type Fleet = Awaited<ReturnType<typeof connectFleet>>;
+type Restarted = Awaited<ReturnType<typeof measureRestart>>;
+type Rested = Awaited<ReturnType<typeof measureRest>>;
+type Edit = Awaited<ReturnType<typeof measureEdit>>;
 
 /** Measures the memory of one stream, and the CPU time of all streams: after the operator restarts, at rest, and in a rollout. */
 export async function linkBench(): Promise<Findings> {
@@ -34,11 +38,12 @@ export async function linkBench(): Promise<Findings> {
   const starved = new Map<string, readonly Figure[]>();
   try {
     for (const size of SIZES) {
+      await using earlier = BASELINE ? await connectFleet(cluster.kube, size, BASELINE) : null;
       await using fleet = await connectFleet(cluster.kube, size);
-      if (BASELINE) baseline.set(`${size}, baseline`, await measure(fleet, BASELINE));
-      // This comes first, so that the measured restart does not include an upgrade from the baseline.
+      const [ours = [], theirs] = await measureInTurns(earlier ? [fleet, earlier] : [fleet]);
+      if (theirs) baseline.set(`${size}, baseline`, theirs);
+      measured.set(`${size} sidecars`, ours);
       starved.set(`${size} sidecars`, await starveRestart(fleet));
-      measured.set(`${size} sidecars`, await measure(fleet));
     }
   } finally {
     await cluster.close();
@@ -64,8 +69,9 @@ export async function linkBench(): Promise<Findings> {
 }
 
 /** Creates a policy with that many pods, starts an operator, and waits until all sidecars have their first files. */
-async function connectFleet(kube: Kube, size: number) {
-  const namespace = `link-${size}`;
+async function connectFleet(kube: Kube, size: number, checkout = '.') {
+  const namespace = `${checkout === '.' ? 'link' : 'baseline'}-${size}`;
+  const options = { checkout, ...(BASELINE && { namespace }) };
   const sources = `/api/v1/namespaces/${namespace}/configmaps`;
   await makeNamespace(kube, namespace);
   await kube.create(sources, {
@@ -80,7 +86,7 @@ async function connectFleet(kube: Kube, size: number) {
   );
   const names = Array.from({ length: size }, (_, i) => `web-${i}`);
   const pods = await makePods(namespace, names, { app: 'web' });
-  let operator = await startOperator(kube, undefined, BASELINE);
+  let operator = await startOperator(kube, options);
   const dials = await dialsFor(kube, pods, operator.link);
   await untilIdle(operator.pid);
   const unconnectedMb = memoryOf(operator.pid).rssMb;
@@ -93,13 +99,13 @@ async function connectFleet(kube: Kube, size: number) {
     unconnectedMb,
     edit: () => kube.patch(`${sources}/web`, { data: newData() }, 'merge'),
     /** Returns the pid of the new operator, when it is ready. An edit reaches the pods' live volumes meanwhile. */
-    restart: async (checkout?: string) => {
+    restart: async () => {
       crowd.setEndpoint(false);
       await operator.stop();
       await waitUntil('all are away', async () => (await crowd.count()).connected === 0);
       crowd.resetCounts();
       crowd.editLive();
-      operator = await startOperator(kube, operator.ports, checkout);
+      operator = await startOperator(kube, { ...options, ports: operator.ports });
       crowd.setEndpoint(true);
       return operator.pid;
     },
@@ -112,22 +118,39 @@ async function connectFleet(kube: Kube, size: number) {
   };
 }
 
-async function measure(fleet: Fleet, checkout?: string): Promise<readonly Figure[]> {
-  const pid = await fleet.restart(checkout);
+/** Returns the figures of each fleet. The fleets take turns, because a shared machine changes its speed within minutes. */
+async function measureInTurns(fleets: readonly Fleet[]): Promise<readonly (readonly Figure[])[]> {
+  const restarted = [];
+  for (const fleet of fleets) restarted.push(await measureRestart(fleet));
+  const rested = await Promise.all(restarted.map(measureRest));
+  const runs = rested.map((run) => ({ run, edits: new Array<Edit>() }));
+  for (let round = 1; round <= ROUNDS; round++) {
+    for (const { run, edits } of runs) edits.push(await measureEdit(run));
+    const cpuMs = runs.map(({ edits }) => edits.at(-1)?.cpuMs.toFixed(0));
+    console.log(`edit ${round} of ${ROUNDS}: ${cpuMs.join(' and ')} ms of CPU`);
+  }
+  return runs.map(({ run, edits }) => figuresOf(run, edits));
+}
+
+async function measureRestart(fleet: Fleet) {
+  const pid = await fleet.restart();
   const readyAt = performance.now();
   await fleet.untilBack();
   const reconnectMs = performance.now() - readyAt;
   await untilIdle(pid);
   const [restartCpuMs, { fired, unstaged }] = [cpuMsOf(pid), await fleet.crowd.count()];
+  return { fleet, pid, reconnectMs, restartCpuMs, fired, unstaged };
+}
 
+async function measureRest(run: Restarted) {
   await sleep(SETTLE_MS);
-  const [connectedMb, settledCpuMs] = [memoryOf(pid).rssMb, cpuMsOf(pid)];
+  const [connectedMb, settledCpuMs] = [memoryOf(run.pid).rssMb, cpuMsOf(run.pid)];
   await sleep(IDLE_MS);
-  const restingShare = (cpuMsOf(pid) - settledCpuMs) / IDLE_MS;
+  return { ...run, connectedMb, restingShare: (cpuMsOf(run.pid) - settledCpuMs) / IDLE_MS };
+}
 
-  const edits = [];
-  for (let round = 1; round <= ROUNDS; round++)
-    edits.push(await measureEdit(fleet, pid, restingShare));
+function figuresOf(run: Rested, edits: readonly Edit[]): readonly Figure[] {
+  const { fleet, pid, connectedMb, restingShare, reconnectMs, restartCpuMs, fired, unstaged } = run;
   return [
     // Each row has a label, a target, and the measured value.
     [
@@ -155,7 +178,7 @@ async function measure(fleet: Fleet, checkout?: string): Promise<readonly Figure
 }
 
 /** `ms`: from the first assignment to the last ack. `cpuMs`: from the edit until the operator is idle, less its use at rest. */
-async function measureEdit({ crowd, size, edit }: Fleet, pid: number, restingShare: number) {
+async function measureEdit({ fleet: { crowd, size, edit }, pid, restingShare }: Rested) {
   crowd.resetCounts();
   const [from, cpuBefore] = [performance.now(), cpuMsOf(pid)];
   await edit();

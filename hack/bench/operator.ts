@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Kube } from '../../lib/kube/client.ts';
-import { freePorts } from '../../test/support/free-ports.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 import type * as Programs from '../images/programs.ts';
 import { waitUntil } from './measure.ts';
 
@@ -42,23 +42,36 @@ const POD_SETUP_SCRIPT = [
   'exec "$@"',
 ].join(' && ');
 
+type StartOptions = {
+  readonly ports?: Ports;
+  /** The folder with the operator's sources and node_modules. */
+  readonly checkout?: string;
+  /** Limits the operator to one namespace, with a Lease of that name. Several can then lead at once. bench.sh gives them the rights. */
+  readonly namespace?: string;
+};
+
 /**
  * Starts the operator and waits until it is ready. Throws if it exits first. Its log is dist/bench/operator.log.
- * `checkout` is the folder with its sources and node_modules.
+ * Calls must not overlap, because they write the same files.
  */
-export async function startOperator(kube: Kube, ports?: Ports, checkout = '.'): Promise<Operator> {
+export async function startOperator(
+  kube: Kube,
+  { ports, checkout = '.', namespace }: StartOptions = {},
+): Promise<Operator> {
   const { bundle, MALLOC_ENV, OPERATOR_FLAGS } = (await import(
     resolve(checkout, 'hack/images/programs.ts')
   )) as typeof Programs;
   mkdirSync(`${FOLDER}/serviceaccount`, { recursive: true });
   writeFileSync(`${FOLDER}/operator.mjs`, await bundle('operator/main.ts', 'esm'));
   await writeAccount(kube);
-  const { link, http, metrics } = ports ?? (await pickPorts());
+  if (namespace) await createLease(kube, namespace);
+  const { link, http, metrics } = ports ?? pickPorts();
   // The Lease is long, so that the operator keeps it on a busy machine.
   const lease = '--lease-duration 120s --renew-deadline 100s';
-  // An earlier commit may not know this flag. bench.sh gives its operator all rights instead.
-  const role = checkout === '.' ? `--role fleet-reload-protected:${ACCOUNT}` : '';
-  const flags = `--link-port ${link} --http-port ${metrics} --probe-port ${http} --slot-port 0 ${role} ${lease}`;
+  const scope = namespace
+    ? `--namespaces ${namespace} --lease ${namespace}`
+    : `--role fleet-reload-protected:${ACCOUNT}`;
+  const flags = `--link-port ${link} --http-port ${metrics} --probe-port ${http} --slot-port 0 ${scope} ${lease}`;
   const program = [
     process.execPath,
     '--disable-sigusr1',
@@ -108,14 +121,24 @@ async function writeAccount(kube: Kube): Promise<void> {
   write('namespace', NAMESPACE);
 }
 
+/** The chart lets the operator create only the Lease of its release. */
+async function createLease(kube: Kube, name: string): Promise<void> {
+  const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name } };
+  await kube
+    .create(`/apis/${lease.apiVersion}/namespaces/${NAMESPACE}/leases`, lease)
+    .catch(nullIf('AlreadyExists'));
+}
+
 function addressOf({ server }: Kube): NodeJS.ProcessEnv {
   const { hostname, port } = new URL(server);
   return { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port || '443' };
 }
 
-async function pickPorts(): Promise<Ports> {
-  const [link = 0, http = 0, metrics = 0] = await freePorts(3);
-  return { link, http, metrics };
+/** These are below the ephemeral ports, which a connection could take while the operator restarts. */
+let nextPort = 21_000;
+
+function pickPorts(): Ports {
+  return { link: nextPort++, http: nextPort++, metrics: nextPort++ };
 }
 
 async function isReady(port: number): Promise<boolean> {

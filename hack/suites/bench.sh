@@ -11,7 +11,7 @@ picked() {
   for name; do [[ " ${ONLY:-$name} " != *" $name "* ]] || printf '%s ' "$name"; done
 }
 read -ra in_process <<<"$(picked plan errors sidecar)"
-read -ra on_control_plane <<<"$(picked writes scale tenants link dashboard)"
+read -ra on_control_plane <<<"$(picked link writes scale tenants dashboard)"
 read -ra on_cluster <<<"$(picked rollout start releases upgrade failover webhook external shared peers)"
 for name in ${ONLY:-}; do
   [[ " ${in_process[*]} ${on_control_plane[*]} ${on_cluster[*]} " != *" $name "* ]] || continue
@@ -66,7 +66,7 @@ endpoint: unix://$ROOT/dist/bench/spans.sock
 S
 export APISERVER_FLAGS="$audit --tracing-config-file=$ROOT/dist/bench/tracing.yaml"
 for name in "${on_cluster[@]}"; do
-  [ "$name" != peers ] || echo 'peers builds Stakater Reloader if it is not cached, which takes about 20 minutes.'
+  [ "$name" != peers ] || echo 'peers builds Stakater Reloader if it is not cached, which takes a few minutes.'
   rm -f dist/bench/audit.log
   cluster_fresh bench
   measure "$name"
