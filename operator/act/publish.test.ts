@@ -115,6 +115,27 @@ test('each pod gets its own attempt and the state of its own app', async () => {
   );
 });
 
+for (const [what, link, uids] of [
+  ['is disconnected', 'away', ['a', 'b']],
+  ['is left out of the plan', 'connected', ['a']],
+  ['is left out, while a pod without a sidecar is in the plan', 'connected', ['a', 'bare']],
+] as const)
+  test(`a sidecar loses its assignment if it ${what}`, async () => {
+    const content = contentOf('one');
+    const pods = [podWithUid('a'), podWithUid('b')];
+    const situation = { pods: [{ uid: 'b', link: { kind: link } }] };
+    const { assigned, withdrawn, context } = aContext(pods, () => true);
+    await publish(
+      { ...observedWith(pods, [content]), situation } as unknown as Observed,
+      {
+        assignments: uids.map((uid) => ({ uid, pod: uid, revision: content.name, attempt: '1.1' })),
+        progress: { candidate: null } as Progress,
+      },
+      context,
+    );
+    assert.deepEqual({ assigned, withdrawn }, { assigned: ['a: 0 enclosed'], withdrawn: ['b'] });
+  });
+
 function podWithUid(uid: string, app = 'web'): Pod {
   return { ...pod('abc'), uid, namespace: 'shop', name: `web-${uid}`, labels: { app } };
 }
@@ -142,6 +163,7 @@ function observedWith(
 /** The current state of the cache, which may be newer than the observation. */
 function aContext(pods: readonly Pod[], isLeading: () => boolean) {
   const assigned: string[] = [];
+  const withdrawn: string[] = [];
   const byUid = new Map(pods.map((it) => [it.uid, it]));
   const sent: Assignment[] = [];
   const assign = (uid: string, assignment: Assignment) => {
@@ -149,9 +171,9 @@ function aContext(pods: readonly Pod[], isLeading: () => boolean) {
     assigned.push(`${uid}: ${Object.keys(assignment.enclosed ?? {}).length} enclosed`);
   };
   const context = {
-    link: { assign, withdraw: () => {} },
+    link: { assign, withdraw: (uid: string) => withdrawn.push(uid) },
     lead: { isLeading },
     podOf: (uid: string) => byUid.get(uid),
   };
-  return { assigned, sent, context: context as unknown as ActContext };
+  return { assigned, withdrawn, sent, context: context as unknown as ActContext };
 }

@@ -11,7 +11,7 @@ import { sourcesOf } from '../../crds/source.ts';
 import type { Handle, Verify, Assign } from '../../lib/protocol/protocol.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Assignment, Plan } from '../../lib/model/situation.ts';
+import type { Plan } from '../../lib/model/situation.ts';
 import {
   enclosedOf,
   pathOfSource,
@@ -32,11 +32,14 @@ export async function publish(
   { link, lead, podOf }: Pick<ActContext, 'link' | 'lead' | 'podOf'>,
 ): Promise<void> {
   const { spec } = policy;
-  const assigned = new Map<string, Assignment>();
-  for (const assignment of assignments) assigned.set(assignment.uid, assignment);
   // A disconnected pod must not get an old assignment when it returns. The next reconcile decides its revision.
-  for (const pod of situation.pods) if (pod.link.kind !== 'connected') assigned.delete(pod.uid);
-  for (const [uid, address] of addresses) if (!assigned.has(uid)) link.withdraw(address);
+  const disconnected = uidsOf(situation.pods.filter((pod) => pod.link.kind !== 'connected'));
+  const toSend = assignments.filter(({ uid }) => addresses.has(uid) && !disconnected.has(uid));
+  // A pod has at most one assignment, so equal counts mean that no sidecar is left over.
+  if (toSend.length < addresses.size) {
+    const assigned = uidsOf(toSend);
+    for (const [uid, address] of addresses) if (!assigned.has(uid)) link.withdraw(address);
+  }
   const handle = handleOf(spec);
   const container = signalTarget(spec.handle)?.container;
   const timeoutMs = millis(spec.handle.timeout);
@@ -57,7 +60,7 @@ export async function publish(
   );
   let bytesWritten = 0;
   let last: Omit<Assign, 'type' | 'epoch'> | undefined;
-  for (const { uid, revision, attempt } of assigned.values()) {
+  for (const { uid, revision, attempt } of toSend) {
     if (bytesWritten > MAX_BYTES_BEFORE_YIELD) {
       await nextTurn();
       if (!lead.isLeading()) return;
@@ -72,12 +75,8 @@ export async function publish(
     bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
     const { containerId, appRuns } = appOf(pod, container);
     // The link keeps each assignment, so pods with equal ones share the object.
-    if (
-      last?.revision !== revision ||
-      last.attempt !== attempt ||
-      last.containerId !== containerId ||
-      last.appRuns !== appRuns
-    )
+    const isSameApp = last?.containerId === containerId && last.appRuns === appRuns;
+    if (!isSameApp || last?.revision !== revision || last.attempt !== attempt)
       last = {
         revision,
         content: content.content,
@@ -92,6 +91,10 @@ export async function publish(
       };
     link.assign(address, last, content.bytes);
   }
+}
+
+function uidsOf(pods: readonly { readonly uid: string }[]): ReadonlySet<string> {
+  return new Set(pods.map(({ uid }) => uid));
 }
 
 /** The pod still exists and has the same labels. A pod that has left the policy since it was observed must get no assignment. */
