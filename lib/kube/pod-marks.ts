@@ -25,8 +25,9 @@ export function sidecarNameFor(policy: string): string {
 export const REFUSED_ANNOTATION = 'fleetreload.dev/refused-generation';
 
 /** The first hex digits of the text's SHA-256. */
-export function shortHash(text: string, digits: number): string {
-  return hash('sha256', text).slice(0, digits);
+export function shortHash(text: string, digits: 8 | 16): string {
+  // The planner compares revision names many times for each pod, and V8 is slow to compare a slice of a string.
+  return hash('sha256', text, 'buffer').toString('hex', 0, digits / 2);
 }
 
 /** A pod opts out of the sidecar and of pinning with the value `false`. Others are ignored. */
