@@ -274,7 +274,7 @@ export async function emitLeftOut(
   const emitted = new Map(
     [...(cache.leftOutEvents.get(uid) ?? [])].filter(([, at]) => now() < at + EVENT_TTL_MS),
   );
-  for (const pod of pods) {
+  for (const pod of pods.filter(({ leftOut }) => leftOut !== undefined)) {
     const reason = isTargetPod(pod) ? whyWithoutSidecar(policy, pod) : null;
     if (reason === null || emitted.has(reason) || emitted.size >= MAX_EVENTS) continue;
     const message = `pod ${pod.name} runs without the sidecar: ${reason}`;

@@ -75,10 +75,10 @@ export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
  */
 function failingPeriod(pod: PodVitals, takeoverAt: Millis | undefined) {
   const { name, bornAt, readySince, unreadySince, trouble, containers } = pod;
-  const loopEnds = containers.map(crashLoopEnd).filter((end) => end !== null);
   const isDown = readySince === undefined && !isStandby(pod, takeoverAt);
-  if (!isDown && loopEnds.length === 0) return null;
+  if (!isDown && containers.every((it) => crashLoopEnd(it) === null)) return null;
 
+  const loopEnds = containers.map(crashLoopEnd).filter((end) => end !== null);
   const unreadyAt = unreadySince ?? bornAt;
   // A loop that ended before the pod became unready does not explain why it is unready.
   const isLooping = loopEnds.some((end) => end > unreadyAt);
