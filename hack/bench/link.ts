@@ -123,9 +123,11 @@ async function measureInTurns(fleets: readonly Fleet[]): Promise<readonly (reado
   const restarted = [];
   for (const fleet of fleets) restarted.push(await measureRestart(fleet));
   const rested = await Promise.all(restarted.map(measureRest));
+  // One garbage collection at rest would make all edits of that operator look cheaper.
+  const restingShare = Math.min(...rested.map((run) => run.restingShare));
   const runs = rested.map((run) => ({ run, edits: new Array<Edit>() }));
   for (let round = 1; round <= ROUNDS; round++) {
-    for (const { run, edits } of runs) edits.push(await measureEdit(run));
+    for (const { run, edits } of runs) edits.push(await measureEdit({ ...run, restingShare }));
     const cpuMs = runs.map(({ edits }) => edits.at(-1)?.cpuMs.toFixed(0));
     console.log(`edit ${round} of ${ROUNDS}: ${cpuMs.join(' and ')} ms of CPU`);
   }
