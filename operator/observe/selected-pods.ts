@@ -25,7 +25,7 @@ export function selectedPods({ spec }: ReloadPolicy, pods: readonly Pod[]): read
 export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: Scales) {
   /** The workloads of custom kinds, by key. */
   const workloads = new Map<string, Workload>();
-  // A promise for each pod is costly, and most policies have no such pod.
+  // A promise for each pod is costly, and most policies have no workload of a custom kind.
   if (pods.every(({ controller }) => controller === undefined)) return { pods, workloads };
   const found = await Promise.all(
     pods.map(async (pod) => {
