@@ -1048,7 +1048,7 @@ spec:
                         - rule: has(self.workers) != has(self.http)
                           message: verify must specify exactly one of workers or http
                     timeout:
-                      description: The time limit for each attempt on a pod, including the reload and verification. A duration from 1s to 10m.
+                      description: The time limit for each attempt on a pod, including the reload and verification. The app may be unready for this long. Without verify, the first wave also waits this long for the app to load its files. A duration from 1s to 10m.
                       type: string
                       default: 20s
                       maxLength: 32

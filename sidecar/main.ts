@@ -5,6 +5,7 @@
 
 import fs from 'node:fs';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { awaitFiles, bootstrap, recoverJournal, serveHealth } from './runtime/boot.ts';
 import { createDriver, type Driver, withFailpoint } from './runtime/drive.ts';
 import { createEffectRunner } from './runtime/effects.ts';
@@ -38,6 +39,7 @@ import type {
   Want,
 } from '../lib/protocol/protocol.ts';
 import { errorSummary } from '../lib/text/one-line.ts';
+import { createProbeRepeater, passesProbe } from './runtime/repeat-probes.ts';
 import { answerStartup } from './runtime/startup-probe.ts';
 import { volumesByHand } from './files/read-volumes.ts';
 import type { PodContext } from './handles/kind.ts';
@@ -83,10 +85,17 @@ function main(): void {
     models: options.models,
   };
   const freeMemory = freeMemoryWhenIdle();
+  const probeRepeater = createProbeRepeater({
+    now: monotonic,
+    sleep,
+    passes: passesProbe,
+    send: (frame) => stream?.send(frame),
+  });
   const send = (frame: Want | Ack): boolean => {
     if (frame.type === 'ack') {
       logAck(frame, log);
       freeMemory();
+      void probeRepeater.acked(frame);
     }
     return stream?.send(frame) ?? false;
   };
@@ -128,7 +137,8 @@ function main(): void {
   const onAssign = (frame: Assign | null): void => {
     if (frame === null) return;
     // The journal stores assignments. It must not store file contents, which may come from a Secret.
-    const { enclosed = {}, ...assign } = frame;
+    const { enclosed = {}, probes: _probes, ...assign } = frame;
+    probeRepeater.assigned(frame);
     runner.enclose(enclosed);
     driver.post({ kind: 'assign', assign });
   };

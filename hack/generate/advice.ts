@@ -11,7 +11,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PodLost:
     'A pod with the edit stopped answering, or was evicted. Check its node and its limits with `kubectl describe pod POD`. If the edit is not the cause, [retry it](#an-edit-failed).',
   PodRestarted: `A container restarted with the edit. Read \`kubectl logs POD --previous\`. ${FIX_OR_RETRY}`,
-  PodNotReady: `A pod with the edit is not Ready. Read its log, and check its readiness probe. ${FIX_OR_RETRY}`,
+  PodNotReady: `A pod with the edit is not Ready. Read its log, and check its readiness probe. If the app needs longer to reload, raise \`handle.timeout\`. ${FIX_OR_RETRY}`,
   GateFailed: `The message names the gate and its result. If the gate is wrong, correct the policy. ${FIX_OR_RETRY}`,
   WorseThanBefore: `The pods have been performing much worse since the change, and no healthy stable pod was left for comparison. They are rolled back, unless that would stop a single replica or start an old image. In that case, revert the change or accept it with \`kubectl reload promote\`. If the rollback does not help, the change is tried once more.`,
   DeadlineExceeded:
@@ -102,6 +102,10 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingFirstPod: 'Start the app, or correct `spec.targets`.',
   NoPodReady:
     'Run `kubectl describe pod POD`. If pods are Ready, [their sidecars are not connected](#a-sidecar-is-not-connected).',
+  AwaitingProbes:
+    'A reloaded pod stays Ready until its probe has failed `failureThreshold` times. Wait, or run `kubectl reload promote POLICY`. A shorter `periodSeconds` shortens the wait.',
+  AwaitingReloadAndProbes:
+    'Without `handle.verify`, the app may serve its old config until `handle.timeout`. Wait, or run `kubectl reload promote POLICY`. To shorten the wait, set `handle.verify`.',
   Watching:
     'The change is live, and you can apply the next one. `kubectl reload wait POLICY` waits for the result.',
   Baking: 'Wait, or run `kubectl reload promote POLICY` to skip this bake and its gates.',
@@ -144,6 +148,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'A pod with the edit had more [errors](../concepts/errors.md), and was rolled back. The edit is automatically tried on another pod.',
   Undecided:
     'A pod failed, but the edit may not be the cause. The edit gets a second try. Look for a cause that all pods share.',
+  CanaryReloading:
+    'Wait. The pod fails if it does not serve again within `handle.timeout`, and the time that its readiness probe needs.',
   CanaryNotReady:
     'Wait if the app starts slowly. Otherwise revert the edit, or run `kubectl reload abort POLICY`.',
   CanaryFailing: 'Read `kubectl logs POD --previous` now: a rollback deletes the pod.',

@@ -5,7 +5,6 @@ import { findAddedContainers, listAddedSources } from './pod-additions.ts';
 import {
   boundReferences,
   boundVariables,
-  isSidecar,
   LEFT_OUT_ANNOTATION,
   MAX_NAME_LENGTH,
   MAX_REASON_LENGTH,
@@ -25,7 +24,6 @@ import {
   referencesIn,
   variablesIn,
 } from './pod-spec.ts';
-import type { ProbeTimes } from '../model/pod.ts';
 import { FIELD_MANAGER, type Metadata } from './client.ts';
 
 export type PodConfig = FromAnnotations & {
@@ -45,14 +43,9 @@ export type PodConfig = FromAnnotations & {
   readonly isJob?: true;
   /** The sidecar mounts the user's own sources, as a fallback if it cannot reach the operator. */
   readonly hasLiveVolumes?: true;
-  /** How long its startup probes let an app take to start. Absent where it has none. */
-  readonly startupMs?: number;
-  readonly probes?: ProbeTimes;
   /** Somebody else set the annotation SAFE_TO_EVICT, so we leave it alone. */
   readonly hasUsersSafeToEvict?: true;
 };
-
-type Container = PodSpec['containers'][number];
 
 type FromAnnotations = {
   /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
@@ -80,7 +73,6 @@ export function readPodConfig(
   const refersTo = before?.refersTo ?? boundReferences(referencesIn(spec));
   const startsOn = before?.startsOn ?? intersect(refersTo, readOnceIn(spec));
   const optional = before?.optional ?? intersect(refersTo, optionalIn(spec));
-  const startupMs = startupMsIn(spec);
   const variables = before?.variables ?? (hasSidecar ? boundVariables(variablesIn(spec)) : []);
   const additions = pickAdditions(before ?? readAdditions(metadata, spec, refersTo));
   return {
@@ -88,8 +80,6 @@ export function readPodConfig(
     ...(refersTo.length > 0 && { refersTo }),
     ...(startsOn.length > 0 && { startsOn }),
     ...(optional.length > 0 && { optional }),
-    ...(startupMs > 0 && { startupMs }),
-    ...readProbes(spec, hasSidecar, additions.addedContainers),
     ...(variables.length > 0 && { variables }),
     ...readAnnotations(metadata),
     ...(hasUsersSafeToEvict(metadata) && { hasUsersSafeToEvict: true }),
@@ -143,51 +133,6 @@ function readAnnotations({ annotations = {} }: Metadata): FromAnnotations {
 function intersect(kept: readonly string[], others: readonly string[]): readonly string[] {
   const wanted = new Set(others);
   return kept.filter((reference) => wanted.has(reference));
-}
-
-/** How long the startup probes let the pod take. Native sidecars start one after another, and then the app's containers start together. */
-function startupMsIn({ initContainers = [], containers = [] }: Partial<PodSpec> = {}): number {
-  const initMs = initContainers.reduce((sum, container) => sum + allowedStartupMs(container), 0);
-  const appMs = Math.max(0, ...containers.map(allowedStartupMs));
-  return initMs + appMs;
-}
-
-function allowedStartupMs({ name, startupProbe }: Container): number {
-  if (startupProbe === undefined || isSidecar(name)) return 0;
-  const { delayMs, failureMs } = timeProbe(startupProbe);
-  return delayMs + failureMs;
-}
-
-/**
- * The slowest probes that a Ready pod may yet fail. A new pod has passed its readiness probe on its
- * config. A pod with a sidecar gets new config while it is Ready.
- */
-function readProbes(
-  { initContainers = [], containers = [] }: Partial<PodSpec>,
-  hasSidecar: boolean,
-  added: readonly string[] = [],
-): Pick<PodConfig, 'probes'> {
-  const times = [...initContainers, ...containers]
-    .filter(({ name }) => !isSidecar(name) && !added.includes(name))
-    .flatMap((it) => (hasSidecar ? [it.livenessProbe, it.readinessProbe] : [it.livenessProbe]))
-    .filter((probe) => probe !== undefined)
-    .map(timeProbe);
-  if (times.length === 0) return {};
-  const longest = (key: keyof ProbeTimes) => Math.max(...times.map((it) => it[key]));
-  return { probes: { delayMs: longest('delayMs'), failureMs: longest('failureMs') } };
-}
-
-/** The defaults are those of Kubernetes. */
-function timeProbe({
-  initialDelaySeconds = 0,
-  periodSeconds = 10,
-  failureThreshold = 3,
-  timeoutSeconds = 1,
-}: NonNullable<Container['startupProbe']>): ProbeTimes {
-  return {
-    delayMs: initialDelaySeconds * 1000,
-    failureMs: (periodSeconds * failureThreshold + timeoutSeconds) * 1000,
-  };
 }
 
 /** Whether the pod runs to completion, and so needs no reload. Deployments, StatefulSets and DaemonSets create no such pods. */

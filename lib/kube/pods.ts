@@ -25,9 +25,10 @@ import {
 import { findTrueCondition, type KubeObject } from './client.ts';
 import { type PodConfig, readPodConfig } from './pod-config.ts';
 import { ownerOf, type PodOwner } from './pod-owner.ts';
+import { type PodProbes, readPodProbes } from './pod-probes.ts';
 
 /** What the operator keeps of a pod: usually about half a kilobyte. pod-marks.ts has the limits. */
-export type Pod = PodOwner & PodConfig & PodState;
+export type Pod = PodOwner & PodConfig & PodProbes & PodState;
 
 type PodState = {
   readonly uid: string;
@@ -114,6 +115,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...findInitializing(status, before?.initializing),
     ...nativeSidecarsOf(spec, status, added, before?.nativeSidecars),
     ...config,
+    ...readPodProbes(spec ?? {}, hasSidecar, added),
     ...readHealth(spec, status, added, before),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, status),

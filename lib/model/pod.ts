@@ -72,7 +72,15 @@ export type TargetPod = {
 };
 
 /** A probe begins `delayMs` after its container starts, and then needs `failureMs` to fail. */
-export type ProbeTimes = { readonly delayMs: Millis; readonly failureMs: Millis };
+export type ProbeTimes = {
+  readonly delayMs: Millis;
+  readonly failureMs: Millis;
+  /** Present if the pod has a sidecar and a readiness probe. */
+  readonly readiness?: ReadinessTimes;
+};
+
+/** The longest times that the kubelet needs to notice that an app is broken, or serves again. */
+export type ReadinessTimes = { readonly failureMs: Millis; readonly recoveryMs: Millis };
 
 /** A pod that no longer takes part in the waves, but still affects the planner's decisions. */
 export type RemovedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'> & {
@@ -166,6 +174,8 @@ export type Running = {
   readonly at: Millis;
   /** How certain it is that the app uses the files. See `Proof` in lib/protocol/protocol.ts. */
   readonly proof: 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
+  /** The sidecar has seen the pod's readiness probes pass since the reload. */
+  readonly isServing?: true;
 };
 
 /** The assignment that the pod has not answered yet. */

@@ -27,6 +27,10 @@ export const MAX_REVISION_FILES = 5_000;
 export const MAX_LIST_BYTES = 4 * 1024 * 1024;
 /** A text frame is never larger; a larger one closes the stream. */
 export const MAX_TEXT_BYTES = 256 * 1024;
+/** The most entries of `Assign.probes`, and their greatest length as JSON. */
+export const MAX_PROBES = 8;
+export const MAX_PROBES_LENGTH = 1024;
+export const MAX_PROBE_TIMEOUT_MS = 60_000;
 /** The reason phrase of a 503 from a replica that does not lead. The Service will point at the leader in a moment. */
 export const NOT_LEADER = 'not_leader';
 /** The reason phrase of a 503 from a leader that has too many sidecars to admit. */
@@ -90,7 +94,22 @@ export type Assign = {
    * files.
    */
   readonly appRuns: boolean;
+  /** The pod's readiness probes, if the operator wants a `Serving`. They are not journalled. */
+  readonly probes?: readonly ProbeRequest[] | undefined;
 };
+
+/** A readiness probe that the sidecar can repeat over the pod's loopback. */
+export type ProbeRequest = { readonly port: number; readonly timeoutMs: number } & (
+  | { readonly kind: 'tcp' }
+  | {
+      readonly kind: 'http' | 'https';
+      readonly path: string;
+      readonly headers: readonly { readonly name: string; readonly value: string }[];
+    }
+);
+
+/** May follow an ack with the proof `Delivered`: all of `Assign.probes` have passed since. */
+export type Serving = { readonly type: 'serving'; readonly content: string };
 
 /** A sidecar refuses with this message if it does not know the handle. */
 export const TOO_OLD = 'this sidecar is too old for the handle of its policy: restart the pod';
@@ -221,7 +240,7 @@ export type GateAnswer = {
   readonly wrong: string | null;
 };
 
-export type FromSidecar = Hello | Want | Ack | GateAnswer;
+export type FromSidecar = Hello | Want | Ack | Serving | GateAnswer;
 export type FromOperator = Assign | TrustCa | GateQuestion;
 
 /** Sorts files by source and key. Both sides use this order for the indexes in a `Want`. */

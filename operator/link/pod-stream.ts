@@ -4,6 +4,7 @@
  * 2. The operator sends `assign`, with the revision that it should run.
  * 3. The sidecar sends `want` for the files that it lacks, and gets them as binary frames.
  * 4. The sidecar sends `ack`: it has applied or refused the revision.
+ * 5. After a reload without `verify`, the sidecar sends `serving` when the pod's probes pass.
  * An epoch is a rising number on each assignment. `want` and `ack` repeat it, so late frames can be recognized.
  */
 
@@ -18,6 +19,7 @@ import {
   type FromSidecar,
   type Hello,
   type GateQuestion,
+  type Serving,
   type Try,
   type Want,
   compareEpochs,
@@ -57,6 +59,7 @@ export type SessionOptions = {
   readonly hello: (hello: Hello) => void;
   /** Called with the ack of the assignment in flight. Before the first assignment, it is called for the attempt that the hello named. */
   readonly ack: (ack: Ack) => void;
+  readonly serving: (serving: Serving) => void;
   readonly answer: (answer: GateAnswer) => void;
   /** Called once, when the stream has ended. */
   readonly left: () => void;
@@ -173,6 +176,8 @@ export function createSession(options: SessionOptions) {
         return handleWant(frame);
       case 'ack':
         return handleAck(frame);
+      case 'serving':
+        return options.serving(frame);
       case 'answer':
         return options.answer(frame);
     }

@@ -5,7 +5,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Ack, Assign, Hello, Proof, Try } from '../../lib/protocol/protocol.ts';
+import type { Ack, Assign, Hello, Proof, Serving, Try } from '../../lib/protocol/protocol.ts';
 
 /** What this leader knows of one pod. Every time is in ms since 1970, by the operator's clock. */
 export type Report = {
@@ -18,6 +18,8 @@ export type Report = {
     readonly revision: string | null;
     readonly at: number;
     readonly proof: Proof;
+    /** The pod's readiness probes have passed since. A hello does not repeat this. */
+    readonly isServing?: true;
   } | null;
   /** The assignment that was sent and has no ack yet. It outlives the stream. */
   readonly asked: (Try & { readonly at: number }) | null;
@@ -113,6 +115,13 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
 /** Times are compared roughly, since `at` includes the time that the frame took. */
 function isSameRun(a: Report['running'], b: NonNullable<Report['running']>): boolean {
   return a?.content === b.content && a.proof === b.proof && Math.abs(a.at - b.at) < SAME_MOMENT_MS;
+}
+
+/** Returns the same object if the frame is a repeat, or is about other files. */
+export function afterServing(report: Report, { content }: Serving): Report {
+  const { running } = report;
+  if (running?.content !== content || running.isServing) return report;
+  return { ...report, running: { ...running, isServing: true } };
 }
 
 export function afterDisconnect(report: Report, now: number): Report {

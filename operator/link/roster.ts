@@ -13,6 +13,7 @@ import {
   type Hello,
   MAX_REVISION_FILES,
   MAX_TEXT_BYTES,
+  type Serving,
   type Try,
 } from '../../lib/protocol/protocol.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
@@ -27,6 +28,7 @@ import {
   afterHello,
   isNews,
   afterAck,
+  afterServing,
 } from './report.ts';
 import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
 import { createRoutineLog, type LogRoutine } from './routine-log.ts';
@@ -57,6 +59,7 @@ type FrameContext = RosterOptions & {
 export type StreamEvents = {
   readonly hello: (hello: Hello) => void;
   readonly ack: (ack: Ack) => void;
+  readonly serving: (serving: Serving) => void;
   readonly left: () => void;
 };
 
@@ -170,6 +173,7 @@ export function createRoster(options: RosterOptions) {
       const session = createSession({
         hello: (hello) => handleHello(pod, state, hello, sendCa, context),
         ack: (ack) => handleAck(pod, state, ack, context),
+        serving: (serving) => handleServing(pod, state, serving, context),
         left: () => {
           if (state.session === session) markDisconnected(pod, state);
         },
@@ -324,6 +328,12 @@ function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameCont
     onAck?.(pod, ack);
   }
   if (isChanged) onChange(pod.uid);
+}
+
+function handleServing(pod: LinkPod, state: PodState, frame: Serving, context: FrameContext): void {
+  const before = state.report;
+  state.report = before && afterServing(before, frame);
+  if (state.report !== before) context.onChange(pod.uid);
 }
 
 /** Every refusal must pass through here before it is stored, logged or reported. */

@@ -10,6 +10,7 @@ import {
   MAX_REVISION_FILES,
   PROOFS,
   PROTOCOL_VERSION,
+  type Serving,
   type SourcePath,
   type Want,
 } from '../../lib/protocol/protocol.ts';
@@ -97,6 +98,11 @@ const ackSchema = z.object({
   tookMs: z.number().min(0).nullable(),
 }) satisfies z.ZodType<Ack>;
 
+const servingSchema = z.object({
+  type: z.literal('serving'),
+  content: sha256,
+}) satisfies z.ZodType<Serving>;
+
 const gateAnswerSchema = z.object({
   type: z.literal('answer'),
   id: nonNegativeInt,
@@ -104,6 +110,12 @@ const gateAnswerSchema = z.object({
 }) satisfies z.ZodType<GateAnswer>;
 
 const frameSchema: z.ZodType<FromSidecar> = z.compile(
-  z.discriminatedUnion('type', [helloSchema, wantSchema, ackSchema, gateAnswerSchema]),
+  z.discriminatedUnion('type', [
+    helloSchema,
+    wantSchema,
+    ackSchema,
+    servingSchema,
+    gateAnswerSchema,
+  ]),
   { strict: true },
 );

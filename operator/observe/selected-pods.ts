@@ -160,7 +160,9 @@ function startTimes(containers: readonly Container[]): readonly number[] {
 
 function readRunning({ running }: Report, revisionNameOf: Naming): TargetPod['running'] {
   if (running === null) return { revision: null, at: 0, proof: 'Booted' };
-  return { revision: revisionNameOf(running) ?? 'other', at: running.at, proof: running.proof };
+  const { at, proof, isServing } = running;
+  const revision = revisionNameOf(running) ?? 'other';
+  return isServing ? { revision, at, proof, isServing } : { revision, at, proof };
 }
 
 function readAsked(

@@ -122,10 +122,12 @@ function askAt(
     const fail = (what: string, flags: { appReached: boolean; absent?: boolean }) =>
       end(failed(`${description} ${what}`, flags));
     const failAfterConnect = (what: string) => fail(what, { appReached: true });
+    const hasOwnHost = headers.some(({ name }) => name.toLowerCase() === 'host');
     const allHeaders = [
       ...headers.flatMap((each) => [each.name, each.value]),
       ...login,
-      ...standardHeaders(method, hostAndPort(host, port), body),
+      ...(hasOwnHost ? [] : ['Host', hostAndPort(host, port)]),
+      ...standardHeaders(method, body),
     ];
     const options = { host, port, path, method, agent: false, headers: allHeaders };
     let connected = false;
@@ -204,10 +206,8 @@ function askAt(
 }
 
 /** Node adds no headers of its own if the headers are given as a list. */
-function standardHeaders(method: string, authority: string, body: string): string[] {
+function standardHeaders(method: string, body: string): string[] {
   return [
-    'Host',
-    authority,
     'Connection',
     'close',
     ...(method === 'GET' ? [] : ['Content-Length', String(Buffer.byteLength(body))]),

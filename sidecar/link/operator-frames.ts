@@ -9,6 +9,7 @@ import {
   integer,
   list,
   object,
+  oneOf,
   path,
   sourcePath,
   string,
@@ -25,10 +26,14 @@ import {
   type FromOperator,
   type Handle,
   MAX_LIST_BYTES,
+  MAX_PROBE_TIMEOUT_MS,
+  MAX_PROBES,
+  MAX_PROBES_LENGTH,
   MAX_REVISION_BYTES,
   MAX_REVISION_FILES,
   MAX_TEXT_BYTES,
   type GateQuestion,
+  type ProbeRequest,
   type Verify,
   type Hello,
   PROTOCOL_VERSION,
@@ -82,7 +87,25 @@ function readAssign(frame: Fields): Assign {
     containerId:
       frame['containerId'] === null ? null : string(frame['containerId'], 'containerId', 256),
     appRuns: frame['appRuns'] !== false,
+    ...(frame['probes'] !== undefined && {
+      probes: list(frame['probes'], 'probes', MAX_PROBES).map(readProbe),
+    }),
   };
+}
+
+function readProbe(value: unknown): ProbeRequest {
+  const fields = object(value, 'probe');
+  const kind = oneOf(fields['kind'], 'kind', ['tcp', 'http', 'https']);
+  const port = integer(fields['port'], 'port', 1, 65535);
+  const timeoutMs = integer(fields['timeoutMs'], 'timeoutMs', 1, MAX_PROBE_TIMEOUT_MS);
+  if (kind === 'tcp') return { kind, port, timeoutMs };
+  const headers = list(fields['headers'], 'headers', MAX_PROBES_LENGTH)
+    .map((header) => object(header, 'header'))
+    .map((header) => ({
+      name: string(header['name'], 'name', MAX_PROBES_LENGTH),
+      value: string(header['value'], 'value', MAX_PROBES_LENGTH),
+    }));
+  return { kind, port, timeoutMs, path: path(fields['path']), headers };
 }
 
 function readFiles(value: unknown, content: string): readonly FileEntry[] {

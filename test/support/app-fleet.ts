@@ -3,7 +3,7 @@ import { get } from 'node:http';
 import { CANARY } from './canary.ts';
 import { SOME_CPU } from './containers.ts';
 import type { Kind } from './fleet.ts';
-import { HANG_MS } from './until.ts';
+import { PROBE_TIMEOUT_SECONDS } from './until.ts';
 
 export type AppFleet = {
   readonly replicas: number;
@@ -139,7 +139,7 @@ spec:
           command: [node, /srv/app.ts]
           env: [{ name: RELOAD_MS, value: "${reloadMs}" }, { name: WATCHES, value: "${watches}" }]
           resources: ${JSON.stringify(SOME_CPU)}
-          readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, timeoutSeconds: ${HANG_MS / 1000}, failureThreshold: 1 }
+          readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, timeoutSeconds: ${PROBE_TIMEOUT_SECONDS}, failureThreshold: 1 }
           securityContext: *locked
           volumeMounts:
             - { name: web-config, mountPath: /config, subPath: files, readOnly: true }

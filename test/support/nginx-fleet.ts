@@ -3,7 +3,7 @@ import { get } from 'node:http';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { pidOf, type Pod } from './containers.ts';
 import type { Kind } from './fleet.ts';
-import { HANG_MS } from './until.ts';
+import { PROBE_TIMEOUT_SECONDS } from './until.ts';
 
 /**
  * Builds a fleet from the manifests in examples/nginx, so that the tests also cover the example.
@@ -20,7 +20,7 @@ export function nginxFleet({
   );
   // A probe that is answered late must not roll a good edit back.
   for (const { readinessProbe } of deployment?.spec.template?.spec.containers ?? [])
-    readinessProbe.timeoutSeconds = HANG_MS / 1000;
+    readinessProbe.timeoutSeconds = PROBE_TIMEOUT_SECONDS;
   const handle = { ...policy.spec.handle, ...(timeout !== undefined && { timeout }) };
   return {
     replicas,

@@ -6,7 +6,7 @@ import { plugin } from './plugin.ts';
 import { configOf, createShop, POD_SECURITY, workloadOf } from './shop.ts';
 import { ask } from './starting-fleet.ts';
 import type { Stage } from './story.ts';
-import { HANG_MS } from './until.ts';
+import { HANG_MS, PROBE_TIMEOUT_SECONDS } from './until.ts';
 
 export const REPLICAS = 3;
 
@@ -45,7 +45,7 @@ function nginxWorkload({
     readinessProbe: {
       httpGet: { path: '/healthz', port: 8080 },
       periodSeconds: 1,
-      timeoutSeconds: HANG_MS / 1000,
+      timeoutSeconds: PROBE_TIMEOUT_SECONDS,
     },
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
     volumeMounts: [

@@ -21,3 +21,9 @@ export async function until(
     );
   }
 }
+
+/**
+ * The readiness timeout of an app that reloads. It cannot be `HANG_MS`, because each wave bakes
+ * until a hanging probe would have failed.
+ */
+export const PROBE_TIMEOUT_SECONDS = 5;

@@ -15,6 +15,7 @@ import {
 import { type ActiveView, bakingSince, isPromoted } from '../state/index.ts';
 import { affordableBakeMs, makesUpForShortBakes, openBakeMs } from '../waves/index.ts';
 import type { Wait } from './await-pods.ts';
+import { probesAnswerAt, sayAwaitingProbes } from './await-probes.ts';
 import { sufficientBakeMs } from './shorten-bake.ts';
 import { extraBakeMs, findSingleFailure } from './single-failure.ts';
 
@@ -26,12 +27,13 @@ export function judgeBake(
   // If the clock was ahead when the bake began, the bake does not get longer.
   const since = Math.min(bakingSince(rollout) ?? now, now);
   const bakeMs = Math.min(openBakeMs(view), sufficientBakeMs(view, since), affordableBakeMs(view));
-  const endsAt = since + bakeMs + extraBakeMs(view);
+  const plannedEnd = since + bakeMs + extraBakeMs(view);
+  const endsAt = Math.max(plannedEnd, probesAnswerAt(view));
   const wait = {
     kind: 'wait',
     stage: 'bake',
     bake: { kind: 'running', since },
-    reasons: [explainBake(view, endsAt)],
+    reasons: [explainBake(view, endsAt), ...(endsAt > plannedEnd ? [sayAwaitingProbes(view)] : [])],
   } as const;
   if (now < endsAt) return { ...wait, until: endsAt };
 

@@ -10,7 +10,7 @@ import { appendToMessage, earliest } from '../../../lib/model/words.ts';
 import { causeOf, lastFailure, type Snapshot } from '../state/index.ts';
 import { startedPods, UNREADY_MS, wasUnhealthyBefore } from '../pods/index.ts';
 
-/** A pod that is back on stable has this time to recover. */
+/** A pod that is back on stable has this time to recover. Then its probe has to notice that. */
 const RECOVERY_MS: Millis = 10_000;
 
 /**
@@ -74,6 +74,7 @@ function recentHealthFailure(snapshot: Snapshot): Failure | null {
 /**
  * The end of the pod's time to recover on stable. Null if the pod is not back on stable yet.
  */
-function recoveryDeadline({ running }: TargetPod, stable: Revision | null): Millis | null {
-  return running === null || running.revision !== stable ? null : running.at + RECOVERY_MS;
+function recoveryDeadline({ running, probes }: TargetPod, stable: Revision | null): Millis | null {
+  if (running === null || running.revision !== stable) return null;
+  return running.at + RECOVERY_MS + (probes?.readiness?.recoveryMs ?? 0);
 }

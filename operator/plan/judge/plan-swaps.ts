@@ -5,6 +5,7 @@
 
 import type { Measure, Millis, TargetPod } from '../../../lib/model/situation.ts';
 import type { View } from '../state/index.ts';
+import { isUnconfirmed } from '../pods/index.ts';
 import { canRollBack } from '../releases/index.ts';
 import { canaryPods, controlPods } from './measurements.ts';
 
@@ -19,7 +20,7 @@ const MEASURED_AFTER_MS: Millis = 6_000;
  */
 export function planSwaps(view: View): Pick<Measure, 'swaps'> {
   const { stable, candidate, rollout, pods } = view;
-  const swapped = canaryPods(view).filter(hasUnconfirmedSwap);
+  const swapped = canaryPods(view).filter(isUnconfirmed);
   if (swapped.length === 0 || stable === null || stable === candidate) return {};
   // A logged line never goes away, so without a rollback it would hold the rollout for good.
   if (!canRollBack(view)) return {};
@@ -41,10 +42,6 @@ export function planSwaps(view: View): Pick<Measure, 'swaps'> {
     return { uid, stable, peers: peers.map((pod) => pod.uid) };
   });
   return { swaps };
-}
-
-function hasUnconfirmedSwap({ pin, running }: TargetPod): boolean {
-  return pin === undefined && running?.proof === 'Delivered';
 }
 
 /** 0 if the pod started with its files, or had them already. */

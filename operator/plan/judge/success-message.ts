@@ -6,6 +6,7 @@ import { type ActiveView, bakingSince, findPromoter } from '../state/index.ts';
 import { isPinnedTo } from '../pods/index.ts';
 import { NO_WAVES, recordsOfRollout } from '../releases/index.ts';
 import { openBakeMs } from '../waves/index.ts';
+import { probesAnswerAt } from './await-probes.ts';
 import { judgeGates } from './measured-gates.ts';
 import { wasRolloutBlind } from './seen-signals.ts';
 
@@ -31,8 +32,10 @@ export function sayChecked(view: ActiveView): string {
   if (rollout.isCure)
     return `${pods} became Ready; bakes were skipped, since pods on stable were failing`;
 
-  const elapsedSeconds = Math.floor((now - (bakingSince(rollout) ?? now)) / 1000);
-  const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));
+  const since = bakingSince(rollout) ?? now;
+  const wholeMsUntil = (at: number) => 1000 * Math.floor((at - since) / 1000);
+  const bakeMs = Math.max(openBakeMs(view), wholeMsUntil(probesAnswerAt(view)));
+  const baked = formatDuration(Math.min(bakeMs, wholeMsUntil(now)));
   return [
     `${pods} stayed Ready for ${baked}`,
     ...(wasRolloutBlind(view) ? ['no gate could see whether requests fail'] : []),

@@ -12,6 +12,7 @@ import { earliest } from '../../../lib/model/words.ts';
 import { type ActiveSnapshot, type ActiveView, currentRestart } from '../state/index.ts';
 import { runsCandidate, startedPods } from '../pods/index.ts';
 import { openBakeMs } from '../waves/index.ts';
+import { probesAnswerAt } from './await-probes.ts';
 import { watchedSince } from './measurements.ts';
 
 /**
@@ -81,7 +82,8 @@ export function progressDeadline(snapshot: ActiveSnapshot): Millis | null {
   const { policy, pods, now, rollout } = snapshot;
   const started = startedPods(pods);
   if (started.length === 0) return null;
-  const bakeEndsAt = rollout.kind === 'Baking' ? watchedSince(snapshot) + openBakeMs(snapshot) : 0;
+  const plannedEnd = rollout.kind === 'Baking' ? watchedSince(snapshot) + openBakeMs(snapshot) : 0;
+  const bakeEndsAt = Math.max(plannedEnd, probesAnswerAt(snapshot));
   const onCandidate = started.filter((pod) => runsCandidate(pod, snapshot));
   const progressTimes = [
     // The birth of the oldest pod, so that time without any pod does not count.

@@ -18,7 +18,7 @@ import {
   type Snapshot,
   type View,
 } from '../state/index.ts';
-import { isYetToServe, runsCandidate, sayNextStart } from '../pods/index.ts';
+import { isUnconfirmed, isYetToServe, runsCandidate, sayNextStart } from '../pods/index.ts';
 import { sayPaused } from '../holds/index.ts';
 import {
   findObstacles,
@@ -90,6 +90,7 @@ export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Re
   return (
     whyReloadsWait(view, yetToBeAsked) ??
     saySlowCanary(view, awaited) ??
+    sayReloadingCanary(view, awaited) ??
     awaitingPods(candidate, rollout.wave, policy)
   );
 }
@@ -98,6 +99,14 @@ function saySlowCanary(view: ActiveView, awaited: readonly AwaitedPod[]): Reason
   const canary = findStartingCanary(view, awaited);
   if (canary === undefined || view.now < canary.slowAt) return null;
   return { reason: 'CanaryNotReady', names: [canary.name], at: formatTime(canary.failsAt) };
+}
+
+/** Only a wave of one pod names it. In a larger wave, each pod would cost a write of the status. */
+function sayReloadingCanary(view: ActiveView, [canary]: readonly AwaitedPod[]): Reason | null {
+  if (canary === undefined || view.reached.length > 1) return null;
+  const { pod } = canary;
+  if (!isUnconfirmed(pod) || !runsCandidate(pod, view)) return null;
+  return { reason: 'CanaryReloading', names: [pod.name], revision: view.candidate };
 }
 
 /** The new pod that has been starting the longest. In later waves, it would change too often. */

@@ -1,15 +1,18 @@
 /**
  * Says how many pods may reload at the same time. The budget is `maxUnavailable`, minus the pods
  * that are reloading or have stopped being Ready in this rollout. With a limit of 3, one pod
- * reloading and another one unready, one more Ready pod may reload.
+ * reloading and another one unready, one more Ready pod may reload. A pod is reloading until it is
+ * known to serve again: see pods/reloading.ts.
  */
 
-import type { Millis, Reason, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import type { Millis, Reason, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
 import type { Snapshot } from '../state/index.ts';
 import {
   allowedUnavailable,
   isSince,
+  readyDeadline,
+  reloadingUntil,
   runsOrIsAskedFor,
   startedPods,
   timeoutMs,
@@ -46,7 +49,10 @@ export function createBudget(
     [...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid),
   );
   const becameUnready = new Set<Uid>(podsUnreadySinceStart(snapshot).map(({ uid }) => uid));
-  const unavailable = reloading.union(becameUnready);
+  const mayBeDown = new Set<Uid>(
+    started.filter((pod) => reloadingUntil(snapshot, pod) !== null).map(({ uid }) => uid),
+  );
+  const unavailable = reloading.union(becameUnready).union(mayBeDown);
   return {
     take: ({ uid, ready }) => {
       // An unready pod is unavailable already, so only other reloads can make it wait.
@@ -57,7 +63,7 @@ export function createBudget(
       unavailable.add(uid);
       return true;
     },
-    isFreedSoon: () => reloading.size > 0 && becameUnready.size < max,
+    isFreedSoon: () => reloading.size + mayBeDown.size > 0 && becameUnready.size < max,
   };
 }
 
@@ -80,15 +86,11 @@ export function whyReloadsWait(snapshot: Snapshot, waiting: readonly TargetPod[]
   return { reason: 'PodsNotReady', limit: String(policy.maxUnavailable), names };
 }
 
-/** A pod may be unready for the timeout after its reload. Returns when each such wait ends. */
-export function settleDeadlines({
-  pods,
-  policy,
-  now,
-}: Pick<Situation, 'pods' | 'policy' | 'now'>): readonly Millis[] {
+/** After its reload, a pod may be unready or not yet known to serve. Returns when each wait ends. */
+export function settleDeadlines(snapshot: Snapshot): readonly Millis[] {
+  const { pods, policy, now } = snapshot;
   return startedPods(pods)
-    .filter(({ ready }) => !ready)
-    .map(({ running }) => (running?.at ?? 0) + timeoutMs(policy))
+    .map((pod) => (pod.ready ? (reloadingUntil(snapshot, pod) ?? 0) : readyDeadline(pod, policy)))
     .filter((time) => time > now);
 }
 

@@ -10,6 +10,7 @@ import { type Driver, hasRevokedSecret, type View } from '../state/index.ts';
 import {
   cutOffAt,
   needsSending,
+  reloadingUntil,
   reloadsInPlace,
   retryWaitsUntil,
   timeoutMs,
@@ -50,13 +51,14 @@ function withoutRevoked(view: View, assignments: readonly Assignment[]): readonl
   );
 }
 
-/** When a retry is due, when a silent sidecar counts as cut off, and when an answer is overdue. */
+/** When a retry is due, a silent sidecar is cut off, a reload ends, or an answer is overdue. */
 function sidecarTimes(view: View, assignments: readonly Assignment[]): readonly (Millis | null)[] {
   const nextOf = (times: readonly (Millis | null)[]) =>
     earliest(times.filter((at) => at !== null && at > view.now));
   return [
     nextOf(retryTimes(view)),
     nextOf(view.pods.map((pod) => cutOffAt(view, pod))),
+    nextOf(view.pods.map((pod) => reloadingUntil(view, pod))),
     nextOf(answerDeadlines(view, assignments)),
   ];
 }

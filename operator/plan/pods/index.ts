@@ -36,6 +36,15 @@ export {
   runsOrIsAskedFor,
   runsStable,
 } from './pod-revision.ts';
+export {
+  hasReloaded,
+  isReadyAnew,
+  isUnconfirmed,
+  probeFailsBy,
+  probeRecoversBy,
+  readyDeadline,
+  reloadingUntil,
+} from './reloading.ts';
 export { allowedFailures, allowedUnavailable, countReached, maxUnavailablePods } from './shares.ts';
 export {
   awaySince,

@@ -16,7 +16,13 @@ import { isActive, type PodAnswer, type Snapshot } from '../state/index.ts';
 import {
   awaySince,
   countRestarts,
+  hasReloaded,
   isExhausted,
+  isSince,
+  isUnconfirmed,
+  probeRecoversBy,
+  readyDeadline,
+  reloadingUntil,
   retryWaitsUntil,
   timeoutMs,
 } from '../pods/index.ts';
@@ -66,8 +72,19 @@ export function readSidecarAnswer(
   }
   if (countBlamedRestarts(snapshot, pod, running) > policy.restarts)
     return failedAnswer('PodRestarted', `${name} restarted after it applied ${revision}`);
-  if (pod.ready || skipsReadiness(snapshot, pod)) return APPLIED;
-  return judgeUnreadyPod(snapshot, pod, running);
+  if (skipsReadiness(snapshot, pod)) return APPLIED;
+  return pod.ready ? awaitReload(snapshot, pod, running) : judgeUnreadyPod(snapshot, pod, running);
+}
+
+/**
+ * The bake waits for a pod that may still be reloading, or its gates would blame the edit for the
+ * reload. After `timeout` the gates begin anyway, because they may be quicker than the probe.
+ */
+function awaitReload(snapshot: Snapshot, pod: TargetPod, running: Running): PodAnswer {
+  const { policy, now, candidate } = snapshot;
+  const until = Math.min(reloadingUntil(snapshot, pod) ?? 0, running.at + policy.timeoutMs);
+  if (now >= until || running.revision !== candidate) return APPLIED;
+  return { kind: 'awaited', until, message: `${pod.name} is reloading` };
 }
 
 /** An urgent edit came while no pod was Ready, and the app has reloaded it and is running. */
@@ -77,8 +94,8 @@ function skipsReadiness({ rollout }: Snapshot, pod: TargetPod): boolean {
 }
 
 /**
- * The pod has applied the revision, but is not Ready. It fails at once if it stopped being Ready in
- * the bake. Otherwise, or if an allowed restart may explain it, the pod gets time to recover.
+ * The pod has applied the revision, but is not Ready. It gets time to recover if its reload, its
+ * start or an allowed restart may explain that. Otherwise it fails at once.
  */
 function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): PodAnswer {
   const { policy, now, rollout } = snapshot;
@@ -100,15 +117,27 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
 
   // A bake begins only when the pods of the wave are Ready.
   const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
-  if (wasReadyWhenBakeBegan) {
-    // Only its readiness probe makes a running container unready.
-    const isByProbe = restarts.length === 0 && hasReloaded(pod);
-    const failedProbe = `${name} failed its readiness probe after the reload`;
-    return failedAnswer('PodNotReady', isByProbe ? failedProbe : `${notReady} any more`);
-  }
+  // Only its readiness probe makes a running container unready.
+  const isByProbe = restarts.length === 0 && hasReloaded(pod);
+  if (isByProbe && (wasReadyWhenBakeBegan || isUnconfirmed(pod)))
+    return judgeFailedProbe(snapshot, pod);
+  const hasExitedInReload = isUnconfirmed(pod) && endedAt.some((at) => isSince(at, appliedAt));
+  if (wasReadyWhenBakeBegan || hasExitedInReload)
+    return failedAnswer('PodNotReady', `${notReady} any more`);
 
   const extraMs = needsTimeToStart(snapshot, pod, running) ? START_MS : 0;
-  return failAfterTimeout(snapshot, appliedAt + extraMs, 'PodNotReady', notReady);
+  return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', notReady);
+}
+
+/**
+ * An unconfirmed reload may still be under way. A confirmed one has ended, but the kubelet may only
+ * now report the probes that failed during it.
+ */
+function judgeFailedProbe({ now, policy }: Snapshot, pod: TargetPod): PodAnswer {
+  const until = isUnconfirmed(pod) ? readyDeadline(pod, policy) : probeRecoversBy(pod);
+  if (until !== null && now < until)
+    return { kind: 'awaited', until, message: `${pod.name} is not Ready after its reload` };
+  return failedAnswer('PodNotReady', `${pod.name} failed its readiness probe after the reload`);
 }
 
 /** The policy's timeout is for a reload. A start may take much longer, unless the app crashes. */
@@ -121,12 +150,20 @@ function needsTimeToStart({ workloads }: Snapshot, pod: TargetPod, running: Runn
 
 /** The pod is awaited until the policy's timeout has passed, and has failed afterwards. */
 function failAfterTimeout(
-  { policy, now }: Snapshot,
+  snapshot: Snapshot,
   since: Millis,
   reason: Failure['reason'],
   message: string,
 ): PodAnswer {
-  const until = since + timeoutMs(policy);
+  return failAt(snapshot, since + timeoutMs(snapshot.policy), reason, message);
+}
+
+function failAt(
+  { now }: Snapshot,
+  until: Millis,
+  reason: Failure['reason'],
+  message: string,
+): PodAnswer {
   return now < until ? { kind: 'awaited', until, message } : failedAnswer(reason, message);
 }
 
@@ -147,11 +184,6 @@ function countBlamedRestarts({ rollout }: Snapshot, pod: TargetPod, running: Run
 /** The times of the restarts after `since`. Empty for a pod that has not reloaded. */
 function restartsSince(pod: TargetPod, since: Millis): readonly Millis[] {
   return hasReloaded(pod) ? pod.startedAt.filter((start) => start > since) : [];
-}
-
-/** `Booted` and `Adopted` mean that the app has had these files from its start. */
-function hasReloaded({ running }: TargetPod): boolean {
-  return running?.proof !== 'Booted' && running?.proof !== 'Adopted';
 }
 
 export function failedAnswer(reason: Failure['reason'], message: string): PodAnswer {

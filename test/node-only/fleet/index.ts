@@ -2,6 +2,15 @@ export { Fleet } from './fleet.ts';
 export { measureGates, recordMeasurement } from './gate-results.ts';
 export { runControllers, runKubelet } from './kubernetes.ts';
 export { aRestartingFleet, createRestartingFleet } from './replaced-pods.ts';
-export { aFleet, apply, askedPods, change, join, refuse } from './scripted-pods.ts';
+export {
+  aFleet,
+  apply,
+  askedPods,
+  change,
+  join,
+  refuse,
+  reportServing,
+  setReadinessProbes,
+} from './scripted-pods.ts';
 export { aPolicy, WRITES } from './settings.ts';
 export { addSecondWorkload, type Policies } from './second-workload.ts';

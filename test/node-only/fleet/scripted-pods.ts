@@ -10,8 +10,10 @@ import type {
   Owner,
   Plan,
   Policy,
+  Running,
   Situation,
 } from '../../../lib/model/situation.ts';
+import { readPodProbes } from '../../../lib/kube/pod-probes.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
 import { needsSending } from '../../../operator/plan/pods/index.ts';
@@ -59,14 +61,31 @@ export function askedPods(fleet: Fleet): TargetPod[] {
   );
 }
 
-export function apply(fleet: Fleet, { name, asked, phase }: TargetPod): void {
-  const proof = phase === 'booting' ? 'Booted' : 'Confirmed';
+export function apply(
+  fleet: Fleet,
+  { name, asked, phase }: TargetPod,
+  proofOfReload: Running['proof'] = 'Confirmed',
+): void {
+  const proof = phase === 'booting' ? 'Booted' : proofOfReload;
   if (asked)
     change(fleet, name, {
       asked: null,
       refused: null,
       running: { revision: asked.revision, at: fleet.now, proof },
     });
+}
+
+/** The sidecar has seen the pod's readiness probe pass. */
+export function reportServing(fleet: Fleet, name: string): void {
+  const running = fleet.scriptedPods.get(name)?.running;
+  if (running) change(fleet, name, { running: { ...running, isServing: true } });
+}
+
+/** Gives all pods a readiness probe. Its other fields have Kubernetes' defaults. */
+export function setReadinessProbes(fleet: Fleet, periodSeconds: number): void {
+  const containers = [{ name: 'app', readinessProbe: { periodSeconds } }];
+  const { probes } = readPodProbes({ containers }, true);
+  for (const name of fleet.scriptedPods.keys()) change(fleet, name, probes ? { probes } : {});
 }
 
 export function refuse(fleet: Fleet, { name, asked }: TargetPod, message: string): void {

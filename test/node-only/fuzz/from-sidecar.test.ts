@@ -183,6 +183,7 @@ function aStream(startsWithHello: boolean) {
     encode: createAssignmentEncoder(),
     hello: (hello) => void hellos.push(hello),
     ack: (ack) => void acks.push(ack),
+    serving: noop,
     answer: noop,
     left: noop,
   });

@@ -13,6 +13,8 @@ import {
   join,
   recordMeasurement,
   refuse,
+  reportServing,
+  setReadinessProbes,
 } from '../fleet/index.ts';
 
 /** Plays the lines that start with '> ' and puts the planner's answers, indented, after each. */
@@ -105,6 +107,12 @@ export function retell(script: string): string {
       case 'ack':
         for (const pod of askedPodsNamed(args)) apply(fleet, pod);
         return [];
+      case 'deliver':
+        for (const pod of askedPodsNamed(args)) apply(fleet, pod, 'Delivered');
+        return [];
+      case 'serving':
+        for (const it of args) reportServing(fleet, it);
+        return [];
       case 'refuse':
         for (const pod of askedPods(fleet)) refuse(fleet, pod, args.join(' '));
         return [];
@@ -166,6 +174,9 @@ export function retell(script: string): string {
       case 'probes':
         for (const it of fleet.scriptedPods.keys())
           change(fleet, it, { probes: { delayMs: 0, failureMs: 1000 * Number(name) } });
+        return [];
+      case 'readiness':
+        setReadinessProbes(fleet, Number(name));
         return [];
       case 'zone':
         for (const it of args.slice(1)) change(fleet, it, { topology: { zone: name } });

@@ -1,0 +1,129 @@
+/** Reads a pod's probes: how long the kubelet needs for them, and which requests they send. */
+
+import type { ProbeTimes, ReadinessTimes } from '../model/pod.ts';
+import {
+  MAX_PROBE_TIMEOUT_MS,
+  MAX_PROBES,
+  MAX_PROBES_LENGTH,
+  type ProbeRequest,
+} from '../protocol/protocol.ts';
+import { isSidecar } from './pod-marks.ts';
+import type { Container, PodSpec } from './pod-spec.ts';
+
+export type PodProbes = {
+  /** How long its startup probes let an app take to start. Absent where it has none. */
+  readonly startupMs?: number;
+  readonly probes?: ProbeTimes;
+  /**
+   * The `ProbeRequest`s of a pod with a sidecar, as JSON: text is small, and quick to compare.
+   * Absent unless the sidecar can repeat all readiness probes.
+   */
+  readonly probeRequests?: string;
+};
+
+type Probe = NonNullable<Container['readinessProbe']>;
+
+/** `added`: the containers of other webhooks, which are not a part of the app. */
+export function readPodProbes(
+  spec: Partial<PodSpec>,
+  hasSidecar: boolean,
+  added: readonly string[] = [],
+): PodProbes {
+  const { initContainers = [], containers = [] } = spec;
+  const ofApp = [...initContainers, ...containers].filter(
+    ({ name }) => !isSidecar(name) && !added.includes(name),
+  );
+  // A new pod has passed its readiness probe on its config. A pod with a sidecar gets new config
+  // while it is Ready.
+  const probed = hasSidecar ? ofApp.filter(({ readinessProbe }) => readinessProbe) : [];
+  const startupMs = startupMsIn(spec);
+  const probes = timeSlowestProbes(
+    ofApp.flatMap(({ livenessProbe }) => livenessProbe ?? []),
+    probed.flatMap(({ readinessProbe }) => readinessProbe ?? []),
+  );
+  const probeRequests = encodeRequests(probed);
+  return {
+    ...(startupMs > 0 && { startupMs }),
+    ...(probes !== null && { probes }),
+    ...(probeRequests !== null && { probeRequests }),
+  };
+}
+
+/** Native sidecars start one after another, and then the app's containers start together. */
+function startupMsIn({ initContainers = [], containers = [] }: Partial<PodSpec>): number {
+  const initMs = initContainers.reduce((sum, container) => sum + allowedStartupMs(container), 0);
+  const appMs = Math.max(0, ...containers.map(allowedStartupMs));
+  return initMs + appMs;
+}
+
+function allowedStartupMs({ name, startupProbe }: Container): number {
+  if (startupProbe === undefined || isSidecar(name)) return 0;
+  const { delayMs, failureMs } = timeProbe(startupProbe);
+  return delayMs + failureMs;
+}
+
+function timeSlowestProbes(
+  liveness: readonly Probe[],
+  readiness: readonly Probe[],
+): ProbeTimes | null {
+  const all = [...liveness, ...readiness];
+  if (all.length === 0) return null;
+  const longest = (probes: readonly Probe[], key: keyof ReturnType<typeof timeProbe>) =>
+    Math.max(...probes.map((probe) => timeProbe(probe)[key]));
+  const times = { delayMs: longest(all, 'delayMs'), failureMs: longest(all, 'failureMs') };
+  if (readiness.length === 0) return times;
+  const ofReadiness: ReadinessTimes = {
+    failureMs: longest(readiness, 'failureMs'),
+    recoveryMs: longest(readiness, 'recoveryMs'),
+  };
+  return { ...times, readiness: ofReadiness };
+}
+
+/** The defaults are those of Kubernetes. */
+function timeProbe({
+  initialDelaySeconds = 0,
+  periodSeconds = 10,
+  failureThreshold = 3,
+  successThreshold = 1,
+  timeoutSeconds = 1,
+}: Probe) {
+  // The kubelet runs one probe at a time, so a probe that hangs delays the next one.
+  const failingPeriod = Math.max(periodSeconds, timeoutSeconds);
+  const lastFailureBegins = periodSeconds + failingPeriod * (failureThreshold - 1);
+  return {
+    delayMs: initialDelaySeconds * 1000,
+    failureMs: (lastFailureBegins + timeoutSeconds) * 1000,
+    recoveryMs: (periodSeconds * successThreshold + timeoutSeconds) * 1000,
+  };
+}
+
+function encodeRequests(probed: readonly Container[]): string | null {
+  if (probed.length === 0 || probed.length > MAX_PROBES) return null;
+  const requests = probed.map(toRequest);
+  if (requests.includes(null)) return null;
+  const json = JSON.stringify(requests);
+  return json.length > MAX_PROBES_LENGTH ? null : json;
+}
+
+/** Null for a command, for gRPC, and for a probe that asks another host. */
+function toRequest({ readinessProbe = {}, ports = [] }: Container): ProbeRequest | null {
+  const { httpGet, tcpSocket, timeoutSeconds = 1 } = readinessProbe;
+  const target = httpGet ?? tcpSocket;
+  if (target === undefined || !isOwnHost(target.host)) return null;
+  const port = ports.find(({ name }) => name === target.port)?.containerPort ?? target.port;
+  if (typeof port !== 'number') return null;
+  const timeoutMs = Math.min(timeoutSeconds * 1000, MAX_PROBE_TIMEOUT_MS);
+  if (httpGet === undefined) return { kind: 'tcp', port, timeoutMs };
+  const { path = '/', scheme, httpHeaders = [] } = httpGet;
+  return {
+    kind: scheme === 'HTTPS' ? 'https' : 'http',
+    port,
+    timeoutMs,
+    path: path.startsWith('/') ? path : `/${path}`,
+    headers: httpHeaders,
+  };
+}
+
+function isOwnHost(host = ''): boolean {
+  return ['', 'localhost', '127.0.0.1'].includes(host);
+}

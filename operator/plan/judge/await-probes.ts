@@ -1,0 +1,53 @@
+/**
+ * A wave of reloaded pods bakes at least as long as their readiness probes need to fail, whatever
+ * the policy says. With Kubernetes' default probe, a bake of 8 s lasts 34 s.
+ */
+
+import { isLastWave } from '../../../lib/model/progress.ts';
+import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
+import { formatDuration } from '../../../lib/model/words.ts';
+import { type ActiveSnapshot, bakingSince } from '../state/index.ts';
+import { isLate, isReadyAnew, isUnconfirmed, probeFailsBy, runsCandidate } from '../pods/index.ts';
+import { NO_WAVES } from '../releases/index.ts';
+
+/** The earliest time at which the open wave may pass. 0 if no probe is waited for. */
+export function probesAnswerAt(snapshot: ActiveSnapshot): Millis {
+  return findProbedPods(snapshot).reduce(
+    (last, pod) => Math.max(last, (probeFailsBy(pod) ?? 0) + loadingMs(snapshot, pod)),
+    0,
+  );
+}
+
+export function sayAwaitingProbes(snapshot: ActiveSnapshot): Reason {
+  const pods = findProbedPods(snapshot);
+  const longest = (timeOf: (pod: TargetPod) => Millis) =>
+    pods.reduce((most, pod) => Math.max(most, timeOf(pod)), 0);
+  const text = formatDuration(longest(({ probes }) => probes?.readiness?.failureMs ?? 0));
+  const limitMs = longest((pod) => loadingMs(snapshot, pod));
+  if (limitMs === 0) return { reason: 'AwaitingProbes', text };
+  return { reason: 'AwaitingReloadAndProbes', limit: formatDuration(limitMs), text };
+}
+
+function findProbedPods(snapshot: ActiveSnapshot): readonly TargetPod[] {
+  const { pods, rollout, now } = snapshot;
+  // Without a next wave and without a way back, the answer would change nothing.
+  const isFinal = rollout.noWaves !== null && !NO_WAVES[rollout.noWaves].goesBack;
+  if (rollout.isUrgent || isFinal) return [];
+  const isCured = (pod: TargetPod) => rollout.isCure && isReadyAnew(pod);
+  // Otherwise an autoscaler could keep the last wave open for ever.
+  const hasJoinedLastBake = (pod: TargetPod) =>
+    isLastWave(rollout) &&
+    isLate(pod, rollout) &&
+    (pod.running?.at ?? 0) > (bakingSince(rollout) ?? now);
+  return pods
+    .filter((pod) => runsCandidate(pod, snapshot) && probeFailsBy(pod) !== null)
+    .filter((pod) => !isCured(pod) && !hasJoinedLastBake(pod));
+}
+
+/**
+ * Without `verify`, the app may go on serving its old config until `timeout`, for example because
+ * it polls its files. Only the first wave waits for that, since the other pods run the same app.
+ */
+function loadingMs({ rollout, policy }: ActiveSnapshot, pod: TargetPod): Millis {
+  return rollout.wave === 0 && isUnconfirmed(pod) ? policy.timeoutMs : 0;
+}

@@ -1,0 +1,64 @@
+/**
+ * Says what a pod's readiness means after a reload. The kubelet lags: with the default probe, a
+ * broken app stays Ready for up to 31 s, and a recovered one stays unready for up to 11 s. So
+ * readiness from before the reload says nothing about the new config.
+ *
+ * The proof `Confirmed` means that the reload has ended. `Delivered` means only that it has begun.
+ * A pod without a readiness probe can show nothing, so it is not waited for.
+ */
+
+import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
+import { isActive, type Snapshot } from '../state/index.ts';
+import { reloadsInPlace, timeoutMs } from './state.ts';
+
+/** The time that a probe's result needs to reach the operator. */
+const STATUS_LAG_MS: Millis = 3_000;
+
+/** `Booted` and `Adopted` mean that the app has had these files from its start. */
+export function hasReloaded({ running }: TargetPod): boolean {
+  return running?.proof !== 'Booted' && running?.proof !== 'Adopted';
+}
+
+/** The app was told to reload, and nothing confirms that it has finished. */
+export function isUnconfirmed(pod: TargetPod): boolean {
+  return reloadsInPlace(pod) && pod.running?.proof === 'Delivered';
+}
+
+/** The kubelet has seen the pod become Ready on its present files. */
+export function isReadyAnew({ running, readySince = 0 }: TargetPod): boolean {
+  return running !== null && readySince > running.at + STATUS_LAG_MS;
+}
+
+/** When a pod that its reload broke would be seen unready. Null without a reload or a probe. */
+export function probeFailsBy(pod: TargetPod): Millis | null {
+  const { running, probes } = pod;
+  if (running === null || probes?.readiness === undefined) return null;
+  if (!reloadsInPlace(pod) || !hasReloaded(pod)) return null;
+  return running.at + probes.readiness.failureMs + STATUS_LAG_MS;
+}
+
+/** When a pod that has served since its ack would be seen Ready. Null without a probe. */
+export function probeRecoversBy({ running, probes }: TargetPod): Millis | null {
+  if (running === null || probes?.readiness === undefined) return null;
+  return running.at + probes.readiness.recoveryMs + STATUS_LAG_MS;
+}
+
+/** The app has the policy's timeout to serve again, and then its probe has to notice that. */
+export function readyDeadline({ running, probes }: TargetPod, policy: Policy): Millis {
+  return (running?.at ?? 0) + timeoutMs(policy) + (probes?.readiness?.recoveryMs ?? 0);
+}
+
+/**
+ * Until when a Ready pod may in truth be down for its reload. Null once it is known to serve: its
+ * sidecar has seen the probe pass, or the kubelet has.
+ */
+export function reloadingUntil({ now, policy, rollout }: Snapshot, pod: TargetPod): Millis | null {
+  const { running, ready } = pod;
+  if (running === null || !ready || !isUnconfirmed(pod)) return null;
+  const failsBy = probeFailsBy(pod);
+  if (failsBy === null || running.isServing || isReadyAnew(pod)) return null;
+  // A slow probe must not delay a kill switch or a revert. The reload still gets its time.
+  const isInHaste = isActive(rollout) && (rollout.isUrgent || rollout.noWaves !== null);
+  const until = isInHaste ? Math.min(failsBy, running.at + policy.timeoutMs) : failsBy;
+  return now < until ? until : null;
+}

@@ -1,0 +1,86 @@
+/**
+ * After a reload without `verify`, repeats the pod's readiness probes, and tells the operator when
+ * they pass. The next pod can then reload, long before the kubelet could say the same.
+ *
+ * This only saves time. If a probe fails, or the sidecar restarts, the operator waits for the
+ * kubelet. So the journal knows nothing of it, and it never refuses a revision.
+ */
+
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { Ack, Assign, ProbeRequest, Serving } from '../../lib/protocol/protocol.ts';
+import { PLAIN_HTTP } from '../handles/frame-fields.ts';
+import { runnerFor } from '../handles/index.ts';
+import { askApp } from '../handles/loopback.ts';
+
+/** The pause before each round. The first one lets the app begin its reload. */
+const PAUSE_MS = 1_000;
+/** An app that watches its files usually waits for more changes before it reloads. */
+const WATCHER_PAUSE_MS = 3_000;
+
+/** The gate `errors` leaves requests with the kubelet's user agent out of its counts. */
+const KUBELET_HEADERS = [
+  { name: 'User-Agent', value: 'kube-probe/fleet-reload' },
+  { name: 'Accept', value: '*/*' },
+];
+
+type Dependencies = {
+  /** A monotonic clock, in ms. */
+  readonly now: () => number;
+  readonly sleep: (ms: number) => Promise<unknown>;
+  readonly passes: (probe: ProbeRequest) => Promise<boolean>;
+  readonly send: (frame: Serving) => unknown;
+};
+
+type Assigned = Pick<Assign, 'content' | 'handle' | 'timeoutMs' | 'probes'>;
+
+export function createProbeRepeater({ now, sleep, passes, send }: Dependencies) {
+  let newest: Assigned | null = null;
+  return {
+    /** A new assignment ends the probes for the one before. */
+    assigned({ content, handle, timeoutMs, probes }: Assigned): void {
+      newest = { content, handle, timeoutMs, probes };
+    },
+    /** Probes until the app serves, or the assignment's timeout has passed. */
+    async acked({ content, outcome }: Pick<Ack, 'content' | 'outcome'>): Promise<void> {
+      const assigned = newest;
+      const isDelivered = outcome.kind === 'applied' && outcome.proof === 'Delivered';
+      if (!isDelivered || assigned?.content !== content || !assigned.probes?.length) return;
+      const deadline = now() - outcome.agoMs + assigned.timeoutMs;
+      let pauseMs = runnerFor(assigned.handle).reloadsOnSwap ? WATCHER_PAUSE_MS : PAUSE_MS;
+      while (now() < deadline) {
+        await sleep(pauseMs);
+        const results = await Promise.all(assigned.probes.map(passes));
+        if (newest !== assigned) return;
+        if (results.every(Boolean)) return void send({ type: 'serving', content });
+        pauseMs = PAUSE_MS;
+      }
+    },
+  };
+}
+
+/** Sends one probe over the pod's loopback. Unlike the kubelet, it accepts no redirect. */
+export async function passesProbe(probe: ProbeRequest): Promise<boolean> {
+  const { port, timeoutMs } = probe;
+  if (probe.kind === 'tcp') return await acceptsConnection(port, timeoutMs);
+  const ownNames = probe.headers.map(({ name }) => name.toLowerCase());
+  const defaults = KUBELET_HEADERS.filter(({ name }) => !ownNames.includes(name.toLowerCase()));
+  const access = { ...PLAIN_HTTP, scheme: probe.kind === 'https' ? 'HTTPS' : 'HTTP' } as const;
+  const answer = await askApp(
+    { port, path: probe.path, method: 'GET', headers: [...probe.headers, ...defaults], access },
+    { timeoutMs, signal: new AbortController().signal, quote: () => null, logins: '' },
+  );
+  return answer.kind === 'answer';
+}
+
+async function acceptsConnection(port: number, timeoutMs: number): Promise<boolean> {
+  const socket = connect({ host: '127.0.0.1', port, signal: AbortSignal.timeout(timeoutMs) });
+  try {
+    await once(socket, 'connect');
+    return true;
+  } catch {
+    return false;
+  } finally {
+    socket.destroy();
+  }
+}
