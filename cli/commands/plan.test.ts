@@ -32,6 +32,7 @@ WAVE   UP TO   PODS   BAKE   APPROVAL
 
 At most 2 of 10 pods are unavailable at once.
 It takes 62s of bakes at least, not counting approvals: there is no successful rollout yet to estimate the rest from.
+A bake is extended until the readiness probes of reloaded pods have had time to fail.
 
 Gates, in each bake:
   readiness: every updated pod is Ready, and none of its containers restarts; now 10 of 10 are Ready
@@ -39,6 +40,11 @@ Gates, in each bake:
 
 test('a plan shows the changes, the pods in each wave, the duration and the gates', () => {
   assert.equal(renderPlan(FACTS), `${FACTS.sourceDiff}${WAVES}`);
+});
+
+test('a plan that replaces pods announces no extended bake', () => {
+  const policy = aPolicy(healthy, 'web', { handle: { restart: {} } });
+  assert.doesNotMatch(renderPlan({ ...FACTS, policy }), /is extended/);
 });
 
 test('there is no plan if nothing changes', () => {

@@ -41,6 +41,9 @@ export type PlanFacts = {
   readonly gates: readonly GatePreview[];
 };
 
+const EXTENDED_BAKE =
+  'A bake is extended until the readiness probes of reloaded pods have had time to fail.';
+
 /** The planner's own functions compute the sizes of the waves. */
 export function renderPlan(facts: PlanFacts): string {
   const { policy, specDiff, pods, sourceDiff, forbiddenSources, reloads } = facts;
@@ -80,6 +83,7 @@ export function renderPlan(facts: PlanFacts): string {
       ...describeUnmanaged(pods),
       ...(pods.managed === 0 ? [] : [maxUnavailableLine]),
       duration,
+      ...(policy.spec.handle.restart ? [] : [EXTENDED_BAKE]),
       ...describeHolds(facts, ms),
     ]),
     lines(['Gates, in each bake:', ...gateLines.map((line) => `  ${line}`)]),
