@@ -15,6 +15,7 @@ import {
 } from './cluster.ts';
 import { type Applied, apply, until, follow, readPolicyStatus, patchPolicy } from './kubectl.ts';
 import { type Load, fetchOnce } from './load.ts';
+import { FIRST_BAKE_MS } from './quick-policy.ts';
 import { live } from './screen.ts';
 
 export type Act = {
@@ -124,8 +125,6 @@ function acksFor(revision: string, observer: Observer): readonly LoggedAck[] {
 }
 
 const PODS = 10;
-/** The bake of the first wave in examples/nginx/3-policy.yaml. */
-const FIRST_BAKE_MS = 8000;
 
 export const ACTS: readonly Act[] = [
   {

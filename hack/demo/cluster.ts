@@ -18,6 +18,7 @@ import {
 import type { Reload } from '../../crds/reload.ts';
 import { fetchOnce } from './load.ts';
 import { type ImageRef, imageValues } from '../install/images.ts';
+import { readQuickPolicy } from './quick-policy.ts';
 import { live } from './screen.ts';
 
 type Images = Readonly<Record<'operator' | 'sidecar' | 'demo', ImageRef>>;
@@ -90,11 +91,8 @@ export async function install(signal: AbortSignal): Promise<void> {
   live('the operator');
   // `nginx -t` runs in a Job.
   await installOperator('--set', 'jobGate=true', '--set', 'crds.keep=false', ...images);
-  await applyFiles(
-    `${EXAMPLE}/1-namespace.yaml`,
-    `${EXAMPLE}/2-config.yaml`,
-    `${EXAMPLE}/3-policy.yaml`,
-  );
+  await applyFiles(`${EXAMPLE}/1-namespace.yaml`, `${EXAMPLE}/2-config.yaml`);
+  await applyText(JSON.stringify(readQuickPolicy()));
   await kubectl('label', '--overwrite', 'namespace', 'shop', 'fleetreload.dev/protect=true');
   // Wait for the CA first. If an optional ConfigMap is missing when a pod starts, the kubelet retries only after a minute or more.
   await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', 'shop', '--timeout=60s');

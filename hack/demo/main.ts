@@ -40,6 +40,7 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   say();
   say(`Ten nginx pods with a ReloadPolicy, under ${REQUESTS_A_SECOND} requests a second.`);
   say('They reload without a restart. Each step applies a file of hack/demo/edits.');
+  say('The demo shortens the bakes. For waves that are safe to copy, see examples/nginx.');
   const firstPodTimesMs: number[] = [];
   for (const [index, act] of ACTS.entries()) {
     title(index + 2, act.title);

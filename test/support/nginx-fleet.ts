@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
-import { parse, parseAllDocuments, stringify } from 'yaml';
+import { parseAllDocuments, stringify } from 'yaml';
+import { readQuickPolicy } from '../../hack/demo/quick-policy.ts';
 import { pidOf, type Pod } from './containers.ts';
 import type { Kind } from './fleet.ts';
 import { PROBE_TIMEOUT_SECONDS } from './until.ts';
@@ -14,7 +15,7 @@ export function nginxFleet({
   timeout,
   ...spec
 }: { readonly replicas: number } & Spec): Kind {
-  const policy = parse(read('3-policy.yaml')) as Manifest;
+  const policy = readQuickPolicy();
   const [deployment] = parseAllDocuments(read('4-web.yaml')).map(
     (document) => document.toJS() as Manifest,
   );
@@ -52,13 +53,12 @@ export function nginxFleet({
 type Spec = {
   readonly waves: readonly { readonly upTo: number | string; readonly bake: string }[];
   readonly maxUnavailable: string | number;
-  /** `handle.timeout`. A refusal shows only after this time. The default is the example's 3 s. */
+  /** `handle.timeout`. A refusal shows only after this time. The default is the demo's 3 s. */
   readonly timeout?: string;
 };
 type Manifest = {
   readonly metadata: { readonly name: string };
   readonly spec: {
-    readonly handle?: object;
     readonly template?: { readonly spec: { readonly containers: readonly Container[] } };
   };
 };
