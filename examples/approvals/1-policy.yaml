@@ -20,11 +20,9 @@ spec:
     signal: { signal: SIGHUP, container: nginx, process: nginx }
     verify:
       workers: Renewed
-    timeout: 10s
     retries: 0
   waves:
-    - { upTo: 1, bake: 1s }
-    - { upTo: 100%, bake: 1s, approval: Required } # opens when a person has said so
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s, approval: Required } # opens when a person has said so
   windows: # outside of them nothing begins, and no wave opens
     - { cron: "0 2 * * 1-5", duration: 3h, timeZone: Europe/Berlin }
-  maxUnavailable: 2

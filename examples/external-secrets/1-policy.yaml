@@ -13,6 +13,6 @@ spec:
   targets:
     selector: { matchLabels: { app: shop } }
   waves:
-    - { upTo: 1, bake: 5s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }
   trigger: { renewalInterval: 10s } # 10 minutes, if you leave it out

@@ -13,5 +13,5 @@ spec:
   targets:
     selector: { matchLabels: { app: shop } }
   waves:
-    - { upTo: 1, bake: 5s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

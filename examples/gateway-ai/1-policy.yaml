@@ -23,11 +23,10 @@ spec:
       auth: &admin { type: Bearer, secret: { name: gateway-admin } }
     verify:
       http: { port: 4001, path: /models/version, auth: *admin, equals: { source: gateway-models, key: version } }
-    timeout: 10s
     retries: 0
   waves:
-    - { upTo: 1, bake: 5s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }
   gates:
     http: # does the new model answer?
       - { name: answers, port: 4000, path: /health/models, interval: 1s, failures: 2 }

@@ -20,9 +20,7 @@ spec:
     signal: { signal: SIGUSR2, container: haproxy, process: haproxy } # to the master, which `haproxy -W` has
     verify:
       workers: Renewed # a master that refuses its config keeps its old worker
-    timeout: 5s
     retries: 0
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 1s }
-  maxUnavailable: 2
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

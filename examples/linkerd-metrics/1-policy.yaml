@@ -17,8 +17,8 @@ spec:
   handle:
     http: { port: 8080, path: /reload }
   waves:
-    - { upTo: 1, bake: 10s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }
   gates:
     metrics:
       - name: success-rate

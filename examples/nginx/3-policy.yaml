@@ -12,10 +12,8 @@ spec:
     signal: { signal: SIGHUP, container: nginx, process: nginx }
     verify:
       workers: Renewed # an nginx that refuses its config keeps its old workers
-    timeout: 3s
     retries: 0
   waves:
-    - { upTo: 1, bake: 8s }
-    - { upTo: 30%, bake: 3s }
-    - { upTo: 100%, bake: 3s }
-  maxUnavailable: 50%
+    - { upTo: 1, bake: 30s }
+    - { upTo: 30%, bake: 30s }
+    - { upTo: 100%, bake: 30s }

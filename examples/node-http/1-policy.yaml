@@ -20,11 +20,10 @@ spec:
     http: { port: 8080, path: /reload } # any answer but 2xx is a refusal
     verify: # the app's version is that of its files
       http: { port: 8080, path: /health/config, jsonPath: $.version, equals: { source: app-config, key: version } }
-    timeout: 10s
     retries: 0
   waves:
-    - { upTo: 1, bake: 3s }
-    - { upTo: 100%, bake: 1s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }
   gates:
     http: # through the bake: does the app do well with it?
       - name: backend
@@ -33,4 +32,3 @@ spec:
         expect: { jsonPath: $.backend, matches: ^ok$ }
         interval: 1s
         failures: 2
-  maxUnavailable: 2

@@ -20,9 +20,7 @@ spec:
     fileWatch: {} # nothing is sent: the app sees its files change
     verify:
       http: { port: 8080, path: /revision, equals: { revision: Name } } # and says what it runs
-    timeout: 5s
     retries: 0
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 1s }
-  maxUnavailable: 2
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

@@ -21,8 +21,8 @@ spec:
     timeout: 20s
     retries: 0
   waves:
-    - { upTo: 1, bake: 3s }
-    - { upTo: 100%, bake: 1s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }
   gates:
     http:
       - name: config # what Prometheus says of its last reload, whoever asked for it

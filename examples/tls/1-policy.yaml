@@ -21,10 +21,8 @@ spec:
     signal: { signal: SIGHUP, container: nginx, process: nginx }
     verify:
       workers: Renewed
-    timeout: 5s
     retries: 0
   trigger: { quiet: 0s } # here each edit is of one of the two; the default waits 2s for the other
   waves:
-    - { upTo: 1, bake: 1s }
-    - { upTo: 100%, bake: 1s, approval: Required } # somebody has looked at what the first pod serves
-  maxUnavailable: 2
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s, approval: Required } # somebody has looked at what the first pod serves

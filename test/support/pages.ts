@@ -37,7 +37,7 @@ export function examples(): readonly Block[] {
     .filter(({ text }) => /^apiVersion: fleetreload\.dev\//m.test(text));
 }
 
-function heredocsIn(block: Block): readonly Block[] {
+export function heredocsIn(block: Block): readonly Block[] {
   return [...block.text.matchAll(/<<'(\w+)'\n([\s\S]*?)^\1$/gm)].map(({ 2: text = '' }) => ({
     ...block,
     text,

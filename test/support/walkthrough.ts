@@ -132,4 +132,5 @@ function runBlock(
   );
 }
 
-const BLOCK_TIMEOUT_MS = 180_000;
+/** Longer than any `--timeout` of a page, so that the command reports what it waited for. */
+const BLOCK_TIMEOUT_MS = 360_000;

@@ -4,5 +4,4 @@ metadata: { name: web }
 spec:
   change: change # kustomize adds the hash of app.conf
   targets: { selector: { matchLabels: { app: web } } }
-  waves: [{ upTo: 1, bake: 5s }, { upTo: 100%, bake: 0s }] # short, for the demo
-  handle: { restart: { timeout: 12s } } # the same
+  waves: [{ upTo: 1, bake: 30s }, { upTo: 100%, bake: 30s }]

@@ -18,8 +18,7 @@ spec:
     http: { port: 9093, path: /-/reload } # answers 500 where it refuses its config
     verify:
       http: { port: 9093, path: /metrics, expect: { matches: last_reload_successful 1 } }
-    timeout: 10s
     retries: 0
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

@@ -16,10 +16,9 @@ spec:
     selector: { matchLabels: { app: coredns } }
   handle:
     signal: { signal: SIGUSR1, process: coredns }
-    timeout: 10s
     retries: 0
   preflight:
     command: { staysUp: 15s } # a trial start: CoreDNS has no checker, and a refusal stands in its log alone
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

@@ -22,8 +22,7 @@ spec:
         path: /config_dump?resource=dynamic_route_configs
         jsonPath: $.configs[0].version_info
         equals: { source: envoy-config, key: version }
-    timeout: 10s
     retries: 0
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

@@ -17,8 +17,7 @@ spec:
   handle:
     signal: { signal: SIGUSR2, process: haproxy } # to the master
     verify: { workers: Renewed } # a master that refuses its config keeps its old worker
-    timeout: 10s
     retries: 0
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

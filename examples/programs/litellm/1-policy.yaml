@@ -17,8 +17,8 @@ spec:
   handle:
     restart: {}
   waves:
-    - { upTo: 1, bake: 10s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }
   gates:
     http: # LiteLLM sends a real request to each model
       - name: models

@@ -16,10 +16,9 @@ spec:
     selector: { matchLabels: { app: mosquitto } }
   handle:
     signal: { signal: SIGHUP, process: mosquitto }
-    timeout: 10s
     retries: 0
   preflight:
     command: { staysUp: 15s } # a trial start: Mosquitto has no checker, and a refusal stands in its log alone
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

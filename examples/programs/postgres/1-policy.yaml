@@ -17,7 +17,6 @@ spec:
     selector: { matchLabels: { app: postgres } }
   handle:
     signal: { signal: SIGHUP, process: postgres }
-    timeout: 10s
     retries: 0
   preflight:
     command: # PostgreSQL says in its log alone what it refuses: so a server with no data starts on the edit, and ends
@@ -30,5 +29,5 @@ spec:
           initdb --no-sync /tmp/db >/dev/null && pg_ctl start -w -D /tmp/db -o "-c hba_file=/etc/postgresql/pg_hba.conf
           -c ssl=on -c ssl_cert_file=/etc/postgresql-tls/tls.crt -c ssl_key_file=/etc/postgresql-tls/tls.key"
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

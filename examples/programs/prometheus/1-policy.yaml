@@ -16,7 +16,6 @@ spec:
     selector: { matchLabels: { app: prometheus } }
   handle:
     signal: { signal: SIGHUP, process: prometheus }
-    timeout: 10s
     retries: 0
   gates:
     http:
@@ -27,5 +26,5 @@ spec:
         interval: 1s
         failures: 1
   waves:
-    - { upTo: 1, bake: 5s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

@@ -29,8 +29,8 @@ spec:
   handle:
     http: { port: 8080, path: /actuator/refresh }
   waves:
-    - { upTo: 1, bake: 5s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }
   gates:
     http: # a health group for what depends on the config
       - { name: config, port: 8080, path: /actuator/health/config, interval: 1s, failures: 2 }

@@ -25,5 +25,5 @@ spec:
     timeout: 20s # it waits for 2 s before it takes an edit
     retries: 0
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

@@ -16,10 +16,9 @@ spec:
     selector: { matchLabels: { app: unbound } }
   handle:
     signal: { signal: SIGHUP, process: unbound }
-    timeout: 10s
     retries: 0
   preflight:
     command: { command: [unbound-checkconf] } # an Unbound that refuses its config as it reloads ends
   waves:
-    - { upTo: 1, bake: 2s }
-    - { upTo: 100%, bake: 0s }
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }

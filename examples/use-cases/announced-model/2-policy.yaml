@@ -36,5 +36,5 @@ spec:
     timeout: 1m
     retries: 0
   waves:
-    - { upTo: 1, bake: 3s }
-    - { upTo: 100%, bake: 1s, approval: Required } # remove the approval to roll out without a person
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s, approval: Required } # remove the approval to roll out without a person

@@ -19,9 +19,8 @@ spec:
     verify:
       http: { port: 8080, path: /revision, equals: { revision: Name } }
   waves:
-    - { upTo: 1, bake: 3s }
-    - { upTo: 100%, bake: 0s }
-  maxUnavailable: 100% # after the canary, all pods change at once
+    - { upTo: 1, bake: 30s }
+    - { upTo: 100%, bake: 30s }
   gates:
     http:
       - { name: checkout, port: 8080, path: /checkout, interval: 1s, failures: 2 }
