@@ -14,7 +14,7 @@ import { judgeProgress, readSourceVersions } from './progress.ts';
 /** The resourceVersion of each source in the cluster. */
 const LIVE_VERSIONS = new Map([['ConfigMap/web-config', '8']]);
 const condition = (
-  type: 'Ready' | 'Reconciling' | 'Stalled',
+  type: 'Ready' | 'Reconciling' | 'Stalled' | 'Protected',
   status: 'True' | 'False' = 'True',
 ) => ({
   type,
@@ -65,6 +65,17 @@ for (const [status, versions, kind, why] of [
     LIVE_VERSIONS,
     'waits',
     'a rollout is in progress',
+  ],
+  [
+    {
+      conditions: [
+        condition('Ready'),
+        { ...condition('Protected', 'False'), reason: 'NoReadinessProbe' },
+      ],
+    },
+    LIVE_VERSIONS,
+    'succeeded',
+    'a missing readiness probe fails no pipeline',
   ],
   [{}, LIVE_VERSIONS, 'waits', 'the status has no conditions yet'],
   [

@@ -40,8 +40,9 @@ export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): P
   if (stalled?.status === 'True' || isHeldByUndo) return { kind: 'failed', message };
   // If Ready is Unknown, nothing changes until a person acts.
   const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
-  if (hasSettled && protection?.status === 'False')
-    return { kind: 'unprotected', message: protection.message };
+  // Many workers have no probe. Their edits go through waves, and must not fail a pipeline.
+  const hasGap = protection?.status === 'False' && protection.reason !== 'NoReadinessProbe';
+  if (hasSettled && hasGap) return { kind: 'unprotected', message: protection.message };
   return ready?.status === 'True'
     ? { kind: 'succeeded', message, unproved: describeUnproved(policy) }
     : { kind: 'waits', message };

@@ -3,6 +3,7 @@
 import { describeAdditions } from './additions.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
+import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { hasReason, isGenerated, takesNoPods, readsLive } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -57,6 +58,7 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     deliveries: [...deliveries, ...describeAdditions(pods, deliveries)],
     gap: findGap(state, name, enforcing),
     blindSpots: [
+      ...sayUnprobed(judging, lacksReadinessProbe(state.template.spec)),
       ...findApiReads(state),
       ...findUnlistedSources(state, enforcing),
       ...new Set(enforcing.flatMap(findBlindness)),
@@ -64,6 +66,10 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     isExamined: true,
     problem: findProblem(state, name),
   };
+}
+
+function sayUnprobed(judging: readonly ReloadPolicy[], isUnprobed: boolean): readonly string[] {
+  return judging.length > 0 && isUnprobed ? ['no readiness probe'] : [];
 }
 
 /** The other policies only observe, are leaving, or leave edits to Kubernetes. */
@@ -95,7 +101,13 @@ export function describeOtherWorkloads(
         policies: names,
         pods: pods.length,
         protectedPods: countProtected(pods, enforcing),
-        blindSpots: [...new Set(enforcing.flatMap(findBlindness))],
+        blindSpots: [
+          ...sayUnprobed(
+            enforcing,
+            pods.some(({ isUnprobed }) => isUnprobed),
+          ),
+          ...new Set(enforcing.flatMap(findBlindness)),
+        ],
         deliveries: describeDeliveries({ policies }),
         gap: findGapOfOther(namespace, pods, enforcing),
       };

@@ -2,6 +2,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { mapGates } from '../../lib/gates/table.ts';
+import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import type { SeenSignals } from '../../lib/model/progress.ts';
 import { canJudgeRequests, isBlind } from '../../lib/model/signal-sources.ts';
@@ -25,7 +26,6 @@ export function listJudges(
   replicas: number | undefined,
 ): readonly string[] {
   const seen = readSignals(policy);
-  const hasProbe = template.spec.containers.some((container) => 'readinessProbe' in container);
   const gates = listGates(policy).flatMap(({ field, gate }) => {
     if ('dryRun' in gate && gate.dryRun) return [];
     if (gate.kind === 'errors') return sayErrorSources(seen, replicas);
@@ -33,7 +33,7 @@ export function listJudges(
     return `${field} gate (${seen === null ? 'not tried yet' : 'no result yet'})`;
   });
   return [
-    hasProbe ? 'readiness' : 'crashes',
+    lacksReadinessProbe(template.spec) ? 'crashes' : 'readiness',
     ...(policy.spec.handle.verify ? ['verify'] : []),
     ...gates,
   ];

@@ -135,7 +135,15 @@ test('before a rollout, a row promises no signal, even if the pod names a metric
     'http gate (not tried yet)',
     'errors (not tried yet)',
   ]);
-  assert.deepEqual(row.blindSpots, []);
+});
+
+test('a missing readiness probe is a gap, and is named once', () => {
+  const row = describeWorkload({
+    ...fullyProtected,
+    template: { spec: { containers: [{ name: 'app' }] } },
+    policies: [policyOf(HTTP_GATE, 'False', 'NoReadinessProbe')],
+  });
+  assert.deepEqual([row.blindSpots, row.gap], [['no readiness probe'], null]);
 });
 
 test('config that no written policy lists is a gap', () => {

@@ -22,11 +22,12 @@ kind: ConfigMap
 metadata: { name: web-config }
 data: { app.conf: a }
 `;
+const PROBE = 'readinessProbe: { tcpSocket: { port: 8080 } },';
 const POD = `
 kind: Pod
 metadata: { name: web, labels: { app: web } }
 spec:
-  containers: [{ name: app, volumeMounts: [{ name: config, mountPath: /config }] }]
+  containers: [{ name: app, ${PROBE} volumeMounts: [{ name: config, mountPath: /config }] }]
   volumes: [{ name: config, configMap: { name: web-config, items: [{ key: app.conf, path: app.conf }] } }]
 `;
 
@@ -65,7 +66,7 @@ kind: Deployment
 metadata: { name: web }
 spec:
   progressDeadlineSeconds: 600
-  template: { metadata: { labels: { app: web } }, spec: { containers: [{ name: app, volumeMounts: [{ name: config, mountPath: /config }] }], volumes: [{ name: config, configMap: { name: web-config, items: [{ key: app.conf, path: app.conf }] } }] } }
+  template: { metadata: { labels: { app: web } }, spec: { containers: [{ name: app, ${PROBE} volumeMounts: [{ name: config, mountPath: /config }] }], volumes: [{ name: config, configMap: { name: web-config, items: [{ key: app.conf, path: app.conf }] } }] } }
 `;
   const policy = POLICY.replace('upTo: 1 ', 'upTo: 1, bake: 10m ');
   assert.match(
@@ -117,10 +118,7 @@ test('where pods are replaced, lint warns only if no gate can stop an edit', () 
 });
 
 test('an HTTP gate that repeats the readiness probe is named', () => {
-  const pod = POD.replace(
-    'name: app,',
-    'name: app, readinessProbe: { httpGet: { path: /healthz, port: 8080 } },',
-  );
+  const pod = POD.replace(PROBE, 'readinessProbe: { httpGet: { path: /healthz, port: 8080 } },');
   const gated = (fields: string) =>
     lint(`${POLICY}  gates: { http: [{ name: health, port: 8080, ${fields} }] }\n`, pod);
   assert.match(
@@ -241,4 +239,13 @@ test('lint rejects invalid YAML and files without a policy', () => {
 
 test('a kind named after an Object.prototype property is treated like any other kind', () => {
   assert.deepEqual(lint(POLICY, CONFIG, POD, '\nkind: constructor\n'), lint(POLICY, CONFIG, POD));
+});
+
+test('pods without a readiness probe get a warning, unless they run to completion', () => {
+  const pod = POD.replace(PROBE, '');
+  const { exitCode, stdout } = lint(POLICY, pod);
+  assert.equal(exitCode, 3);
+  assert.match(stdout, /Pod web has no readiness probe/);
+  const job = pod.replace('spec:', 'spec:\n  restartPolicy: Never');
+  assert.doesNotMatch(lint(POLICY, job).stdout, /readiness probe/);
 });

@@ -9,6 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import { alwaysReplacesPods, mayReplacePods } from '../../lib/inject/claim.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
+import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
@@ -69,7 +70,11 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   if (mistakes.length > 0) return refused(mistakes);
   const warnings = checkEachPolicy((policy) => {
     const selected = templates.filter((template) => selectsTemplate(policy, template));
-    return [...findWeakChecks(policy, selected), ...findShortDeadlines(policy, selected)];
+    return [
+      ...findWeakChecks(policy, selected),
+      ...findMissingProbes(selected),
+      ...findShortDeadlines(policy, selected),
+    ];
   });
   const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: ${countWarnings(warnings)}`;
   return { ...done([summary, ...warnings].join('\n')), exitCode: warnings.length > 0 ? 3 : 0 };
@@ -120,6 +125,15 @@ function findWeakChecks(
     : [
         'without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate',
       ];
+}
+
+function findMissingProbes(templates: readonly PodTemplateRef[]): readonly string[] {
+  return templates
+    .filter(({ pod }) => lacksReadinessProbe(pod.spec))
+    .map(
+      ({ owner }) =>
+        `${owner.key} has no readiness probe: add one, because a pod stays Ready if an edit stops the app from serving`,
+    );
 }
 
 /** Kubernetes' default for a Deployment's `progressDeadlineSeconds`. */

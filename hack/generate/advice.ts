@@ -202,5 +202,7 @@ export const ADVICE_ON_PODS: Readonly<
   PinLeftOver:
     'The delivery has changed to Live. Older pods still have a pin or the sidecar, and do not receive edits. Delete them when a restart is safe.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',
+  NoReadinessProbe:
+    'These pods are Ready as long as they run, so only a crash, a refusal or a gate stops a bad edit. Add a `readinessProbe` to the app. Rollouts, `kubectl reload wait` and `kubectl reload pin` work without one.',
   Protected: 'Every pod is pinned or has the sidecar, and the operator sees the sources.',
 };

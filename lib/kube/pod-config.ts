@@ -43,6 +43,8 @@ export type PodConfig = FromAnnotations & {
   readonly isJob?: true;
   /** The sidecar mounts the user's own sources, as a fallback if it cannot reach the operator. */
   readonly hasLiveVolumes?: true;
+  /** No container of the app has a readiness probe. */
+  readonly isUnprobed?: true;
   /** Somebody else set the annotation SAFE_TO_EVICT, so we leave it alone. */
   readonly hasUsersSafeToEvict?: true;
 };
@@ -83,6 +85,7 @@ export function readPodConfig(
     ...(variables.length > 0 && { variables }),
     ...readAnnotations(metadata),
     ...(hasUsersSafeToEvict(metadata) && { hasUsersSafeToEvict: true }),
+    ...(lacksReadinessProbe(spec, additions.addedContainers) && { isUnprobed: true }),
     ...(isJob(spec) && { isJob: true }),
     ...(hasLiveVolumes(spec) && { hasLiveVolumes: true }),
   };
@@ -142,4 +145,13 @@ export function isJob(spec: { readonly restartPolicy?: string | undefined } = {}
 
 function hasLiveVolumes({ volumes = [] }: Partial<PodSpec> = {}): boolean {
   return volumes.some(isLiveVolume);
+}
+
+/** The probe of an `added` container, such as a mesh's proxy, says nothing about the app. */
+export function lacksReadinessProbe(
+  spec: Partial<PodSpec>,
+  added: readonly string[] = [],
+): boolean {
+  const own = (spec.containers ?? []).filter(({ name }) => !added.includes(name));
+  return !isJob(spec) && own.length > 0 && own.every(({ readinessProbe }) => !readinessProbe);
 }

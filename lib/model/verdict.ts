@@ -23,6 +23,7 @@ export const FINDINGS = [
   'ReadsLive',
   'PinLeftOver',
   'NoPods',
+  'NoReadinessProbe',
   'InvalidDelivery',
   'UnknownStrategy',
   'SidecarMissing',

@@ -165,11 +165,16 @@ export function generatePolicy(
   };
 }
 
-/** The message of the policy's condition `Protected`, or null if that is true. A workload without pods has nothing to protect. */
+/** A workload without pods has nothing to protect. Pods without a probe still get waves. */
+const ACCEPTED_GAPS = ['NoPods', 'NoReadinessProbe'];
+
+/** The message of the policy's condition `Protected`, or null if edits reach all pods in waves. */
 export function whyUnprotected({ status }: ReloadPolicy): string | null {
   const condition = status?.conditions?.find(({ type }) => type === 'Protected');
   if (condition === undefined) return 'the operator has not seen its policy';
-  return condition.status === 'True' || condition.reason === 'NoPods' ? null : condition.message;
+  return condition.status === 'True' || ACCEPTED_GAPS.includes(condition.reason)
+    ? null
+    : condition.message;
 }
 
 /** Counts the workloads of one namespace whose pods a bad edit would reach all at once. */

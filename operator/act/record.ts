@@ -254,6 +254,7 @@ function collectStatusInput(
     unguarded: new Set(
       [...vitals, ...departing].filter((pod) => !isGuarded(pod)).map(({ uid }) => uid),
     ),
+    unprobed: new Set(vitals.filter(({ isUnprobed }) => isUnprobed).map(({ uid }) => uid)),
     awaitingSidecar: observed.awaitingSidecar,
     unsafeToRestart: observed.unsafeToRestart,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,

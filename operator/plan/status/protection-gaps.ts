@@ -35,6 +35,7 @@ export const GAP_EFFECTS = {
   PodsUnpinned: 'none',
   InvalidDelivery: 'none',
   UnknownStrategy: 'none',
+  NoReadinessProbe: 'none',
 } as const;
 
 export type Gap = { readonly reason: keyof typeof GAP_EFFECTS; readonly text: string };
@@ -47,6 +48,8 @@ export type StatusInput = {
   readonly departing: readonly PodVitals[];
   /** The pods of both lists that have neither a pin nor the policy's sidecar. */
   readonly unguarded: ReadonlySet<Uid>;
+  /** The pods without a readiness probe. */
+  readonly unprobed?: ReadonlySet<Uid>;
   /** The pods without the sidecar that `pinCommand` replaces. */
   readonly awaitingSidecar?: ReadonlySet<Uid>;
   /** The pods without the sidecar that only a person may replace. */
@@ -92,6 +95,8 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
     ...findOlderPods(pods, input),
     ...findUnpinnedPods(pods, input),
     ...findUnpinnedDetached(situation, input),
+    // This gap comes last: `wait` and `pin` accept it, so it must not hide another one.
+    ...findUnprobedPods(pods, input),
   ];
 }
 
@@ -232,6 +237,14 @@ function findUnpinnedDetached(
   if (names.length === 0) return [];
   const text = `pods read the live objects until their successors are Ready (${firstThree(names)})`;
   return [{ reason: 'PodsUnpinned', text }];
+}
+
+function findUnprobedPods(pods: readonly TargetPod[], { unprobed }: StatusInput): readonly Gap[] {
+  const affected = pods.filter(({ uid }) => unprobed?.has(uid));
+  if (affected.length === 0) return [];
+  const remedy = 'add one, because they stay Ready if an edit stops the app from serving';
+  const text = sayPods(affected, pods, 'have no readiness probe', remedy);
+  return [{ reason: 'NoReadinessProbe', text }];
 }
 
 function usesNextStart({ deliveries = [] }: StatusInput): boolean {

@@ -466,3 +466,12 @@ test('a webhook without a Ready pod ends the protection, and is not blamed on a 
   assert.match(summary, /^Healthy .* Protected=False/);
   assert.match(protection, /no pod of the webhook is Ready/);
 });
+
+test('pods without a readiness probe are a gap, which changes no phase and hides no other gap', () => {
+  const input = { unprobed: new Set(['web-2']) };
+  const { summary, protection, conditions } = judge(['pinned', 'pinned'], { input });
+  assert.equal(summary, 'Healthy Ready=True UpToDate, Protected=False 2');
+  assert.equal(conditions.at(-1)?.reason, 'NoReadinessProbe');
+  assert.match(protection, /^1 of 2 pods have no readiness probe \(web-2\)/);
+  assert.equal(judge(['unpinned', 'pinned'], { input }).conditions.at(-1)?.reason, 'PodsUnpinned');
+});
