@@ -6,7 +6,7 @@ import { isReady, type Pod, SOME_CPU } from './containers.ts';
 import { makeAnew } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import { keepLogs } from './cluster-text.ts';
-import { HANG_MS, until } from './until.ts';
+import { HANG_MS, PROBE_TIMEOUT_SECONDS, until } from './until.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
@@ -174,7 +174,10 @@ function workloadOf({
   workload,
   filesAlone = false,
   secret,
+  policy = {},
 }: Shape): object {
+  const { handle } = policy as { readonly handle?: object };
+  const reloads = handle !== undefined && !('restart' in handle);
   const script = readFileSync(`${import.meta.dirname}/starting-app.ts`, 'utf8');
   const labels = { app: 'web' };
   const locked = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } };
@@ -206,7 +209,7 @@ function workloadOf({
           readinessProbe: {
             httpGet: { path: '/', port: 8080 },
             periodSeconds: 1,
-            timeoutSeconds: HANG_MS / 1000,
+            timeoutSeconds: reloads ? PROBE_TIMEOUT_SECONDS : HANG_MS / 1000,
             failureThreshold: 1,
           },
           securityContext: locked,
