@@ -37,6 +37,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   BudgetExhausted:
     'Repair pods that are not Ready, add a replica, or relax the budget. One replica with `minAvailable: 1` never allows an eviction.',
   RefusedElsewhere: 'Fix the source, or retry the edit in the other policy.',
+  AwaitingScaleUp:
+    'The workload is scaled to zero, so the policy is Healthy. To check the edit now, scale the workload up.',
   AwaitingNextStart:
     'No action is needed if the edit can wait. Otherwise, delete the pod when a restart is safe. The phase remains Healthy in the meantime.',
   AdoptedLive:

@@ -31,12 +31,12 @@ function show(reasons: readonly Reason[], changes: Partial<Verdict> = {}): strin
   return withNextCommand(verdict, reasons, GIVEN, 512).message;
 }
 
-test('every Paused or Degraded status names a command, unless it only waits for a window', () => {
+test('every Paused or Degraded status names a command, unless it only waits for a window or an autoscaler', () => {
   const withoutCommand = listReasons()
     .filter(({ phase }) => phase === 'Paused' || phase === 'Degraded')
     .map(({ code }) => code)
     .filter((reason) => !/kubectl \w+ \w+/.test(show([{ ...FIELDS, reason } as Reason])));
-  assert.deepEqual(withoutCommand, ['WindowClosed']);
+  assert.deepEqual(withoutCommand, ['AwaitingScaleUp', 'WindowClosed']);
 });
 
 test('a status that a finding has stopped names a command', () => {

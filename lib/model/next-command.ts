@@ -36,6 +36,7 @@ const REVERT_OR_RETRY: Say = (given) => `to drop the edit, revert the sources; $
 /** Null for a wait that ends by itself. */
 const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   WindowClosed: null,
+  AwaitingScaleUp: null,
   Unmanaged: IN_MESSAGE,
   AwaitingNextStart: IN_MESSAGE,
   CannotRollBack: IN_MESSAGE,

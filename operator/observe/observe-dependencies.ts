@@ -1,6 +1,7 @@
 /** Finds the workloads that a release's canary may need: see plan/waves/dependencies.ts. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Dependency, Progress } from '../../lib/model/situation.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
@@ -39,7 +40,9 @@ export function observeDependencies(
     .flatMap((other) => {
       const pods = selectedPods(other, context.pods.list(namespace)).filter((it) => !it.isJob);
       // Without a pod, the workload is between two pods of its rollout, or is scaled to zero.
-      const isAtZero = pods.length === 0 && other.status?.candidateRevision == null;
+      const isAtRest =
+        other.status?.candidateRevision == null || hasReason(other, 'AwaitingScaleUp');
+      const isAtZero = pods.length === 0 && isAtRest;
       if (isAtZero || !pods.every(isOnlyReplica)) return [];
       return describeDependency(other.metadata.name, pods);
     });

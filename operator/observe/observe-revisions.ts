@@ -21,7 +21,7 @@ import { regroup } from './derived-revisions.ts';
 import { renewalFirst, type RenewalTraits } from './renewal-first.ts';
 import { isRevoked } from '../../lib/sources/revisions.ts';
 import { newestTemplates } from './observe-workloads.ts';
-import { findRevoked } from './old-secrets.ts';
+import { findRevoked, findStableWithNewSecrets } from './old-secrets.ts';
 import type { Listed } from './observe-sources.ts';
 
 type Loaded = Awaited<ReturnType<typeof loadRevisions>>;
@@ -57,6 +57,7 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
   const regroupedPolicy = regrouped?.policy ?? policy;
   const { reading, contents } = regrouped ?? loaded;
   const recorded = progressOf(regroupedPolicy.status);
+  const wayBack = findStableWithNewSecrets(recorded, contents);
   const named = listNamedSources(listed);
   const isUrgencyBanned = findBans(policy.metadata.namespace, context).urgent !== null;
   const restored = (earlierSources ?? []).filter(
@@ -71,7 +72,8 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
     revoked: findRevoked({ policy, read, named, restored, isUrgencyBanned }),
     /** The revision that would roll out next, or why there is none. */
     reading,
-    contents,
+    contents: wayBack && !contents.includes(wayBack) ? [...contents, wayBack] : contents,
+    stableWithNewSecrets: wayBack?.name,
     /** The policy, whose status uses the revision names of `contents`. */
     regroupedPolicy,
     /** The planner's state after the last reconcile. */

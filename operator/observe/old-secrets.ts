@@ -11,9 +11,14 @@
 import type { RevokedSecret } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';
-import type { Revision, Situation } from '../../lib/model/situation.ts';
+import type { Progress, Revision, Situation } from '../../lib/model/situation.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import { findSource, revisionName } from '../../lib/sources/content.ts';
+import {
+  findSource,
+  type RevisionContent,
+  revisionName,
+  revisionOf,
+} from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { isRevoked, type SourceRef } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
@@ -102,4 +107,20 @@ export function withStableSecrets(
   const secrets = stableIn(status)?.sources.filter(({ kind }) => kind === 'Secret') ?? [];
   const sources = [...earlier.filter(({ kind }) => kind !== 'Secret'), ...secrets];
   return { name: revisionName(sources), sources };
+}
+
+/** The way back of a rollout that began at zero replicas. Undefined for any other rollout. */
+export function findStableWithNewSecrets(
+  progress: Progress | null,
+  contents: readonly RevisionContent[],
+): RevisionContent | undefined {
+  if (!progress?.isAtZero) return undefined;
+  const stable = contents.find(({ name }) => name === progress.stable);
+  const candidate = contents.find(({ name }) => name === progress.candidate);
+  if (stable === undefined || candidate === undefined) return undefined;
+  const mixed = revisionOf([
+    ...stable.sources.filter(({ kind }) => kind !== 'Secret'),
+    ...candidate.sources.filter(({ kind }) => kind === 'Secret'),
+  ]);
+  return [stable, candidate, ...contents].find((it) => it.content === mixed.content) ?? mixed;
 }

@@ -157,3 +157,11 @@ test('the same edit in another namespace does not erase a claim', () => {
   assert.equal(askForTurn(AT_REST, { turns, namespace: 'blog' }), null);
   assert.equal(askForTurn(AT_REST, { turns, policyName: 'api' })?.kind, 'claimed');
 });
+
+test('a policy without pods claims no turn', () => {
+  const turns = createExpiring<string>(10, () => 0);
+  const asleep = { ...AT_REST, pods: { total: 0, managed: 0 } as never };
+  assert.equal(askForTurn(asleep, { turns, policyName: 'api' }), null);
+  assert.equal(askForTurn(asleep, { turns }), null);
+  assert.equal(askForTurn(asleep, { turns, policyName: 'api' })?.kind, 'claimed');
+});

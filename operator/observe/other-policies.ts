@@ -146,7 +146,8 @@ export function waitForTurn(
     .filter(({ metadata }) => metadata.uid !== uid)
     .flatMap((other) => describe(context.cache.newest(other)));
   const turn = whoseTurn(others, now);
-  if (turn !== null) return turn;
+  // A policy without pods can prove nothing, so it leaves the turn to the others.
+  if (turn !== null || policy.status?.pods?.total === 0) return turn;
   for (const key of keys) turns.set(key, uid, now + CLAIM_MS);
   return null;
 }

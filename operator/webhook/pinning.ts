@@ -160,6 +160,7 @@ async function grantWithoutLeader(
       progress: progressOf(status) ?? INITIAL_PROGRESS,
       isLiveRefused: hasRefusedEdit(policy),
       isNeverReplaced: harm !== undefined,
+      hasSidecar: policy.spec.handle.restartOn !== undefined,
       podSpecs,
     },
     { template: templateOf(pod.metadata ?? {}), spec },

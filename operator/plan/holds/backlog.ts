@@ -28,6 +28,7 @@ const STOPS: readonly ReasonCode[] = [
   'RolloutPaused',
   'WorkloadPaused',
   'AwaitingArgo',
+  'AwaitingScaleUp',
   'Frozen',
   'WindowClosed',
 ];

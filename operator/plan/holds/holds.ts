@@ -26,7 +26,7 @@ import {
   recallFailure,
   type Snapshot,
 } from '../state/index.ts';
-import { isRenewal, staysOnCandidateAfter } from '../releases/index.ts';
+import { isRenewal, isTriedOnFirstPods, staysOnCandidateAfter } from '../releases/index.ts';
 import {
   holdByBlockedWebhook,
   holdByConflict,
@@ -103,7 +103,7 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
  */
 export function currentStop(
   snapshot: Snapshot,
-  cause: Cause = currentCause(snapshot.rollout),
+  cause: Pick<Cause, 'waitsForWindow'> = { waitsForWindow: needsWindow(snapshot) },
 ): Hold | null {
   const { policy, freeze, window } = snapshot;
   if (policy.paused) return holdIndefinitely({ reason: 'PolicyPaused' });
@@ -115,6 +115,11 @@ export function currentStop(
   if (window.changesAt === null)
     return holdIndefinitely({ reason: 'WindowInvalid', text: window.mistake });
   return holdUntil({ reason: 'WindowClosed', at: formatTime(window.changesAt) }, window.changesAt);
+}
+
+/** An edit at zero replicas needs a window only to begin. Its pods may never run in one. */
+function needsWindow(snapshot: Snapshot): boolean {
+  return currentCause(snapshot.rollout).waitsForWindow && !isTriedOnFirstPods(snapshot);
 }
 
 function pauseOfRollout({ rollout }: Snapshot): Hold | null {

@@ -6,7 +6,7 @@
 import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
 import type { Revision } from '../../../lib/model/situation.ts';
 import { type ActiveSnapshot, causeOf, liveRevision } from '../state/index.ts';
-import { recordsOfRollout, waitingReleases } from '../releases/index.ts';
+import { awaitsScaleUp, recordsOfRollout, waitingReleases } from '../releases/index.ts';
 import { mustCatchUp } from './backlog.ts';
 
 /**
@@ -21,11 +21,12 @@ export function newerRevision(snapshot: ActiveSnapshot): Revision | null {
 
 /**
  * Whether the next edit waits for the end of the rollout, instead of superseding it. The policy's
- * `onNewRevision` decides that, with five exceptions.
+ * `onNewRevision` decides that, with six exceptions.
  */
 export function finishesFirst(snapshot: ActiveSnapshot): boolean {
   const { policy, rollout } = snapshot;
   if (hasWorkloadMovedOn(snapshot)) return false;
+  if (awaitsScaleUp(snapshot)) return false;
   // A restart tests no new content, and the edit would replace the same pods a second time.
   if (causeOf(rollout).restart !== null) return false;
   if (wouldReverseUndo(snapshot)) return true;

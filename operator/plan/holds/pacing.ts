@@ -19,6 +19,7 @@ import {
   awaitsEditUntil,
   awaitsTemplateUntil,
   isEditOfArgoRelease,
+  isScaledToZero,
   nextRenewalAt,
   waitingReleases,
   waitsForEdit,
@@ -112,6 +113,8 @@ export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
   const names = [turn.policy];
   const pollAt = now + (turn.kind === 'claimed' ? CLAIM_POLL_MS : TURN_POLL_MS);
   if (turn.kind === 'refused') return holdUntil({ reason: 'RefusedElsewhere', names }, pollAt);
+  // A policy without pods can prove nothing, so it always goes last.
+  if (isScaledToZero(snapshot)) return holdUntil({ reason: 'AwaitingTurn', names }, pollAt);
   // A policy whose pods we must not restart does not wait for its turn. A pod that a person
   // restarts meanwhile would miss the edit, and may never reread its files.
   if (harm !== undefined) return null;

@@ -24,3 +24,18 @@ test('an edit whose failure is waiting for a person is not tried by other polici
   const failedLater = { ...other, progress: { ...other.progress, waves: [firstWave] } };
   assert.deepEqual(whoseTurn([failedLater], 3_600_000), { kind: 'refused', policy: 'api' });
 });
+
+test('an edit that became stable without pods does not outweigh a refusal', () => {
+  const aPolicy = (name: string, progress: Partial<OtherPolicy['progress']>): OtherPolicy => ({
+    name,
+    progress: { ...INITIAL_PROGRESS, ...progress },
+    hasPods: true,
+    countReaders: () => 6,
+    hasClaimed: false,
+    containsEdit: (revision) => revision === 'r2',
+  });
+  const waves = [{ upTo: 1, openedAt: 0, passedAt: null, pods: 0, approvedBy: null }];
+  const worker = aPolicy('worker', { stable: 'r2', outcome: 'Succeeded', waves });
+  const api = aPolicy('api', { candidate: 'r2', failed: { reason: 'PodRestarted', message: '' } });
+  assert.deepEqual(whoseTurn([worker, api], 0), { kind: 'refused', policy: 'api' });
+});

@@ -2,7 +2,8 @@
  * Policies that read the same source take turns with an edit of it. One begins, and the others
  * follow when its first wave has passed. If the edit fails there, they wait for another edit.
  * Without turns, an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
- * A policy whose workload has a new template does not wait for its turn.
+ * A policy whose workload has a new template does not wait for its turn. A policy without pods
+ * goes last.
  *
  * operator/observe/other-policies.ts calls this before the plan is made, and holds/pacing.ts turns
  * the result into a hold.
@@ -58,13 +59,19 @@ export function whoseTurn(others: Iterable<OtherPolicy>, now: Millis): Situation
 
 function editState(other: OtherPolicy, now: Millis): EditState {
   const { progress, hasPods, containsEdit } = other;
-  if (hasPods && containsEdit(progress.stable)) return 'passed';
+  if (hasPods && containsEdit(progress.stable) && !isStableUntried(progress)) return 'passed';
   if (containsEdit(progress.candidate)) return stateInRollout(other, now);
   const failures = failuresOfEdit(other);
   // An "unproved" failure, such as `Suspected`, gets a second try. Any other refuses the edit.
   if (failures.some(({ reason }) => !isUnproved(reason))) return 'refused';
   const awaitsSecondTry = failures.some(({ at }) => now < at + KEEPS_TURN_MS);
   return awaitsSecondTry ? 'begun' : 'away';
+}
+
+/** Stable may have changed at zero replicas. Pods that came later were not judged on it. */
+function isStableUntried({ isAtZero, outcome, waves }: Progress): boolean {
+  const hadNoPods = waves.length > 0 && waves.every(({ pods }) => pods === 0);
+  return isAtZero || (outcome === 'Succeeded' && hadNoPods);
 }
 
 function stateInRollout({ progress, hasPods, countReaders }: OtherPolicy, now: Millis): EditState {

@@ -2,8 +2,8 @@
  * A candidate succeeds before its bake ends if the next change arrives while all pods serve on it.
  * Going back first would replace every pod, and start old code, for nothing.
  *
- * That applies to a pod template, and to the watch after a shortened bake. Any other edit is simply
- * superseded.
+ * That applies to a pod template, to the watch after a shortened bake, and to an edit on which
+ * several pods have started after a scale from zero. Any other edit is simply superseded.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
@@ -18,8 +18,14 @@ import { judgeGates } from './measured-gates.ts';
  * stable, for its gates to compare with. A candidate under suspicion does not become stable.
  */
 export function mayEndWatch(view: ActiveView): boolean {
-  if (!makesUpForShortBakes(view) || view.policy.onNewRevision === 'Finish') return false;
+  if (view.policy.onNewRevision === 'Finish') return false;
+  if (!makesUpForShortBakes(view) && !isBakingOnFirstPods(view)) return false;
   return maySucceedEarly(view) && judgeGates(view).every(({ kind }) => kind === 'pass');
+}
+
+/** These pods have never run stable. All but the next canary would have to go back to it. */
+function isBakingOnFirstPods({ rollout, pods }: ActiveView): boolean {
+  return rollout.isAtZero && rollout.kind === 'Baking' && pods.length > 1;
 }
 
 export function maySucceedEarly(view: ActiveView): boolean {
@@ -38,7 +44,8 @@ export function maySucceedEarly(view: ActiveView): boolean {
 function isTestedEnough(view: ActiveView): boolean {
   const { rollout, state } = view;
   const verdicts = judgeGates(view).map(({ kind }) => kind);
-  const needsNoFurtherWave = isInProvedLastWave(rollout) || rollout.noWaves !== null;
+  const needsNoFurtherWave =
+    isInProvedLastWave(rollout) || rollout.noWaves !== null || isBakingOnFirstPods(view);
   if (needsNoFurtherWave) return !verdicts.includes('fail');
   // A new pod spec has never run on the old config, so that config is no safer.
   const hasNewSpec = rollout.candidate.specs !== state.stable?.specs;

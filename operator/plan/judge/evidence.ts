@@ -9,7 +9,7 @@
 
 import type { Failure, Millis, Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { appendToMessage, joinFailures } from '../../../lib/model/words.ts';
-import { type AnsweredPod, causeOf, type Snapshot } from '../state/index.ts';
+import { type AnsweredPod, causeOf, isActive, type Snapshot } from '../state/index.ts';
 import {
   graceEndsAt,
   hasLostReadiness,
@@ -20,8 +20,10 @@ import {
   runsStable,
   startedPods,
   UNREADY_MS,
+  wasEverReady,
   wasUnhealthyBefore,
 } from '../pods/index.ts';
+import { mayAwaitNeighbour } from '../waves/index.ts';
 
 /**
  * - `fail`: the edit failed.
@@ -61,9 +63,20 @@ function weighWithoutPeers(
   // would stop the workload's only pod again, or all pods because there are no waves.
   const isSecondTrySafe = replicas > 1 && goesInWaves(snapshot);
   return {
-    kind: isSecondTrySafe ? kindInDoubt(snapshot) : 'fail',
+    kind:
+      isSecondTrySafe && !cannotStartFromZero(snapshot, failed) ? kindInDoubt(snapshot) : 'fail',
     failure: appendToMessage(failure, 'there is no other pod to compare it with'),
   };
+}
+
+/**
+ * No pod has started on an edit that came at zero replicas, and no other workload was starting
+ * beside them. The edit fails now, because the workload may be at zero again before a second try.
+ */
+function cannotStartFromZero(snapshot: Snapshot, failed: readonly TargetPod[]): boolean {
+  const { rollout, pods } = snapshot;
+  if (!isActive(rollout) || !rollout.isAtZero || pods.some(wasEverReady)) return false;
+  return !failed.some((pod) => mayAwaitNeighbour(snapshot, pod, pod.bornAt));
 }
 
 /** `undecided` leads to one more try, so the last try fails instead. */

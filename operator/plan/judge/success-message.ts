@@ -4,7 +4,7 @@ import type { WaveRecord } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { type ActiveView, bakingSince, findPromoter } from '../state/index.ts';
 import { isPinnedTo } from '../pods/index.ts';
-import { NO_WAVES, recordsOfRollout } from '../releases/index.ts';
+import { NO_WAVES, passesAtZero, recordsOfRollout } from '../releases/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { probesAnswerAt } from './await-probes.ts';
 import { judgeGates } from './measured-gates.ts';
@@ -17,7 +17,7 @@ export function sayChecked(view: ActiveView): string {
   const count = applied + countPodsThatLeftWave(view);
   const pods = count === 1 ? '1 pod' : `${count} pods`;
   const promoter = findPromoter(rollout);
-  if (rollout.isAtZero) return 'nothing was checked, since there are no replicas';
+  if (passesAtZero(view)) return 'nothing was checked, since there are no replicas';
   if (rollout.noWaves !== null)
     return `${pods} became Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
   if (promoter !== null)

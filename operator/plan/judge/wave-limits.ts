@@ -30,8 +30,9 @@ const MAX_RECORDED_WAVE_SIZE = 3;
 export function recordCanaries(view: ActiveView): readonly Uid[] {
   const { rollout, reached } = view;
   const { canaries, failed } = rollout;
-  // After a failure, a person deletes pods on purpose. A restart risks no new content.
-  const expectsDeletions = failed !== null || currentRestart(rollout) !== null;
+  // After a failure, a person deletes pods on purpose. A restart risks no new content. After a
+  // scale from zero, an autoscaler adds and removes pods, and all of them get the candidate.
+  const expectsDeletions = failed !== null || rollout.isAtZero || currentRestart(rollout) !== null;
   if (reached.length > MAX_RECORDED_WAVE_SIZE || expectsDeletions) return canaries;
   const current = reached.filter((pod) => runsCandidate(pod, view)).map(({ uid }) => uid);
   // An unschedulable pod has never run the candidate, so it does not count.

@@ -5,8 +5,8 @@
  * A "slot" is the permission for one new pod to start on the candidate. A wave of 3 pods, of which
  * one is Ready on the candidate, has 2 slots left. The webhook hands them out as pods are created.
  *
- * This file counts the slots. Three kinds of pods need none: those of a release
- * (new-release-pods.ts), those that we never replace (next-start.ts), and a policy's only pod.
+ * This file counts the slots. The pods of a release need none (new-release-pods.ts), and nor do
+ * those of `doAllStartOnCandidate`.
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
@@ -19,6 +19,7 @@ import {
   servingDetached,
   wasEverReady,
 } from '../pods/index.ts';
+import { isTriedOnFirstPods } from '../releases/index.ts';
 import { currentHold } from '../holds/index.ts';
 import { hasSlot, waveSize } from '../waves/index.ts';
 
@@ -87,7 +88,8 @@ function countDetachedCanaries(view: View): number {
 
 /**
  * Whether every new pod gets the candidate while a wave is open, without counting slots. That is so
- * if we never replace the pods (see next-start.ts), or if the only replica is starting.
+ * if we never replace the pods (see next-start.ts), if the only replica is starting, or if the edit
+ * came at zero replicas (see at-zero.ts).
  */
 export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
   const { harm, rollout, releases, workloads, pods } = snapshot;
@@ -95,7 +97,7 @@ export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
   // The pod of a single replica is the canary anyway. It may be unable to start on stable.
   const isOnlyPodStarting =
     workloads[0]?.wanted === 1 && pods.length === 1 && pods[0]?.phase === 'booting';
-  if (!isNeverReplaced && !isOnlyPodStarting) return false;
+  if (!isNeverReplaced && !isOnlyPodStarting && !isTriedOnFirstPods(snapshot)) return false;
 
   const hasOpenWave = isActive(rollout) && rollout.kind !== 'Pending';
   // In a release, a pod's template decides its content: see new-release-pods.ts.

@@ -68,7 +68,7 @@ export function canRestoreStable(snapshot: Snapshot): boolean {
   if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   const open = releases.filter(({ stage }) => stage === 'open');
   if (open.some((release) => wouldMisleadHelm(snapshot, release))) return false;
-  return allowsRollback(rollout.noWaves) && open.every(canReleaseGoBack);
+  return allowsRollback(rollout.noWaves) && open.every((it) => canReleaseGoBack(snapshot, it));
 }
 
 /**
@@ -111,9 +111,11 @@ function wouldMisleadHelm({ isGenerated }: Snapshot, { driver, owner }: Release)
 
 /**
  * Recreate goes back only to the same pod spec, because a new version may have changed the data.
+ * So does a release that was made at zero replicas, such as an edit with a new checksum.
  */
-function canReleaseGoBack({ noWaves, isSameSpec }: Release): boolean {
-  return noWaves === 'Recreate' ? isSameSpec : allowsRollback(noWaves);
+function canReleaseGoBack({ rollout }: Snapshot, { noWaves, isSameSpec }: Release): boolean {
+  const wasMadeAtZero = noWaves === 'NoPods' && isActive(rollout) && rollout.isAtZero;
+  return noWaves === 'Recreate' || wasMadeAtZero ? isSameSpec : allowsRollback(noWaves);
 }
 
 /** Null stands for the usual waves, which always allow a rollback. */

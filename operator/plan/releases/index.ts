@@ -1,6 +1,13 @@
 /** Which content and templates do the user's objects ask for? */
 
 export { acceptPassedTemplates, followServingSpecs } from './accept-templates.ts';
+export {
+  awaitsScaleUp,
+  isScaledToZero,
+  isTriedOnFirstPods,
+  passesAtZero,
+  staysAtZero,
+} from './at-zero.ts';
 export { chooseContent, type ContentParts, keepsItsTurn } from './choose-content.ts';
 export {
   blockingReleases,
@@ -12,8 +19,6 @@ export {
 export {
   hasNeverServed,
   isEmptyDeployment,
-  isScaledToZero,
-  passesAtZero,
 } from './nothing-to-protect.ts';
 export { awaitsEditUntil, awaitsTemplateUntil, isAwaitingEdit, pairingTimes } from './pairing.ts';
 export { isReleased, MAX_RELEASES, recordOpened, recordsOfRollout } from './release-records.ts';

@@ -6,7 +6,7 @@
  */
 
 import type { Millis, NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
-import type { ActiveView, Facts, View } from '../state/index.ts';
+import type { Facts, View } from '../state/index.ts';
 import {
   hasLostReadiness,
   hasReported,
@@ -21,14 +21,6 @@ import {
 
 /** A workload counts as being installed for this long after its creation. */
 const INSTALL_MS: Millis = 60_000;
-
-/** No pod runs, and none is wanted. The next pods should start on the present config. */
-export function isScaledToZero({ situation }: View): boolean {
-  const { pods, workloads } = situation;
-  if (pods.length > 0 || workloads.length === 0) return false;
-  // If we cannot read a workload (`isUnseen`), its 0 is only a placeholder.
-  return workloads.every(({ wanted, isUnseen }) => wanted === 0 && !isUnseen);
-}
 
 /** Why a workload's release needs no waves. Null if the workload has pods to protect. */
 export function whyNothingToProtect(
@@ -104,15 +96,4 @@ export function hasNeverServed(view: View): boolean {
   const failsOnStable = (pod: TargetPod) => isFailing(pod, view) && mayRunStable(pod, view);
   const isFirstTarget = view.state.earlier.length === 0;
   return isFirstTarget && pods.length > 0 && pods.every(wasNeverReady) && pods.every(failsOnStable);
-}
-
-/**
- * Whether the waves pass at once, because the workloads are scaled to zero. They do in two cases:
- * - The rollout began at zero (`isAtZero`). If it began with pods, its canary may have failed.
- * - It has a new pod spec, and the new version may have migrated the app's data. The next pods must
- *   not start on the old code.
- */
-export function passesAtZero(view: ActiveView): boolean {
-  const hasNewSpec = view.releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec);
-  return (view.rollout.isAtZero || hasNewSpec) && isScaledToZero(view);
 }

@@ -15,6 +15,8 @@ export type LastKnown = {
   readonly isLiveRefused: boolean;
   /** We replace no pod of this workload, so a pod that misses an edit now keeps the old content. */
   readonly isNeverReplaced?: boolean;
+  /** Without a leader, a sidecar starts on the stable files. The pin should agree with them. */
+  readonly hasSidecar?: boolean;
   /** Digests of the pod specs that the leader has decided about. Undefined if too many to store. */
   readonly podSpecs: readonly string[] | undefined;
 };
@@ -27,7 +29,7 @@ export type NewPod = { readonly template: string | null; readonly spec: string |
  * content that came with it: the `candidate` if its release has begun, or else the `live` sources.
  */
 export function startWithoutLeader(
-  { progress, isLiveRefused, isNeverReplaced, podSpecs }: LastKnown,
+  { progress, isLiveRefused, isNeverReplaced, hasSidecar, podSpecs }: LastKnown,
   { template, spec }: NewPod,
 ): 'stable' | 'candidate' | 'live' {
   const isInRollout = isReleased(progress, template ?? undefined);
@@ -38,12 +40,19 @@ export function startWithoutLeader(
     (it) => it.template === template && it.noWaves === 'Argo',
   );
   if (isInRollout && hasBegun && (changesPodSpec || isPacedByArgo)) return 'candidate';
+  if (doFirstPodsGetCandidate(progress) && !hasSidecar) return 'candidate';
   if (isNeverReplaced && !isLiveRefused) return 'live';
 
   // If `spec` or `podSpecs` is unknown, the spec does not count as new.
   const isNewSpec = spec !== null && podSpecs?.includes(spec) === false;
   // The pod reads the live sources, because no leader has made an immutable copy of them for it.
   return isNewSpec && !isLiveRefused ? 'live' : 'stable';
+}
+
+/** An edit that came at zero replicas is waiting for pods, or is on all pods, and is not held. */
+function doFirstPodsGetCandidate({ isAtZero, pace, waves, reasons }: Progress): boolean {
+  const isOnAllPods = isAtZero && pace === 'Moving' && waves.some(({ pods }) => pods > 0);
+  return isOnAllPods || reasons[0]?.reason === 'AwaitingScaleUp';
 }
 
 /**

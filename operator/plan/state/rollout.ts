@@ -82,7 +82,7 @@ export type Candidacy = { readonly candidate: Target } & Pick<
   | 'isCure' // No bakes, because stable is failing.
   | 'isUrgent' // No bakes, because a person said so.
   | 'skippedGates' // Gates that do not hold an urgent edit.
-  | 'isAtZero' // No replicas, so the waves pass at once.
+  | 'isAtZero' // It began at zero replicas: see releases/at-zero.ts.
   | 'noRoom' // The nodes are full, and the rollout tries again later.
 >;
 

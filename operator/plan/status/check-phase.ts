@@ -18,7 +18,7 @@
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
-import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
+import { codeOf, phaseOf, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason, Revision, Situation } from '../../../lib/model/situation.ts';
 import type { Finding, Verdict } from '../../../lib/model/verdict.ts';
 import { liveRevision } from '../state/index.ts';
@@ -112,7 +112,12 @@ function checkFailingPods(
 
 /** Row 3. */
 function checkNextStart({ reasons }: Progress): Summary | null {
-  return codeOf(reasons) === 'AwaitingNextStart' ? fromReasons('Healthy', reasons) : null;
+  const [first, ...ofNextEdit] = reasons;
+  if (first?.reason === 'AwaitingScaleUp' && ofNextEdit[0]?.reason === 'RevisionComesNext')
+    return fromReasons(phaseOf(ofNextEdit), ofNextEdit);
+  return ['AwaitingNextStart', 'AwaitingScaleUp'].includes(codeOf(reasons))
+    ? fromReasons('Healthy', reasons)
+    : null;
 }
 
 /** Row 4. */

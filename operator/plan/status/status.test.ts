@@ -412,6 +412,10 @@ test('a policy is not Healthy between a renewal and the edit queued behind it', 
 
 const starting = { uid: 'web-1', name: 'web-1', bornAt: 0, unreadySince: 0, containers: [] };
 const wanting = (wanted: number) => ({ workloads: [{ wanted }] }) as unknown as Situation;
+const asleep = (...more: Progress['reasons']): Given => ({
+  situation: wanting(0),
+  progress: { phase: 'Paused', reasons: [{ reason: 'AwaitingScaleUp', revision: 'r3' }, ...more] },
+});
 const nextStart = { reason: 'AwaitingNextStart', revision: 'r3', names: ['web-1'] } as const;
 
 for (const [kinds, given, phase, why] of [
@@ -424,6 +428,19 @@ for (const [kinds, given, phase, why] of [
     'an edit is waiting for the next pod',
   ],
   [[], { situation: wanting(0) }, 'Healthy', 'its workload is scaled to zero'],
+  [[], asleep(), 'Healthy', 'an edit is waiting for a scale from zero'],
+  [
+    [],
+    asleep({ reason: 'NoWaves', names: ['web'], text: '' }),
+    'Healthy',
+    'a new checksum is waiting for a scale from zero',
+  ],
+  [
+    [],
+    asleep({ reason: 'RevisionComesNext', revision: 'r4' }),
+    'Progressing',
+    'the next edit at zero replicas has not begun',
+  ],
   [[], {}, 'Healthy', 'its workload does not exist'],
   [
     [],

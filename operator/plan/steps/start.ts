@@ -106,8 +106,7 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     unhealthy: findUnhealthy(view),
     // An urgent edit stays urgent if it begins again with a new template.
     isUrgent: isActive(view.rollout) && view.rollout.isUrgent && view.candidate === revision,
-    // Without replicas, a rollout passes at once. The exception is the last try of content that has
-    // failed before, which has to be tested on a real pod.
+    // The last try of content that has failed before gets one canary, even after a scale from zero.
     isAtZero: isScaledToZero(view) && !causeOf(start).isLastTry,
   };
 }

@@ -48,9 +48,12 @@ function startCleanly(snapshot: Snapshot, pods: readonly TargetPod[]): boolean {
  * A pod of another workload is away, or has just come back. The same `helm upgrade` may have
  * restarted it. A pod that has been away for long does not count.
  */
-function mayAwaitNeighbour({ namespacePods, rollout }: Snapshot, canary: TargetPod): boolean {
+export function mayAwaitNeighbour(
+  { namespacePods, rollout }: Snapshot,
+  canary: TargetPod,
+  startedAt: Millis = rollout.startedAt ?? 0,
+): boolean {
   if (namespacePods === undefined) return true;
-  const startedAt = rollout.startedAt ?? 0;
   return namespacePods
     .filter(({ owner }) => owner !== canary.owner)
     .some(({ isBusy, changedAt }) => changedAt > startedAt - (isBusy ? MAX_START_MS : UNREADY_MS));

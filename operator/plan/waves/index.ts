@@ -2,7 +2,7 @@
 
 export { findUnhealthy } from './already-unhealthy.ts';
 export { readAnswer } from './answer.ts';
-export { findExitOnStable } from './early-refusal.ts';
+export { findExitOnStable, mayAwaitNeighbour } from './early-refusal.ts';
 export { freshPods } from './order.ts';
 export { allowedInRelease, countOldCanaries, countUnreleased, releasedPods } from './reach.ts';
 export { hasSlot, pickNext } from './reached-pods.ts';

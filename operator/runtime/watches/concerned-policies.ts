@@ -142,8 +142,9 @@ function hasNewResult(before: ReloadPolicy, after: ReloadPolicy): boolean {
   return resultOf(before) !== resultOf(after);
 }
 
-function hasPendingEdit({ status }: ReloadPolicy): boolean {
-  const { sourceRevision, stableRevision, candidateRevision } = status ?? {};
+function hasPendingEdit(policy: ReloadPolicy): boolean {
+  if (hasReason(policy, 'AwaitingScaleUp')) return true;
+  const { sourceRevision, stableRevision, candidateRevision } = policy.status ?? {};
   return sourceRevision !== stableRevision && sourceRevision !== candidateRevision;
 }
 

@@ -27,6 +27,7 @@ import { isSameData } from './same-data.ts';
 import type { RevokedSecret } from '../../../crds/memory.ts';
 import { describeNamespacePods } from '../../../operator/observe/namespace-pods.ts';
 import { describeRevoked } from '../../../operator/observe/old-secrets.ts';
+import { findStableWithNewSecrets } from '../../../operator/observe/old-secrets.ts';
 import { renewalFirst } from '../../../operator/observe/renewal-first.ts';
 
 /** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
@@ -161,6 +162,7 @@ export class Fleet {
       source,
       edited,
       bootable,
+      stableWithNewSecrets: this.readWayBack(),
       actions,
       requests,
       freeze,
@@ -332,6 +334,18 @@ export class Fleet {
     this.live = { ...revisionOf(sources), text, secret };
     this.contents.set(this.live.name, this.live);
     this.source = { kind: 'present', revision: this.live.name };
+  }
+
+  /** Builds the way back of a rollout that began at zero replicas, as the operator does. */
+  private readWayBack(): Revision | undefined {
+    const { progress, contents } = this;
+    const stable = contents.get(progress?.stable ?? '');
+    const candidate = contents.get(progress?.candidate ?? '');
+    if (stable === undefined || candidate === undefined) return undefined;
+    const mixed = findStableWithNewSecrets(progress, [stable, candidate]);
+    if (mixed !== undefined && !contents.has(mixed.name))
+      contents.set(mixed.name, { ...mixed, text: stable.text, secret: candidate.secret });
+    return mixed?.name;
   }
 
   /** Puts a renewal before an edit, as the operator does when it reads the sources. */

@@ -33,3 +33,18 @@ export function checkBrokenStable(fleet: Fleet, promise: AssertPromise): () => v
     previousStable = stable;
   };
 }
+
+/**
+ * Returns a question to ask after each second: did the candidate come at zero replicas, and has no
+ * pod served another revision since? All new pods may then start on it, as without Fleet Reload.
+ */
+export function trackEditAtZero(fleet: Fleet): () => boolean {
+  let rolloutAtZero: number | null = null;
+  return () => {
+    const { progress, workload, serving } = fleet;
+    if (!progress?.isAtZero) return false;
+    if (workload.wanted === 0) rolloutAtZero = progress.rollout;
+    const hasPodToProtect = serving.some((pod) => fleet.revisionOf(pod) !== progress.candidate);
+    return rolloutAtZero === progress.rollout && !hasPodToProtect;
+  };
+}

@@ -8,7 +8,7 @@
 
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Fleet } from '../fleet/index.ts';
-import { isPromoted, isStableBroken } from './broken-stable.ts';
+import { isPromoted, isStableBroken, trackEditAtZero } from './broken-stable.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { armed, ENOUGH_SERVE, ONE_POD, WITHIN_WAVE } from './release-floors.ts';
 import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
@@ -23,6 +23,7 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   let before = textsByUid();
   const stableTexts = new Set<string | undefined>();
   let maySkipWaves = false;
+  const isEditAtZero = trackEditAtZero(fleet);
   const predecessors = trackPredecessors(fleet);
   return () => {
     predecessors.update();
@@ -49,7 +50,7 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     // Going back to an earlier stable revision is never held (I18). That includes bad config, which
     // can become stable at zero replicas.
     const goesBack = noWaves === 'GoingBack' && stableTexts.has(candidate);
-    const skipsWaves = maySkipWaves && noWaves != null;
+    const skipsWaves = isEditAtZero() || (maySkipWaves && noWaves != null);
     for (const pod of changed) {
       const text = fleet.textOf(pod);
       if (text === stable) continue;

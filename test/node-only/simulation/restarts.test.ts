@@ -9,7 +9,7 @@
 import { test } from 'node:test';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
-import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
+import { checkBrokenStable, isStableBroken, trackEditAtZero } from './broken-stable.ts';
 import { type AssertPromise, promisesOf } from './fleet-report.ts';
 import { type Random, seeded } from './random.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
@@ -330,6 +330,7 @@ function installPodChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPro
     checkBadContent(fleet, faults, assertPromise),
     checkEnoughServe(fleet, faults, assertPromise),
   ];
+  const isEditAtZero = trackEditAtZero(fleet);
   fleet.check = () => {
     for (const check of checks) check();
     const { progress, pods, workload } = fleet;
@@ -341,7 +342,11 @@ function installPodChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPro
     for (const { uid } of fresh) seen.add(uid);
     // The last wave reaches all pods, so a detached one may still serve beside its successor.
     const inWave = pods.filter((pod) => !pod.terminating && !(pod.isDetached && upTo === '100%'));
-    if (candidate !== stable && fresh.some((pod) => fleet.revisionOf(pod) === candidate))
+    if (
+      !isEditAtZero() &&
+      candidate !== stable &&
+      fresh.some((pod) => fleet.revisionOf(pod) === candidate)
+    )
       assertPromise(
         inWave.filter((pod) => fleet.revisionOf(pod) === candidate).length <=
           (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
@@ -373,6 +378,7 @@ function checkBadContent(fleet: Fleet, faults: Faults, assertPromise: AssertProm
     const { progress, pods, workload } = fleet;
     // No pod can prove a revision at zero replicas, or if no pod has ever been Ready.
     if (workload.wanted === 0) unguard(progress?.stable);
+    if (workload.wanted === 0 && progress?.isAtZero) unguard(progress.candidate);
     if (progress?.noWaves === 'NeverReady') unguard(progress.candidate);
     const bad = pods
       .filter(({ slot, terminating }) => slot !== undefined && !terminating)
@@ -619,7 +625,10 @@ function findFalseStatus(
   const other = ready.find((pod) => fleet.revisionOf(pod) !== progress.stable);
   if (phase === 'Healthy' && other !== undefined)
     return `it is Healthy while ${other.name} serves ${fleet.revisionOf(other)}`;
-  if (phase === 'Healthy' && fleet.text !== stable)
+  const awaitsPods =
+    fleet.workload.wanted === 0 && progress.reasons[0]?.reason === 'AwaitingScaleUp';
+  const textOfNextPod = awaitsPods ? fleet.contents.get(progress.candidate ?? '')?.text : stable;
+  if (phase === 'Healthy' && fleet.text !== textOfNextPod)
     return `it is Healthy on ${stable}, and the source says ${fleet.text}`;
   const failed = progress.quarantined.findLast(
     ({ rollout }) => rollout === progress.rollout,

@@ -1,0 +1,75 @@
+/**
+ * The rules for a change that arrives while the workloads are scaled to zero. No pod can prove it,
+ * and no pod needs protection. The next pods start on it, as they would without us: a person may
+ * have stopped the app so that it never runs the old config again.
+ * - An edit of ConfigMaps stays the candidate. The first pods are its canaries.
+ * - Any other change has no way back, and becomes stable at once.
+ */
+
+import { openedWaves } from '../../../lib/model/progress.ts';
+import {
+  type ActiveView,
+  causeOf,
+  digestSpecs,
+  type Facts,
+  findPromoter,
+  isActive,
+  type Snapshot,
+} from '../state/index.ts';
+import { runsCandidate, startedPods } from '../pods/index.ts';
+
+/** No pod runs, and none is wanted. The next pods should start on the present config. */
+export function isScaledToZero({ situation }: Facts): boolean {
+  const { pods, workloads } = situation;
+  if (pods.length > 0 || workloads.length === 0) return false;
+  // If we cannot read a workload (`isUnseen`), its 0 is only a placeholder.
+  return workloads.every(({ wanted, isUnseen }) => wanted === 0 && !isUnseen);
+}
+
+/**
+ * Whether each new pod starts on the candidate, and is a canary. All waves must have their
+ * approvals first, because any number of pods may come.
+ */
+export function isTriedOnFirstPods(snapshot: Snapshot): boolean {
+  const { rollout, policy } = snapshot;
+  if (!isActive(rollout) || !rollout.isAtZero || rollout.kind === 'Pending') return false;
+  const needsApproval = policy.waves.slice(openedWaves(rollout)).some(({ approval }) => approval);
+  return !needsApproval && hasWayBack(snapshot);
+}
+
+function hasWayBack(snapshot: Snapshot): boolean {
+  const { rollout, state, stable, candidate, stableWithNewSecrets, workloads } = snapshot;
+  const changesConfigMaps = candidate !== (stableWithNewSecrets ?? stable);
+  const isGoingBack = rollout.noWaves === 'GoingBack' || causeOf(rollout).bypassesSources;
+  const hasStableSpecs = digestSpecs(workloads) === state.stable?.specs;
+  return changesConfigMaps && hasStableSpecs && !isGoingBack;
+}
+
+/**
+ * The next value of `rollout.isAtZero`. A pod may start on stable, for example in a freeze. That
+ * pod needs protection, so the rollout becomes an ordinary one.
+ */
+export function staysAtZero(view: ActiveView): boolean {
+  if (isScaledToZero(view)) return view.rollout.isAtZero;
+  if (!isTriedOnFirstPods(view)) return false;
+  return startedPods(view.pods).every((pod) => pod.running === null || runsCandidate(pod, view));
+}
+
+/**
+ * Whether the open wave passes at once, because the workloads are scaled to zero:
+ * - The rollout has a new pod spec, and the new version may have migrated the app's data. The next
+ *   pods must not start on the old code.
+ * - The rollout began at zero, and does not wait for the first pods, or a person has promoted it.
+ *   If it began with pods, its canary may have failed.
+ */
+export function passesAtZero(view: ActiveView): boolean {
+  const { rollout, releases } = view;
+  if (!isScaledToZero(view)) return false;
+  if (releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec)) return true;
+  return rollout.isAtZero && (!isTriedOnFirstPods(view) || findPromoter(rollout) !== null);
+}
+
+/** The edit is waiting for its first pods, which may take any time. */
+export function awaitsScaleUp(snapshot: Snapshot): boolean {
+  return isScaledToZero(snapshot) && isTriedOnFirstPods(snapshot);
+}
