@@ -246,7 +246,9 @@ export function isClusterConfig(reference: string): boolean {
 /** Whether the pod has config in its own spec: arguments, or variables with a value. */
 export function hasInlineConfig({ containers = [] }: Referring): boolean {
   return containers.some(
-    ({ env = [], args = [] }) => args.length > 0 || env.some(({ value }) => value !== undefined),
+    // The first word of `command` is the program, and the others are its arguments.
+    ({ env = [], command = [], args = [] }) =>
+      command.length > 1 || args.length > 0 || env.some(({ value }) => value !== undefined),
   );
 }
 

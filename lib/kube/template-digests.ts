@@ -32,7 +32,7 @@ function withSortedKeys(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Digests the images, and separately the variables and arguments. The digests in `before` are reused. */
+/** Digests the images, and separately the inline config. The digests in `before` are reused. */
 export function digestContainers(
   before: Pick<PlannedTemplate, 'images' | 'inlineConfig'> | undefined,
   { initContainers = [], containers = [] }: Referring = {},
@@ -45,9 +45,9 @@ export function digestContainers(
 }
 
 /**
- * A container's variables and arguments. Variables that hold a digest are left out: they are not
- * config, but a way to trigger a restart, as Stakater Reloader does.
+ * A container's variables, command and arguments. Variables that hold a digest are left out: they
+ * are not config, but a way to trigger a restart, as Stakater Reloader does.
  */
-function inlineConfigOf({ env = [], args = [] }: Container): object {
-  return [env.filter(({ value = '' }) => !DIGEST.test(value)), args];
+function inlineConfigOf({ env = [], command = [], args = [] }: Container): object {
+  return [env.filter(({ value = '' }) => !DIGEST.test(value)), command, args];
 }

@@ -2077,7 +2077,7 @@ spec:
                     - Pin
                     - Leave
                 releases:
-                  description: Which pod template changes roll out in waves. WithConfig (the default) covers templates that come with a source edit, or that change env or args but not an image. All covers every template. None leaves template changes to Kubernetes.
+                  description: Which pod template changes roll out in waves. WithConfig (the default) covers templates that come with a source edit, or that change env, command or args but not an image. All covers every template. None leaves template changes to Kubernetes.
                   type: string
                   enum:
                     - WithConfig

@@ -69,7 +69,7 @@ export function sayLastFailure(state: State): readonly Reason[] | null {
 }
 
 /**
- * Names the pods that keep a refused change of `env` or `args` ("inline config") after the
+ * Names the pods that keep a refused change of inline config, such as `env`, after the
  * rollback. In a StatefulSet or DaemonSet, only a person can take that change out.
  */
 export function sayRefusedInlineConfig(view: View): readonly string[] {
@@ -82,5 +82,5 @@ export function sayRefusedInlineConfig(view: View): readonly string[] {
     .map(({ template }) => template.name);
   return view.pods
     .filter(({ template = '' }) => refused.includes(template))
-    .map(({ name }) => `${name} keeps the refused env or args`);
+    .map(({ name }) => `${name} keeps the refused env, command or args`);
 }
