@@ -17,7 +17,8 @@ import {
   STABLE,
   anAnswer,
 } from '../testing/objects.ts';
-import { requestAction, describeRemainingHolds, previousStable } from './request.ts';
+import { requestAction, describeRemainingHolds } from './request.ts';
+import { previousStable } from '../../lib/policy/undo-target.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 
 /**

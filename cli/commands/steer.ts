@@ -6,12 +6,11 @@ import {
   requestAction,
   describeRemainingHolds,
   openReloadName,
-  previousStable,
   retryableRevisions,
-  whyNothingToUndo,
   isRolloutPaused,
   requestRevision,
 } from '../actions/request.ts';
+import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
 import {
   getPolicy,
   expandRevision,

@@ -5,11 +5,10 @@ import type { Reload } from '../../crds/reload.ts';
 import {
   describeNoRollout,
   openReloadName,
-  previousStable,
   retryableRevisions,
-  whyNothingToUndo,
   isRolloutPaused,
 } from '../actions/request.ts';
+import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 
 export type OfferedAction = {

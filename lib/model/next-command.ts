@@ -14,7 +14,7 @@ export type CommandArguments = {
   readonly namespace: string;
   /** The operator's namespace, if the whole cluster is frozen. */
   readonly frozenNamespace?: string | undefined;
-  /** The sources' revision, if it was refused in a rollout. */
+  /** The sources' revision, if it was refused in a rollout and may be retried now. */
   readonly refused?: Revision | undefined;
 };
 

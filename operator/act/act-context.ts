@@ -19,6 +19,7 @@ export type ActContext = Pick<
   | 'freezes'
   | 'sees'
   | 'policies'
+  | 'reloads'
   | 'pods'
   | 'nodes'
   | 'workloadOf'

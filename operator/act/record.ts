@@ -23,6 +23,7 @@ import { doRenewalsNeedApproval } from '../plan/releases/index.ts';
 import { judgeStatus, whyAllLive, type StatusInput } from '../plan/status/index.ts';
 import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import { acceptsRetry, acceptsUndo } from './advised-requests.ts';
 import { type CommandArguments, withNextCommand } from '../../lib/model/next-command.ts';
 import { FINDINGS } from '../../lib/model/verdict.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
@@ -75,7 +76,12 @@ export async function record(
 
   // If the sources could not be read, the status keeps the revision that was read last.
   const lastReadRevision = reading.kind === 'unknown' ? before?.sourceRevision : undefined;
-  const verdict = judgeStatus(situation, progress, { ...input, lastRead: lastReadRevision });
+  const verdict = judgeStatus(situation, progress, {
+    ...input,
+    lastRead: lastReadRevision,
+    acceptsUndo: () =>
+      acceptsUndo(observed, progress, context.reloads.list(policy.metadata.namespace)),
+  });
   const facts: StatusFacts = {
     progress,
     ...observed.judged,
@@ -282,18 +288,18 @@ function isBeingRemoved(pod: Pod): boolean {
 }
 
 function findCommandArguments(
-  { policy, reading }: Observed,
-  { quarantined }: Progress,
+  observed: Observed,
+  progress: Progress,
   context: ActContext,
 ): CommandArguments {
+  const { policy, reading } = observed;
   const live = reading.kind === 'present' ? reading.revision.name : policy.status?.sourceRevision;
   const isClusterFrozen = context.freezes.get(context.namespace) != null;
   return {
     policy: policy.metadata.name,
     namespace: policy.metadata.namespace,
     frozenNamespace: isClusterFrozen ? context.namespace : undefined,
-    refused: quarantined.find(({ revision, rollout }) => revision === live && rollout > 0)
-      ?.revision,
+    refused: acceptsRetry(observed, progress, live) ? live : undefined,
   };
 }
 

@@ -181,12 +181,19 @@ function readRetryOrUndo(
   const common = { reload: requestName(request), revision, rollout, by, reason: reason ?? '' };
   if (action === 'Retry') return { ...common, kind: 'retry', missing: null };
 
-  // An Undo can only go to a revision whose content the operator has kept.
+  return { ...common, kind: 'goTo', missing: whyNotKept(revision, policy, reloads) };
+}
+
+/** An Undo can only go to a revision whose content the operator has kept. */
+export function whyNotKept(
+  revision: Revision,
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+): string | null {
   const kept = [...keptRevisions(policy, reloads).keys()];
-  const missing = kept.includes(revision)
+  return kept.includes(revision)
     ? null
     : `revision "${revision}" is not kept: ${describeKept(kept)}`;
-  return { ...common, kind: 'goTo', missing };
 }
 
 /** The quotes keep each name whole in the message, because a ReloadRequest needs all 16 digits. */

@@ -23,27 +23,27 @@ import type { Progress, Reason, Revision, Situation } from '../../../lib/model/s
 import type { Finding, Verdict } from '../../../lib/model/verdict.ts';
 import { liveRevision } from '../state/index.ts';
 import { isCutOff, startedPods } from '../pods/index.ts';
-import { failuresAtRest, mayUndo, whyInactive } from './failures-at-rest.ts';
-import { type Gap, GAP_EFFECTS } from './protection-gaps.ts';
+import { failuresAtRest, hasChangeSucceeded, whyInactive } from './failures-at-rest.ts';
+import { type Gap, GAP_EFFECTS, type StatusInput } from './protection-gaps.ts';
 import type { Health, PodVitals } from './reported-health.ts';
 
 /** A phase, with the reason and the message of its conditions. */
 export type Summary = Pick<Verdict, 'phase' | 'findings' | 'message'> & { readonly reason: string };
 
-/** `lastRead` stands in for sources that cannot be read now. */
+/** `input.lastRead` stands in for sources that cannot be read now. */
 export function checkPhase(
   situation: Situation,
   progress: Progress,
   health: Health,
   gaps: readonly Gap[],
-  lastRead?: Revision,
+  input: StatusInput,
 ): Summary {
   return (
     checkRevert(situation, progress) ??
-    checkFailingPods(situation, progress, health, lastRead) ??
+    checkFailingPods(situation, progress, health, input) ??
     checkNextStart(progress) ??
-    checkCatchingUp(situation, progress, lastRead) ??
-    checkNewPods(situation, progress, health) ??
+    checkCatchingUp(situation, progress, input.lastRead) ??
+    checkNewPods(situation, progress, health, input) ??
     checkGaps(progress, gaps) ??
     fromReasons(progress.phase, progress.reasons)
   );
@@ -100,9 +100,12 @@ function checkFailingPods(
   situation: Situation,
   progress: Progress,
   { failing }: Health,
-  lastRead?: Revision,
+  { lastRead, acceptsUndo }: StatusInput,
 ): Summary | null {
-  const degraded = fromFindings('Degraded', failuresAtRest(situation, progress, failing));
+  const degraded = fromFindings(
+    'Degraded',
+    failuresAtRest(situation, progress, failing, acceptsUndo),
+  );
   if (degraded === null) return null;
   // The message keeps reasons that still matter, such as a pause. It drops "all is well".
   const doReasonsMatter = !claimsAllIsWell(progress) || isCatchingUp(situation, progress, lastRead);
@@ -134,11 +137,19 @@ function checkCatchingUp(
  * Row 5. A new pod may crash for a minute, for example until its database has started. So the phase
  * is only Progressing. After that minute the pod counts as failing, and row 2 applies.
  */
-function checkNewPods(situation: Situation, progress: Progress, health: Health): Summary | null {
-  const isAfterEdit = mayUndo(progress);
+function checkNewPods(
+  situation: Situation,
+  progress: Progress,
+  health: Health,
+  { acceptsUndo }: StatusInput,
+): Summary | null {
+  const isAfterEdit = hasChangeSucceeded(progress);
   if (!claimsAllIsWell(progress) || !isAfterEdit) return null;
   const crashingInFirstMinute = health.struggling;
-  return fromFindings('Progressing', failuresAtRest(situation, progress, crashingInFirstMinute));
+  return fromFindings(
+    'Progressing',
+    failuresAtRest(situation, progress, crashingInFirstMinute, acceptsUndo),
+  );
 }
 
 /** Rows 6 and 7. A "gap" is a reason why a bad edit would not be stopped. */

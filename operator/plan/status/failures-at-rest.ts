@@ -28,12 +28,13 @@ export function failuresAtRest(
   situation: Situation,
   progress: Progress,
   failing: Health['failing'],
+  acceptsUndo: () => boolean = () => false,
 ): readonly Finding[] {
   const isAtRest = progress.phase === 'Healthy' || progress.phase === 'Paused';
   const hasLeft = whyInactive(progress)[0]?.reason === 'Left';
   if (!isAtRest || hasLeft) return [];
   return [
-    ...sayFailing(failing, situation.pods.length, progress),
+    ...sayFailing(failing, situation.pods.length, progress, acceptsUndo),
     ...sayOutage(situation, progress),
   ];
 }
@@ -43,17 +44,22 @@ function sayFailing(
   failing: Health['failing'],
   total: number,
   progress: Progress,
+  acceptsUndo: () => boolean,
 ): readonly Finding[] {
   const { stable } = progress;
   const [first] = failing;
   if (first === undefined || failing.length < total * FAILING_SHARE) return [];
   const example = `${first.name}: ${first.message}`;
-  // After an undo, pods may still be recovering from the undone revision, and a second undo is refused.
-  const isStableSuspect = mayUndo(progress) && progress.startedBy?.kind !== 'Undo';
+  // After an undo, pods may still be recovering from the undone revision.
+  const isStableSuspect = hasChangeSucceeded(progress) && progress.startedBy?.kind !== 'Undo';
   const text = isStableSuspect
-    ? `${failing.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, kubectl reload undo goes back`
+    ? `${failing.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, ${sayWayBack(acceptsUndo())}`
     : `${failing.length} of ${total} pods fail (${example})`;
   return [{ reason: 'PodsFailing', text }];
+}
+
+function sayWayBack(isUndoAccepted: boolean): string {
+  return isUndoAccepted ? 'kubectl reload undo goes back' : 'revert the change in your own objects';
 }
 
 /** Reports an outage: a gate has no verdict, because its last measurement failed on stable too. */
@@ -65,8 +71,8 @@ function sayOutage({ measured }: Situation, { reasons }: Progress): readonly Fin
   return [{ reason: 'Outage', text: 'the app fails a gate on stable, too' }];
 }
 
-/** An undo needs a last rollout that succeeded. A restart leaves nothing to undo. */
-export function mayUndo(progress: Progress): boolean {
+/** The last rollout has succeeded, and was not just a restart. */
+export function hasChangeSucceeded(progress: Progress): boolean {
   const { candidate, outcome } = progress;
   return candidate === null && outcome === 'Succeeded' && causeOf(progress).restart === null;
 }

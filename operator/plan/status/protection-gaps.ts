@@ -56,6 +56,8 @@ export type StatusInput = {
   readonly unsafeToRestart?: ReadonlyMap<Uid, Harm>;
   /** The command that protects this policy's existing pods. */
   readonly pinCommand: string;
+  /** Whether `kubectl reload undo` would be accepted. Only asked while pods are failing. */
+  readonly acceptsUndo?: () => boolean;
   /** Why the webhook left a pod out, if it said so. */
   readonly whyLeftOut: (pod: TargetPod) => string | null;
   /** How many pods of Jobs the policy selects. They are left out on purpose. */

@@ -304,10 +304,15 @@ test('a canary in a crash loop is named while its wave waits', async () => {
 
 test('pods that fail after a success are counted, and the message names the revision and undo', () => {
   assert.equal(
-    judge(['crashing', 'crashing', 'pinned']).message,
+    judge(['crashing', 'crashing', 'pinned'], { input: { acceptsUndo: () => true } }).message,
     '2 of 3 pods have been failing since revision r2 (web-1: container app ended with exit code 1). If that revision is the cause, kubectl reload undo goes back',
   );
   assert.doesNotMatch(judge(['crashing'], { progress: { outcome: 'RolledBack' } }).message, /undo/);
+});
+
+test('the message does not advise an undo that would be refused', () => {
+  const { message } = judge(['crashing'], { input: { acceptsUndo: () => false } });
+  assert.match(message, /is the cause, revert the change in your own objects$/);
 });
 
 test('pods that fail after an undo are not blamed on the restored revision', () => {

@@ -22,7 +22,7 @@ export function judgeStatus(situation: Situation, progress: Progress, input: Sta
   // A "gap" is a weakness in the protection, such as a pod without a pin.
   const gaps = isInForce ? findGaps(situation, input) : [];
 
-  const checked = checkPhase(situation, progress, health, gaps, input.lastRead);
+  const checked = checkPhase(situation, progress, health, gaps, input);
   const serving = [...input.vitals, ...input.departing];
   const ownSummary = checkServing(checked, situation, progress, serving);
   const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);

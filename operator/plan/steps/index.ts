@@ -2,3 +2,4 @@
 
 export { findRefusal } from './new-workload.ts';
 export { plan, snapshotOf, viewOf } from './plan.ts';
+export { whyRefused } from './refuse-request.ts';

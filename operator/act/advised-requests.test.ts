@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
+import type { Situation } from '../../lib/model/situation.ts';
+import { revisionName } from '../../lib/sources/content.ts';
+import { aRestartingFleet } from '../../test/node-only/fleet/index.ts';
+import { acceptsRetry, acceptsUndo } from './advised-requests.ts';
+
+function aRevision(config: string, secret: string) {
+  const sources = [
+    { kind: 'ConfigMap', name: 'web', digest: config },
+    { kind: 'Secret', name: 'db', digest: secret },
+  ] as const;
+  return { name: revisionName(sources), sources };
+}
+
+const STABLE = aRevision('new', 'new');
+const PROGRESS: Progress = {
+  ...INITIAL_PROGRESS,
+  rollout: 1,
+  stable: STABLE.name,
+  outcome: 'Succeeded',
+};
+const metadata = { name: 'web', namespace: 'shop' };
+const policy = {
+  metadata,
+  spec: { sources: [{ configMap: { name: 'web' } }, { secret: { name: 'db' } }], handle: {} },
+  status: { rollout: 1, outcome: 'Succeeded', stableRevision: STABLE.name, revisions: [STABLE] },
+} as unknown as ReloadPolicy;
+const MISSING = { source: { kind: 'held', reason: 'SourceMissing', message: 'gone' } } as const;
+
+async function aSubject(changes: Partial<Situation>) {
+  return { policy, situation: { ...(await aRestartingFleet(1)).situation(), ...changes } };
+}
+
+function rolloutFrom({ name, sources }: typeof STABLE) {
+  const spec = {
+    policy: 'web',
+    rollout: 1,
+    revision: STABLE.name,
+    from: name,
+    fromSources: sources,
+  };
+  return { metadata, spec, status: { outcome: 'Succeeded' } } as unknown as Reload;
+}
+
+for (const [history, changes, isAdvised, why] of [
+  [[aRevision('old', 'new')], {}, true, 'a ConfigMap has changed'],
+  [[aRevision('old', 'old')], {}, true, 'a ConfigMap and a Secret have changed'],
+  [[aRevision('new', 'old')], {}, false, 'only a Secret has changed'],
+  [[STABLE], {}, false, 'the content has not changed'],
+  [[], {}, false, 'no Reload records the previous revision'],
+  [[aRevision('old', 'old')], { freeze: 'frozen' }, false, 'it needs waves, in a freeze'],
+  [[aRevision('old', 'new')], MISSING, false, 'a source is missing'],
+] as const)
+  test(`an undo is ${isAdvised ? 'advised' : 'not advised'} if ${why}`, async () => {
+    assert.equal(
+      acceptsUndo(await aSubject(changes), PROGRESS, history.map(rolloutFrom)),
+      isAdvised,
+    );
+  });
+
+test('a retry is not advised while a source is missing', async () => {
+  const failure = {
+    revision: 'r2',
+    reason: 'PodRestarted',
+    message: '',
+    at: 0,
+    rollout: 1,
+  } as const;
+  const progress = { ...PROGRESS, quarantined: [failure] };
+  assert.equal(acceptsRetry(await aSubject({}), progress, 'r2'), true);
+  assert.equal(acceptsRetry(await aSubject(MISSING), progress, 'r2'), false);
+});
