@@ -77,6 +77,15 @@ for (const [status, versions, kind, why] of [
     'succeeded',
     'a missing readiness probe fails no pipeline',
   ],
+  [
+    {
+      conditions: [condition('Ready'), { ...condition('Protected', 'False'), reason: 'NoPods' }],
+      reasons: [{ reason: 'AwaitingScaleUp' }],
+    },
+    LIVE_VERSIONS,
+    'succeeded',
+    'an edit at zero replicas fails no pipeline',
+  ],
   [{}, LIVE_VERSIONS, 'waits', 'the status has no conditions yet'],
   [
     { conditions: [condition('Ready')] },

@@ -40,12 +40,17 @@ export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): P
   if (stalled?.status === 'True' || isHeldByUndo) return { kind: 'failed', message };
   // If Ready is Unknown, nothing changes until a person acts.
   const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
-  // Many workers have no probe. Their edits go through waves, and must not fail a pipeline.
-  const hasGap = protection?.status === 'False' && protection.reason !== 'NoReadinessProbe';
+  const hasGap = protection?.status === 'False' && !isAcceptedGap(protection.reason, reasons);
   if (hasSettled && hasGap) return { kind: 'unprotected', message: protection.message };
   return ready?.status === 'True'
     ? { kind: 'succeeded', message, unproved: describeUnproved(policy) }
     : { kind: 'waits', message };
+}
+
+/** Many workers have no probe, or scale to zero. Their edits must not fail a pipeline. */
+function isAcceptedGap(gap: string, reasons: readonly { readonly reason: string }[]): boolean {
+  const awaitsScaleUp = reasons.some(({ reason }) => reason === 'AwaitingScaleUp');
+  return gap === 'NoReadinessProbe' || (gap === 'NoPods' && awaitsScaleUp);
 }
 
 /** What the status does not describe yet, as the end of a sentence. Null if it is up to date. */
