@@ -22,6 +22,7 @@ export const FINDINGS = [
   'PodsUnpinned',
   'ReadsLive',
   'PinLeftOver',
+  'WorkloadMissing',
   'NoPods',
   'NoReadinessProbe',
   'InvalidDelivery',

@@ -166,7 +166,7 @@ export function generatePolicy(
 }
 
 /** A workload without pods has nothing to protect. Pods without a probe still get waves. */
-const ACCEPTED_GAPS = ['NoPods', 'NoReadinessProbe'];
+const ACCEPTED_GAPS = ['NoPods', 'WorkloadMissing', 'NoReadinessProbe'];
 
 /** The message of the policy's condition `Protected`, or null if edits reach all pods in waves. */
 export function whyUnprotected({ status }: ReloadPolicy): string | null {

@@ -10,6 +10,8 @@ import { usersOf } from '../../lib/inject/identity.ts';
 import { joinBounds } from '../../lib/kube/namespace-limits.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
+import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import type { Observed } from '../observe/observe.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
@@ -232,10 +234,8 @@ function statusPreconditions(
 }
 
 /** Collects what the status says beside the rollout: which pods serve, which of them the policy protects, and why not the others. */
-function collectStatusInput(
-  observed: Observed,
-  { sees, policies, gates }: ActContext,
-): StatusInput {
+function collectStatusInput(observed: Observed, context: ActContext): StatusInput {
+  const { sees, policies, gates } = context;
   const { policy, situation, selected, addresses, references, restless } = observed;
   // A policy with a conflict has no pods.
   const vitals = situation.pods.length === 0 ? [] : selected.filter(isTargetPod);
@@ -265,6 +265,7 @@ function collectStatusInput(
     unsafeToRestart: observed.unsafeToRestart,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,
     whyLeftOut: (pod) => whyLeftOut(pod, observed),
+    missingTarget: findMissingTarget(observed, context),
     jobs: countJobPods(selected),
     otherVerdict: sayDifferentVerdicts(policy, { policies }),
     unseen: unseen.map((ref) => ref.slice('Secret/'.length)).toSorted(),
@@ -280,6 +281,19 @@ function collectStatusInput(
       ),
     ],
   };
+}
+
+/** A workload at zero replicas is not missing. We know other owners only by their pods. */
+function findMissingTarget(
+  { policy, situation }: Observed,
+  context: ActContext,
+): StatusInput['missingTarget'] {
+  // Kubernetes deletes a generated policy with its workload.
+  if (situation.workloads.length > 0 || isGenerated(policy)) return undefined;
+  const { workload } = policy.spec.targets;
+  if (workload === undefined || isOtherOwner(workload)) return {};
+  const id = workloadId(workload.kind, workload.name);
+  return context.workloadOf(policy.metadata.namespace, id) ? undefined : { workload: id.key };
 }
 
 /** The pod still serves, though it is detached or terminating. */

@@ -193,12 +193,12 @@ test('a policy whose status has another digest key starts over, above the record
   };
   const { reconcileOnce, status: recorded, raisedEpochs } = setUp({ ...REVERTED, status });
   await reconcileOnce();
-  const { phase, stableRevision, message, memory: { digestKey } = {} } = recorded() ?? {};
+  const { phase, stableRevision, reasons, memory: { digestKey } = {} } = recorded() ?? {};
   assert.deepEqual(
     [phase, stableRevision, digestKey, raisedEpochs],
     ['Healthy', r1.name, '01234567', [7]],
   );
-  assert.match(String(message), /^the sources are at /);
+  assert.match(JSON.stringify(reasons), /"reason":"Adopted"/);
 });
 
 test('a policy that returns after leaving starts over, because its copies were deleted', async () => {

@@ -10,7 +10,7 @@
  * | 4 | Healthy           | the sources or some pods differ from stable | Progressing            |
  * | 5 | all is well       | new pods crash at their start after an edit | Progressing            |
  * | 6 | all is well       | we cannot know what some pods run           | Paused                 |
- * | 7 | all is well       | pods follow the live sources                | as proposed, and noted |
+ * | 7 | all is well       | no workload, or pods follow live sources    | as proposed, and noted |
  * | 8 | any               |                                             | as proposed            |
  *
  * "All is well" means Healthy, or Paused only because no pod is managed. Each `check…` function

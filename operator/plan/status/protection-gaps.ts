@@ -19,7 +19,7 @@ import type { PodVitals } from './reported-health.ts';
 /**
  * How each gap changes a status that would otherwise say that all is well:
  * - `pauses`: we cannot know what some pods run, so the phase becomes Paused.
- * - `isReported`: pods follow the live sources. The phase stays, and the message names the gap.
+ * - `isReported`: the phase stays, and the message names the gap.
  * - `none`: only the condition `Protected` shows the gap.
  */
 export const GAP_EFFECTS = {
@@ -30,6 +30,7 @@ export const GAP_EFFECTS = {
   WebhookBlocked: 'pauses',
   ReadsLive: 'isReported',
   SidecarMissing: 'isReported',
+  WorkloadMissing: 'isReported',
   NoPods: 'none',
   WebhookDown: 'none',
   PodsUnpinned: 'none',
@@ -60,6 +61,8 @@ export type StatusInput = {
   readonly acceptsUndo?: () => boolean;
   /** Why the webhook left a pod out, if it said so. */
   readonly whyLeftOut: (pod: TargetPod) => string | null;
+  /** Set if no workload was found. `workload` is known not to exist. */
+  readonly missingTarget?: { readonly workload?: string } | undefined;
   /** How many pods of Jobs the policy selects. They are left out on purpose. */
   readonly jobs: number;
   /** Secrets that the pods read, and the operator may not see. */
@@ -169,10 +172,20 @@ function findUnknownStrategies({ workloads }: Situation): readonly Gap[] {
   return [{ reason: 'UnknownStrategy', text }];
 }
 
-function findEmptySelector(pods: readonly TargetPod[], { jobs }: StatusInput): readonly Gap[] {
-  return pods.length + jobs === 0
-    ? [{ reason: 'NoPods', text: 'the selector matches no pod' }]
-    : [];
+function findEmptySelector(
+  pods: readonly TargetPod[],
+  { jobs, missingTarget }: StatusInput,
+): readonly Gap[] {
+  if (pods.length + jobs > 0) return [];
+  if (missingTarget === undefined)
+    return [{ reason: 'NoPods', text: 'the selector matches no pod' }];
+  const { workload } = missingTarget;
+  const problem = workload
+    ? `${workload} does not exist`
+    : 'spec.targets matches no pod and no known workload';
+  return [
+    { reason: 'WorkloadMissing', text: `${problem}: create the workload, or correct the policy` },
+  ];
 }
 
 function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {

@@ -497,3 +497,14 @@ test('pods without a readiness probe are a gap, which changes no phase and hides
   assert.match(protection, /^1 of 2 pods have no readiness probe \(web-2\)/);
   assert.equal(judge(['unpinned', 'pinned'], { input }).conditions.at(-1)?.reason, 'PodsUnpinned');
 });
+
+test('a missing workload is named, and blocks no tool that applies the workload later', () => {
+  const input = { missingTarget: { workload: 'Deployment wbe' } };
+  const { summary, message, conditions } = judge([], { input });
+  assert.equal(summary, 'Healthy Ready=True WorkloadMissing, Protected=False 0');
+  assert.match(message, /^Deployment wbe does not exist/);
+  const holding = conditions.filter(({ status }) => status === 'True').map(({ type }) => type);
+  assert.deepEqual(holding, ['Ready']);
+  assert.match(judge([], { input: { missingTarget: {} } }).message, /^spec.targets matches no/);
+  assert.match(judge(['pinned'], { input }).summary, /UpToDate/, 'a watch may lag behind');
+});
