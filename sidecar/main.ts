@@ -18,6 +18,7 @@ import {
 } from './files/volume-folders.ts';
 import { askApp } from './handles/loopback.ts';
 import { createLiveFollower, readLiveVersion } from './runtime/follow-live.ts';
+import { createHandleChecker } from './runtime/handle-checker.ts';
 import { freeMemoryWhenIdle, createKeeper } from './runtime/idle-tasks.ts';
 import {
   storeCa,
@@ -142,6 +143,7 @@ function main(): void {
     runner.enclose(enclosed);
     driver.post({ kind: 'assign', assign });
   };
+  const checker = createHandleChecker({ context, sleep, send: (frame) => stream?.send(frame) });
   const onFrame = (frame: FromOperator): void => {
     switch (frame.type) {
       case 'assign':
@@ -155,6 +157,8 @@ function main(): void {
         return void answerGateQuestion(frame, options.logins).then((answer) =>
           stream?.send(answer),
         );
+      case 'check':
+        return void checker.start(frame);
       case 'ca':
         try {
           return storeCa(options.state, frame.pem);
@@ -174,6 +178,7 @@ function main(): void {
     onBytes: (piece) =>
       fileListReceiver.isWaiting() ? onAssign(fileListReceiver.take(piece)) : runner.take(piece),
     onLost: () => {
+      checker.stop();
       fileListReceiver.drop();
       driver.post({ kind: 'linkLost' });
     },

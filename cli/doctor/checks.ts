@@ -93,7 +93,10 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
   return (await listPolicies(cluster).catch(() => [])).map(checkPolicy);
 }
 
-/** Only a Degraded policy or a blocked webhook fails the check. A pause or unprotected pods may be intended, so they count as unknown. */
+/**
+ * Only a Degraded policy, a blocked webhook or an unusable handle fails the check. A pause or
+ * unprotected pods may be intended, so they count as unknown.
+ */
 export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): Finding {
   const title = `policy ${name}`;
   const { phase, message, conditions = [], pods: { managed = 0, connected = 0 } = {} } = status;
@@ -105,8 +108,9 @@ export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): 
       problem: `it is Degraded, ${message}: for details, run kubectl reload get ${name}`,
     };
   const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
-  // A user who may not run the probe learns of it here.
-  if (unprotected?.reason === 'WebhookBlocked') return { title, problem: unprotected.message };
+  // A user who may not run the probe learns of a blocked webhook here.
+  if (unprotected && ['WebhookBlocked', 'HandleUnusable'].includes(unprotected.reason))
+    return { title, problem: unprotected.message };
   // If the pause and the missing protection have the same reason, it is reported once.
   const hasOwnPause =
     phase === 'Paused' &&

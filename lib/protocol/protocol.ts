@@ -240,8 +240,27 @@ export type GateAnswer = {
   readonly wrong: string | null;
 };
 
-export type FromSidecar = Hello | Want | Ack | Serving | GateAnswer;
-export type FromOperator = Assign | TrustCa | GateQuestion;
+/**
+ * Asks whether the handle could be fired, without firing it. An older sidecar ignores this frame.
+ * An older operator never sends it, and so gets no `Checked`.
+ */
+export type Check = Pick<Assign, 'handle' | 'containerId'> & {
+  readonly type: 'check';
+  /** A digest of `handle`. The answers repeat it. */
+  readonly digest: string;
+  /** The app may still be starting, so a fault is not reported before this time has passed. */
+  readonly graceMs: number;
+};
+
+/** Answers a `Check`. After a fault, another answer follows when the fault changes or ends. */
+export type Checked = {
+  readonly type: 'checked';
+  readonly digest: string;
+  readonly fault: string | null;
+};
+
+export type FromSidecar = Hello | Want | Ack | Serving | GateAnswer | Checked;
+export type FromOperator = Assign | TrustCa | GateQuestion | Check;
 
 /** Sorts files by source and key. Both sides use this order for the indexes in a `Want`. */
 export function inOrder<F extends Pick<FileEntry, 'source' | 'key'>>(
@@ -255,6 +274,11 @@ export function inOrder<F extends Pick<FileEntry, 'source' | 'key'>>(
 export function contentOf(files: readonly Pick<FileEntry, 'source' | 'key' | 'sha256'>[]): string {
   const lines = files.map(({ source, key, sha256 }) => `${source}/${key} ${sha256}\n`).toSorted();
   return createHash('sha256').update(lines.join('')).digest('hex');
+}
+
+/** A short name for a handle, or for a part of it. */
+export function digestHandle(handle: object): string {
+  return createHash('sha256').update(JSON.stringify(handle)).digest('hex').slice(0, 16);
 }
 
 /** Compares left to right, as versions are compared. */

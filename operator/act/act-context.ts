@@ -36,7 +36,7 @@ export type ActContext = Pick<
   readonly limitRanges: Pick<Store<LimitRange>, 'list'>;
   readonly podOf: (uid: string) => Pod | undefined;
   /** The connections to the sidecars. */
-  readonly link: Pick<Link, 'report' | 'assign' | 'withdraw'>;
+  readonly link: Pick<Link, 'report' | 'assign' | 'withdraw' | 'check' | 'handleFault'>;
   readonly metrics: Metrics;
   /** Null if tracing is off. */
   readonly traces: Pick<Traces, 'add'> | null;

@@ -19,6 +19,7 @@ import { sayDifferentVerdicts } from '../observe/other-policies.ts';
 import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/policy-status.ts';
+import { findHandleFaults } from './check-handles.ts';
 import { renewHolds } from './renew-holds.ts';
 import type { ActContext } from './act-context.ts';
 import { doRenewalsNeedApproval } from '../plan/releases/index.ts';
@@ -260,6 +261,7 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     unguarded: new Set(
       [...vitals, ...departing].filter((pod) => !isGuarded(pod)).map(({ uid }) => uid),
     ),
+    handleFaults: findHandleFaults(observed, context),
     unprobed: new Set(vitals.filter(({ isUnprobed }) => isUnprobed).map(({ uid }) => uid)),
     awaitingSidecar: observed.awaitingSidecar,
     unsafeToRestart: observed.unsafeToRestart,

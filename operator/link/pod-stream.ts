@@ -11,6 +11,8 @@
 import type { WebSocket } from 'ws';
 import {
   type Ack,
+  type Check,
+  type Checked,
   type GateAnswer,
   type Assign,
   type Epoch,
@@ -60,6 +62,7 @@ export type SessionOptions = {
   /** Called with the ack of the assignment in flight. Before the first assignment, it is called for the attempt that the hello named. */
   readonly ack: (ack: Ack) => void;
   readonly serving: (serving: Serving) => void;
+  readonly checked: (checked: Checked) => void;
   readonly answer: (answer: GateAnswer) => void;
   /** Called once, when the stream has ended. */
   readonly left: () => void;
@@ -178,6 +181,8 @@ export function createSession(options: SessionOptions) {
         return handleAck(frame);
       case 'serving':
         return options.serving(frame);
+      case 'checked':
+        return options.checked(frame);
       case 'answer':
         return options.answer(frame);
     }
@@ -282,7 +287,7 @@ export function createSession(options: SessionOptions) {
     },
     lastAssign: () => inFlight?.assign ?? null,
     trust: (pem: string) => sendFrame({ type: 'ca', pem }),
-    ask: (question: GateQuestion) => sendFrame(question),
+    ask: (question: GateQuestion | Check) => sendFrame(question),
     end,
   };
 }

@@ -8,6 +8,8 @@ import { hash } from 'node:crypto';
 import {
   type Ack,
   type Assign,
+  type Check,
+  type Checked,
   type Epoch,
   type GateQuestion,
   type Hello,
@@ -30,6 +32,13 @@ import {
   afterAck,
   afterServing,
 } from './report.ts';
+import {
+  type CheckedPod,
+  readFault,
+  recordAnswer,
+  requestCheck,
+  sendCheck,
+} from './handle-check.ts';
 import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
 import { createRoutineLog, type LogRoutine } from './routine-log.ts';
 import { type BytesOf, isLong } from './send-files.ts';
@@ -60,6 +69,7 @@ export type StreamEvents = {
   readonly hello: (hello: Hello) => void;
   readonly ack: (ack: Ack) => void;
   readonly serving: (serving: Serving) => void;
+  readonly checked: (checked: Checked) => void;
   readonly left: () => void;
 };
 
@@ -118,6 +128,10 @@ export function createRoster(options: RosterOptions) {
       }
       sendAssignment(uid, pod);
     },
+    /** Lets the sidecar check its handle: see handle-check.ts. Repeating the call costs nothing. */
+    check: (uid: string, frame: Check): void => requestCheck(pods.get(uid), frame),
+    /** Why the handle with this digest cannot be fired in the pod. Null if no fault is known. */
+    handleFault: (uid: string, digest: string): string | null => readFault(pods.get(uid), digest),
     /** Withdraws the assignment, so that a later stream does not get it. */
     withdraw: (uid: string): void => {
       const pod = pods.get(uid);
@@ -174,6 +188,7 @@ export function createRoster(options: RosterOptions) {
         hello: (hello) => handleHello(pod, state, hello, sendCa, context),
         ack: (ack) => handleAck(pod, state, ack, context),
         serving: (serving) => handleServing(pod, state, serving, context),
+        checked: (checked) => handleChecked(pod, state, checked, context),
         left: () => {
           if (state.session === session) markDisconnected(pod, state);
         },
@@ -186,7 +201,7 @@ export function createRoster(options: RosterOptions) {
 export type Assignment = Omit<Assign, 'type' | 'epoch'>;
 
 /** The link's state of one sidecar, connected or not. */
-type PodState = {
+type PodState = CheckedPod & {
   /** What the sidecar runs, and what it refused. Undefined before its first hello. */
   report: Report | undefined;
   session: Session | null;
@@ -298,6 +313,7 @@ function handleHello(
     );
   const hasSeenHigherEpoch = epochs.record(pod, hello.epoch, 'hello');
   sendCa(hello.trusts);
+  sendCheck(state);
   const isChangedByAssignment = assignPod(state, epochs, clock.now());
   if (isChangedByAssignment || isChanged || hasSeenHigherEpoch) onChange(pod.uid);
 }
@@ -334,6 +350,11 @@ function handleServing(pod: LinkPod, state: PodState, frame: Serving, context: F
   const before = state.report;
   state.report = before && afterServing(before, frame);
   if (state.report !== before) context.onChange(pod.uid);
+}
+
+function handleChecked(pod: LinkPod, state: PodState, frame: Checked, context: FrameContext): void {
+  const redact = (message: string) => redacted(pod, { message }, context).message;
+  if (recordAnswer(state, frame, redact)) context.onChange(pod.uid);
 }
 
 /** Every refusal must pass through here before it is stored, logged or reported. */

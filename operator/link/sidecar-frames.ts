@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import {
   type Ack,
+  type Checked,
   type GateAnswer,
   type Epoch,
   type FromSidecar,
@@ -109,6 +110,12 @@ const gateAnswerSchema = z.object({
   wrong: safeText.nullable(),
 }) satisfies z.ZodType<GateAnswer>;
 
+const checkedSchema = z.object({
+  type: z.literal('checked'),
+  digest: z.string().regex(/^[0-9a-f]{16}$/),
+  fault: safeText.nullable(),
+}) satisfies z.ZodType<Checked>;
+
 const frameSchema: z.ZodType<FromSidecar> = z.compile(
   z.discriminatedUnion('type', [
     helloSchema,
@@ -116,6 +123,7 @@ const frameSchema: z.ZodType<FromSidecar> = z.compile(
     ackSchema,
     servingSchema,
     gateAnswerSchema,
+    checkedSchema,
   ]),
   { strict: true },
 );

@@ -21,6 +21,7 @@ import {
   newlyAcknowledged,
   transitionsOf,
 } from '../report/events.ts';
+import { checkHandles } from '../act/check-handles.ts';
 import { publish } from '../act/publish.ts';
 import { nextRenewalAt } from '../act/renew-holds.ts';
 import { record } from '../act/record.ts';
@@ -193,8 +194,10 @@ async function act(observed: Observed, planned: Plan, context: Context): Promise
   cache.unmoved.set(uid, unsized.union(findUnreplacedOwners(observed, planned, context)));
   markFinished(uid, unsized, context);
   cache.failingSince.delete(uid);
-  if (replacesAlways === undefined && situation.isLeaving !== true)
+  if (replacesAlways === undefined && situation.isLeaving !== true) {
     await publish(observed, { progress, assignments: forSidecars }, context);
+    checkHandles(observed, context);
+  }
   const shieldAgainAt = await shieldPods(observed, planned.shielded, context);
   return earliest([tryAgainAt, sizeAgainAt, shieldAgainAt]);
 }

@@ -29,7 +29,10 @@ const RUNNERS = {
 
 /** The compiler cannot match a runner to the fields of a parsed frame. `readHandle` guarantees that they match. */
 type AnyRunner = HandleRunner<object>;
-type RunnerActions = Pick<AnyRunner, 'name' | 'precheck' | 'fire' | 'reloadsOnSwap' | 'keep'>;
+type RunnerActions = Pick<
+  AnyRunner,
+  'name' | 'findFault' | 'precheck' | 'fire' | 'reloadsOnSwap' | 'keep'
+>;
 
 /** Parses the `handle` of a frame. An unknown kind keeps only its name, and `runnerFor` returns a runner that refuses it. */
 export function readHandle(frame: Fields, verify: Verify | null): Handle {
@@ -50,6 +53,7 @@ function findRunner(kind: string): AnyRunner | null {
 /** The runner for a kind that only a newer operator knows. A new pod gets a newer sidecar. */
 const UNKNOWN_KIND_RUNNER: RunnerActions = {
   name: () => 'nothing',
+  findFault: () => TOO_OLD,
   precheck: () => failed(TOO_OLD),
   fire: () => failed(TOO_OLD),
 };

@@ -19,7 +19,7 @@ export type HandleContext = {
   readonly now: () => number;
   /** The time in ms since 1970. */
   readonly wallClock: () => number;
-  readonly kill: (pid: number, signal: string) => void;
+  readonly kill: (pid: number, signal: string | 0) => void;
   /** The files that the app should run. */
   readonly onDisk: DiskRevision;
   /** True if the app ran these files before. A rollback must not be blocked by optional checks. */
@@ -45,6 +45,8 @@ export type PodContext = Omit<
   'quote' | 'onDisk' | 'isRollback' | 'timeoutMs' | 'signal'
 >;
 
+export type CheckContext = Pick<HandleContext, 'proc' | 'self' | 'kill'>;
+
 /** `seen` means that the precheck has passed. */
 export type PrecheckResult = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
 export type FireResult = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
@@ -57,6 +59,12 @@ export type HandleRunner<Spec extends object> = {
   readonly read: (fields: Fields) => Spec;
   /** Names the reload in messages, such as `SIGHUP`. */
   readonly name: (handle: Spec) => string;
+  /** Says why the handle could not be fired now, or returns null. It must not affect the app. */
+  readonly findFault?: (
+    handle: Spec,
+    containerId: string | null,
+    context: CheckContext,
+  ) => string | null | Promise<string | null>;
   /** Checks that the app can be reloaded. It runs before any of the app's files change. */
   readonly precheck: (
     handle: Spec & { readonly verify: Verify | null },

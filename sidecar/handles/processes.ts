@@ -61,10 +61,7 @@ export type Memory = { readonly limit: number; readonly free: number };
  * has another user or more rights.
  */
 export function readContainerMemory(port: number, proc: string): Memory | null {
-  const sockets = [
-    ...listeningSockets(`${proc}/net/tcp`, port),
-    ...listeningSockets(`${proc}/net/tcp6`, port),
-  ];
+  const sockets = findListeners(port, proc);
   if (sockets.length === 0) return null;
   const namesIn = (folder: string) => nullIfFails(() => fs.readdirSync(folder)) ?? [];
   const hasSocket = (pid: string) =>
@@ -105,6 +102,10 @@ function readCgroupMemory(cgroup: string): Memory | null {
 const NO_LIMIT = 2 ** 60;
 
 /** Returns the sockets that listen on the port, such as `socket:[4711]`. */
+export function findListeners(port: number, proc: string): readonly string[] {
+  return ['tcp', 'tcp6'].flatMap((table) => listeningSockets(`${proc}/net/${table}`, port));
+}
+
 function listeningSockets(table: string, port: number): readonly string[] {
   const portSuffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   // The columns are those of /proc/net/tcp. The state 0A is LISTEN.

@@ -20,6 +20,7 @@ import {
 import { readHandle } from '../handles/index.ts';
 import {
   type Assign,
+  type Check,
   contentOf,
   type Epoch,
   type FileEntry,
@@ -54,6 +55,8 @@ export function parseOperatorFrame(text: string): FromOperator | null {
       return readAssign(frame);
     case 'question':
       return readQuestion(frame);
+    case 'check':
+      return readCheck(frame);
     case 'ca':
       return { type: 'ca', pem: string(frame['pem'], 'pem', MAX_TEXT_BYTES) };
   }
@@ -84,8 +87,7 @@ function readAssign(frame: Fields): Assign {
     }),
     handle: readHandleAndVerify(object(frame['handle'], 'handle')),
     timeoutMs: integer(frame['timeoutMs'], 'timeoutMs', 1, 24 * 3600 * 1000),
-    containerId:
-      frame['containerId'] === null ? null : string(frame['containerId'], 'containerId', 256),
+    containerId: readContainerId(frame),
     appRuns: frame['appRuns'] !== false,
     ...(frame['probes'] !== undefined && {
       probes: list(frame['probes'], 'probes', MAX_PROBES).map(readProbe),
@@ -106,6 +108,20 @@ function readProbe(value: unknown): ProbeRequest {
       value: string(header['value'], 'value', MAX_PROBES_LENGTH),
     }));
   return { kind, port, timeoutMs, path: path(fields['path']), headers };
+}
+
+function readCheck(frame: Fields): Check {
+  return {
+    type: 'check',
+    digest: string(frame['digest'], 'digest', 64),
+    handle: readHandleAndVerify(object(frame['handle'], 'handle')),
+    containerId: readContainerId(frame),
+    graceMs: integer(frame['graceMs'], 'graceMs', 0, 24 * 3600 * 1000),
+  };
+}
+
+function readContainerId({ containerId }: Fields): string | null {
+  return containerId === null ? null : string(containerId, 'containerId', 256);
 }
 
 function readFiles(value: unknown, content: string): readonly FileEntry[] {

@@ -9,7 +9,7 @@
  * | 3 | Paused            | the edit only waits for the next pod        | Healthy                |
  * | 4 | Healthy           | the sources or some pods differ from stable | Progressing            |
  * | 5 | all is well       | new pods crash at their start after an edit | Progressing            |
- * | 6 | all is well       | we cannot know what some pods run           | Paused                 |
+ * | 6 | all is well       | we cannot know or change what some pods run | Paused                 |
  * | 7 | all is well       | no workload, or pods follow live sources    | as proposed, and noted |
  * | 8 | any               |                                             | as proposed            |
  *

@@ -18,7 +18,7 @@ import type { PodVitals } from './reported-health.ts';
 
 /**
  * How each gap changes a status that would otherwise say that all is well:
- * - `pauses`: we cannot know what some pods run, so the phase becomes Paused.
+ * - `pauses`: we cannot know what some pods run, or cannot reload them, so the phase becomes Paused.
  * - `isReported`: the phase stays, and the message names the gap.
  * - `none`: only the condition `Protected` shows the gap.
  */
@@ -28,6 +28,7 @@ export const GAP_EFFECTS = {
   PodsMayBeOlder: 'pauses',
   PinLeftOver: 'pauses',
   WebhookBlocked: 'pauses',
+  HandleUnusable: 'pauses',
   ReadsLive: 'isReported',
   SidecarMissing: 'isReported',
   WorkloadMissing: 'isReported',
@@ -49,6 +50,8 @@ export type StatusInput = {
   readonly departing: readonly PodVitals[];
   /** The pods of both lists that have neither a pin nor the policy's sidecar. */
   readonly unguarded: ReadonlySet<Uid>;
+  /** Why the sidecars of these pods could not reload their apps. */
+  readonly handleFaults?: ReadonlyMap<Uid, string>;
   /** The pods without a readiness probe. */
   readonly unprobed?: ReadonlySet<Uid>;
   /** The pods without the sidecar that `pinCommand` replaces. */
@@ -92,6 +95,7 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
   return [
     ...findWebhookGaps(situation),
     ...mistakes,
+    ...findUnusableHandles(pods, input),
     ...findMissingSidecars(situation, input),
     ...findUnknownStrategies(situation),
     ...findEmptySelector(pods, input),
@@ -141,6 +145,17 @@ function findWebhookGaps({ isWebhookAway, blockedWebhookPort }: Situation): read
   }
   const text = 'no pod of the webhook is Ready, so new pods are not protected';
   return isWebhookAway ? [{ reason: 'WebhookDown', text }] : [];
+}
+
+function findUnusableHandles(
+  pods: readonly TargetPod[],
+  { handleFaults }: StatusInput,
+): readonly Gap[] {
+  const affected = pods.filter(({ uid }) => handleFaults?.has(uid));
+  const [fault] = affected.flatMap(({ uid }) => handleFaults?.get(uid) ?? []).toSorted();
+  if (fault === undefined) return [];
+  const text = sayPods(affected, pods, 'cannot be reloaded with spec.handle', fault);
+  return [{ reason: 'HandleUnusable', text }];
 }
 
 function findMissingSidecars(situation: Situation, input: StatusInput): readonly Gap[] {

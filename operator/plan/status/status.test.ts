@@ -508,3 +508,11 @@ test('a missing workload is named, and blocks no tool that applies the workload 
   assert.match(judge([], { input: { missingTarget: {} } }).message, /^spec.targets matches no/);
   assert.match(judge(['pinned'], { input }).summary, /UpToDate/, 'a watch may lag behind');
 });
+
+test('an unusable handle is neither Healthy nor Protected, and hides no rollout', () => {
+  const input = { handleFaults: new Map([['web-2', 'no process named ngnix runs']]) };
+  const { summary, message } = judge(['pinned', 'pinned'], { input });
+  assert.equal(summary, 'Paused Ready=Unknown HandleUnusable, Protected=False 1');
+  assert.match(message, /^1 of 2 pods cannot be reloaded .*: no process named ngnix runs$/);
+  assert.equal(judge(['pinned', 'pinned'], { input, ...moving }).phase, 'Progressing');
+});

@@ -40,7 +40,8 @@ function countProtectedPods(input: StatusInput): number {
   const seesAllSources = input.unseen.length === 0;
   const readsAllConfigLive = whyAllLive(input) !== null;
   if (!seesAllSources || readsAllConfigLive) return 0;
-  return input.vitals.length + input.departing.length - input.unguarded.size;
+  const unprotected = input.unguarded.union(input.handleFaults ?? new Set());
+  return input.vitals.length + input.departing.length - unprotected.size;
 }
 
 /**
@@ -77,7 +78,7 @@ function conditionsOfPhase({ phase, findings, reason, message }: Summary): reado
   const statusIf = (isTrue: boolean) =>
     ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
   // Findings are what check-phase.ts saw in the pods. They pause a policy only if we cannot
-  // know what the pods run.
+  // know or change what the pods run.
   const isInDoubt = phase === 'Paused' && findings.length > 0;
   const notReady = isInDoubt ? 'Unknown' : 'False';
   return [

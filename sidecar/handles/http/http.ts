@@ -3,6 +3,7 @@
 import { integer, list, object, oneOf, path, string, readAccess } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
 import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
+import { checkPort } from '../check-port.ts';
 import { askApp } from '../loopback.ts';
 import { METHODS } from '../../../crds/access.ts';
 import { failed } from '../../state/work.ts';
@@ -28,6 +29,7 @@ export const http = handleRunner({
     ...readAccess(fields),
   }),
   name: ({ method, path: urlPath }) => `${method} ${urlPath}`,
+  findFault: ({ port }, _containerId, { proc }) => checkPort(port, proc),
   precheck: ({ verify, bodyKey }, _containerId, context) => {
     if (verify?.kind === 'workers')
       return failed('verify.workers needs handle.signal, which names the process');

@@ -34,6 +34,7 @@ import {
 import { SERVER_NAMES } from '../../../crds/access.ts';
 import { failed } from '../../state/work.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { checkPort } from '../check-port.ts';
 import { askApp } from '../loopback.ts';
 import { idOf, type Model, parseModel } from './pointer.ts';
 import { SERVERS } from './servers/index.ts';
@@ -46,6 +47,7 @@ import { findDifference } from './find-difference.ts';
 export const model = handleRunner({
   read: readModelHandle,
   name: () => 'the swap of its model',
+  findFault: ({ port }, _containerId, { proc }) => checkPort(port, proc),
   /** The new version is tested before any file changes. So clients do not notice a version that is refused here. */
   precheck: async (handle, _containerId, context) => {
     try {

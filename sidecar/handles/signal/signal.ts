@@ -23,6 +23,14 @@ export const signal = handleRunner({
     container: fields['container'] === null ? null : string(fields['container'], 'container', 253),
   }),
   name: (handle) => handle.signal,
+  findFault: (handle, containerId, context) => {
+    const target = findTarget(handle, containerId, context);
+    if (target.kind === 'failed') return target.message;
+    // The signal 0 is never delivered. The kernel only checks the permission.
+    const kill = (pid: number) => context.kill(pid, 0);
+    const sent = sendSignal(handle, target.before, { ...context, kill, wallClock: () => 0 });
+    return sent.kind === 'failed' ? sent.message : null;
+  },
   precheck: findTarget,
   fire: sendSignal,
 });

@@ -185,6 +185,7 @@ function aStream(startsWithHello: boolean) {
     ack: (ack) => void acks.push(ack),
     serving: noop,
     answer: noop,
+    checked: () => {},
     left: noop,
   });
   if (startsWithHello) {

@@ -109,6 +109,9 @@ export function contextOf(
         self().roster.assign(uid, assignment, bytes);
         self().isPublishing = false;
       },
+      // The simulated sidecars have no app to check.
+      check: () => {},
+      handleFault: () => null,
       withdraw: (uid) => self().roster.withdraw(uid),
     },
     sources: {

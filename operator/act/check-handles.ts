@@ -1,0 +1,47 @@
+/** Lets the sidecar of each Ready pod check the policy's handle, and reads the results. */
+
+import { signalTarget } from '../../crds/handles/handle.ts';
+import type { Millis, Uid } from '../../lib/model/situation.ts';
+import { type Check, digestHandle } from '../../lib/protocol/protocol.ts';
+import type { Observed } from '../observe/observe.ts';
+import type { ActContext } from './act-context.ts';
+import { appOf, handleOf } from './publish.ts';
+
+/** A pod without a readiness probe is Ready before its app has started. */
+const UNPROBED_START_MS: Millis = 30_000;
+
+export function checkHandles(
+  { policy: { spec }, pods, addresses, situation }: Observed,
+  { link }: Pick<ActContext, 'link'>,
+): void {
+  const handle = handleOf(spec);
+  const digest = digestHandle(handle);
+  const container = signalTarget(spec.handle)?.container;
+  let last: Check | undefined;
+  for (const [uid, address] of addresses) {
+    const pod = pods.get(uid);
+    if (pod?.readySince === undefined) continue;
+    const { containerId } = appOf(pod, container);
+    const readyMs = Math.max(0, Math.round(situation.now - pod.readySince));
+    const graceMs = pod.isUnprobed ? Math.max(0, UNPROBED_START_MS - readyMs) : 0;
+    // The link keeps each check, so pods with equal ones share the object.
+    if (last?.containerId !== containerId || last.graceMs !== graceMs)
+      last = { type: 'check', digest, handle, containerId, graceMs };
+    link.check(address, last);
+  }
+}
+
+/** The faults of the present handle, by pod. An app that is down says nothing about the handle. */
+export function findHandleFaults(
+  { policy: { spec }, pods, addresses }: Observed,
+  { link }: Pick<ActContext, 'link'>,
+): ReadonlyMap<Uid, string> {
+  const faults = new Map<Uid, string>();
+  if (spec.handle.restart !== undefined) return faults;
+  const digest = digestHandle(handleOf(spec));
+  for (const [uid, address] of addresses) {
+    const fault = link.handleFault(address, digest);
+    if (fault !== null && pods.get(uid)?.readySince !== undefined) faults.set(uid, fault);
+  }
+  return faults;
+}

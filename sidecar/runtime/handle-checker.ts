@@ -1,0 +1,48 @@
+/** Answers the operator's `check`: could the handle be fired? It changes no file and no state. */
+
+import type { Check, Checked } from '../../lib/protocol/protocol.ts';
+import { errorSummary } from '../../lib/text/one-line.ts';
+import { checkPort } from '../handles/check-port.ts';
+import { runnerFor } from '../handles/index.ts';
+import type { CheckContext } from '../handles/kind.ts';
+
+const REPEAT_MS = 3_000;
+
+type Dependencies = {
+  readonly context: CheckContext;
+  readonly sleep: (ms: number) => Promise<unknown>;
+  readonly send: (frame: Checked) => unknown;
+};
+
+export function createHandleChecker({ context, sleep, send }: Dependencies) {
+  let newest: Check | null = null;
+  return {
+    /** Repeats the check until it passes, or another one begins. */
+    async start(check: Check): Promise<void> {
+      newest = check;
+      const answer = (fault: string | null) =>
+        void send({ type: 'checked', digest: check.digest, fault });
+      let reported: string | null = null;
+      for (let waitedMs = 0; ; waitedMs += REPEAT_MS) {
+        const fault = await findFault(check, context).catch((error) => errorSummary(error));
+        if (newest !== check) return;
+        if (fault === null) return answer(null);
+        if (fault !== reported && waitedMs >= check.graceMs) {
+          reported = fault;
+          answer(fault);
+        }
+        await sleep(REPEAT_MS);
+      }
+    },
+    /** Call this when the stream ends. The next operator may be too old to read an answer. */
+    stop(): void {
+      newest = null;
+    },
+  };
+}
+
+async function findFault({ handle, containerId }: Check, context: CheckContext) {
+  const fault = await runnerFor(handle).findFault?.(handle, containerId, context);
+  if (fault) return fault;
+  return handle.verify?.kind === 'http' ? await checkPort(handle.verify.port, context.proc) : null;
+}
