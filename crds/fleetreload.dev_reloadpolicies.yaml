@@ -2533,6 +2533,10 @@ spec:
                         description: A digest of the pod specs that the revision failed with. The revision is retried if the pod spec changes.
                         type: string
                         maxLength: 64
+                      handle:
+                        description: A digest of the handle, if the sidecars could not tell the app to reload. The revision is retried if the handle changes.
+                        type: string
+                        maxLength: 64
                       final:
                         description: Whether this was the second attempt, after which there is no automatic retry.
                         type: boolean

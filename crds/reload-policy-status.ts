@@ -74,6 +74,11 @@ const Quarantined = z.object({
     .describe(
       'A digest of the pod specs that the revision failed with. The revision is retried if the pod spec changes.',
     ),
+  handle: shortText
+    .optional()
+    .describe(
+      'A digest of the handle, if the sidecars could not tell the app to reload. The revision is retried if the handle changes.',
+    ),
   final: z
     .boolean()
     .optional()

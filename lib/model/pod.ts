@@ -187,4 +187,6 @@ export type Refused = {
   readonly attempt: Attempt;
   readonly at: Millis;
   readonly message: string;
+  /** The attempt ended before the app had accepted a signal or request. Absent if unknown. */
+  readonly isUnfired?: true;
 };

@@ -14,6 +14,8 @@ export type Policy = {
   readonly waves: readonly Wave[];
   /** The timeout of one attempt of one pod. The operator adds `ACK_GRACE_MS` for the ack to arrive. */
   readonly timeoutMs: Millis;
+  /** Changes with the way in which the app is told to reload. Absent if pods are only replaced. */
+  readonly handleDigest?: string;
   /** Tries after the first. */
   readonly retries: number;
   /** How often an app's container may start again between its ack and the end of the bake. */

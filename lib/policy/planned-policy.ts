@@ -15,6 +15,8 @@ import { mapGates } from '../gates/table.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { Cron } from 'croner';
 import { LISTED_MESSAGE_MAX } from '../../crds/kind.ts';
+import { handleToWire } from '../../crds/handles/handle.ts';
+import { digestHandle } from '../protocol/protocol.ts';
 import { cut } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
 import { Problem } from '../text/problem.ts';
@@ -35,6 +37,7 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
     timeoutMs:
       millis(spec.handle.restart?.timeout ?? spec.handle.timeout) +
       (files > FEW_FILES ? files * WRITE_MS_PER_FILE : 0),
+    ...(!spec.handle.restart && { handleDigest: digestHandle(handleToWire(spec.handle)) }),
     retries: spec.handle.retries,
     restarts: spec.gates.readiness.restarts,
     maxUnavailable: spec.maxUnavailable,

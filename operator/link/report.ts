@@ -24,7 +24,9 @@ export type Report = {
   /** The assignment that was sent and has no ack yet. It outlives the stream. */
   readonly asked: (Try & { readonly at: number }) | null;
   /** The last refusal, until another attempt succeeds. */
-  readonly refused: (Try & { readonly at: number; readonly message: string }) | null;
+  readonly refused:
+    | (Try & { readonly at: number; readonly message: string; readonly isUnfired?: true })
+    | null;
 };
 
 export function isSameTry(a: Try, b: Try): boolean {
@@ -44,7 +46,13 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
       at: now - running.agoMs,
     },
     asked: null,
-    refused: refused && { ...tryOf(refused), message: refused.message, at: now - refused.agoMs },
+    refused: refused && {
+      // Only an ack says whether the handle was fired.
+      ...(before?.refused && isSameTry(before.refused, refused) && before.refused),
+      ...tryOf(refused),
+      message: refused.message,
+      at: now - refused.agoMs,
+    },
   };
   const asked = before?.asked ?? null;
   const { trying } = hello;
@@ -101,7 +109,12 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
       const refused =
         report.refused && isSameTry(report.refused, ack)
           ? report.refused
-          : { ...tryOf(ack), at, message: outcome.message };
+          : {
+              ...tryOf(ack),
+              at,
+              message: outcome.message,
+              ...(ack.firedAt === null && { isUnfired: true as const }),
+            };
       return {
         ...report,
         asked: null,

@@ -30,7 +30,7 @@ export function addToQuarantine(
   { now }: Pick<Snapshot, 'now'>,
   state: State,
   { revision, specs }: Target,
-  { reason, message }: Failure,
+  { reason, message, handle }: Failure,
 ): State {
   const { rollout, quarantined } = state;
   const entry: Quarantined = {
@@ -39,6 +39,7 @@ export function addToQuarantine(
     at: now,
     reason,
     message: cut(shortenDigests(message), LISTED_MESSAGE_MAX),
+    ...(handle && { handle }),
     rollout: rollout.number,
     ...(causeOf(rollout).isLastTry && { isFinal: true }),
   };
@@ -64,6 +65,6 @@ export function recallFailure(
   return recorded ?? reasonOfFailure(failed.revision, failed);
 }
 
-export function cutFailure({ reason, message }: Failure): Failure {
-  return { reason, message: cut(message, MESSAGE_MAX) };
+export function cutFailure({ reason, message, handle }: Failure): Failure {
+  return { reason, message: cut(message, MESSAGE_MAX), ...(handle && { handle }) };
 }

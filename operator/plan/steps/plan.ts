@@ -57,6 +57,7 @@ import { followTarget, interruptsRollbackAt } from './follow-target.ts';
 import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
 import { recordRefusal, takeRequest } from './requests.ts';
+import { followsHandleAt } from './follow-handle.ts';
 import { completeLeave } from './restarts.ts';
 import { succeed } from './succeed.ts';
 import { rollForward } from './wave.ts';
@@ -198,6 +199,7 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     // The next pod that started on refused content may be replaced.
     findOnRefusedContent(view)?.nextTestAt ?? null,
     renewalRetryAt(view),
+    followsHandleAt(view),
     findRepeat(view)?.dueAt ?? null,
     // An edit that may fix a failing stable is no longer held.
     interruptsRollbackAt(view),

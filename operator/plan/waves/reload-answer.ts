@@ -50,9 +50,8 @@ export function readSidecarAnswer(
   revision: Revision,
 ): PodAnswer {
   const { policy, leaderSince } = snapshot;
-  const { name, asked, refused, running } = pod;
-  if (isExhausted(snapshot, pod, revision))
-    return failedAnswer('PodRefused', `${name} refused ${revision}: ${refused?.message}`);
+  const { name, asked, running } = pod;
+  if (isExhausted(snapshot, pod, revision)) return refusedAnswer(snapshot, pod, revision);
   if (asked?.revision === revision) {
     const message = `${name} did not answer within ${policy.timeoutMs / 1000}s`;
     return failAfterTimeout(snapshot, asked.at, 'PodLost', message);
@@ -184,6 +183,16 @@ function countBlamedRestarts({ rollout }: Snapshot, pod: TargetPod, running: Run
 /** The times of the restarts after `since`. Empty for a pod that has not reloaded. */
 function restartsSince(pod: TargetPod, since: Millis): readonly Millis[] {
   return hasReloaded(pod) ? pod.startedAt.filter((start) => start > since) : [];
+}
+
+function refusedAnswer(
+  { policy }: Snapshot,
+  { name, refused }: TargetPod,
+  revision: Revision,
+): PodAnswer {
+  const message = `${name} refused ${revision}: ${refused?.message}`;
+  const handle = refused?.isUnfired && policy.handleDigest;
+  return { kind: 'failed', failure: { reason: 'PodRefused', message, ...(handle && { handle }) } };
 }
 
 export function failedAnswer(reason: Failure['reason'], message: string): PodAnswer {

@@ -88,11 +88,22 @@ export function setReadinessProbes(fleet: Fleet, periodSeconds: number): void {
   for (const name of fleet.scriptedPods.keys()) change(fleet, name, probes ? { probes } : {});
 }
 
-export function refuse(fleet: Fleet, { name, asked }: TargetPod, message: string): void {
+export function refuse(
+  fleet: Fleet,
+  { name, asked }: TargetPod,
+  message: string,
+  isUnfired = false,
+): void {
   if (asked)
     change(fleet, name, {
       asked: null,
-      refused: { revision: asked.revision, attempt: asked.attempt, at: fleet.now, message },
+      refused: {
+        revision: asked.revision,
+        attempt: asked.attempt,
+        at: fleet.now,
+        message,
+        ...(isUnfired && { isUnfired }),
+      },
     });
 }
 

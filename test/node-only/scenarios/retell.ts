@@ -114,7 +114,9 @@ export function retell(script: string): string {
         for (const it of args) reportServing(fleet, it);
         return [];
       case 'refuse':
-        for (const pod of askedPods(fleet)) refuse(fleet, pod, args.join(' '));
+      case 'misfire':
+        for (const pod of askedPods(fleet))
+          refuse(fleet, pod, args.join(' '), action === 'misfire');
         return [];
       case 'unready':
         for (const it of args)

@@ -61,6 +61,8 @@ function parseSetting(policy: Policy, key: string, value: string): Partial<Polic
       return { trigger: { ...trigger, maxWaitMs: ms } };
     case 'minInterval':
       return { trigger: { ...trigger, minIntervalMs: ms } };
+    case 'handle':
+      return { handleDigest: value };
     case 'retries':
       return { retries: Number(value) };
     case 'restarts':
