@@ -65,6 +65,14 @@ test('a detached pod is deleted before the next pod is detached', async () => {
   assert.deepEqual(writes, [`remove ${pods}/web-2`, `patch ${pods}/web-1`]);
 });
 
+test('a detached pod returns to its empty ReplicaSet only if its delete is refused', async () => {
+  const refusal = new KubeError(DENIED, { status: 403, reason: 'Forbidden' });
+  const { carryOut, writes } = aCluster({ 'web-1': refusal });
+  await carryOut(['web-1', 'web-2'], { deleteOrReattach: ['web-1', 'web-2'] });
+  const pods = '/api/v1/namespaces/shop/pods';
+  assert.deepEqual(writes, [`patch ${pods}/web-1`, `remove ${pods}/web-2`]);
+});
+
 for (const [isLabelled, generation, isRemoved, title] of [
   [false, 1, true, 'without the label, a pod of an unchanged DaemonSet is deleted'],
   [false, 2, false, 'without the label, a pod stays if its DaemonSet has changed since the plan'],
@@ -84,7 +92,7 @@ for (const [isLabelled, generation, isRemoved, title] of [
     assert.equal(cache.unreplaced.get('p')?.size, 0);
   });
 
-/** `errors` fails the evictions of the named pods. `evict` returns the time to retry, or null. */
+/** `errors` fails the removal of the named pods. `evict` returns the time to retry, or null. */
 function aCluster(
   errors: Readonly<Record<string, KubeError>>,
   { isLabelled = true, generation = 1 } = {},
@@ -102,7 +110,11 @@ function aCluster(
         evicted.push(name);
       },
       list: async () => ({ items: [{ metadata: { generation } }] }),
-      remove: async (path: string) => writes.push(`remove ${path}`),
+      remove: async (path: string) => {
+        const error = errors[path.split('/').at(-1) ?? ''];
+        if (error) throw error;
+        writes.push(`remove ${path}`);
+      },
       patch: async (path: string) => writes.push(`patch ${path}`),
     },
     slots: { offer() {} },
@@ -141,6 +153,7 @@ function aCluster(
         startsOn: new Map(),
         replace: [],
         deleteDetached: [],
+        deleteOrReattach: [],
         evictDetached: [],
         reattach: [],
         ...restarts,

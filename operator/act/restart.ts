@@ -109,7 +109,7 @@ export async function restart(
  */
 function listSteps(
   observed: Observed,
-  { replace, deleteDetached, evictDetached, reattach }: Restarts,
+  { replace, deleteDetached, deleteOrReattach, evictDetached, reattach }: Restarts,
   context: RestartContext,
 ) {
   const ways = {
@@ -123,6 +123,11 @@ function listSteps(
       uid,
       what: 'delete detached',
       run: (pod: Pod) => deletePod(pod, context.kube),
+    })),
+    ...deleteOrReattach.map((uid) => ({
+      uid,
+      what: 'delete or give back',
+      run: (pod: Pod) => deletePod(pod, context.kube).catch(() => returnToReplicaSet(pod, context)),
     })),
     ...evictDetached.map((uid) => ({
       uid,

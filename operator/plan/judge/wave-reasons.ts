@@ -77,7 +77,8 @@ export function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Rea
 export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
   const { rollout, candidate, policy } = view;
   const failing = awaited.filter(
-    ({ pod, isExcused }) => runsCandidate(pod, view) && (isExcused || isInTrouble(pod)),
+    ({ pod, isExcused, isSuspect }) =>
+      runsCandidate(pod, view) && (isExcused || isSuspect || isInTrouble(pod)),
   );
   if (failing.length > 0)
     return { reason: 'CanaryFailing', revision: candidate, text: sayAll(failing) };

@@ -1,13 +1,19 @@
 /**
  * Decides what becomes of detached pods. Such a pod was taken out of its ReplicaSet, and serves
- * until its successor is Ready. It ends in one of three ways:
- * - Deleted: enough other pods serve, or it has the candidate and is not Ready.
- * - Evicted: it exceeds the surge, or takes the room that its successor needs.
- * - Reattached: it returns to its ReplicaSet, mostly because there is no room for a successor.
+ * until its successor is Ready. Each pod gets exactly one outcome, from the first row that matches:
+ *
+ * | The pod                                                      | Outcome    |
+ * | ------------------------------------------------------------ | ---------- |
+ * | is replaced, or has the candidate and is not Ready           | `delete`   |
+ * | belongs in its ReplicaSet again, mostly for lack of room     | `reattach` |
+ * | exceeds the surge, or takes the room that a successor needs  | `evict`    |
+ * | is any other                                                 | `keep`     |
+ *
+ * `delete` becomes `deleteOrReattach` if the API server has refused it: see `needsSetToDelete`.
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import { type Snapshot, wasGivenUp } from '../state/index.ts';
+import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
 import {
   byOwner,
   wasRemovedWithCandidate,
@@ -20,52 +26,88 @@ import {
 import { countReady } from '../releases/index.ts';
 import { currentNoRoom, keepsOnlyPod } from '../holds/index.ts';
 import { rollingOwners } from './busy-workloads.ts';
-import { countSurplus } from './surplus.ts';
+import { isFailurePending, keepsStableInRollback, listStableDetached } from './keep-stable.ts';
+import { countSurplus, hasNoRoom } from './surplus.ts';
 
-/** The detached pods that go or return now. */
+type DetachedOutcome = 'keep' | 'delete' | 'deleteOrReattach' | 'evict' | 'reattach';
+
+/** The detached pods that go or return now. No pod is in two lists. */
 export function endDetachedPods(
-  snapshot: Snapshot,
-): Pick<Restarts, 'deleteDetached' | 'evictDetached' | 'reattach'> {
-  const podsByOwner = byOwner(snapshot.pods);
-  const ended = snapshot.owners
+  view: View,
+): Pick<Restarts, 'deleteDetached' | 'deleteOrReattach' | 'evictDetached' | 'reattach'> {
+  const podsByOwner = byOwner(view.pods);
+  const decided = view.owners
     .filter(({ detached }) => detached.length > 0)
-    .map((owner) => decideForWorkload(snapshot, owner, podsByOwner(owner)));
+    .flatMap((owner) => decideForWorkload(view, owner, podsByOwner(owner)));
+  const listWith = (wanted: DetachedOutcome) =>
+    decided.filter(({ outcome }) => outcome === wanted).map(({ uid }) => uid);
   return {
-    deleteDetached: ended.flatMap(({ deleted }) => deleted),
-    evictDetached: ended.flatMap(({ evicted }) => evicted),
-    reattach: ended.flatMap(({ reattached }) => reattached),
+    deleteDetached: listWith('delete'),
+    deleteOrReattach: listWith('deleteOrReattach'),
+    evictDetached: listWith('evict'),
+    reattach: listWith('reattach'),
   };
 }
 
-/**
- * Decides what happens to each detached pod of one workload. The first matching rule wins. Both
- * counts start at the first pod of `unreadyFirst`: with a `replacedCount` of 1 and an
- * `inTheWayCount` of 2, the first pod is deleted, the second evicted.
- */
-function decideForWorkload(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
-  const surplus = countSurplus(snapshot, owner, pods);
-  // One detached pod may go for each pod that serves beyond the replicas. But the old pod of a
-  // single replica may stay through the bakes, as a spare: see spare.ts.
-  const hasSpare = findSpare(snapshot, owner) !== undefined;
-  const replacedCount = hasSpare ? 0 : surplus;
-  const inTheWayCount = countInTheWay(snapshot, owner, pods, surplus);
-  const isFull = hasNoRoom(owner, pods);
-  // The rollout has given up waiting for room, and tries again later: see no-room.ts.
-  const hasGivenUpOnRoom = currentNoRoom(snapshot)?.owner === owner.name;
+/** `pods` are the workload's pods that are still in its ReplicaSets. */
+function decideForWorkload(view: View, owner: Owner, pods: readonly TargetPod[]) {
+  const replaced = listReplaced(view, owner, pods);
+  const inTheWay = listInTheWay(view, owner, pods);
+  const decide = (uid: Uid): DetachedOutcome => {
+    if (replaced.includes(uid) || isUnreadyCanary(view, uid))
+      return needsSetToDelete(view, owner, uid) ? 'deleteOrReattach' : 'delete';
+    if (belongsInSet(view, owner, pods, uid)) return 'reattach';
+    return inTheWay.includes(uid) ? 'evict' : 'keep';
+  };
+  return owner.detached.map((uid) => ({ uid, outcome: decide(uid) }));
+}
 
-  const {
-    deleted = [],
-    reattached = [],
-    evicted = [],
-  } = Object.groupBy(unreadyFirst(snapshot, owner), (uid, position) => {
-    if (position < replacedCount || isUnreadyCanary(snapshot, uid)) return 'deleted';
-    if (hasGivenUpOnRoom || isCanaryAgain(snapshot, owner, pods, uid)) return 'reattached';
-    if (isFull && needsNoSuccessor(snapshot, owner, uid)) return 'reattached';
-    if (isFull && yieldsToNewTemplate(snapshot, owner, pods, uid)) return 'reattached';
-    return position < inTheWayCount ? 'evicted' : 'kept';
-  });
-  const leftToSet = deleted.filter((uid) => needsSetToDelete(snapshot, owner, uid));
-  return { deleted, reattached: [...reattached, ...leftToSet], evicted };
+/** One detached pod is replaced for each pod that serves beyond the replicas. */
+function listReplaced(view: View, owner: Owner, pods: readonly TargetPod[]): readonly Uid[] {
+  // The old pod of a single replica may stay through the bakes: see spare.ts.
+  if (findSpare(view, owner) !== undefined) return [];
+  return pickFirstToGo(view, owner, pods, countSurplus(view, owner, pods));
+}
+
+/**
+ * The pods that go to keep the surge, or to make room under a quota or on full nodes. The replaced
+ * pods are the first of them.
+ */
+function listInTheWay(view: View, owner: Owner, pods: readonly TargetPod[]): readonly Uid[] {
+  if (keepsOnlyPod(view, owner)) return [];
+  const allowedSurge = hasNoRoom(owner, pods) ? 0 : owner.surge;
+  const tooMany = owner.detached.length - allowedSurge;
+  // No more pods go than `maxUnavailable` allows. A negative surplus has used up a part of that.
+  const dispensable = countSurplus(view, owner, pods) + maxUnavailablePods(view, owner);
+  return pickFirstToGo(view, owner, pods, Math.min(tooMany, dispensable));
+}
+
+/**
+ * Picks up to `count` detached pods: first those that serve nobody, and then the oldest. A pod on
+ * stable is not picked while its successors may be failing.
+ */
+function pickFirstToGo(
+  view: View,
+  owner: Owner,
+  pods: readonly TargetPod[],
+  count: number,
+): readonly Uid[] {
+  if (count <= 0) return [];
+  const keepsStable = isFailurePending(view) || keepsStableInRollback(view, owner, pods);
+  const kept = keepsStable ? listStableDetached(view, owner) : [];
+  const serving = new Set(servingDetached(view, owner).map(({ uid }) => uid));
+  return owner.detached
+    .filter((uid) => !kept.includes(uid))
+    .toSorted((a, b) => Number(serving.has(a)) - Number(serving.has(b)))
+    .slice(0, count);
+}
+
+function belongsInSet(view: View, owner: Owner, pods: readonly TargetPod[], uid: Uid): boolean {
+  // The rollout has given up waiting for room, and tries again later: see no-room.ts.
+  const hasGivenUpOnRoom = currentNoRoom(view)?.owner === owner.name;
+  if (hasGivenUpOnRoom || isCanaryAgain(view, owner, pods, uid)) return true;
+  if (!hasNoRoom(owner, pods)) return false;
+  return needsNoSuccessor(view, owner, uid) || yieldsToNewTemplate(view, owner, pods, uid);
 }
 
 /**
@@ -76,12 +118,6 @@ function needsSetToDelete({ removed }: Snapshot, { templates }: Owner, uid: Uid)
   const pod = removed.find((it) => it.uid === uid);
   if (pod?.unreplaced === undefined) return false;
   return templates.some(({ name, size }) => name === pod.template && size === 0);
-}
-
-/** A pod that serves nobody goes before one that does. Otherwise the oldest pod goes first. */
-function unreadyFirst(snapshot: Snapshot, owner: Owner): readonly Uid[] {
-  const serving = new Set(servingDetached(snapshot, owner).map(({ uid }) => uid));
-  return owner.detached.toSorted((a, b) => Number(serving.has(a)) - Number(serving.has(b)));
 }
 
 /**
@@ -112,11 +148,6 @@ function isCanaryAgain(
   const hasNewestTemplate = pod.template === owner.templates[0]?.name;
   const failsOnStable = (it: TargetPod) => runsStable(it, snapshot) && isFailing(it, snapshot);
   return hasNewestTemplate && pods.some(failsOnStable);
-}
-
-/** A quota refuses new pods, or no node takes them. */
-function hasNoRoom({ stuck }: Owner, pods: readonly TargetPod[]): boolean {
-  return stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
 }
 
 /**
@@ -161,22 +192,6 @@ function yieldsToNewTemplate(
   );
   const lacksSuccessor = countReady(pods, oldSet) < oldSet.size;
   return isSuccessorFailing || (lacksSuccessor && rollingOwners(snapshot).includes(owner));
-}
-
-/** How many detached pods go to keep the surge, or to make room under a quota or on full nodes. */
-function countInTheWay(
-  snapshot: Snapshot,
-  owner: Owner,
-  pods: readonly TargetPod[],
-  surplus: number,
-): number {
-  const { detached, surge } = owner;
-  if (keepsOnlyPod(snapshot, owner)) return 0;
-  const allowedSurge = hasNoRoom(owner, pods) ? 0 : surge;
-  const tooMany = detached.length - allowedSurge;
-  // No more pods go than `maxUnavailable` allows. A negative surplus has used up a part of that.
-  const dispensable = surplus + maxUnavailablePods(snapshot, owner);
-  return Math.min(tooMany, dispensable);
 }
 
 /**

@@ -11,11 +11,22 @@
  *
  * An "early" pod has only the template or only the config of a release, and was never Ready. A
  * "detached" pod is taken out of its ReplicaSet, and serves until its successor is Ready.
+ *
+ * While a failure is pending, pods that serve on stable stay: see keep-stable.ts.
  */
 
 import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../state/index.ts';
-import { byOwner, findSpare, isPinnedTo, isServing, isSince, isYetToServe } from '../pods/index.ts';
+import type { View } from '../state/index.ts';
+import {
+  byOwner,
+  findSpare,
+  isPinnedTo,
+  isServing,
+  isSince,
+  isYetToServe,
+  runsStable,
+} from '../pods/index.ts';
+import { countStandIns, isFailurePending } from './keep-stable.ts';
 import { nextUnhealthy } from './next-unhealthy.ts';
 import { replacementBudget } from './replacement-budget.ts';
 
@@ -26,19 +37,16 @@ type Rules = {
   readonly isEarly: (pod: TargetPod) => boolean;
 };
 
-export function limitReplacements(
-  snapshot: Snapshot,
-  due: readonly TargetPod[],
-): readonly Replacement[] {
-  return applyLimits(snapshot, due, { budgets: snapshot.budgets, isEarly: () => false });
+export function limitReplacements(view: View, due: readonly TargetPod[]): readonly Replacement[] {
+  return applyLimits(view, due, { budgets: view.budgets, isEarly: () => false });
 }
 
 /** In a release we act for the workload's controller, which ignores PodDisruptionBudgets. */
 export function limitReleaseReplacements(
-  snapshot: Snapshot,
+  view: View,
   due: readonly TargetPod[],
 ): readonly Replacement[] {
-  const { releases, rollout, candidate, stable } = snapshot;
+  const { releases, rollout, candidate, stable } = view;
   // A pod that has the new template can only be due because it lacks the content.
   const lacksContent = (pod: TargetPod) =>
     releases.some(({ template }) => template.name === pod.template);
@@ -50,24 +58,26 @@ export function limitReleaseReplacements(
     releases.some(({ from }) => from.name === pod.template);
   const isEarly = (pod: TargetPod) =>
     isYetToServe(pod) && (lacksContent(pod) || lacksTemplate(pod));
-  const replacements = applyLimits(snapshot, due, { budgets: [], isEarly });
+  const replacements = applyLimits(view, due, { budgets: [], isEarly });
   return replacements.map((it) => (it.way === 'evict' ? { ...it, way: 'delete' } : it));
 }
 
 function applyLimits(
-  snapshot: Snapshot,
+  view: View,
   due: readonly TargetPod[],
   { budgets, isEarly }: Rules,
 ): readonly Replacement[] {
-  const replaceable = due.filter(({ pin }) => pin?.blocked == null);
+  const keepsStable = due.length > 0 && isFailurePending(view);
+  const isKept = (pod: TargetPod) => keepsStable && isServing(pod) && runsStable(pod, view);
+  const replaceable = due.filter((pod) => pod.pin?.blocked == null && !isKept(pod));
   if (replaceable.length === 0) return [];
   const dueOf = byOwner(replaceable);
-  const podsOf = byOwner(snapshot.pods);
-  const releasesOf = Map.groupBy(snapshot.releases, ({ owner }) => owner.name);
-  return snapshot.owners.flatMap((owner) => {
-    // The functions below get a snapshot with only the pods and the release of this workload.
+  const podsOf = byOwner(view.pods);
+  const releasesOf = Map.groupBy(view.releases, ({ owner }) => owner.name);
+  return view.owners.flatMap((owner) => {
+    // The functions below get a view with only the pods and the release of this workload.
     const narrowed = {
-      ...snapshot,
+      ...view,
       pods: podsOf(owner),
       releases: releasesOf.get(owner.name) ?? [],
     };
@@ -79,36 +89,40 @@ function applyLimits(
 }
 
 function deleteUnready(
-  snapshot: Snapshot,
+  view: View,
   owner: Owner,
   due: readonly TargetPod[],
   isEarly: Rules['isEarly'],
 ): readonly Replacement[] {
   const early = due.filter(isEarly);
-  const unhealthy = nextUnhealthy(snapshot, owner, due, early);
+  const unhealthy = nextUnhealthy(view, owner, due, early);
   return [...early, ...unhealthy].map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));
 }
 
 function replaceServing(
-  snapshot: Snapshot,
+  view: View,
   owner: Owner,
   serving: readonly TargetPod[],
   budgets: readonly Budget[],
 ): readonly Replacement[] {
-  const wayOf = (pod: TargetPod) => wayToReplace(snapshot, owner, pod);
+  const notMissed = serving.slice(0, countStandIns(view, owner, view.pods));
+  if (notMissed.length > 0)
+    return notMissed.map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));
+
+  const wayOf = (pod: TargetPod) => wayToReplace(view, owner, pod);
   const isHeldByDisruptionBudget = (pod: TargetPod) =>
     wayOf(pod) === 'evict' && exhaustedBudgetName(pod, budgets) !== null;
   return serving
     .filter((pod) => !isHeldByDisruptionBudget(pod))
-    .slice(0, replacementBudget(snapshot, owner, serving))
+    .slice(0, replacementBudget(view, owner, serving))
     .map((pod) => ({ uid: pod.uid, pod: pod.name, way: wayOf(pod) }));
 }
 
 /** How a serving pod goes. Only an eviction respects PodDisruptionBudgets. */
-function wayToReplace(snapshot: Snapshot, owner: Owner, pod: TargetPod): Replacement['way'] {
-  const { state, candidate } = snapshot;
+function wayToReplace(view: View, owner: Owner, pod: TargetPod): Replacement['way'] {
+  const { state, candidate } = view;
   // A "spare" is the old pod of a single replica. It is still serving, so this pod is not missed.
-  if (findSpare(snapshot, owner) !== undefined) return 'delete';
+  if (findSpare(view, owner) !== undefined) return 'delete';
   if (owner.surge > 0) return 'detach';
   // A release ignores PodDisruptionBudgets, as a controller does. So does its rollback.
   const hasUnpassedTemplate = state.releases.some(

@@ -17,9 +17,10 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { isInProvedLastWave, type Release, type View } from '../state/index.ts';
-import { byOwner } from '../pods/index.ts';
+import { byOwner, mustRunAlone } from '../pods/index.ts';
 import { allowedInRelease, countOldCanaries } from '../waves/index.ts';
 import { capOtherSets } from './capped-sets.ts';
+import { isFailurePending } from './keep-stable.ts';
 import { secureBeforeGrowth, type Sized, sizeOf, sizeStableSet } from './stable-set.ts';
 
 /** Also sizes the sets for a rollback: a template that waits or has failed has a reach of 0. */
@@ -41,6 +42,7 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
     // The controller lowers the stable set only when the surge is used up. If new pods are blocked,
     // we lower it ourselves by the `dispensable` pods, which `maxUnavailable` lets go.
     evictable: areNewPodsBlocked(release, pods) ? dispensable : 0,
+    keepsItsPods: stage === 'open' && !mustRunAlone(owner) && isFailurePending(view),
     mayLookComplete: stage === 'open' && isInProvedLastWave(view.rollout),
   });
   // Starting pods count, too, because the controller may see them Ready before we do.

@@ -32,6 +32,8 @@ type PodCounts = {
    * unless a quota or full nodes block new pods.
    */
   readonly evictable: number;
+  /** A failure is pending, so the set does not shrink: see keep-stable.ts. */
+  readonly keepsItsPods: boolean;
   /** This is the last wave, and an earlier one has passed. No spare pod is needed any more. */
   readonly mayLookComplete: boolean;
 };
@@ -44,7 +46,8 @@ export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const { owner, from } = release;
   const { wanted, isPaused } = owner;
   const needed = wanted - counts.inOtherSets + countExtraPods(release, counts);
-  const floor = Math.max(0, Math.min(wanted, needed));
+  const kept = counts.keepsItsPods ? sizeOf(from) : 0;
+  const floor = Math.min(wanted, Math.max(kept, needed));
   // The bound is relative, so it still holds after a scaling: 2 for a floor of 8 in 10.
   const mayLack = wanted - floor;
 

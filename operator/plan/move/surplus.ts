@@ -44,3 +44,8 @@ function countExcused(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
   const extra = Math.max(0, pods.length - owner.wanted);
   return Math.max(0, countTolerated(snapshot, owner, unready) - extra);
 }
+
+/** A quota refuses new pods, or no node takes them. */
+export function hasNoRoom({ stuck }: Owner, pods: readonly TargetPod[]): boolean {
+  return stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
+}

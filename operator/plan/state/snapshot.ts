@@ -126,6 +126,8 @@ export type PodAnswer =
       readonly isOutside?: true;
       /** Another workload's restart excuses the pod. `until` is then only the time to look again. */
       readonly isExcused?: true;
+      /** The pod has served on the revision, and has then crashed or stopped being Ready. */
+      readonly isSuspect?: true;
     }
   | { readonly kind: 'failed'; readonly failure: Failure };
 

@@ -127,7 +127,7 @@ function judgeCrashes(
     'PodRestarted',
     `${name} restarted on ${revision}: ${sayTrouble(pin)}`,
   );
-  return awaitUntil(pod, now, crashedAt + UNREADY_MS, failure);
+  return markSuspect(awaitUntil(pod, now, crashedAt + UNREADY_MS, failure));
 }
 
 /** How often a container ended before the pod was first Ready (`failedStarts`), and afterwards. */
@@ -175,7 +175,9 @@ function judgeReadiness(
   }
   if (hasLostReadiness(pod)) {
     const stoppedAt = unreadySince ?? begunAt;
-    return failAt(stoppedAt + UNREADY_MS, `runs ${revision}, and is not Ready any more`);
+    return markSuspect(
+      failAt(stoppedAt + UNREADY_MS, `runs ${revision}, and is not Ready any more`),
+    );
   }
   // The pod has never been Ready. Its timeout runs from its latest start.
   const deadline = Math.max(begunAt, ...restarts) + timeoutMs(policy, pin);
@@ -196,6 +198,11 @@ function awaitUntil(
   if (isInTrouble) return { kind: 'awaited', until, message: `${name}: ${sayTrouble(pin)}` };
   const state = hasLostReadiness(pod) ? 'is temporarily not Ready' : 'is starting';
   return { kind: 'awaited', until, message: `${name} ${state}` };
+}
+
+/** Pods on stable stay during such a wait: see move/keep-stable.ts. */
+function markSuspect(answer: PodAnswer): PodAnswer {
+  return answer.kind === 'awaited' ? { ...answer, isSuspect: true } : answer;
 }
 
 function sayTrouble({ trouble }: Pin): string {

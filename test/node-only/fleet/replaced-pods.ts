@@ -255,13 +255,19 @@ function act(
 }
 
 function writePods(fleet: Fleet, restarts: Restarts): void {
-  const { replace, deleteDetached, evictDetached } = restarts;
+  const { replace, deleteDetached, deleteOrReattach, evictDetached } = restarts;
+  const ended = [...deleteDetached, ...deleteOrReattach, ...evictDetached, ...restarts.reattach];
+  assert.equal(new Set(ended).size, ended.length, 'each detached pod has one outcome');
   fleet.refusedPods = new Map();
   for (const { uid, way } of replace) {
     const isAdmitted = admits(fleet, way === 'detach' ? 'patch' : way, uid);
     if (isAdmitted && !fleet.cluster.unreplaced.has(uid)) removePod(fleet, way, uid);
   }
   for (const uid of deleteDetached) if (admits(fleet, 'delete', uid)) removePod(fleet, 'end', uid);
+  for (const uid of deleteOrReattach) {
+    if (admits(fleet, 'delete', uid)) removePod(fleet, 'end', uid);
+    else if (admits(fleet, 'patch', uid)) reattach(fleet, uid);
+  }
   for (const uid of evictDetached) if (admits(fleet, 'evict', uid)) removePod(fleet, 'end', uid);
   for (const uid of restarts.reattach) if (admits(fleet, 'patch', uid)) reattach(fleet, uid);
 }

@@ -235,6 +235,14 @@ async function perform(
       // Pods with that config begin to crash, as if its password had been revoked.
       fleet.app.fits = (text) => text !== rest;
       return;
+    case 'crash-once': {
+      // The oldest pod with that config exits, and is Ready again at once.
+      const pod = fleet.serving.find((it) => fleet.textOf(it) === rest) ?? assert.fail('no pod');
+      const starts = [pod.begunAt ?? 0, fleet.now];
+      const container = { name: 'app', ready: true, id: pod.uid, starts, endedAt: null };
+      fleet.change(pod.uid, { containers: [container], readySince: fleet.now });
+      return;
+    }
     case 'abort':
       fleet.say({ abort: { by: 'alice', reason: null } });
       return;
