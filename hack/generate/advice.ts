@@ -111,6 +111,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   Watching:
     'The change is live, and you can apply the next one. `kubectl reload wait POLICY` waits for the result.',
   Baking: 'Wait, or run `kubectl reload promote POLICY` to skip this bake and its gates.',
+  BakingSecondTry:
+    'The first try failed late, so the canary [bakes longer](../concepts/rollback.md#in-the-last-bake). If the edit was at fault, revert it. If it was not, `kubectl reload promote` skips the wait.',
   OnePodFailed:
     'One pod among many has failed in the last bake, so the other pods are watched for longer. Read the log of that pod. Delete the pod if it only needs a restart, or run `kubectl reload abort` if the edit is at fault.',
   PodRestarting: 'The policy allows this restart. The pod fails if it does not become Ready again.',

@@ -18,7 +18,7 @@ import {
 } from '../state/index.ts';
 import { isStableDown } from '../pods/index.ts';
 import { isRenewal, rollsOutWith, waitingReleases } from '../releases/index.ts';
-import { secondTryAt } from './second-try.ts';
+import { planSecondTry, secondTryAt } from './second-try.ts';
 
 /** A refused renewal is tried this often while stable does not work. */
 const RENEWAL_RETRY_MS: Millis = 120_000;
@@ -32,7 +32,7 @@ export function findAnotherTry(view: View, failure: Quarantined): StartCause | n
   if (mayRescue(view, failure)) return { kind: 'Rescue' };
   // A failure is "unproved" if pods on stable failed too, or the gate `errors` only suspected it.
   const secondAt = isUnproved(failure.reason) ? secondTryAt(view) : null;
-  return secondAt !== null && secondAt <= now ? { kind: 'SecondTry' } : null;
+  return secondAt !== null && secondAt <= now ? planSecondTry(view, failure) : null;
 }
 
 /**

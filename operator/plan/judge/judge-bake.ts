@@ -13,7 +13,12 @@ import {
   sentence,
 } from '../../../lib/model/words.ts';
 import { type ActiveView, bakingSince, isPromoted } from '../state/index.ts';
-import { affordableBakeMs, makesUpForShortBakes, openBakeMs } from '../waves/index.ts';
+import {
+  affordableBakeMs,
+  makesUpForShortBakes,
+  openBakeMs,
+  secondTryBakeMs,
+} from '../waves/index.ts';
 import type { Wait } from './await-pods.ts';
 import { probesAnswerAt, sayAwaitingProbes } from './await-probes.ts';
 import { sufficientBakeMs } from './shorten-bake.ts';
@@ -55,6 +60,13 @@ function explainBake(view: ActiveView, endsAt: Millis): Reason {
   const { candidate, rollout, policy, now } = view;
   const failed = findSingleFailure(view);
   if (failed !== null) return { reason: 'OnePodFailed', revision: candidate, text: failed.name };
+  const isLongerThanWritten = secondTryBakeMs(view) > (policy.waves[0]?.bakeMs ?? 0);
+  if (isLongerThanWritten && now < endsAt)
+    return {
+      reason: 'BakingSecondTry',
+      revision: candidate,
+      at: formatTime(1000 * Math.ceil(endsAt / 1000)),
+    };
   const isWatching = makesUpForShortBakes(view) && now < endsAt;
   if (!isWatching) return baking(candidate, rollout.wave, policy);
   const at = formatTime(1000 * Math.ceil(endsAt / 1000));

@@ -5,7 +5,7 @@
  * 30 s.
  */
 
-import type { Millis } from '../../../lib/model/situation.ts';
+import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
 import {
   addToQuarantine,
   cutFailure,
@@ -26,6 +26,12 @@ import { findOtherCause } from './other-cause.ts';
  */
 const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
 
+/** A slow fault, such as a leak, does not take the same time twice. */
+const LATE_FAULT_FACTOR = 1.5;
+
+/** Limits the first bake of a second try, as a multiple of all bakes of the policy. */
+const MAX_BAKES_FACTOR = 2;
+
 /**
  * Changes the last failure to `Undecided` if it may have another cause, so that the target gets a
  * second try. Null for no change. The other causes are, in this order: pods on stable are unhealthy
@@ -45,6 +51,23 @@ export function reconsiderFailure(snapshot: Snapshot): State | null {
     ...addToQuarantine({ now: last.at }, snapshot.state, last, failure),
     reasons: [reasonOfFailure(last.revision, failure)],
   };
+}
+
+/**
+ * A fault that has passed the first wave would pass it again. So that wave now bakes longer than
+ * the whole first try took: 255 s after a failure at 170 s. There is a limit, because the first try
+ * may have waited a day for an approval.
+ */
+export function planSecondTry({ rollout, policy }: Snapshot, failure: Quarantined): StartCause {
+  // The gate `errors` has its own way to judge a second try: see suspected-edits.ts.
+  if (failure.reason === 'Suspected') return { kind: 'SecondTry' };
+  const limitMs = MAX_BAKES_FACTOR * policy.waves.reduce((sum, { bakeMs }) => sum + bakeMs, 0);
+  // Another rollout, such as a renewal, has replaced the record of the first try.
+  if (failure.rollout !== rollout.number) return { kind: 'SecondTry', firstBakeMs: limitMs };
+  const [firstWave, secondWave] = rollout.waves;
+  if (firstWave === undefined || secondWave === undefined) return { kind: 'SecondTry' };
+  const seconds = Math.ceil((LATE_FAULT_FACTOR * (failure.at - firstWave.openedAt)) / 1000);
+  return { kind: 'SecondTry', firstBakeMs: Math.min(1000 * seconds, limitMs) };
 }
 
 /** When the second try is due. Null while at least half of the pods are not Ready. */

@@ -16,6 +16,7 @@ export {
   makesUpForShortBakes,
   openBakeMs,
   reachesFurther,
+  secondTryBakeMs,
   wasJustCreatedInWave,
   waveSize,
 } from './waves.ts';

@@ -15,6 +15,7 @@ import { earliest } from '../../../lib/model/words.ts';
 import { bakingSince, type Release, type Snapshot } from '../state/index.ts';
 import { countReached, mustRunAlone } from '../pods/index.ts';
 import { releasedPods } from './reach.ts';
+import { secondTryBakeMs } from './waves.ts';
 
 /** The gate `errors` needs this long for its first result. */
 const MIN_FIRST_BAKE_MS: Millis = 30_000;
@@ -39,7 +40,11 @@ export function affordableBakeMs(snapshot: Snapshot): Millis {
   const bakeStart = bakingSince(rollout) ?? now;
   const startsMs = Math.max(...owners.map((it) => remainingStartsMs(snapshot, it, bakeStart)));
   const leftMs = endsAt - bakeStart - startsMs;
-  return Math.max(Math.floor(leftMs), rollout.wave === 0 ? MIN_FIRST_BAKE_MS : 0);
+  return Math.max(
+    Math.floor(leftMs),
+    rollout.wave === 0 ? MIN_FIRST_BAKE_MS : 0,
+    secondTryBakeMs(snapshot),
+  );
 }
 
 /**

@@ -42,11 +42,16 @@ export function openBakeMs(snapshot: Snapshot): Millis {
   const skipsBakes = isActive(rollout) && (rollout.isCure || rollout.isUrgent);
   if (skipsBakes) return 0;
   const bakeMs = (findOpenWave(snapshot) ?? policy.waves.at(-1))?.bakeMs ?? 0;
-  if (!makesUpForShortBakes(snapshot)) return bakeMs;
+  if (!makesUpForShortBakes(snapshot)) return Math.max(bakeMs, secondTryBakeMs(snapshot));
   // A last wave that adds no pod continues the earlier bake, and its own time may be over already.
   const openedAt = rollout.waves.at(-1)?.openedAt ?? 0;
   const continuedMs = openedAt - (bakingSince(rollout) ?? openedAt);
   return Math.max(bakeMs, continuedMs) + savedBakeMs(rollout.waves);
+}
+
+/** The least bake of the open wave after a late failure, or 0: see judge/second-try.ts. */
+export function secondTryBakeMs({ rollout: { startedBy, wave } }: Snapshot): Millis {
+  return startedBy?.kind === 'SecondTry' && wave === 0 ? (startedBy.firstBakeMs ?? 0) : 0;
 }
 
 /** The last wave is open, and bakes longer because earlier bakes ended early. */
