@@ -2571,7 +2571,7 @@ spec:
                       format: int64
                       minimum: 0
                     failing:
-                      description: The number of pods that are crashing repeatedly or are no longer Ready.
+                      description: The number of pods that are crashing or are no longer Ready.
                       type: integer
                       format: int64
                       minimum: 0

@@ -31,7 +31,7 @@ const PodCounts = z.object({
   protected: count().optional().describe('The number of pods that are protected from bad edits.'),
   failing: count()
     .optional()
-    .describe('The number of pods that are crashing repeatedly or are no longer Ready.'),
+    .describe('The number of pods that are crashing or are no longer Ready.'),
   managed: count().describe(
     'The number of pods that take part in rollouts, because they have the sidecar or the policy can replace them. Rollouts never wait for other pods.',
   ),

@@ -180,7 +180,7 @@ export const ADVICE_ON_PODS: Readonly<
   Record<Exclude<(typeof FINDINGS)[number], ReasonCode> | 'Protected', string>
 > = {
   PodsFailing:
-    'At least a tenth of the pods are crashing repeatedly or are no longer Ready. The operator does not act on this. During the first minute of new pods, the phase is `Progressing`. If the last edit is the cause, run `kubectl reload undo POLICY`.',
+    'At least a tenth of the pods are crashing repeatedly or are no longer Ready, or half of them have [crashed after a rollout](../concepts/rollback.md#after-a-success). The operator does not act on this. During the first minute of new pods, the phase is `Progressing`. If the last edit is the cause, run `kubectl reload undo POLICY`.',
   NoPodServing:
     'The workloads want pods, but none is Ready. This is normal while the first pods are starting. If it lasts, run `kubectl describe` on a pod, or on the workload if it has none.',
   UnknownStrategy:

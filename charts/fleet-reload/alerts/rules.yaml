@@ -40,6 +40,31 @@ groups:
           summary: '{{ $labels.policy }} in {{ $labels.namespace }} is Degraded: an edit failed, pods fail, or the policy has a mistake'
           runbook_url: docs/operations/troubleshooting.md#fleetreloaddegraded
 
+      # The counts cover a rollout, a rollback and the time after a refusal. There, one failing pod beside healthy ones is usually the canary.
+      - alert: FleetReloadPodsFailing
+        expr: |
+          max by (namespace, policy) (fleetreload_policy_reason{job="fleet-reload-metrics", reason=~"PodsFailing|Outage"}) == 1
+          or (
+            (max by (namespace, policy) (fleetreload_fleet_pods{job="fleet-reload-metrics", state="failing"}) > 1)
+              / max by (namespace, policy) (fleetreload_fleet_pods{job="fleet-reload-metrics", state="total"}) >= 0.1
+            or max by (namespace, policy) (fleetreload_fleet_pods{job="fleet-reload-metrics", state="failing"}) > 0
+              and max by (namespace, policy) (fleetreload_fleet_pods{job="fleet-reload-metrics", state="ready"}) == 0
+          ) unless on (namespace, policy) fleetreload_policy_reason{job="fleet-reload-metrics", reason="Left"}
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'pods of {{ $labels.policy }} in {{ $labels.namespace }} are failing'
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadpodsfailing
+
+      # The phase is Progressing here. A suspected warm-up is tried again at once, so it rarely lasts this long.
+      - alert: FleetReloadInconclusive
+        expr: max by (namespace, policy) (fleetreload_policy_reason{job="fleet-reload-metrics", reason="Inconclusive"}) == 1
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: 'pods of {{ $labels.policy }} in {{ $labels.namespace }} failed on an edit, which will be tried again'
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadinconclusive
+
       - alert: FleetReloadRefusedEditLive
         expr: max by (namespace, policy) (fleetreload_refused_edit_live{job="fleet-reload-metrics"}) == 1
         for: 1m

@@ -36,6 +36,11 @@ function aPod(moments: readonly Moment[], name = 'web-1') {
   return raws.slice(1).reduce((before, raw) => stripPod(raw, before), stripPod(raws[0] as RawPod));
 }
 
+const SUCCEEDED = {
+  candidate: null,
+  outcome: 'Succeeded',
+  stableSince: Date.parse(at(180)),
+} as const;
 const RESTARTED: Moment = [true, 902, running(901), ended(1, 900), 1];
 const LOOPING: Moment = [true, 921, running(920), ended(901, 905), 2];
 
@@ -88,7 +93,7 @@ for (const [moments, second, isFailing, changesAt, why] of [
   string,
 ])[])
   test(`${why} ${isFailing ? 'is' : 'is not'} failing`, () => {
-    const health = judgeHealth([aPod(moments)], Date.parse(at(second)));
+    const health = judgeHealth([aPod(moments)], Date.parse(at(second)), SUCCEEDED);
     assert.deepEqual(
       [health.failing.length, health.changesAt],
       [isFailing ? 1 : 0, changesAt && Date.parse(at(changesAt))],
@@ -98,6 +103,46 @@ for (const [moments, second, isFailing, changesAt, why] of [
 test('an unready pod is a standby if another pod became Ready in its place, and is failing otherwise', () => {
   const stopped = aPod([READY, [false, 900, running(1)]]);
   const failing = (other: Moment) =>
-    judgeHealth([stopped, aPod([other], 'web-2')], Date.parse(at(1000))).failing.length;
+    judgeHealth([stopped, aPod([other], 'web-2')], Date.parse(at(1000)), SUCCEEDED).failing.length;
   assert.deepEqual([failing([true, 905, running(1)]), failing(READY)], [0, 1]);
+});
+
+const crashedAt = (second: number): Moment => [
+  true,
+  second + 2,
+  running(second),
+  ended(1, second),
+  1,
+];
+const UP = [READY];
+const CRASHED = [READY, crashedAt(240)];
+const UNREADY: Moment[] = [READY, [false, 240, running(1)]];
+const SLOW_START: Moment[] = [[true, 212, running(210), ended(200, 201), 1]];
+const twice = (...moments: Moment[]) => [moments, moments];
+
+// The last rollout succeeded at second 180, unless `rollout` says otherwise.
+for (const [pods, second, rollout, failing, why] of [
+  [[CRASHED, CRASHED, CRASHED], 245, {}, 3, 'all have crashed once'],
+  [[CRASHED, UNREADY, UP], 245, {}, 2, 'one has crashed, and one is unready'],
+  [[UNREADY, UNREADY, UNREADY, UNREADY], 241, {}, 4, 'all have just become unready'],
+  [twice(crashedAt(240)), 245, {}, 2, 'a new leader finds the crashes'],
+  [[CRASHED, CRASHED], 539, {}, 2, 'the next crashes may be yet to come'],
+  [[CRASHED, CRASHED], 540, {}, 0, 'they have run for five minutes since'],
+  [[CRASHED, UP], 245, {}, 0, 'only one has crashed'],
+  [[CRASHED, UNREADY, UP, UP, UP], 245, {}, 0, 'most are healthy'],
+  [[SLOW_START, SLOW_START], 215, {}, 0, 'they needed two starts'],
+  [twice(READY, crashedAt(170)), 185, {}, 0, 'the rollout has cured their crashes'],
+  [twice(READY, crashedAt(4000)), 4005, {}, 0, 'they crash once, an hour after the rollout'],
+  [[CRASHED, CRASHED], 245, { outcome: 'RolledBack' }, 0, 'a rollback has cured their crashes'],
+  [[UNREADY, UNREADY], 245, { candidate: 'r2', outcome: null }, 0, 'they may be reloading'],
+] as const)
+  test(`${failing} of ${pods.length} pods are failing if ${why}`, () => {
+    const vitals = pods.map((moments, i) => aPod(moments, `web-${i}`));
+    const health = judgeHealth(vitals, Date.parse(at(second)), { ...SUCCEEDED, ...rollout });
+    assert.equal(health.failing.length, failing);
+  });
+
+test('first crashes stop counting without an event', () => {
+  const { changesAt } = judgeHealth([aPod(CRASHED), aPod(CRASHED)], Date.parse(at(245)), SUCCEEDED);
+  assert.equal(changesAt, Date.parse(at(540)));
 });

@@ -2,9 +2,12 @@
  * Tells which pods fail now, whatever the cause. Only the status uses the answer. A pod fails if it
  * is in a crash loop, or if it is not Ready and is no standby. A "standby" is unready on purpose:
  * some apps keep only one pod Ready at a time.
+ *
+ * One pod may crash once, or be unready for 30 s. But if half of the pods do that together, they
+ * share a fault, and fail at once.
  */
 
-import type { Millis, Uid } from '../../../lib/model/situation.ts';
+import type { Millis, Progress, Uid } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
 import { UNREADY_MS } from '../pods/index.ts';
 
@@ -46,25 +49,80 @@ const MIN_RUN_MS: Millis = 15_000;
 /** A new pod may crash for this long, for example until its database has started. */
 const FIRST_START_MS: Millis = 60_000;
 
+/** First crashes count for this long after a rollout has succeeded. */
+const AFTER_SUCCESS_MS: Millis = 3_600_000;
+/** A first crash counts until the container has run twice as long as before, or this long. */
+const MAX_FIRST_CRASH_MS: Millis = 300_000;
+
 /** The end of a period that only a change of the pod can end. */
 const OPEN_END: Millis = Infinity;
 /** The start of a period that has begun already. */
 const AT_ONCE: Millis = 0;
 
-export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
+type LastRollout = Pick<Progress, 'candidate' | 'outcome' | 'stableSince'>;
+type FailingPeriod = NonNullable<ReturnType<typeof failingPeriod>>;
+
+export function judgeHealth(pods: readonly PodVitals[], now: Millis, rollout: LastRollout): Health {
   const ready = pods.filter(({ readySince }) => readySince !== undefined);
   // If only one pod is Ready, it may have taken over from a pod that is now a standby.
   const takeoverAt = ready.length === 1 ? ready[0]?.readySince : undefined;
-  const periods = pods
-    .map((pod) => failingPeriod(pod, takeoverAt))
-    .filter((period) => period !== null)
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const periods = (
+    findSharedFault(pods, now, rollout, takeoverAt) ??
+    pods.map((pod) => failingPeriod(pod, takeoverAt)).filter((period) => period !== null)
+  ).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const current = periods.filter(({ from, until }) => from <= now && now < until);
   const changes = periods.flatMap(({ from, until }) => [from, until]);
   return {
     failing: current,
     struggling: periods.filter(({ isNew, from, until }) => isNew && now < Math.min(from, until)),
     changesAt: earliest(changes.filter((at) => at > now && at !== OPEN_END)),
+  };
+}
+
+/**
+ * The periods of all pods, without the time to recover. Null unless at least two pods, and half of
+ * all, fail in that way. Null also during a rollout, whose reloads may make that many pods unready.
+ */
+function findSharedFault(
+  pods: readonly PodVitals[],
+  now: Millis,
+  { candidate, outcome, stableSince }: LastRollout,
+  takeoverAt: Millis | undefined,
+): readonly FailingPeriod[] | null {
+  if (candidate !== null) return null;
+  const succeededAt = outcome === 'Succeeded' ? stableSince : null;
+  const strictPeriod = (pod: PodVitals): FailingPeriod | null => {
+    const period = failingPeriod(pod, takeoverAt);
+    if (period !== null) return period.isNew ? period : { ...period, from: AT_ONCE };
+    return succeededAt === null ? null : firstCrashPeriod(pod, succeededAt);
+  };
+  const periods = pods.map(strictPeriod).filter((period) => period !== null);
+  const failing = periods.filter(({ from, until }) => from <= now && now < until);
+  return failing.length >= Math.max(2, pods.length / 2) ? periods : null;
+}
+
+/** The period of a pod that has crashed soon after the rollout, and is running again. */
+function firstCrashPeriod(pod: PodVitals, succeededAt: Millis): FailingPeriod | null {
+  const { name, containers, firstReadyAt = Infinity } = pod;
+  if (containers.every(({ starts }) => starts.length < 2)) return null;
+  const ends = containers.flatMap(({ starts }) => {
+    const [startedAt, restartedAt] = starts.slice(-2);
+    if (startedAt === undefined || restartedAt === undefined) return [];
+    const runMs = restartedAt - startedAt;
+    // A new leader has not seen the first Ready, so the length of the run counts, too.
+    const wasFailedStart = restartedAt <= firstReadyAt && runMs < FIRST_START_MS;
+    const followsRollout =
+      succeededAt < restartedAt && restartedAt < succeededAt + AFTER_SUCCESS_MS;
+    if (wasFailedStart || !followsRollout) return [];
+    return restartedAt + Math.min(Math.max(MIN_RUN_MS, 2 * runMs), MAX_FIRST_CRASH_MS);
+  });
+  if (ends.length === 0) return null;
+  return {
+    name,
+    message: 'it has restarted',
+    isNew: false,
+    from: AT_ONCE,
+    until: Math.max(...ends),
   };
 }
 

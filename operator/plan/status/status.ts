@@ -13,7 +13,7 @@ import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
 import { judgeHealth } from './reported-health.ts';
 
 export function judgeStatus(situation: Situation, progress: Progress, input: StatusInput): Verdict {
-  const health = judgeHealth(input.vitals, situation.now);
+  const health = judgeHealth(input.vitals, situation.now, progress);
   const { failing, changesAt } = health;
 
   // A policy is not in force if, for example, it only observes, is leaving, or lacks a right.

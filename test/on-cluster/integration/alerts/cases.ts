@@ -31,7 +31,51 @@ const pods = (state: string) => `fleetreload_fleet_pods${web(`state="${state}"`)
 const metric = (name: string, labels: string) => `${name}{job="fleet-reload-metrics",${labels}}`;
 const serving = 'certificate="serving",pod="operator-0"';
 
+const reason = (code: string) => `fleetreload_policy_reason${web(`reason="${code}"`)}`;
+
+/** The policy's reason, its failing, Ready and total pods, and whether the alert fires. */
+const FAILING_PODS = [
+  ['PodsFailing', 1, 2, 3, true, 'a pod fails after a success'],
+  ['Inconclusive', 3, 3, 4, true, 'crashing pods are being rolled back'],
+  ['RolloutFailed', 2, 1, 3, true, 'pods keep failing after a refusal'],
+  ['Baking', 1, 0, 1, true, 'the only pod fails in a rollout'],
+  ['RolloutFailed', 0, 3, 3, false, 'a typo was refused'],
+  ['Baking', 1, 3, 4, false, 'only the canary fails'],
+  ['UpToDate', 2, 98, 100, false, 'a node of a large fleet is broken'],
+  ['UpToDate', 0, 0, 0, false, 'there are no replicas'],
+  ['Left', 3, 0, 3, false, 'the policy has left its pods'],
+] as const;
+
 export const CASES: readonly Case[] = [
+  ...FAILING_PODS.map(([code, failing, ready, total, fires, when]) => ({
+    alert: 'FleetReloadPodsFailing',
+    when,
+    series: {
+      [reason(code)]: '1x5',
+      [pods('failing')]: `${failing}x5`,
+      [pods('ready')]: `${ready}x5`,
+      [pods('total')]: `${total}x5`,
+    },
+    at: '2m',
+    fires: fires ? { labels: WEB, says: 'pods of web in shop are failing' } : null,
+  })),
+  {
+    alert: 'FleetReloadInconclusive',
+    when: 'an edit is waiting for its second try',
+    series: { [reason('Inconclusive')]: '1x5' },
+    at: '2m',
+    fires: {
+      labels: WEB,
+      says: 'pods of web in shop failed on an edit, which will be tried again',
+    },
+  },
+  {
+    alert: 'FleetReloadInconclusive',
+    when: 'a wave is baking',
+    series: { [reason('Baking')]: '1x5' },
+    at: '2m',
+    fires: null,
+  },
   {
     alert: 'FleetReloadStuck',
     when: 'nothing has moved for 40 minutes',
