@@ -80,11 +80,21 @@ for (const [status, versions, kind, why] of [
   [
     {
       conditions: [condition('Ready'), { ...condition('Protected', 'False'), reason: 'NoPods' }],
-      reasons: [{ reason: 'AwaitingScaleUp' }],
     },
     LIVE_VERSIONS,
     'succeeded',
-    'an edit at zero replicas fails no pipeline',
+    'a workload at zero replicas fails no pipeline',
+  ],
+  [
+    {
+      conditions: [
+        condition('Ready'),
+        { ...condition('Protected', 'False'), reason: 'WorkloadMissing' },
+      ],
+    },
+    LIVE_VERSIONS,
+    'unprotected',
+    'the policy finds no workload',
   ],
   [{}, LIVE_VERSIONS, 'waits', 'the status has no conditions yet'],
   [

@@ -9,6 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/client.ts';
+import { isAcceptedGap } from '../../lib/policy/protection.ts';
 import { objectFor } from '../../lib/sources/names.ts';
 import type { Cluster } from './cluster.ts';
 import { describeUnproved } from './objects.ts';
@@ -28,7 +29,11 @@ export type Progress =
   | { readonly kind: 'unseen' | 'waits' | 'failed' | 'unprotected'; readonly message: string };
 
 /** Reads from the conditions whether the pods run the current content of the sources. */
-export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): Progress {
+export function judgeProgress(
+  policy: ReloadPolicy,
+  versions: SourceVersions,
+  { hasWorkload = false } = {},
+): Progress {
   const unseen = findUnseen(policy, versions);
   if (unseen !== null) return { kind: 'unseen', message: `the operator has not seen ${unseen}` };
   const { conditions = [], reasons = [], message = '' } = policy.status ?? {};
@@ -40,17 +45,12 @@ export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): P
   if (stalled?.status === 'True' || isHeldByUndo) return { kind: 'failed', message };
   // If Ready is Unknown, nothing changes until a person acts.
   const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
-  const hasGap = protection?.status === 'False' && !isAcceptedGap(protection.reason, reasons);
+  const hasGap =
+    protection?.status === 'False' && !isAcceptedGap(protection.reason, { hasWorkload });
   if (hasSettled && hasGap) return { kind: 'unprotected', message: protection.message };
   return ready?.status === 'True'
     ? { kind: 'succeeded', message, unproved: describeUnproved(policy) }
     : { kind: 'waits', message };
-}
-
-/** Many workers have no probe, or scale to zero. Their edits must not fail a pipeline. */
-function isAcceptedGap(gap: string, reasons: readonly { readonly reason: string }[]): boolean {
-  const awaitsScaleUp = reasons.some(({ reason }) => reason === 'AwaitingScaleUp');
-  return gap === 'NoReadinessProbe' || (gap === 'NoPods' && awaitsScaleUp);
 }
 
 /** What the status does not describe yet, as the end of a sentence. Null if it is up to date. */

@@ -55,12 +55,11 @@ async function judgeWithPolicy(
   workload: NamedWorkload,
   policy: ReloadPolicy,
 ): Promise<Progress> {
-  const progress = judgeProgress(policy, await readSourceVersions(cluster, policy));
+  const versions = await readSourceVersions(cluster, policy);
+  const progress = judgeProgress(policy, versions, { hasWorkload: true });
   if (progress.kind === 'unseen' || progress.kind === 'waits') return progress;
   const unfinished = findUnfinished(workload);
   if (unfinished?.kind === 'unseen') return unfinished;
-  const hasNoPods = stripWorkload(workload.kind, workload).wanted === 0;
-  if (progress.kind === 'unprotected' && hasNoPods) return succeeded('it has no pods');
   // Even if the policy is done, the workload's controller may still be updating pods.
   if (progress.kind !== 'failed') return unfinished ?? progress;
 

@@ -165,14 +165,20 @@ export function generatePolicy(
   };
 }
 
-/** A workload without pods has nothing to protect. Pods without a probe still get waves. */
-const ACCEPTED_GAPS = ['NoPods', 'WorkloadMissing', 'NoReadinessProbe'];
+/**
+ * A workload at zero replicas has nothing to protect. Pods without a probe still get waves. A
+ * selector may find no workload at zero replicas, so a caller that has seen one says so.
+ */
+export function isAcceptedGap(reason: string, { hasWorkload = false } = {}): boolean {
+  if (reason === 'WorkloadMissing') return hasWorkload;
+  return reason === 'NoPods' || reason === 'NoReadinessProbe';
+}
 
 /** The message of the policy's condition `Protected`, or null if edits reach all pods in waves. */
 export function whyUnprotected({ status }: ReloadPolicy): string | null {
   const condition = status?.conditions?.find(({ type }) => type === 'Protected');
   if (condition === undefined) return 'the operator has not seen its policy';
-  return condition.status === 'True' || ACCEPTED_GAPS.includes(condition.reason)
+  return condition.status === 'True' || isAcceptedGap(condition.reason, { hasWorkload: true })
     ? null
     : condition.message;
 }
