@@ -3,7 +3,7 @@
  * Going back first would replace every pod, and start old code, for nothing.
  *
  * That applies to a pod template, to the watch after a shortened bake, and to an edit on which
- * several pods have started after a scale from zero. Any other edit is simply superseded.
+ * several pods have passed a wave after a scale from zero. Any other edit is superseded.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
@@ -11,6 +11,7 @@ import { type ActiveView, causeOf, isInProvedLastWave } from '../state/index.ts'
 import { hasUnknownFiles, isFailing, isPinnedTo, isServing, isYetToServe } from '../pods/index.ts';
 import { recordsOfRollout } from '../releases/index.ts';
 import { makesUpForShortBakes } from '../waves/index.ts';
+import { probesAnswerAt } from './await-probes.ts';
 import { judgeGates } from './measured-gates.ts';
 
 /**
@@ -25,13 +26,16 @@ export function mayEndWatch(view: ActiveView): boolean {
 
 /** These pods have never run stable. All but the next canary would have to go back to it. */
 function isBakingOnFirstPods({ rollout, pods }: ActiveView): boolean {
-  return rollout.isAtZero && rollout.kind === 'Baking' && pods.length > 1;
+  const hasPassedWave = rollout.waves.some(({ passedAt }) => passedAt !== null);
+  return rollout.isAtZero && hasPassedWave && rollout.kind === 'Baking' && pods.length > 1;
 }
 
 export function maySucceedEarly(view: ActiveView): boolean {
   const { rollout, answers } = view;
   // An undo or a restart brings no template, so it has no old code to avoid.
   if (rollout.kind === 'Pending' || !causeOf(rollout).takesTemplates) return false;
+  // A reloaded pod may still be Ready from before its reload.
+  if (view.now < probesAnswerAt(view)) return false;
   const hasFailed =
     rollout.failed !== null || answers.some(({ answer }) => answer.kind === 'failed');
   return !hasFailed && isTestedEnough(view) && servesOnAllPods(view);
