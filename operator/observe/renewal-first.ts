@@ -11,7 +11,7 @@ import {
   revisionOf,
   type SourceContent,
 } from '../../lib/sources/content.ts';
-import type { PresentSource, Situation } from '../../lib/model/situation.ts';
+import type { PresentSource, Progress, Situation } from '../../lib/model/situation.ts';
 import type { Millis, Revision } from '../../lib/model/policy.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { causeOf } from '../plan/state/index.ts';
@@ -31,7 +31,7 @@ export type RenewalInput = Pick<Situation, 'progress' | 'workloads' | 'now'> & {
 
 export type RenewalTraits = Pick<
   PresentSource,
-  'isRenewal' | 'includesRenewal' | 'hidesEdit' | 'isSpent'
+  'isRenewal' | 'includesRenewal' | 'hidesEdit' | 'isSpent' | 'renewsCandidate'
 >;
 
 export function renewalFirst(
@@ -58,6 +58,15 @@ export function renewalFirst(
   if (progress.undone === live.name) return { revision: live };
   if (parts.live.written === parts.stable.written) return { revision: live, isRenewal: true };
 
+  // The next pods are to start on the edit that is waiting for them, so the renewal joins it.
+  const waiting = findEditAtZero(input, progress);
+  if (
+    waiting &&
+    waiting.name !== live.name &&
+    split(waiting.sources).written === parts.live.written
+  )
+    return { revision: live, includesRenewal: true, renewsCandidate: true };
+
   const failed = progress.quarantined.flatMap(({ revision, reason }) => {
     const sources = revision === live.name ? live.sources : sourcesOf(revision);
     return sources === undefined ? [] : { revision, reason, ...split(sources) };
@@ -83,4 +92,11 @@ export function renewalFirst(
       return { revision, isRenewal: true, hidesEdit: lastTry ? 'failed' : 'untried' };
     }
   }
+}
+
+/** The candidate, if it came at zero replicas, has not failed, and no pod is wanted now. */
+function findEditAtZero({ contents, workloads }: RenewalInput, progress: Progress) {
+  const { isAtZero, failed, candidate } = progress;
+  if (!isAtZero || failed !== null || workloads.some(({ wanted }) => wanted > 0)) return undefined;
+  return contents.find(({ name }) => name === candidate);
 }

@@ -26,7 +26,13 @@ import {
   recallFailure,
   type Snapshot,
 } from '../state/index.ts';
-import { isRenewal, isTriedOnFirstPods, staysOnCandidateAfter } from '../releases/index.ts';
+import {
+  awaitsTurn,
+  isRenewal,
+  isTriedOnFirstPods,
+  renewsCandidate,
+  staysOnCandidateAfter,
+} from '../releases/index.ts';
 import {
   holdByBlockedWebhook,
   holdByConflict,
@@ -59,6 +65,7 @@ export function currentHold(snapshot: Snapshot): Hold | null {
     holdByPausedWorkload(snapshot) ??
     holdByBlockedWebhook(snapshot) ??
     holdByNoRoom(snapshot) ??
+    (awaitsTurn(snapshot) ? holdByOtherPolicy(snapshot) : null) ??
     holdByNextRevision(snapshot) ??
     holdByNextTemplate(snapshot)
   );
@@ -83,6 +90,8 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   // A revert is urgent. It only waits a moment for a template that may come with it.
   if (source.kind === 'present' && isRevert(snapshot, source.revision))
     return holdForPair(snapshot);
+  // The edit has had its waits, and no pod is replaced.
+  if (renewsCandidate(snapshot)) return currentStop(snapshot, CAUSES.Renewal);
   const cause = isRenewal(snapshot) ? CAUSES.Renewal : CAUSES.Edit;
   const hold =
     holdBySources(snapshot, cause) ??
@@ -99,27 +108,22 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
 
 /**
  * A pause, a freeze or a closed window. It stops every assignment except a rollback, including pods
- * that catch up with stable.
+ * that catch up with stable. `next` is the cause of a rollout that has yet to begin.
  */
-export function currentStop(
-  snapshot: Snapshot,
-  cause: Pick<Cause, 'waitsForWindow'> = { waitsForWindow: needsWindow(snapshot) },
-): Hold | null {
+export function currentStop(snapshot: Snapshot, next?: Cause): Hold | null {
   const { policy, freeze, window } = snapshot;
   if (policy.paused) return holdIndefinitely({ reason: 'PolicyPaused' });
   const pause = pauseOfRollout(snapshot);
   if (pause !== null) return pause;
+  // An edit at zero replicas was accepted when it began. Stable may be weeks older.
+  if (next === undefined && isTriedOnFirstPods(snapshot)) return null;
+  const cause = next ?? currentCause(snapshot.rollout);
   if (freeze !== null) return holdIndefinitely({ reason: 'Frozen', text: freeze });
   if (window.open || !cause.waitsForWindow) return null;
   // A closed window has no opening time only if the policy's windows cannot be read.
   if (window.changesAt === null)
     return holdIndefinitely({ reason: 'WindowInvalid', text: window.mistake });
   return holdUntil({ reason: 'WindowClosed', at: formatTime(window.changesAt) }, window.changesAt);
-}
-
-/** An edit at zero replicas needs a window only to begin. Its pods may never run in one. */
-function needsWindow(snapshot: Snapshot): boolean {
-  return currentCause(snapshot.rollout).waitsForWindow && !isTriedOnFirstPods(snapshot);
 }
 
 function pauseOfRollout({ rollout }: Snapshot): Hold | null {
@@ -164,6 +168,8 @@ function holdByNextRevision(snapshot: Snapshot): Hold | null {
   if (!hasCandidate(snapshot) || currentRestart(snapshot.rollout) !== null) return null;
   const revision = newerRevision(snapshot);
   if (revision === null || revision === snapshot.stable || finishesFirst(snapshot)) return null;
+  // In a freeze, nothing supersedes the candidate.
+  if (snapshot.freeze !== null) return null;
   const hold = holdByEditRate(snapshot);
   return hold && { ...hold, reasons: [{ reason: 'RevisionComesNext', revision }, ...hold.reasons] };
 }

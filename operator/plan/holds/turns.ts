@@ -84,6 +84,8 @@ function stateInRollout({ progress, hasPods, countReaders }: OtherPolicy, now: M
 
   // Its pods get the edit only when they next start, which may take any time.
   if (progress.reasons.some(({ reason }) => reason === 'AwaitingNextStart')) return 'away';
+  // An edit that came at zero replicas goes last, even if pods have come since.
+  if (progress.isAtZero) return 'away';
   // A held rollout keeps its turn for a while. Its canary may still start, as when a node is added.
   const hasBegunRecently = firstWave !== undefined && now < firstWave.openedAt + KEEPS_TURN_MS;
   const keepsTurn = progress.phase === 'Progressing' || hasBegunRecently;

@@ -30,11 +30,11 @@ test('without a leader, pods start on an edit that came at zero replicas', async
   assert.equal(leaderlessStart(), 'candidate');
 });
 
-test('without a leader, no pod starts on such an edit in a freeze', async () => {
+test('without a leader, pods start on such an edit in a later freeze, too', async () => {
   const { fleet, leaderlessStart } = await editAtZero();
   fleet.freeze = 'the namespace is frozen';
   await fleet.runs(2);
-  assert.equal(leaderlessStart(), 'stable');
+  assert.equal(leaderlessStart(), 'candidate');
 });
 
 test('an edit at zero replicas reaches pods that start after its window has closed', async () => {

@@ -14,6 +14,7 @@ import {
   type Facts,
   findPromoter,
   isActive,
+  liveRevision,
   type Snapshot,
 } from '../state/index.ts';
 import { runsCandidate, startedPods } from '../pods/index.ts';
@@ -46,8 +47,8 @@ function hasWayBack(snapshot: Snapshot): boolean {
 }
 
 /**
- * The next value of `rollout.isAtZero`. A pod may start on stable, for example in a freeze. That
- * pod needs protection, so the rollout becomes an ordinary one.
+ * The next value of `rollout.isAtZero`. A pod may start on stable, for example in a pause. That
+ * pod needs protection, so the rollout becomes an ordinary one when its turn has come.
  */
 export function staysAtZero(view: ActiveView): boolean {
   if (isScaledToZero(view)) return view.rollout.isAtZero;
@@ -67,6 +68,20 @@ export function passesAtZero(view: ActiveView): boolean {
   if (!isScaledToZero(view)) return false;
   if (releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec)) return true;
   return rollout.isAtZero && (!isTriedOnFirstPods(view) || findPromoter(rollout) !== null);
+}
+
+/** Another policy is trying the edit, and no pod has it here. New pods start on stable meanwhile. */
+export function awaitsTurn(snapshot: Snapshot): boolean {
+  const { turn, source, candidate, pods, harm, releases } = snapshot;
+  if (turn?.kind !== 'begun' || liveRevision(source) !== candidate) return false;
+  // These never wait with pods: see `holdByOtherPolicy`.
+  if (harm !== undefined || releases.some(({ stage }) => stage !== 'passed')) return false;
+  return isTriedOnFirstPods(snapshot) && !pods.some((pod) => runsCandidate(pod, snapshot));
+}
+
+/** The sources have the edit that is waiting for pods, and a renewal that came after it. */
+export function renewsCandidate({ source }: Facts): boolean {
+  return source.kind === 'present' && source.renewsCandidate === true;
 }
 
 /** The edit is waiting for its first pods, which may take any time. */

@@ -3,9 +3,11 @@
 export { acceptPassedTemplates, followServingSpecs } from './accept-templates.ts';
 export {
   awaitsScaleUp,
+  awaitsTurn,
   isScaledToZero,
   isTriedOnFirstPods,
   passesAtZero,
+  renewsCandidate,
   staysAtZero,
 } from './at-zero.ts';
 export { chooseContent, type ContentParts, keepsItsTurn } from './choose-content.ts';

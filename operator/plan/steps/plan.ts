@@ -27,6 +27,7 @@ import {
   isRenewal,
   isUnbounded,
   pairingTimes,
+  renewsCandidate,
   waitingReleases,
 } from '../releases/index.ts';
 import { currentStop, trackBacklog } from '../holds/index.ts';
@@ -110,7 +111,8 @@ export function plan(situation: Situation): Plan {
     gates,
     heldTemplates: findHeldTemplates(view, progress),
     untriedSpecs: findUntriedSpecs(view),
-    isRenewalStopped: isRenewal(view) && currentStop(view, CAUSES.Renewal) !== null,
+    isRenewalStopped:
+      (isRenewal(view) || renewsCandidate(view)) && currentStop(view, CAUSES.Renewal) !== null,
     wakeAt: earliest([wakeAt, ...timers.filter((time) => time !== null && time > view.now)]),
   };
 }

@@ -356,10 +356,11 @@ export class Fleet {
     const { revision, ...traits } = renewalFirst({
       live,
       renewed: live.sources.filter(({ kind }) => kind === 'Secret'),
-      contents: stable === undefined ? [] : [stable],
+      contents: [stable, contents.get(progress?.candidate ?? '')].filter((it) => it !== undefined),
       editedAt: new Map([['ConfigMap/web', this.textEditedAt]]),
       sourcesOf: (name) => contents.get(name)?.sources,
-      workloads: this.templates.length > 1 ? this.driver.observe(this).workloads : [],
+      workloads:
+        this.templates.length > 1 || progress?.isAtZero ? this.driver.observe(this).workloads : [],
       progress,
       now,
     });

@@ -234,7 +234,13 @@ export function playActionsAndGates(
 
   function checkHolds({ actions, freeze }: Situation, plan: Plan, step: RolloutStep): void {
     const { before, after, isForward } = step;
-    const isFrozen = freeze !== null && after.noWaves !== 'GoingBack';
+    // An edit that was accepted at zero replicas goes on, while no pod serves anything else.
+    const wasAcceptedAtZero =
+      before.isAtZero &&
+      before.waves.length > 0 &&
+      before.rollout === after.rollout &&
+      fleet.serving.every((pod) => fleet.revisionOf(pod) === before.candidate);
+    const isFrozen = freeze !== null && after.noWaves !== 'GoingBack' && !wasAcceptedAtZero;
     if (actions?.pause != null || isFrozen || after.failed !== null)
       promise(
         (!isForward || isEndedByTemplate(fleet, before, after)) && plan.restarts?.slots === 0,
