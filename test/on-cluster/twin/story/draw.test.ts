@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { endsWell, listHeads } from './commits.ts';
+import { endsWell, isBad, listHeads } from './commits.ts';
 import { drawStory } from './draw.ts';
 import { findConflict } from './shape.ts';
 import { formatOutages, formatStory, parseStory } from './story.ts';
@@ -29,6 +29,16 @@ test('seeds draw the rare shapes and steps, too', () => {
   const words = 'DaemonSet OnDelete =sidecar =restart hpa= quota= claim= =real picky-image unlabel';
   const more = 'typeOnly workloads=2 again refuse=status refuse=deletes allow';
   for (const word of `${words} ${more}`.split(' ')) assert.ok(text.includes(word), word);
+});
+
+test('an even seed lets two bad commits to several pods run to their end', () => {
+  for (const story of drawMany().filter((_, seed) => seed % 2 === 0)) {
+    const heads = listHeads(story);
+    const awaited = heads.filter(
+      ({ value, replicas }, at) => story.steps[at]?.kind === 'rest' && isBad(value) && replicas > 1,
+    );
+    assert.ok(new Set(awaited.map(({ value }) => value)).size >= 2, formatStory(story));
+  }
 });
 
 test('seeds draw two outages, and the part always comes back', () => {

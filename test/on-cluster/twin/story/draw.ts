@@ -1,7 +1,7 @@
 /**
- * Generates a random story for `make suite NAME=twin` from a seed: a workload, four to eight user actions, and
- * final steps that leave the workload on a good commit. ../README.md explains the words. A list
- * repeats an entry to make it more likely.
+ * Generates a random story for `make suite NAME=twin` from a seed: a workload, and user actions
+ * that leave it on a good commit. ../README.md explains the words. A list repeats an entry to make
+ * it more likely.
  */
 
 import { type Random, seeded } from '../../../node-only/simulation/random.ts';
@@ -14,14 +14,58 @@ import {
   isOpen,
   listHeads,
 } from './commits.ts';
-import { findConflict, needsRealPods, type Shape, STRATEGIES, USUAL_SHAPE } from './shape.ts';
+import {
+  canHaveWaves,
+  findConflict,
+  needsRealPods,
+  type Shape,
+  STRATEGIES,
+  USUAL_SHAPE,
+} from './shape.ts';
 import { parseStep, type Story, WRITES } from './story.ts';
 
 /** The wait after a step: none, some seconds, or until no rollout is under way. */
 const GAPS = ['', '1', '2', '3', '5', '8', '12', 'rest'];
 
+const COMMITS = ['edit', 'edit', 'release', 'rename', 'release+image', 'rename+image'];
+
+/**
+ * In a free story, about half of the bad commits meet a documented limit, and many others are
+ * superseded before a pod has them. So every second seed aims at the promise "one pod".
+ */
 export function drawStory(seed: number): Story {
-  const random = seeded(seed);
+  return seed % 2 === 0 ? drawCanaryStory(seeded(seed)) : drawFreeStory(seeded(seed));
+}
+
+/** Two bad commits to a workload with waves. Each is disturbed, and stays until its rollout ends. */
+function drawCanaryStory(random: Random): Story {
+  const { pick } = random;
+  let story: Story = { shape: drawShapeWithWaves(random), steps: [] };
+  for (const gap of ['', pick(['rest', 'rest', '5'])]) {
+    story = append(story, gap, `bad-${pick(COMMITS)}`, pick(GAPS));
+    story = append(story, ...drawDisturbance(random, story.shape), 'rest');
+    story = append(story, drawLastStep(random, findHead(story)));
+  }
+  return story;
+}
+
+function drawShapeWithWaves(random: Random): Shape {
+  const shape = drawShape(random);
+  const hasWaves = shape.replicas > 1 && canHaveWaves(shape) && shape.strategy !== 'OnDelete';
+  return hasWaves ? shape : drawShapeWithWaves(random);
+}
+
+/** Steps that could carry bad config to a second pod. */
+function drawDisturbance({ pick, below }: Random, shape: Shape): readonly string[] {
+  const pod = pick(['oldest', 'newest']);
+  const scale = `scale=${2 + below(maxReplicas(shape) - 1)}`;
+  const steps = ['restart', 'image', 'undo', scale, `delete=${pod}`, `evict=${pod}`];
+  if (shape.kind === 'Deployment') steps.push('bad-image', 'pause 5 resume');
+  return pick([...steps, `bad-${pick(COMMITS)}`]).split(' ');
+}
+
+/** Four to eight actions of any kind, on any shape. */
+function drawFreeStory(random: Random): Story {
   const length = 4 + random.below(5);
   const outageAt = random.chance(0.15) ? random.below(length) : null;
   // One index more stands for a refusal that comes last, and never ends.
@@ -86,8 +130,7 @@ function drawShape(random: Random): Shape {
 
 function drawStep({ pick, below }: Random, story: Story): string {
   const { shape } = story;
-  const commits = ['edit', 'edit', 'release', 'rename', 'release+image', 'rename+image'];
-  const changes = [...commits, ...commits.map((it) => `bad-${it}`), 'release+picky-image'];
+  const changes = [...COMMITS, ...COMMITS.map((it) => `bad-${it}`), 'release+picky-image'];
   const usual = ['image', 'restart', 'undo', 'revert', `scale=${1 + below(maxReplicas(shape))}`];
   const common = [...usual, ...usual, 'bad-image', 'scale=0'];
   const hadBadConfig = listHeads(story).some(({ value }) => isBad(value));

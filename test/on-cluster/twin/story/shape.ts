@@ -92,6 +92,12 @@ export function findConflict(shape: Shape): string | null {
   return null;
 }
 
+/** Whether the strategy lets a new template roll out in waves. */
+export function canHaveWaves({ kind, strategy }: Shape): boolean {
+  const isSurgingDaemonSet = kind === 'DaemonSet' && strategy === 'surge1';
+  return strategy !== 'Recreate' && !isSurgingDaemonSet;
+}
+
 /** How many pods the workload's own strategy may take away. */
 export function maxUnavailable({ kind, strategy, replicas }: Shape): number {
   if (strategy === 'Recreate') return replicas;
