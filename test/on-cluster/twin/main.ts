@@ -19,6 +19,7 @@ import { formatStory, type Story } from './story/story.ts';
 const PROGRESS_MS = 20_000;
 /** In a shorter run, chance decides how often a check is armed. */
 const MIN_STORIES_FOR_FLOORS = 120;
+const MIN_SEEDS_FOR_FLOORS = 40;
 
 try {
   const options = parseOptions(process.env);
@@ -67,9 +68,11 @@ async function run(checks: readonly Check[], options: Options): Promise<boolean>
     const failed = results.filter(({ verdict }) => verdict.kind === 'failed');
     await shrinkFailures(context, failed);
     console.log(`\n${formatTable(results, checks.length - results.length)}`);
-    const unarmed = await reportArmed(context, tallies);
-    const hasFloors = results.length >= MIN_STORIES_FOR_FLOORS && results.length > drawn.size;
-    const belowFloor = hasFloors ? unarmed : [];
+    const hasRegressions = playable.length > drawn.size;
+    const belowFloor = [
+      ...(hasRegressions ? await reportAll(context, tallies.all, results.length) : []),
+      ...reportSeeds(tallies.seeds, drawn.size),
+    ];
     for (const line of belowFloor) console.log(`failed  below its floor: ${line}`);
     return failed.length === 0 && belowFloor.length === 0 && !context.signal.aborted;
   } finally {
@@ -77,17 +80,24 @@ async function run(checks: readonly Check[], options: Options): Promise<boolean>
   }
 }
 
-/** Prints how often each check was armed. Returns the lines of those below their floor. */
-async function reportArmed(
-  { stage }: Context,
-  { all, seeds }: Record<'all' | 'seeds', ArmedTally>,
-) {
-  console.log(`\n${all.report().join('\n')}`);
-  console.log(`All stories: ${all.describeBadCommits()}`);
-  console.log(`Without the regressions: ${seeds.describeBadCommits()}`);
+function printTally(title: string, tally: ArmedTally): void {
+  console.log(`\n${title}: ${tally.describeBadCommits()}\n${tally.report().join('\n')}`);
+}
+
+/** Prints how often the drawn stories armed each check. Returns the lines below their floor. */
+function reportSeeds(seeds: ArmedTally, count: number): readonly string[] {
+  if (count > 0) printTally('The seeds alone', seeds);
+  if (count < MIN_SEEDS_FOR_FLOORS) return [];
+  return seeds.commonBelowFloor().map((line) => `in the seeds alone, ${line}`);
+}
+
+/** The same for a run with regressions, which also arm the rare checks. */
+async function reportAll({ stage }: Context, all: ArmedTally, count: number) {
+  printTally('All stories', all);
   const refusals = [...(await countRefusals(stage.run))];
   console.log(`Refused writes: ${refusals.map((it) => it.join(' ')).join(', ')}`);
-  const unused = refusals.filter(([, count]) => count === 0);
+  if (count < MIN_STORIES_FOR_FLOORS) return [];
+  const unused = refusals.filter(([, times]) => times === 0);
   return [...all.belowFloor(), ...unused.map(([write]) => `refuse=${write} refused nothing`)];
 }
 

@@ -10,7 +10,7 @@ const number = (min: number, usual: number) => z.coerce.number().int().min(min).
 
 const Variables = z.object({
   ONLY: z.string().default(''),
-  SEEDS: number(0, 40),
+  SEEDS: number(0, 80),
   PODS: z.enum(['sham', 'real']).optional(),
   AT_ONCE: number(1, 20),
   LIMIT: number(1, 90),

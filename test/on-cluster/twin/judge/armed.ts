@@ -13,6 +13,8 @@ import { readyPods } from './view.ts';
 const AT_COMMIT = 'one pod, at a bad commit to a healthy workload with several pods';
 const THROUGHOUT = 'one pod, from such a commit until the next config';
 const END = 'wedge, without an excuse for ending like the twin';
+/** If a rule applies to fewer workloads, one long story decides how often it is armed. */
+const MIN_WORKLOADS = 20;
 
 export type ArmedTally = ReturnType<typeof createTally>;
 
@@ -23,16 +25,20 @@ export function createTally() {
     [END]: 50,
     ...Object.fromEntries(RULES.map((it) => [nameRule(it), it.floor])),
   });
-  /** For each bad commit: `armed`, its limit, or why it is not counted. */
+  /** For each bad commit: what became of the check, or why the commit is not counted. */
   const badCommits: string[] = [];
+  /** The number of workloads to which each rule has applied. */
+  const workloads = new Map(RULES.map((rule) => [rule, 0]));
 
   function countBadCommit(first: Sample, later: readonly Sample[]): void {
     const exclusion = whyNotCounted(first);
-    badCommits.push(exclusion ?? (first.limit === null ? 'armed' : `excused (${first.limit})`));
+    const end = later.findIndex(({ git }) => git.value !== first.git.value);
+    const samples = [first, ...(end < 0 ? later : later.slice(0, end))];
+    badCommits.push(exclusion ?? describeCheck(samples));
     if (exclusion !== null) return;
-    const next = later.find(({ git, limit }) => git.value !== first.git.value || limit !== null);
+    const staysArmed = samples.every(({ limit }) => limit === null);
     checks.count(AT_COMMIT, first.limit === null);
-    checks.count(THROUGHOUT, first.limit === null && next?.git.value !== first.git.value);
+    checks.count(THROUGHOUT, staysArmed);
   }
 
   /** `samples` are those of one workload, from the start of its story to the end. */
@@ -46,6 +52,14 @@ export function createTally() {
     }
     const last = samples.at(-1);
     if (last) checks.count(END, mustRunGit(last));
+    for (const [rule, count] of workloads)
+      if (samples.some((it) => rule.applies?.(it) ?? true)) workloads.set(rule, count + 1);
+  }
+
+  /** Like `belowFloor`, without the rules that applied to few workloads. */
+  function commonBelowFloor(): string[] {
+    const rare = RULES.filter((rule) => (workloads.get(rule) ?? 0) < MIN_WORKLOADS).map(nameRule);
+    return checks.belowFloor().filter((line) => !rare.some((name) => line.startsWith(name)));
   }
 
   function describeBadCommits(): string {
@@ -54,7 +68,18 @@ export function createTally() {
     return [`${badCommits.length} bad commits`, ...counts].join(', ');
   }
 
-  return { add, describeBadCommits, report: checks.report, belowFloor: checks.belowFloor };
+  const { report, belowFloor } = checks;
+  return { add, describeBadCommits, report, belowFloor, commonBelowFloor };
+}
+
+/** `samples` are those from a bad commit until the next config. */
+function describeCheck(samples: readonly Sample[]): string {
+  const excused = samples.find(({ limit }) => limit !== null);
+  if (excused) return `excused ${excused === samples[0] ? 'at once' : 'later'} (${excused.limit})`;
+  const reachedPod = samples.some(({ git, ours }) =>
+    ours.pods.some((it) => it.value === git.value),
+  );
+  return reachedPod ? 'armed with a canary' : 'armed without a canary';
 }
 
 function nameRule({ rule, message }: (typeof RULES)[number]): string {

@@ -119,6 +119,8 @@ for (const [story, pods, seconds, rule] of [
   [': bad-edit replace revert rest bad-edit', 'v0/bad3 v0/bad3 |', 2, 'blast'],
   [': bad-edit replace revert rest again', 'v0/bad1 v0/bad1 |', 2, ''],
   [': bad-image revert bad-edit', 'v0/bad3 v0/bad3 |', 2, 'blast'],
+  [': bad-image bad-edit', 'bad1/bad2! bad1/bad2! |', 2, 'blast'],
+  ['replicas=2 strategy=both1 : bad-image bad-edit', 'bad1/bad2! bad1/bad2! |', 2, ''],
   ['strategy=Recreate : bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
   ['strategy=Recreate : bad-release', 'v0/bad1 v0/bad1 |', 2, ''],
   [': refuse=all bad-edit', 'v0/bad1 v0/bad1 |', 2, 'blast'],
@@ -177,6 +179,25 @@ test('an excused commit counts against the floor, unless pods were few or unheal
   ] as const)
     tally.add([aSample(':', pods), aSample(story, pods), aSample(story, pods)]);
   assert.match(tally.belowFloor()[0] ?? '', /^one pod, at a bad commit.* 1 of 2 times/);
+});
+
+test('a limit after a bad commit is named, and fails the seeds although rare rules do not', () => {
+  const tally = createTally();
+  const stories = [':', ': bad-edit', ': bad-edit replace'];
+  tally.add(stories.map((story) => aSample(story, 'v0/v0 v0/v0 v0/v0')));
+  assert.equal(tally.describeBadCommits(), '1 bad commits, 1 excused later (no pods)');
+  assert.match(tally.commonBelowFloor().join(), /until the next config: armed 0 of 1/);
+  assert.doesNotMatch(tally.commonBelowFloor().join(), /pause/);
+  assert.match(tally.belowFloor().join(), /pause/);
+});
+
+test('a rule has its floor in the seeds once it has applied to 20 workloads', () => {
+  const tally = createTally();
+  const isBelowAfterEach = Array.from({ length: 20 }, () => {
+    tally.add([aSample(': unlabel bad-edit', 'v0/v0')]);
+    return tally.commonBelowFloor().some((line) => line.startsWith('blast'));
+  });
+  assert.equal(isBelowAfterEach.indexOf(true), 19);
 });
 
 test('short breaches of a rule do not add up', () => {

@@ -4,7 +4,7 @@
  */
 
 import { type Commit, CONFIG_NAME, isBad, isGood, isMismatch } from '../story/commits.ts';
-import { mustKeepItsPods } from '../story/shape.ts';
+import { canHaveWaves, maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
 import { type Action, hasChange, RECREATING, takesPods } from '../story/story.ts';
 import type { Facts, Sample } from './facts.ts';
 import { readyPods, type View } from './view.ts';
@@ -75,15 +75,12 @@ export function hasNoPin(git: Commit): boolean {
   return git.reads === 'nothing' || (mustKeepItsPods(git) && git.replicas === 1);
 }
 
-function canHaveWaves({ kind, strategy }: Commit): boolean {
-  const isSurgingDaemonSet = kind === 'DaemonSet' && strategy === 'surge1';
-  return strategy !== 'Recreate' && !isSurgingDaemonSet;
-}
-
-/** The image crashes on any config, or a change finds most pods of a workload down. */
+/** A crashing image may take half of the pods down, or a change finds most pods down. */
 function isUnhealthy({ changes }: Action, sample: Sample): boolean {
   const { git, ours, others, podsOfDeleted } = sample;
-  if ([git, ...ours.pods].some((it) => isBad(it.image) || isMismatch(it))) return true;
+  const hasCrashingImage = [git, ...ours.pods].some((it) => isBad(it.image) || isMismatch(it));
+  const keepsMostOldPods = git.kind === 'Deployment' && maxUnavailable(git) < git.replicas / 2;
+  if (hasCrashingImage && !keepsMostOldPods) return true;
   // Just after a workload was created again, the pods of the deleted one may still be Ready.
   const areMostDown = (view: View) =>
     readyPods(view).filter(({ uid }) => !podsOfDeleted?.includes(uid)).length < git.replicas / 2;
