@@ -2,13 +2,18 @@
 # test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. All tiers run, whichever of them fail.
 # Where that cluster cannot run, it runs the other tests, and says what it left out. NO_SKIPS=1 makes that a failure.
 # test.sh --extended: then also the other tests that CONTRIBUTING.md lists. KEEP=1 keeps the clusters, which are named test and readme.
+# TIMINGS=default: only the promises, with the timings of test/support/timings.ts.
 . "$(dirname "$0")/lib.sh"
+[ "${TIMINGS:-default}" = default ] || {
+  echo "TIMINGS is '$TIMINGS'. Its only value is 'default'." >&2
+  exit 2
+}
 extended=''
 [ "${1:-}" != --extended ] || extended=1
 if [ -n "$extended" ]; then
   needs go
   export HYGIENE=1
-elif [ -n "${NO_SKIPS:-}" ]; then
+elif [ -n "${NO_SKIPS:-}${TIMINGS:-}" ]; then
   needs cluster
 elif ! needs cluster 2>/dev/null; then
   exec "$ROOT/hack/make/unit.sh" --instead-of-all
@@ -24,6 +29,15 @@ tiers() {
   local name
   for name; do tier "$name" || failed=1; done
 }
+
+if [ -n "${TIMINGS:-}" ]; then
+  trade_memory_for_cpu
+  cluster_fresh test
+  progress 'installing the operator' node test/support/install-shared.ts --patient
+  # These stories mostly wait.
+  SIDE_BY_SIDE=--test-concurrency=$((4 * JOBS)) tiers promises
+  exit $failed
+fi
 
 tiers units simulations
 trade_memory_for_cpu

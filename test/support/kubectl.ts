@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { hasDefaultTimings, withDefaultTimings } from './timings.ts';
 import { HANG_MS } from './until.ts';
 
 /** `HANG_MS` as a duration for kubectl, Helm and manifests. Use it for a timeout that must not expire. */
@@ -19,7 +20,9 @@ export function assertOwnCluster(action: string): void {
 
 /** Runs `kubectl ARGS` with `input` on stdin. Returns stdout, or throws with stderr. */
 export function kubectl(args: readonly string[], input = ''): Promise<string> {
-  return run(process.env.KUBECTL ?? 'kubectl', args, input);
+  const isRewritten = args[0] === 'apply' && hasDefaultTimings();
+  const stdin = isRewritten ? withDefaultTimings(input) : input;
+  return run(process.env.KUBECTL ?? 'kubectl', args, stdin);
 }
 
 /** Runs `kubectl auth can-i ARGS`. Throws if kubectl answers neither yes nor no. */

@@ -6,6 +6,7 @@ import { isReady, type Pod, SOME_CPU } from './containers.ts';
 import { makeAnew } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import { keepLogs } from './cluster-text.ts';
+import { hasDefaultTimings } from './timings.ts';
 import { HANG_MS, PROBE_TIMEOUT_SECONDS, until } from './until.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
@@ -158,7 +159,7 @@ function policyOf({ policy, smallest = false }: Shape): object {
       : {
           sources: [{ configMap: { name: 'web-config' } }],
           targets,
-          handle: { restart: { timeout: '30s' } },
+          handle: { restart: hasDefaultTimings() ? {} : { timeout: '30s' } },
           waves: [
             { upTo: 1, bake: '2s' },
             { upTo: '100%', bake: '1s' },
