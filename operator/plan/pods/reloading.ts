@@ -49,16 +49,28 @@ export function readyDeadline({ running, probes }: TargetPod, policy: Policy): M
 }
 
 /**
- * Until when a Ready pod may in truth be down for its reload. Null once it is known to serve: its
- * sidecar has seen the probe pass, or the kubelet has.
+ * Until when a pod may be down for its reload, even one from an earlier rollout. Null once it is
+ * known to serve: it is Ready, and its sidecar or the kubelet has seen the probe pass.
  */
 export function reloadingUntil({ now, policy, rollout }: Snapshot, pod: TargetPod): Millis | null {
   const { running, ready } = pod;
-  if (running === null || !ready || !isUnconfirmed(pod)) return null;
-  const failsBy = probeFailsBy(pod);
-  if (failsBy === null || running.isServing || isReadyAnew(pod)) return null;
+  const knownBy = ready ? mayTurnUnreadyUntil(pod) : mayRecoverUntil(pod, policy);
+  if (running === null || knownBy === null) return null;
   // A slow probe must not delay a kill switch or a revert. The reload still gets its time.
   const isInHaste = isActive(rollout) && (rollout.isUrgent || rollout.noWaves !== null);
-  const until = isInHaste ? Math.min(failsBy, running.at + policy.timeoutMs) : failsBy;
+  const until = isInHaste ? Math.min(knownBy, running.at + policy.timeoutMs) : knownBy;
   return now < until ? until : null;
+}
+
+function mayTurnUnreadyUntil(pod: TargetPod): Millis | null {
+  if (!isUnconfirmed(pod) || pod.running?.isServing || isReadyAnew(pod)) return null;
+  return probeFailsBy(pod);
+}
+
+/** A pod that was never Ready, such as a standby, is not expected to recover. */
+function mayRecoverUntil(pod: TargetPod, policy: Policy): Millis | null {
+  const { unreadySince, startedAt } = pod;
+  const wasOnceReady = (unreadySince ?? 0) > (startedAt[0] ?? Infinity);
+  if (!wasOnceReady || probeFailsBy(pod) === null) return null;
+  return isUnconfirmed(pod) ? readyDeadline(pod, policy) : probeRecoversBy(pod);
 }
