@@ -54,12 +54,21 @@ export function readyDeadline({ running, probes }: TargetPod, policy: Policy): M
  */
 export function reloadingUntil({ now, policy, rollout }: Snapshot, pod: TargetPod): Millis | null {
   const { running, ready } = pod;
+  const restoredBy = mayRestoreUntil(pod, policy);
+  if (restoredBy !== null && now < restoredBy) return restoredBy;
   const knownBy = ready ? mayTurnUnreadyUntil(pod) : mayRecoverUntil(pod, policy);
   if (running === null || knownBy === null) return null;
   // A slow probe must not delay a kill switch or a revert. The reload still gets its time.
   const isInHaste = isActive(rollout) && (rollout.isUrgent || rollout.noWaves !== null);
   const until = isInHaste ? Math.min(knownBy, running.at + policy.timeoutMs) : knownBy;
   return now < until ? until : null;
+}
+
+/** After a refusal the sidecar reloads the last good files, and does not wait for a slow app. */
+function mayRestoreUntil({ refused, ready, probes }: TargetPod, policy: Policy): Millis | null {
+  if (refused === null || probes?.readiness === undefined) return null;
+  const unnoticedMs = ready ? probes.readiness.failureMs + STATUS_LAG_MS : Infinity;
+  return refused.at + Math.min(unnoticedMs, policy.timeoutMs);
 }
 
 function mayTurnUnreadyUntil(pod: TargetPod): Millis | null {
