@@ -23,6 +23,7 @@ import {
   type SourceContent,
 } from '../../../lib/sources/content.ts';
 import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
+import type { AppReload, PodFiles } from './sidecars.ts';
 import { isSameData } from './same-data.ts';
 import type { RevokedSecret } from '../../../crds/memory.ts';
 import { describeNamespacePods } from '../../../operator/observe/namespace-pods.ts';
@@ -114,10 +115,13 @@ export class Fleet {
   /** The controller's memory: how many pods it has made, and those that are yet to appear. */
   readonly controller = { made: 0, coming: [] as { readonly pod: Pod; readonly at: number }[] };
   /** By uid: the revision of the pod's files. */
-  readonly files = new Map<
-    string,
-    { readonly revision: Revision; readonly at: number; readonly proof: 'Booted' | 'Confirmed' }
-  >();
+  readonly files = new Map<string, PodFiles>();
+  /** By uid: the reloads that are under way. */
+  readonly reloads = new Map<string, AppReload>();
+  /** With `App.probe`: the uids of pods whose app does not answer, even if they are still Ready. */
+  readonly down = new Set<string>();
+  /** By uid: how many probes in a row have failed. */
+  readonly failedProbes = new Map<string, number>();
   /** By uid: the text with which the app started. */
   readonly startedOn = new Map<string, string>();
   /** Values of Secret db that no further pod may get. */
@@ -236,6 +240,7 @@ export class Fleet {
     this.failingSince = null;
     this.refusedPods = new Map();
     this.reconciledInputs = null;
+    for (const [uid, { isServing: _, ...files }] of this.files) this.files.set(uid, files);
     for (const [name, pod] of this.scriptedPods)
       this.scriptedPods.set(name, {
         ...pod,
@@ -389,7 +394,13 @@ export class Fleet {
     return this.pods.filter((pod) => this.revisionOf(pod) === revision && !pod.terminating).length;
   }
 
+  /** The pods that get requests, and answer them. */
   get serving(): readonly Pod[] {
+    return this.down.size === 0 ? this.ready : this.ready.filter(({ uid }) => !this.down.has(uid));
+  }
+
+  /** The pods that Kubernetes believes to serve. */
+  get ready(): readonly Pod[] {
     return this.pods.filter(
       ({ readySince, terminating }) => readySince !== undefined && !terminating,
     );

@@ -14,3 +14,4 @@ export {
 } from './scripted-pods.ts';
 export { aPolicy, WRITES } from './settings.ts';
 export { addSecondWorkload, type Policies } from './second-workload.ts';
+export { countFailures, observeProbe, type ReadinessProbe } from './readiness-probe.ts';

@@ -8,6 +8,7 @@ import type { Pod } from '../../../lib/kube/pods.ts';
 import { type Template, templateName } from '../../../lib/kube/templates.ts';
 import { isRevoked, pinnedName } from '../../../lib/sources/revisions.ts';
 import type { Fleet } from './fleet.ts';
+import { countFailures, observeProbe } from './readiness-probe.ts';
 
 /** Kubernetes writes times in whole seconds. */
 const toWholeSeconds = (at: number) => Math.floor(at / 1000) * 1000;
@@ -49,7 +50,7 @@ async function runStatefulSet(fleet: Fleet): Promise<void> {
     .filter((pod) => pod.templateHash !== newest && ordinalOf(pod) >= (keepsPods?.partition ?? 0))
     .toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
   const isHeld = fleet.isBounding && last?.deletions.get(old?.name ?? '') !== 'allowed';
-  if (old !== undefined && !isHeld && fleet.serving.length >= workload.wanted)
+  if (old !== undefined && !isHeld && fleet.ready.length >= workload.wanted)
     fleet.change(old.uid, { terminating: true });
 }
 
@@ -57,9 +58,9 @@ const ordinalOf = ({ name }: Pod) => Number(name.slice(name.lastIndexOf('-') + 1
 
 /** The newest template becomes the current one when all pods have it, and are Ready. */
 function completeRollingUpdate(fleet: Fleet, newest: string): void {
-  const { workload, pods, serving } = fleet;
+  const { workload, pods, ready } = fleet;
   if ((workload.currentRevision ?? newest) === newest) return;
-  const updated = serving.filter(({ templateHash }) => templateHash === newest);
+  const updated = ready.filter(({ templateHash }) => templateHash === newest);
   if (updated.length === workload.wanted && pods.length === workload.wanted)
     fleet.workload = { ...workload, currentRevision: newest };
 }
@@ -75,7 +76,7 @@ async function createMissingOrdinals(fleet: Fleet, newest: string): Promise<void
     const name = `${owner.name}-${ordinal}`;
     if (!pods.some((pod) => pod.name === name))
       await makePod(fleet, ordinal < firstUpdated ? current : newest, name);
-    if (isOrdered && !fleet.serving.some((pod) => pod.name === name)) return;
+    if (isOrdered && !fleet.ready.some((pod) => pod.name === name)) return;
   }
 }
 
@@ -162,7 +163,7 @@ function syncDeployment(fleet: Fleet): void {
   const countReady = (set: Template) =>
     Math.min(
       sizeOf(set),
-      fleet.serving.filter((pod) => !pod.isDetached && pod.templateHash === hashOf(set)).length,
+      fleet.ready.filter((pod) => !pod.isDetached && pod.templateHash === hashOf(set)).length,
     );
   // Then it shrinks the old sets as far as maxUnavailable allows, unready pods first.
   let removable = total - (wanted - unavailable) - (sizeOf(newest) - countReady(newest));
@@ -215,6 +216,7 @@ async function makePod(fleet: Fleet, spec: string, name?: string): Promise<void>
         ? []
         : [`Secret/${readsSecretLive ? 'db' : pinnedName('db', pin.sources[1]?.digest)}`]),
     ],
+    ...(fleet.hasRestartOn && fleet.app.probe !== null && observeProbe(fleet.app.probe)),
     ...(pin !== null && { slot: pin.slot }),
     ...(pin !== null && readsSecretLive && { hasLiveSecret: true }),
     ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
@@ -274,7 +276,8 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
       ...pod,
       trouble: { cause: 'outside', message: 'its image is not there', words: null },
     };
-  const pinned = fleet.textOf(pod);
+  const reload = fleet.reloads.get(pod.uid);
+  const pinned = fleet.contents.get(reload?.from.revision ?? '')?.text ?? fleet.textOf(pod);
   const text = pinned === 'live' ? fleet.text : pinned;
   // The template `v2 needs 2` starts only on config that contains a 2.
   const requiredText = / needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '';
@@ -290,27 +293,46 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
     (pod.containers[0]?.starts.length ?? 0) < app.failedStarts;
   const failsProbe =
     text.includes('slow') ||
+    (reload !== undefined && !app.servesWhileReloading) ||
     !app.passesProbe(text) ||
     !app.dependency ||
     app.stuck.has(pod.uid) ||
     pinned === app.poison ||
     !text.includes(app.needs.get(pod.name) ?? '');
+  const isBooting = pod.readySince === undefined && now < (pod.begunAt ?? now) + app.startsInMs;
+  const isReady = runProbe(fleet, pod, !crashes && !failsProbe && !isBooting);
   // Most pods just stay Ready, and the same object is quick to compare.
   const wasHealthy = pod.readySince !== undefined && pod.firstReadyAt !== undefined && !pod.trouble;
-  if (wasHealthy && !crashes && !failsProbe) return pod;
+  if (wasHealthy && !crashes && isReady) return pod;
 
   const { trouble: _, readySince, ...rest } = pod;
   const started = { ...rest, phase: 'Running' as const, begunAt: pod.begunAt ?? now };
   const unready = readySince === undefined ? started : { ...started, unreadySince: now };
   if (crashes) return crash(unready, now);
-  const isBooting = readySince === undefined && now < started.begunAt + app.startsInMs;
-  if (failsProbe || isBooting) return unready;
+  if (!isReady) return unready;
   return {
     ...started,
     unreadySince: null,
     readySince: readySince ?? now,
     firstReadyAt: pod.firstReadyAt ?? now,
   };
+}
+
+/** Runs the readiness probe if it is due. Returns whether the kubelet believes that the app answers. */
+function runProbe({ app, down, failedProbes, now }: Fleet, pod: Pod, answers: boolean): boolean {
+  const { probe } = app;
+  if (probe === null) return answers;
+  const { uid } = pod;
+  if (answers) down.delete(uid);
+  else down.add(uid);
+  const wasReady = pod.readySince !== undefined;
+  // The pods are probed in different seconds.
+  const offset = 7 * Number(uid.slice(uid.lastIndexOf('-') + 1));
+  if ((Math.floor(now / 1000) + offset) % probe.periodSeconds !== 0) return wasReady;
+  const before = wasReady ? (failedProbes.get(uid) ?? 0) : probe.failureThreshold;
+  const failures = countFailures(probe, before, answers);
+  failedProbes.set(uid, failures);
+  return failures < probe.failureThreshold;
 }
 
 /** The kubelet starts the container again, and waits longer each time. */

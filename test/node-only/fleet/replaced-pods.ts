@@ -4,7 +4,7 @@
  *
  * A pod's config is a text such as `good 1, port 80`. The first part is app.conf, and the optional
  * second part is listen.conf. With `hasRestartOn`, the pods also have sidecars, which reload
- * app.conf at once. Then only a change of listen.conf replaces pods.
+ * app.conf: see sidecars.ts. Then only a change of listen.conf replaces pods.
  */
 
 import { isRevoked } from '../../../lib/sources/revisions.ts';
@@ -34,6 +34,7 @@ import { type Driver, Fleet } from './fleet.ts';
 import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
 import { aPolicy, aWorkload, REFUSAL, type WorkloadKind, type Write } from './settings.ts';
+import { acknowledgedFiles, finishReloads, repeatProbes, swapFiles } from './sidecars.ts';
 import { isReleased } from '../../../operator/plan/releases/index.ts';
 import { TAKE_OVER_MS } from '../../../operator/act/detached-queue.ts';
 import { plan } from '../../../operator/plan/steps/index.ts';
@@ -72,7 +73,9 @@ async function playSecond(fleet: Fleet): Promise<void> {
   runDetachedQueue(fleet);
   await runControllers(fleet);
   reconcileIfDue(fleet);
+  finishReloads(fleet);
   runKubelet(fleet);
+  repeatProbes(fleet);
 }
 
 /** As the operator does: only after a change, or when the last plan's timer is due. */
@@ -137,6 +140,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     fleet.edited?.revision,
     ...earlier,
     ...pods.map(({ uid }) => fleet.files.get(uid)?.revision),
+    ...fleet.reloads.values().map(({ from }) => from.revision),
   ];
   const contents = [...fleet.contents.values()].filter(({ name }) => inUse.includes(name));
   const lacksPods =
@@ -165,7 +169,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     !fleet.hasRestartOn ||
     isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
   const usesReplaceDriver = (pod: Pod) => isReplacing || isReleased(progress, templateOfPod(pod));
-  const left = Math.max(0, fleet.serving.length - (cluster.minAvailable ?? 0));
+  const left = Math.max(0, fleet.ready.length - (cluster.minAvailable ?? 0));
   const budget = { name: 'web', namespace: 'shop', selector: { matchLabels: {} }, left };
   return {
     pods: targetPods.map((pod) =>
@@ -204,15 +208,13 @@ function asReplaced(fleet: Fleet, pod: Pod, podInput: PodInput): TargetPod {
 
 function asReloading(fleet: Fleet, pod: Pod): TargetPod {
   const files = reportedFiles(fleet, pod);
-  const running =
-    files === undefined
-      ? null
-      : { ...files, content: fleet.contents.get(files.revision)?.content ?? '' };
+  const asked = fleet.reloads.get(pod.uid)?.asked;
+  const contentOf = (revision: string) => fleet.contents.get(revision)?.content ?? '';
   const report = {
     link: { kind: 'connected' },
     booted: pod.begunAt !== undefined,
-    running,
-    asked: null,
+    running: files ? { ...files, content: contentOf(files.revision) } : null,
+    asked: asked ? { ...asked, content: contentOf(asked.revision) } : null,
     refused: null,
   } as const;
   return sidecarPod(
@@ -220,14 +222,14 @@ function asReloading(fleet: Fleet, pod: Pod): TargetPod {
     true,
     hasReports(fleet) ? report : undefined,
     {},
-    () => files?.revision,
+    ({ revision }) => revision ?? undefined,
     undefined,
   );
 }
 
 const hasReports = ({ now, leaderSince }: Fleet) => now >= leaderSince + REPORT_MS;
-const reportedFiles = (fleet: Fleet, { uid }: Pod) =>
-  hasReports(fleet) ? fleet.files.get(uid) : undefined;
+const reportedFiles = (fleet: Fleet, pod: Pod) =>
+  hasReports(fleet) ? acknowledgedFiles(fleet, pod) : undefined;
 
 function act(
   fleet: Fleet,
@@ -246,11 +248,7 @@ function act(
   const news = forSidecars.filter(
     ({ uid, revision }) => fleet.files.get(uid)?.revision !== revision,
   );
-  for (const { uid, revision } of news) {
-    const hasBegun = fleet.pods.some((pod) => pod.uid === uid && pod.begunAt !== undefined);
-    if (hasBegun) fleet.log(`reload ${uid}`);
-    fleet.files.set(uid, { revision, at: fleet.now, proof: hasBegun ? 'Confirmed' : 'Booted' });
-  }
+  for (const assignment of news) swapFiles(fleet, assignment);
   return news;
 }
 

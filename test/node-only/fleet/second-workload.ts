@@ -26,6 +26,7 @@ export function addSecondWorkload(
   const api = new Fleet(web.driver, web.policy, { ...aWorkload(kind, replicas), owner });
   api.templates = [aTemplate(owner, 'a1', 1)];
   api.app.startsInMs = web.app.startsInMs;
+  api.app.probe = web.app.probe;
   const added = policies === 'one policy' ? sharePolicy(web, api) : shareSource(web, api);
   web.listNeighbours = () => added.pods;
   added.listNeighbours = () => web.pods;

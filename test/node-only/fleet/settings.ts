@@ -4,6 +4,7 @@ import type { Workload } from '../../../lib/kube/workloads.ts';
 import { type Template, templateName } from '../../../lib/kube/templates.ts';
 import type { Policy } from '../../../lib/model/situation.ts';
 import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
+import type { ReadinessProbe } from './readiness-probe.ts';
 
 export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({
   waves: ([1, '50%', '100%'] as const).map((upTo) => ({
@@ -119,6 +120,14 @@ export class App {
   newPodsExit = false;
   /** From the start of the container until it is Ready. */
   startsInMs = 0;
+  /** Null: the kubelet knows at once whether the app answers. */
+  probe: ReadinessProbe | null = null;
+  /** How long the app needs to load new files. */
+  reloadsInMs = 0;
+  /** The app serves its old config during a reload. Otherwise it is down for that time. */
+  servesWhileReloading = false;
+  /** The policy has `handle.verify`. */
+  hasVerify = true;
   /** False while a shared dependency is down, such as a database. The pods are then unready. */
   dependency = true;
   /** The app also crashes while the dependency is down. */

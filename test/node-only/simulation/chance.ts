@@ -8,6 +8,8 @@ import { TABLES } from './api.ts';
 import { TEMPERS } from './content.ts';
 import { due, nextDue, operatorsOf } from './due.ts';
 import { FINDINGS } from './gates.ts';
+import { formatLag } from './kubelet.ts';
+import { type Lag, RELOAD_TIMEOUT_MS, SHORTENED_BAKE } from './lag.ts';
 import type { Random } from './random.ts';
 import type { Context } from './world.ts';
 
@@ -24,6 +26,7 @@ export type StoryOptions = {
   readonly disturbances: readonly LineGenerator[];
   /** The policy settings that this story varies. */
   readonly settings: readonly SettingGenerator[];
+  readonly lag: Lag | null;
 };
 type LineGenerator = (context: Context, random: Random) => string;
 type SettingGenerator = (random: Random) => string;
@@ -31,24 +34,44 @@ type SettingGenerator = (random: Random) => string;
 /** Quiet stories get far into a rollout, and turbulent ones reach corner cases. */
 const DISTURBANCE_RATES = [0.01, 0.03, 0.1, 0.2];
 
-export function pickStoryOptions(random: Random, refusesWrites: boolean): StoryOptions {
+export function pickStoryOptions(
+  random: Random,
+  refusesWrites: boolean,
+  lag: Lag | null,
+): StoryOptions {
   const disturbanceRate = random.pick(DISTURBANCE_RATES);
   const disturbances = [...ALWAYS, ...SOMETIMES.filter(() => random.chance(0.35)).flat()];
   if (refusesWrites) disturbances.push(deny, deny, deny);
   const settings = [...BASIC_SETTINGS, ...OPTIONAL_SETTINGS.filter(() => random.chance(0.3))];
-  return { random, disturbanceRate, disturbances, settings };
+  if (lag === null) return { random, disturbanceRate, disturbances, settings, lag };
+  disturbances.push(deafEdit, deafEdit);
+  return { random, disturbanceRate, disturbances, settings: withLag(settings, lag), lag };
+}
+
+/** The timeout has to allow for the reload. */
+function withLag(settings: readonly SettingGenerator[], lag: Lag): readonly SettingGenerator[] {
+  const { minBakeMs, bakeMs } = SHORTENED_BAKE;
+  return [
+    ...settings.filter((setting) => setting !== TIMEOUT),
+    () => `timeout=${RELOAD_TIMEOUT_MS / 1000}s`,
+    ...(lag.hasVerify ? [] : [() => 'handle=signal verify=no']),
+    ...(lag.hasMinBake ? [() => `minBake=${minBakeMs / 1000}s,${bakeMs / 1000}s`] : []),
+  ];
 }
 
 /** The first lines of a story: a policy and 2 to 7 pods, settled on their first revision. */
-export function beginning({ random, settings }: StoryOptions): readonly string[] {
+export function beginning({ random, settings, lag }: StoryOptions): readonly string[] {
   const pods = Array.from({ length: 2 + random.below(6) }, (_, i) => `join pod-${i + 1}`);
   return [
+    ...(lag === null ? [] : [formatLag(lag)]),
     'create',
     `policy ${settings.map((setting) => setting(random)).join(' ')}`,
     ...pods,
     'edit good-0',
     'elect',
     'rest',
+    // Few random edits come to their end undisturbed, if each wave takes a minute.
+    ...(lag === null ? [] : ['edit good-12', 'rest', 'edit deaf-12']),
   ];
 }
 
@@ -80,6 +103,7 @@ function pickDisturbance(
 
 const edit: LineGenerator = (_, random) =>
   `edit ${random.pick(['good', 'good', ...TEMPERS])}-${random.below(12)}`;
+const deafEdit: LineGenerator = (_, random) => `edit deaf-${random.below(12)}`;
 const deny: LineGenerator = (_, random) =>
   `deny ${random.pick(['record', 'configmaps', 'reloads', 'remove', 'nothing', 'nothing'])}`;
 const pickPod = (context: Context, random: Random) =>
@@ -190,11 +214,13 @@ const SOMETIMES: readonly (readonly LineGenerator[])[] = [
   ],
 ];
 
+const TIMEOUT: SettingGenerator = (random) => `timeout=${random.pick(['1s', '3s'])}`;
+
 const BASIC_SETTINGS: readonly SettingGenerator[] = [
   (random) =>
     `waves=${random.pick(['1,50%,100%', '1,2,100%', '1,100%', '2,100%', '30%,60%,100%', '100%'])}`,
   (random) => `bake=${random.pick(['0s', '2s', '8s'])}`,
-  (random) => `timeout=${random.pick(['1s', '3s'])}`,
+  TIMEOUT,
   (random) => `retries=${random.pick(['0', '0', '1', '2'])}`,
   (random) => `handle=${random.pick(['signal', 'signal', 'fileWatch'])}`,
   (random) => `verify=${random.pick(['yes', 'yes', 'no'])}`,

@@ -1,6 +1,8 @@
 /** Writes the state of the simulated cluster to its API server. */
 
+import { observeProbe } from '../fleet/index.ts';
 import { put, SYSTEM, NAMESPACE } from './api.ts';
+import { planProbe } from './kubelet.ts';
 import { matchesStoredPod, isReady, kubePod } from './pod.ts';
 import type { Context } from './world.ts';
 
@@ -13,14 +15,19 @@ export function tellCluster({ api }: Context): void {
 }
 
 /** Brings the Pod objects up to date, as the kubelets and controllers would. */
-export function tellPods({ api, pods, wall }: Context): void {
+export function tellPods(context: Context): void {
+  const { api, pods, wall, lag } = context;
   const { tables } = api;
   for (const { uid, name } of tables.pods.values())
     if (pods.get(name)?.uid !== uid) put(api, 'pods', uid, null);
-  for (const { app } of pods.values()) {
+  for (const pod of pods.values()) {
+    const { app } = pod;
+    planProbe(context, pod);
     app.endedAt = app.alive || app.startedAt === null ? null : (app.endedAt ?? wall());
     app.unreadySince = isReady(app) ? null : (app.unreadySince ?? wall());
+    app.readySince = isReady(app) ? (app.readySince ?? wall()) : null;
+    if (matchesStoredPod(pod, tables.pods.get(pod.uid))) continue;
+    const probes = lag !== null && pod.managed && observeProbe(lag.probe);
+    put(api, 'pods', pod.uid, { ...kubePod(pod), ...probes });
   }
-  for (const pod of pods.values())
-    if (!matchesStoredPod(pod, tables.pods.get(pod.uid))) put(api, 'pods', pod.uid, kubePod(pod));
 }

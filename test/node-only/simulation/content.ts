@@ -10,9 +10,10 @@ import { digestOf, type RevisionContent, revisionOf } from '../../../lib/sources
  * - hang: they do not answer.
  * - crash: they exit, and cannot start with it.
  * - poison: they accept it, and become unready a few seconds later.
+ * - deaf: they accept it, and answer nothing from then on. Only stories with lag have it.
  */
 export type Text = `${Temper}-${number}`;
-export type Temper = (typeof TEMPERS)[number];
+export type Temper = (typeof TEMPERS)[number] | 'deaf';
 
 export const TEMPERS = ['good', 'bad', 'flaky', 'hang', 'crash', 'poison'] as const;
 
@@ -21,7 +22,7 @@ export const DIGEST_KEY = Buffer.alloc(32);
 export const SECRET = 'xyzzy';
 
 export function temperOf(text: string): Temper {
-  const temper = TEMPERS.find((it) => text.startsWith(`${it}-`));
+  const temper = [...TEMPERS, 'deaf' as const].find((it) => text.startsWith(`${it}-`));
   if (temper === undefined) throw new Error(`no such text: ${text}`);
   return temper;
 }

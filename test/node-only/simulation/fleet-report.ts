@@ -33,6 +33,8 @@ function describePod(fleet: Fleet, pod: Pod): string {
     fleet.startedWith.get(pod.uid),
     fleet.revisionOf(pod),
     pod.readySince === undefined && 'not Ready',
+    fleet.down.has(pod.uid) && 'down',
+    fleet.reloads.has(pod.uid) && 'reloading',
     pod.isDetached && 'detached',
     pod.terminating && 'terminating',
   ];

@@ -9,6 +9,7 @@ import type { Table } from './api.ts';
 import { tellPods } from './cluster.ts';
 import type { Text } from './content.ts';
 import { end, type Finding } from './gates.ts';
+import { parseLag } from './kubelet.ts';
 import {
   accept,
   type Answer,
@@ -55,6 +56,7 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
       return await settle();
     case 'clock':
       context.clockStep += Number(subject);
+      context.clockSetAt = context.time.now();
       return;
     case 'rest':
       return await rest(context);
@@ -97,6 +99,9 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
       return;
 
     // Pods.
+    case 'lag':
+      context.lag = parseLag(words.slice(1));
+      return;
     case 'join':
       return pod ? undefined : join(context, subject, argument !== 'unmanaged');
     case 'terminate':

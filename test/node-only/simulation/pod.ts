@@ -49,12 +49,20 @@ export type App = {
   readonly starts: number[];
   /** Null while it is Ready. */
   unreadySince: number | null;
+  /** Null while it is not Ready. */
+  readySince: number | null;
   /** When it ended; null while it runs, and before its first start. */
   endedAt: number | null;
   /** The app has warmed up and can reach its dependencies. */
   warm: boolean;
   /** A `poison` text is making the readiness probe fail. */
   poisoned: boolean;
+  /** Null unless the app is still loading `runs`. */
+  loading: { readonly isAnswering: boolean; readonly wasServing: boolean } | null;
+  /** The kubelet's side of the readiness probe: see kubelet.ts. */
+  failedProbes: number;
+  hasFailedProbe: boolean;
+  isProbePlanned: boolean;
 };
 
 /** `serial` is a serial number, which makes the uid unique. */
@@ -71,9 +79,14 @@ export function aPod(
     startedAt: null,
     starts: [],
     unreadySince: null,
+    readySince: null,
     endedAt: null,
     warm: false,
     poisoned: false,
+    loading: null,
+    failedProbes: 0,
+    hasFailedProbe: false,
+    isProbePlanned: false,
   };
   return {
     name,
@@ -112,6 +125,7 @@ export function kubePod({
     terminating: termination !== 'no',
     bornAt: toSecond(bornAt),
     unreadySince: app.unreadySince && toSecond(app.unreadySince),
+    ...(app.readySince !== null && { readySince: toSecond(app.readySince) }),
     node,
     ip: '10.0.0.1',
     owner: workloadId('Deployment', 'web'),
@@ -148,8 +162,17 @@ export function matchesStoredPod({ app, termination }: Pod, stored: KubePod | un
   );
 }
 
-export function isReady({ alive, warm, poisoned }: App): boolean {
-  return alive && warm && !poisoned;
+export function isReady({ alive, warm, hasFailedProbe }: App): boolean {
+  return alive && warm && !hasFailedProbe;
+}
+
+/** Whether the app's config lets it answer a request or a probe now. */
+export function isAnswering({ alive, loading, poisoned, runs }: App): boolean {
+  return alive && (loading?.isAnswering ?? (!poisoned && !runs?.startsWith('deaf')));
+}
+
+export function isServing(app: App): boolean {
+  return isReady(app) && isAnswering(app);
 }
 
 /** The container starts, and the app reads what is in place. With some texts it does not start at all. */
@@ -159,7 +182,11 @@ export function startApp(app: App, text: string | null, now: number): void {
   app.starts.push(now);
   app.warm = false;
   app.poisoned = false;
+  app.loading = null;
   if (app.alive) app.runs = text;
+  // A container that starts is not Ready before a probe has passed.
+  app.hasFailedProbe = !isAnswering(app);
+  app.failedProbes = app.hasFailedProbe ? Infinity : 0;
 }
 
 export function boots(text: string | null): boolean {
@@ -183,6 +210,7 @@ export function tell(app: App, text: string, luck: string): 'takes' | 'keeps' | 
       return isHeads(luck) ? take() : 'keeps';
     case 'good':
     case 'poison':
+    case 'deaf':
       return take();
   }
   function take(): 'takes' {

@@ -14,6 +14,7 @@ import { oneEffect } from './promises/i11-one-effect.ts';
 import { appsRunOn } from './promises/i12-apps-run-on.ts';
 import { claimsAreProved } from './promises/i13-claims-are-proved.ts';
 import { rolloutsEnd } from './promises/i14-rollouts-end.ts';
+import { probesAreAwaited } from './promises/i25-probes-are-awaited.ts';
 import { createJudge } from './promises/judge.ts';
 import { quarantineLasts } from './promises/quarantine.ts';
 import { rolloutsAreCounted } from './promises/rollouts.ts';
@@ -46,6 +47,7 @@ export function createPromises(context: () => Context) {
       appsRunOn(judge),
       claimsAreProved(judge),
       rolloutsEnd(judge),
+      probesAreAwaited(judge),
       rolloutsAreCounted(judge),
       attempts(judge),
       quarantineLasts(judge),

@@ -12,12 +12,14 @@ import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
 import { type AssertPromise, promisesOf } from './fleet-report.ts';
+import { applyLag, drawLag, hasLag } from './lag.ts';
 import { checkOldCode } from './old-code.ts';
 import { seeded } from './random.ts';
 import { checkAvailability, checkReach } from './release-promises.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { armed, ROLLOUT_ENDS } from './release-floors.ts';
+import { checkReloadBudget } from './slow-reloads.ts';
 
 /**
  * These seeds reach rare states.
@@ -139,8 +141,9 @@ async function createFleet(seed: number, randomBelow: (below: number) => number)
   if (seed % 3 === 2) fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 };
   fleet.hasRestartOn = fleet.onlyReloads = seed % 2 === 0;
   fleet.app.startsInMs = 1_000 * randomBelow(4);
+  if (hasLag(seed, REGRESSIONS)) applyLag(fleet, drawLag(seed));
   fleet.reconcile();
-  await fleet.runs(20);
+  await fleet.runs(20 + (fleet.app.probe?.periodSeconds ?? 0));
   return fleet;
 }
 
@@ -156,6 +159,7 @@ async function playStory(
   const checks = [
     checkReach,
     checkAvailability,
+    checkReloadBudget,
     checkBrokenStable,
     checkOldCode,
     checkDetachedPods,

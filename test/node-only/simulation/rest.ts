@@ -49,7 +49,8 @@ export async function rest(context: Context): Promise<void> {
     const isQuiet =
       next === null ||
       (context.time.now() - quietSince > QUIET_MS && next - context.time.now() > QUIET_MS);
-    const isStill = isQuiet || idlePolls++ > MAX_IDLE_POLLS;
+    const isLagging = next !== null && next <= context.lagsUntil;
+    const isStill = !isLagging && (isQuiet || idlePolls++ > MAX_IDLE_POLLS);
     const deadlineMs = activeDeadlineMs(context) ?? windowOpensIn(context);
     if (isStill && (deadlineMs === null || deadlines === MAX_DEADLINES))
       return context.promises.onSettled();

@@ -11,6 +11,7 @@ import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken, trackEditAtZero } from './broken-stable.ts';
 import { type AssertPromise, promisesOf } from './fleet-report.ts';
+import { applyLag, drawLag, hasLag } from './lag.ts';
 import { type Random, seeded } from './random.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
@@ -108,6 +109,7 @@ const REGRESSIONS = [
   740000479, 740000775, 740000788, 775000367, 775001211, 775001451, 783001106, 786000237, 786000336,
   796000370, 796000709, 796000866, 811000014, 811000856, 489659733, 489659745, 489659783, 489659886,
 ];
+const REFUSED_WRITE_REGRESSIONS = [489659985];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
 
@@ -153,7 +155,7 @@ test('pods that restart in waves keep every promise while writes are refused', (
     t,
     {
       ...stories('with refused writes'),
-      seeds: chooseSeeds(Number(process.env['STORIES'] ?? 24), [489659985]),
+      seeds: chooseSeeds(Number(process.env['STORIES'] ?? 24), REFUSED_WRITE_REGRESSIONS),
     },
     (seed) => playStory(seed, KINDS[seed % KINDS.length] ?? 'Deployment', null, true),
   ));
@@ -175,6 +177,7 @@ async function playStory(
     list.map((it) => ({ ...it, approval: reached !== null && actionRandom.chance(0.3) }));
   const waves = withApprovals(WAVES[0]);
   const fleet = createRandomFleet(kind, waves, randomBelow);
+  if (hasLag(seed, [...REGRESSIONS, ...REFUSED_WRITE_REGRESSIONS])) applyLag(fleet, drawLag(seed));
   const assertPromise = promisesOf(fleet);
 
   const faults: Faults = { isDisturbed: false };
@@ -182,7 +185,7 @@ async function playStory(
   installPlanChecks(fleet, assertPromise);
 
   fleet.reconcile();
-  await fleet.runs(5);
+  await fleet.runs(5 + (fleet.app.probe?.periodSeconds ?? 0));
   const actions = reached && playActionsAndGates(fleet, actionRandom, assertPromise, reached);
   const endRefusals = refusesWrites ? playRefusedWrites(fleet, seed) : null;
   fleet.app.startsInMs = 1_000 * randomBelow(9);
@@ -407,7 +410,7 @@ function checkEnoughServe(fleet: Fleet, faults: Faults, assertPromise: AssertPro
     // A pod without a pin reads a bad edit at once.
     const hasReadBadEdit = (pod: Pod) =>
       pod.slot === undefined &&
-      pod.readySince === undefined &&
+      (pod.readySince === undefined || fleet.down.has(pod.uid)) &&
       before.some(({ uid }) => uid === pod.uid);
     faults.isDisturbed ||= pods.some(hasReadBadEdit);
     const away =
@@ -430,7 +433,7 @@ function installPlanChecks(fleet: Fleet, assertPromise: AssertPromise): void {
     assertPromise(falseStatus === null, 'the status is true (I13)', falseStatus ?? '');
     const lost =
       podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating)
-        .length - fleet.serving.length;
+        .length - fleet.ready.length;
     const relieved = countRelieved();
     if (lost === 0) return;
     // Use the API server's clock and whole seconds, to compare with the creation times of pods.
@@ -563,7 +566,8 @@ function findRefusalsOfLastSecret({ progress, contents, secret }: Fleet): readon
 function seemsToStartLate({ cluster, app, policy }: Fleet): boolean {
   const lostMs = -Math.max(cluster.nodesAheadMs, cluster.serverAheadMs);
   const roundingMs = 1_000;
-  return lostMs + roundingMs + app.startsInMs >= timeoutMs(policy);
+  const probeMs = 1_000 * (app.probe?.periodSeconds ?? 0);
+  return lostMs + roundingMs + app.startsInMs + probeMs >= timeoutMs(policy);
 }
 
 /** Longer than any pod needs to start, and than any clock is ahead. */

@@ -28,6 +28,11 @@ function changeOf(
       };
     case 'bake':
       return { waves: waves.map((wave) => ({ ...wave, bake: value })) };
+    case 'minBake': {
+      // `minBake=30s,45s` gives the first wave a bake of 45 s, which may end after 30 s.
+      const [minBake, bake = ''] = value.split(',');
+      return { waves: waves.map((wave, i) => (i === 0 ? { ...wave, bake, minBake } : wave)) };
+    }
     case 'approval': {
       const numbers = value.split(',').map(Number);
       return {

@@ -7,18 +7,20 @@ import { createHash } from 'node:crypto';
 import { STABLE } from './api.ts';
 import { revisionFor, textOfBytes } from './content.ts';
 import { type Driver, createDriver } from '../../../sidecar/runtime/drive.ts';
+import { createProbeRepeater } from '../../../sidecar/runtime/repeat-probes.ts';
 import { parseOperatorFrame, buildHello } from '../../../sidecar/link/operator-frames.ts';
 import { EMPTY_JOURNAL, type Journal } from '../../../sidecar/state/journal.ts';
 import { mayStart, resume } from '../../../sidecar/decide/decide.ts';
 import type { FromSidecar } from '../../../lib/protocol/protocol.ts';
 import type { WorkResult, Work } from '../../../sidecar/state/work.ts';
-import { boots, type Pod, startApp, type tell } from './pod.ts';
+import { boots, isAnswering, type Pod, startApp, type tell } from './pod.ts';
 import { move, resultOf } from './work.ts';
 import type { Context } from './world.ts';
 
 export type Sidecar = {
   readonly startedAt: number;
   driver: Driver;
+  readonly probeRepeater: ReturnType<typeof createProbeRepeater>;
   /** The work in progress. `answer` is the app's response to the handle, once it has fired. */
   inFlight: {
     readonly ticket: number;
@@ -38,6 +40,12 @@ export function startSidecar(context: Context, pod: Pod): void {
   const sidecar: Sidecar = {
     startedAt: now,
     driver: PLACEHOLDER_DRIVER,
+    probeRepeater: createProbeRepeater({
+      now: context.time.now,
+      sleep: (ms) => new Promise<void>((resolve) => context.time.after(ms, resolve)),
+      passes: async () => !pod.stopped && isAnswering(pod.app),
+      send: (frame) => sidecar.lifecycle !== 'dead' && sendFrame(pod, frame),
+    }),
     inFlight: null,
     lifecycle: 'lives',
   };
@@ -70,6 +78,7 @@ export function startSidecar(context: Context, pod: Pod): void {
           return;
         case 'ack':
           context.promises.onAck(pod, effect.ack);
+          sidecar.probeRepeater.acked(effect.ack).catch(context.failed);
           return sendFrame(pod, effect.ack);
         case 'collect':
           return;
@@ -109,7 +118,9 @@ export function assigned(context: Context, pod: Pod, text: string): void {
   const frame = parseOperatorFrame(text);
   if (frame?.type !== 'assign' || pod.sidecar === null) return;
   const before = pod.disk.journal;
-  pod.sidecar.driver.post({ kind: 'assign', assign: frame });
+  const { probes: _, ...assign } = frame;
+  pod.sidecar.probeRepeater.assigned(frame);
+  pod.sidecar.driver.post({ kind: 'assign', assign });
   context.promises.onAssignReceived(pod, frame, before);
 }
 

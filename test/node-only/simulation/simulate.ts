@@ -1,5 +1,6 @@
 import { test } from 'node:test';
 import { inspect } from 'node:util';
+import { hasLag } from './lag.ts';
 import { armed } from './promises/floors.ts';
 import { Broken } from './promises/judge.ts';
 import { BrokenPromise, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
@@ -7,6 +8,8 @@ import { shrink } from './shrink.ts';
 import { tell } from './story.ts';
 
 const STEPS_PER_SEED = 2_500;
+/** With lag, more of the steps are reconciles, which cost the most. */
+const STEPS_WITH_LAG = 2_000;
 const SHRINK_MS = Number(process.env['SHRINK'] ?? 1) * 60_000;
 /** A failure prints only the end of the log. */
 const PRINTED_LOG_LINES = 60;
@@ -29,7 +32,7 @@ export function simulate(isOurs: (seed: number) => boolean): void {
 
 /** A failure has the shortest story that was found, and how that story ended. */
 async function play(seed: number, refusesWrites = false): Promise<void> {
-  const story = await tell(seed, STEPS_PER_SEED, refusesWrites);
+  const story = await tell(seed, hasLag(seed) ? STEPS_WITH_LAG : STEPS_PER_SEED, refusesWrites);
   if (story.failure === null) return;
   const { failure, lines, log } = await shrink(story, SHRINK_MS);
   const shortStory = [

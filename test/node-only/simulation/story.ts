@@ -6,6 +6,7 @@
 
 import { beginning, pickStoryOptions, nextLine } from './chance.ts';
 import { happen } from './happenings.ts';
+import { drawLag, hasLag } from './lag.ts';
 import { seeded } from './random.ts';
 import { restartWithoutOperator } from './rest.ts';
 import { createContext, type Context } from './world.ts';
@@ -24,7 +25,11 @@ export type Story = {
 
 /** Plays random lines for `steps` steps, and then the epilogue. Stops at the first failure. */
 export async function tell(seed: number, steps: number, refusesWrites = false): Promise<Story> {
-  const options = pickStoryOptions(seeded(seed), refusesWrites);
+  const options = pickStoryOptions(
+    seeded(seed),
+    refusesWrites,
+    hasLag(seed) ? drawLag(seed) : null,
+  );
   const context = createContext();
   const lines: string[] = [];
   const play = async (line: string) => {

@@ -11,6 +11,7 @@ import {
   type Policies,
 } from '../fleet/index.ts';
 import { promisesOf } from './fleet-report.ts';
+import { applyLag, drawLag, hasLag } from './lag.ts';
 import { type Random, seeded } from './random.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { checkAvailability } from './release-promises.ts';
@@ -55,10 +56,11 @@ async function playStory(seed: number, policies: Policies): Promise<void> {
     timeoutMs: 10_000,
   });
   web.app.startsInMs = 1_000 * random.below(4);
+  if (hasLag(seed, REGRESSIONS)) applyLag(web, drawLag(seed));
   const api = addSecondWorkload(web, 'Deployment', 1 + random.below(5), policies);
   if (random.chance(0.3)) api.workload = { ...api.workload, surge: 0, unavailable: 1 };
   api.app.fits = (text) => !text.startsWith('only web');
-  await web.runs(20);
+  await web.runs(20 + (web.app.probe?.periodSeconds ?? 0));
 
   const both = [web, api];
   const checks = both.flatMap((fleet) => [

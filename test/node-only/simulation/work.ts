@@ -7,7 +7,8 @@
 import type { DiskRevision } from '../../../sidecar/state/journal.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
 import type { WorkResult, Work } from '../../../sidecar/state/work.ts';
-import { type Pod, tell } from './pod.ts';
+import { beginLoading } from './kubelet.ts';
+import { isAnswering, type Pod, tell } from './pod.ts';
 import type { Sidecar } from './sidecar.ts';
 import type { Context } from './world.ts';
 
@@ -104,7 +105,9 @@ function reloadApp(context: Context, pod: Pod, assign: Assign): ReturnType<typeo
   const { disk, app, uid } = pod;
   const text = context.textOf(disk.inPlace);
   context.promises.onAppReload(pod, assign, disk.inPlace ?? '');
+  const wasAnswering = isAnswering(app);
   const answer = tell(app, text, `${uid} ${text} ${assign.attempt}`);
+  if (answer === 'takes') beginLoading(context, pod, wasAnswering);
   if (text.startsWith('poison'))
     context.time.after(POISON_MS, () => {
       if (app.runs === text) app.poisoned = true;
@@ -132,7 +135,7 @@ function isProved(
   app: Pod['app'],
   { onDisk }: Extract<Work, { kind: 'verify' }>,
 ): boolean {
-  return app.alive && app.runs === context.textOf(onDisk.content);
+  return app.alive && app.loading === null && app.runs === context.textOf(onDisk.content);
 }
 
 const NO_PROCESS: WorkResult = {

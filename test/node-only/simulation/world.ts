@@ -3,6 +3,7 @@ import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { type Api, createApi, SOURCE } from './api.ts';
 import { revisionFor, type Text } from './content.ts';
 import { tellCluster } from './cluster.ts';
+import type { AppLag } from './kubelet.ts';
 import type { Operator } from './operator.ts';
 import type { Pod } from './pod.ts';
 import { createPromises, type Promises } from './promises.ts';
@@ -19,6 +20,12 @@ export type Context = {
   readonly wall: () => number;
   /** How far that clock was set forward, or back. */
   clockStep: number;
+  /** When that clock was last set, by `time`. */
+  clockSetAt: number;
+  /** Null: apps reload at once, and the kubelet knows at once whether they answer. */
+  lag: AppLag | null;
+  /** Until this `time`, a reload or a probe may be under way. */
+  lagsUntil: number;
   readonly api: Api;
   readonly pods: Map<string, Pod>;
   readonly streams: Stream[];
@@ -61,6 +68,9 @@ export function createContext(): Context {
     time,
     wall: () => START + time.now() + context.clockStep,
     clockStep: 0,
+    clockSetAt: -Infinity,
+    lag: null,
+    lagsUntil: 0,
     api: createApi(),
     pods: new Map(),
     streams: [],

@@ -13,8 +13,10 @@ import type { Pod as KubePod } from '../../../../lib/kube/pods.ts';
 import { type Report, afterAssign } from '../../../../operator/link/report.ts';
 import { ACK_GRACE_MS, countReached } from '../../../../operator/plan/pods/index.ts';
 import type { Assign } from '../../../../lib/protocol/protocol.ts';
+import { longestLagMs } from '../kubelet.ts';
 import type { Operator } from '../operator.ts';
-import type { Pod } from '../pod.ts';
+import { isReady, type Pod } from '../pod.ts';
+import type { Context } from '../world.ts';
 import type { Judge } from './judge.ts';
 import { rememberedIn, shareOf } from '../../../../lib/policy/policy-status.ts';
 
@@ -180,6 +182,18 @@ export function isLive({ managed, phase }: KubePod): boolean {
 
 export function isAllReady({ containers }: KubePod): boolean {
   return containers.every(({ ready }) => ready);
+}
+
+/**
+ * Whether the operator can be blamed for what the apps really do. It cannot while its watch is
+ * missing a change of readiness, or if its clock was set while it was waiting for a probe.
+ */
+export function seesPodsAsTheyAre(context: Context, { observed }: Operator): boolean {
+  if (context.time.now() < context.clockSetAt + longestLagMs(context)) return false;
+  return observed.pods.every((seen) => {
+    const pod = context.pods.get(seen.name);
+    return pod?.uid === seen.uid && isAllReady(seen) === isReady(pod.app);
+  });
 }
 
 export function timeoutOf({ spec }: ReloadPolicy): number {

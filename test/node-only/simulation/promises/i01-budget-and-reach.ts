@@ -3,8 +3,18 @@ import type { Pod as KubePod } from '../../../../lib/kube/pods.ts';
 import type { Assign } from '../../../../lib/protocol/protocol.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import type { Operator } from '../operator.ts';
-import type { Pod } from '../pod.ts';
-import { type Frame, frameOf, holds, isAllReady, isLive, openReach, timeoutOf } from './facts.ts';
+import { isAnswering, isServing, type Pod } from '../pod.ts';
+import {
+  type Frame,
+  frameOf,
+  holds,
+  isAllReady,
+  isLive,
+  openReach,
+  seesPodsAsTheyAre,
+  timeoutOf,
+} from './facts.ts';
+import { armed, FEW_RELOAD } from './floors.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -30,6 +40,7 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
       if (frame.isNew || frame.isRetry) {
         checkStartupTime(operator, pod, assign, frame);
         checkBudget(operator, pod, frame);
+        checkAppsThatLoad(operator, pod, frame);
       }
       // A pod that already runs the content does not reload, so it takes no budget.
       const isSame = frame.report.running?.content === assign.content;
@@ -78,6 +89,23 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
         at >= startedAt + timeoutOf(policy) ||
         assign.revision !== status.candidateRevision,
       () => `${pod.name} started ${at - startedAt} ms ago, and is not Ready`,
+    );
+  }
+
+  /** Counts the apps that are really down, even if they have answered and are still Ready. */
+  function checkAppsThatLoad(operator: Operator, pod: Pod, { policy }: Frame): void {
+    const context = judge.context();
+    if (context.lag === null || !isServing(pod.app)) return;
+    if (!armed.count(FEW_RELOAD, seesPodsAsTheyAre(context, operator))) return;
+    const live = operator.observed.pods.filter(isLive);
+    const down = live.filter(({ name }) => {
+      const app = context.pods.get(name)?.app;
+      return app?.loading?.wasServing === true && !isAnswering(app);
+    });
+    check(
+      FEW_RELOAD,
+      down.length < allowedUnavailable(policy.spec.maxUnavailable, live.length),
+      () => `${pod.name} is asked while these are down: ${down.map(({ name }) => name).join(', ')}`,
     );
   }
 

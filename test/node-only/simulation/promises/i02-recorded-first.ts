@@ -115,10 +115,10 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
     const others = live.filter((pod) => !asked.includes(pod));
     const isStableDown = others.filter(isAllReady).length < others.length / 2;
     const isCure = rememberedIn(before).isCure || (rememberedIn(after).isCure && isStableDown);
-    const bakeMs =
-      isGoingBack(before) || isCure
-        ? 0
-        : millis((waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1))?.bake ?? '0s');
+    const { bake = '0s', minBake = bake } =
+      waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1) ?? {};
+    const shortestMs = isSuccess ? millis(bake) : Math.min(millis(bake), millis(minBake));
+    const bakeMs = isGoingBack(before) || isCure ? 0 : shortestMs;
     // The bake's start may be in the future if the clock was set back.
     const since =
       before.bakeStartTime === undefined ? at : Math.min(at, Date.parse(before.bakeStartTime));

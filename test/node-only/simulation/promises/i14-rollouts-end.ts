@@ -1,6 +1,7 @@
 import { millis } from '../../../../crds/duration.ts';
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import { policyIn } from '../api.ts';
+import { longestLagMs } from '../kubelet.ts';
 import { waitsForPerson } from './facts.ts';
 import { armed, ROLLOUT_ENDS } from './floors.ts';
 import type { Hooks } from './hooks.ts';
@@ -43,7 +44,10 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
         return;
       if (![...pods.values()].some(({ managed, app }) => managed && app.startedAt !== null)) return;
       const { spec, status } = policy;
-      const longestBakeMs = Math.max(...spec.waves.map(({ bake }) => millis(bake)));
+      const longestBakeMs = Math.max(
+        longestLagMs(contextOf()),
+        ...spec.waves.map(({ bake }) => millis(bake)),
+      );
       const sinceMs = time.now() - progressedAt;
       check(
         'a rollout without progress ends by its deadline (I14)',

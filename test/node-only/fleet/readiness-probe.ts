@@ -1,0 +1,32 @@
+/** A readiness probe as the kubelet runs it. The in-memory fleet and the sidecar simulation use it. */
+
+import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
+import { type Pod, stripPod } from '../../../lib/kube/pods.ts';
+
+export type ReadinessProbe = {
+  /** A sidecar can repeat an `http` probe. Only the kubelet can run an `exec` probe. */
+  readonly kind: 'http' | 'exec';
+  readonly periodSeconds: number;
+  readonly failureThreshold: number;
+};
+
+/** Counts the failures in a row, up to the threshold, at which the pod is not Ready. */
+export function countFailures(probe: ReadinessProbe, before: number, passes: boolean): number {
+  return passes ? 0 : Math.min(before + 1, probe.failureThreshold);
+}
+
+/** What the operator keeps of a pod spec with this probe and a sidecar. */
+export function observeProbe({
+  kind,
+  ...times
+}: ReadinessProbe): Pick<Pod, 'probes' | 'probeRequests'> {
+  const readinessProbe = { ...times, ...(kind === 'http' && { httpGet: { port: 8080 } }) };
+  const { probes, probeRequests } = stripPod({
+    metadata: { name: 'web', uid: 'web', resourceVersion: '1' },
+    spec: {
+      initContainers: [{ name: SIDECAR_CONTAINER, restartPolicy: 'Always' }],
+      containers: [{ name: 'app', readinessProbe }],
+    },
+  });
+  return { ...(probes && { probes }), ...(probeRequests !== undefined && { probeRequests }) };
+}
