@@ -2,6 +2,7 @@ import { requestName } from '../../../../operator/observe/actions-and-requests.t
 import { frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
+import { toPlannerPolicy } from '../../../../lib/policy/planned-policy.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import { isUnproved } from '../../../../lib/model/reasons.ts';
 
@@ -10,7 +11,8 @@ const MAX_QUARANTINED = 20;
 /**
  * A quarantined revision is not newly assigned to any pod, and does not become the candidate. It
  * leaves quarantine only if a person retries it, if its failure did not prove it bad, if the
- * sources have left it and come back to it, or if the list is full.
+ * sources have left it and come back to it, if the handle that could not deliver it has changed, or
+ * if the list is full.
  */
 export function quarantineLasts(judge: Judge): Partial<Hooks> {
   const { check } = judge;
@@ -41,8 +43,11 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
       const retried = observed.requests.find(
         (request) => requestName(request) === rememberedIn(after).request,
       );
+      const isOldHandle = (handle: string) =>
+        observed.policy !== null && handle !== toPlannerPolicy(observed.policy.spec).handleDigest;
       const lifted = removed.filter(
-        ({ revision, rollout, reason }) =>
+        ({ revision, rollout, reason, handle }) =>
+          (handle !== undefined && isOldHandle(handle)) ||
           (revision === after.sourceRevision && left.has(`${revision} ${rollout}`)) ||
           isUnproved(reason ?? '') ||
           (retried?.spec.action === 'Retry' && retried.spec.rollout === rollout),
