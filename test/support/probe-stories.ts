@@ -6,7 +6,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { AppReload } from './collector-app.ts';
-import { API, configOf, containerOf, createShop, POD_SECURITY, QUICK, workloadOf } from './shop.ts';
+import {
+  API,
+  configOf,
+  containerOf,
+  createShop,
+  POD_SECURITY,
+  protectionOf,
+  QUICK,
+  workloadOf,
+} from './shop.ts';
 import { type Stage, story } from './story.ts';
 import { HANG_MS, until } from './until.ts';
 
@@ -41,9 +50,7 @@ export function probeStory(row: ProbeRow): void {
   if (probe === 'no')
     return story(`${setting}: the gap is named, and a good edit arrives`, async (stage) => {
       const web = await createCollectors(stage, row);
-      await web.wait('the gap is named', () =>
-        JSON.stringify(web.status().conditions).includes('readiness probe'),
-      );
+      await web.wait('the gap is named', () => protectionOf(web.status()) === 'NoReadinessProbe');
       await web.rollOutGoodEdit();
     });
 
