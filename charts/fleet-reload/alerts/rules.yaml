@@ -109,7 +109,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} pods of {{ $labels.policy }} in {{ $labels.namespace }} get edits without waves'
+          summary: '{{ $value }} pods of {{ $labels.policy }} in {{ $labels.namespace }} are not protected'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadunmanagedpods
 
       - alert: FleetReloadWorkloadsWithoutPolicy

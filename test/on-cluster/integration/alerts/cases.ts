@@ -258,7 +258,7 @@ export const CASES: readonly Case[] = [
     when: 'two pods came without the sidecar',
     series: { [pods('total')]: '5x40', [pods('protected')]: '3x40' },
     at: '30m',
-    fires: { labels: WEB, says: '2 pods of web in shop get edits without waves' },
+    fires: { labels: WEB, says: '2 pods of web in shop are not protected' },
   },
   {
     alert: 'FleetReloadUnmanagedPods',
