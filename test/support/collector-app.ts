@@ -3,7 +3,7 @@
  * takes RELOAD_MS, and HANDLE says what starts it. The version `bad` never serves.
  */
 
-import { readFileSync, watch } from 'node:fs';
+import { readFileSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 
 /** GET /reloads lists these. All pods run on one machine, so their times can be compared. */
@@ -13,10 +13,25 @@ const read = () => readFileSync('/config/version', 'utf8');
 const reloads: AppReload[] = [];
 const first = read();
 
+function servedVersion(): string | null {
+  const { version, until } = reloads.at(-1) ?? { version: first, until: 0 };
+  return until === null || version === 'bad' ? null : version;
+}
+
+/** An exec probe looks for this file. */
+function updateMarker(): void {
+  if (servedVersion() === null) rmSync('/dev/shm/serving', { force: true });
+  else writeFileSync('/dev/shm/serving', '');
+}
+
 function reload(): void {
   const entry: AppReload = { version: read(), from: Date.now(), until: null };
   reloads.push(entry);
-  setTimeout(() => (entry.until = Date.now()), Number(process.env.RELOAD_MS));
+  updateMarker();
+  setTimeout(() => {
+    entry.until = Date.now();
+    updateMarker();
+  }, Number(process.env.RELOAD_MS));
 }
 
 process.title = 'collector';
@@ -31,7 +46,6 @@ createServer((request, response) => {
     reload();
     return void response.end();
   }
-  const { version, until } = reloads.at(-1) ?? { version: first, until: 0 };
-  const isServing = until !== null && version !== 'bad';
-  response.writeHead(isServing ? 200 : 503).end(isServing ? version : 'down');
-}).listen(8080);
+  const version = servedVersion();
+  response.writeHead(version === null ? 503 : 200).end(version ?? 'down');
+}).listen(8080, updateMarker);

@@ -21,7 +21,8 @@ import { HANG_MS, until } from './until.ts';
 
 const REPLICAS = 3;
 const SLOW_RELOAD_MS = 15_000;
-const CHECK = "fetch('http://127.0.0.1:8080').then(({ ok }) => process.exit(ok ? 0 : 1))";
+/** Succeeds if the file exists. The image has no shell. */
+const CHECK = ['node', '--check', '/dev/shm/serving'];
 
 /** `Watch` is the label's delivery, so it has no written policy. */
 const HANDLES = {
@@ -33,7 +34,7 @@ const HANDLES = {
 
 const PROBES = {
   default: { httpGet: { path: '/', port: 8080 } },
-  exec: { exec: { command: ['node', '-e', CHECK] }, periodSeconds: 30, timeoutSeconds: 10 },
+  exec: { exec: { command: CHECK }, periodSeconds: 30, timeoutSeconds: 10 },
   no: undefined,
 };
 
