@@ -58,7 +58,7 @@ export async function publish(
       { content, sources: sourcesIn(content), enclosed: enclosedIn(content) },
     ]),
   );
-  const probesOf = createProbeReader();
+  const probesOf = createProbeReader(handle);
   let bytesWritten = 0;
   let last: Omit<Assign, 'type' | 'epoch'> | undefined;
   for (const { uid, revision, attempt } of toSend) {
@@ -75,7 +75,7 @@ export async function publish(
     const { content, sources, enclosed } = payload;
     bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
     const { containerId, appRuns } = appOf(pod, container);
-    const probes = handle.verify === null ? probesOf(pod) : undefined;
+    const probes = probesOf(pod);
     // The link keeps each assignment, so pods with equal ones share the object.
     const isSameApp =
       last?.containerId === containerId && last.appRuns === appRuns && last.probes === probes;
@@ -91,17 +91,17 @@ export async function publish(
         timeoutMs,
         containerId,
         appRuns,
-        ...(probes && { probes }),
+        probes,
       };
     link.assign(address, last, content.bytes);
   }
 }
 
-/** Pods with equal readiness probes get the same list. */
-function createProbeReader(): (pod: Pod) => Assign['probes'] {
+/** Pods with equal readiness probes get the same list. With `verify`, the sidecar needs none. */
+function createProbeReader({ verify }: Handle): (pod: Pod) => Assign['probes'] {
   const parsed = new Map<string, Assign['probes']>();
   return ({ probeRequests: json }) => {
-    if (json === undefined) return undefined;
+    if (json === undefined || verify !== null) return undefined;
     if (!parsed.has(json)) parsed.set(json, JSON.parse(json));
     return parsed.get(json);
   };

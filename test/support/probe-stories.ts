@@ -119,7 +119,7 @@ async function createCollectors(stage: Stage, row: ProbeRow) {
   const serve = (expected: string) =>
     shop.wait(
       `the pods serve ${expected}`,
-      async () => (await askAll('/').catch(() => [])).toSorted().join() === expected,
+      async () => (await askAll('/').catch(() => ['no answer'])).toSorted().join() === expected,
     );
   await serve('v1,v1,v1');
   return {
