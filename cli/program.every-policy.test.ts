@@ -219,7 +219,12 @@ const POD = {
   spec: {
     securityContext: { runAsUser: 101 },
     containers: [
-      { name: 'app', image: 'app', volumeMounts: [{ name: 'config', mountPath: '/config' }] },
+      {
+        name: 'app',
+        image: 'app',
+        readinessProbe: { tcpSocket: { port: 8080 } },
+        volumeMounts: [{ name: 'config', mountPath: '/config' }],
+      },
     ],
     volumes: [{ name: 'config', configMap: { name: 'web-config' } }],
   },
