@@ -21,7 +21,9 @@ story(
     const release = async (version: string) => {
       await fleet.edit(version);
       const patch = { spec: { template: { metadata: { annotations: { checksum: version } } } } };
-      await kubectl(['patch', 'deployment/web', '-n', namespace, '-p', JSON.stringify(patch)]);
+      // An edit waits only 2 s for its template, and kubectl may need longer to start.
+      const path = `/apis/apps/v1/namespaces/${namespace}/deployments/web`;
+      await cluster.kube.patch(path, patch, 'merge');
     };
     const rolloutStatus = (flag: string) =>
       kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, flag]);
