@@ -159,7 +159,7 @@ async function playStory(
   const checks = [
     checkReach,
     checkAvailability,
-    checkReloadBudget,
+    () => checkReloadBudget(fleet, assertPromise, armed),
     checkBrokenStable,
     checkOldCode,
     checkDetachedPods,

@@ -10,14 +10,11 @@ import type { AssertPromise } from './fleet-report.ts';
 
 export const FEW_RELOAD = 'no more pods are down for a reload than maxUnavailable allows (I1)';
 
-/**
- * Returns a check to run after each second. It judges each serving pod that began to reload.
- * Only probes.test.ts has enough slow reloads for a floor.
- */
+/** Returns a check to run after each second. It judges each serving pod that began to reload. */
 export function checkReloadBudget(
   fleet: Fleet,
   promise: AssertPromise,
-  armed?: ArmedChecks<typeof FEW_RELOAD>,
+  armed: ArmedChecks<typeof FEW_RELOAD>,
 ): () => void {
   let before = fleet.serving;
   return () => {
@@ -30,7 +27,7 @@ export function checkReloadBudget(
     if (taken.length === 0) return;
     // A rollback does not wait for budget.
     const isForward = taken.every((pod) => fleet.revisionOf(pod) === progress?.candidate);
-    armed?.count(FEW_RELOAD, isForward);
+    armed.count(FEW_RELOAD, isForward);
     if (isForward)
       promise(
         reloading.length <= allowedUnavailable(policy.maxUnavailable, pods.length),
