@@ -15,6 +15,7 @@ import { hasReason } from '../../lib/inject/claim.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
 import { decryptLog, type EncryptedLog } from '../../lib/policy/encrypted-log.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { hasUnusableHandle } from '../../lib/policy/protection.ts';
 import { kinds } from '../../lib/sources/source-kinds.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { describeError } from '../terminal/outcome.ts';
@@ -57,10 +58,14 @@ export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promi
   return {
     log: await readAppLog(cluster, reload?.status?.log, pods).catch(explainMissingLog),
     mountError,
-    nextStep: hasReason(policy, 'SecretRevoked')
-      ? AFTER_REVOCATION
-      : `${isChangeAtFault ? 'fix the change, or' : 'if the last change is the cause,'} ${advice}`,
+    nextStep: sayNextStep(policy, isChangeAtFault, advice),
   };
+}
+
+function sayNextStep(policy: ReloadPolicy, isChangeAtFault: boolean, revert: string): string {
+  if (hasReason(policy, 'SecretRevoked')) return AFTER_REVOCATION;
+  if (hasUnusableHandle(policy)) return 'correct spec.handle of the policy';
+  return `${isChangeAtFault ? 'fix the change, or' : 'if the last change is the cause,'} ${revert}`;
 }
 
 /**

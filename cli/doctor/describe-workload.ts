@@ -9,7 +9,7 @@ import { hasReason, isGenerated, takesNoPods, readsLive } from '../../lib/inject
 import type { Pod } from '../../lib/kube/pods.ts';
 import { type RawWorkload, type WorkloadKind, stripWorkload } from '../../lib/kube/workloads.ts';
 import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
-import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
+import { hasUnusableHandle, indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { isReady } from '../cluster/pods.ts';
 import { previewLabel, type Surroundings } from '../preview/label.ts';
@@ -80,7 +80,10 @@ function isEnforcing(policy: ReloadPolicy): boolean {
 function countProtected(pods: readonly Pod[], enforcing: readonly ReloadPolicy[]): number {
   if (enforcing.length === 0) return 0;
   const isOwnedByEach = enforcing.map(protectedBy);
-  return pods.filter((pod) => isOwnedByEach.every((isOwned) => isOwned(pod))).length;
+  const owned = pods.filter((pod) => isOwnedByEach.every((isOwned) => isOwned(pod)));
+  // Only the operator knows in which pods the handle works.
+  const usable = enforcing.filter(hasUnusableHandle).map((it) => it.status?.pods?.protected ?? 0);
+  return Math.min(owned.length, ...usable);
 }
 
 /** These rows follow from the pods and their policies alone. */

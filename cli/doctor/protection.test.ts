@@ -146,6 +146,14 @@ test('a missing readiness probe is a gap, and is named once', () => {
   assert.deepEqual([row.blindSpots, row.gap], [['no readiness probe'], null]);
 });
 
+test('pods whose handle cannot be fired do not count as protected', () => {
+  const policy = policyOf(HTTP_GATE, 'False', 'HandleUnusable');
+  const pods = { ...(policy.status?.pods ?? assert.fail('no pod counts')), protected: 0 };
+  const policies = [{ ...policy, status: { ...policy.status, pods } }];
+  assert.notEqual(describeWorkload(fullyProtected).protectedPods, 0);
+  assert.equal(describeWorkload({ ...fullyProtected, policies }).protectedPods, 0);
+});
+
 test('config that no written policy lists is a gap', () => {
   const envFrom = [...container.envFrom, { secretRef: { name: 'db' } }];
   const withSecret = { ...template, spec: { containers: [{ ...container, envFrom }] } };

@@ -199,3 +199,8 @@ export function countUnprotected(
     ).length,
   };
 }
+
+/** The sidecars of some pods have found that they could not fire the policy's handle. */
+export function hasUnusableHandle({ status }: ReloadPolicy): boolean {
+  return status?.conditions?.some(({ reason }) => reason === 'HandleUnusable') ?? false;
+}
