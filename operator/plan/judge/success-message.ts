@@ -17,7 +17,7 @@ export function sayChecked(view: ActiveView): string {
   const count = applied + countPodsThatLeftWave(view);
   const pods = count === 1 ? '1 pod' : `${count} pods`;
   const promoter = findPromoter(rollout);
-  if (passesAtZero(view)) return 'nothing was checked, since there are no replicas';
+  if (passesAtZero(view)) return 'nothing was checked, since there were no replicas';
   if (rollout.noWaves !== null)
     return `${pods} became Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
   if (promoter !== null)

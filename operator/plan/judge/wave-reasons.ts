@@ -114,12 +114,18 @@ function sayReloadingCanary(view: ActiveView, [canary]: readonly AwaitedPod[]): 
 export function findStartingCanary(view: ActiveView, awaited: readonly AwaitedPod[]) {
   if (view.rollout.wave > 0) return undefined;
   const starting = awaited.flatMap(({ pod, until }) => {
-    const begunAt = pod.pin?.begunAt ?? null;
+    const begunAt = startTime(pod);
     if (begunAt === null || until === null) return [];
     if (!runsCandidate(pod, view) || !isYetToServe(pod)) return [];
     return { name: pod.name, slowAt: begunAt + SLOW_START_MS, failsAt: until };
   });
   return starting.toSorted((a, b) => a.slowAt - b.slowAt || a.name.localeCompare(b.name))[0];
+}
+
+/** Null for a pod that got its revision by a reload. */
+function startTime({ pin, running, startedAt }: TargetPod): Millis | null {
+  if (pin !== undefined) return pin.begunAt;
+  return running?.proof === 'Booted' ? (startedAt.at(-1) ?? null) : null;
 }
 
 /** A container that is running again after an exit has no `trouble`, but has not recovered yet. */
