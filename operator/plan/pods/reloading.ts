@@ -9,6 +9,7 @@
 
 import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive, type Snapshot } from '../state/index.ts';
+import { isUnreported, reportsDeadline } from './sidecar-reports.ts';
 import { reloadsInPlace, timeoutMs } from './state.ts';
 
 /** The time that a probe's result needs to reach the operator. */
@@ -52,8 +53,12 @@ export function readyDeadline({ running, probes }: TargetPod, policy: Policy): M
  * Until when a pod may be down for its reload, even one from an earlier rollout. Null once it is
  * known to serve: it is Ready, and its sidecar or the kubelet has seen the probe pass.
  */
-export function reloadingUntil({ now, policy, rollout }: Snapshot, pod: TargetPod): Millis | null {
-  const { running, ready } = pod;
+export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | null {
+  const { now, policy, rollout } = snapshot;
+  const { running, ready, probes } = pod;
+  // The last leader may just have told this pod to reload.
+  if (probes?.readiness !== undefined && isUnreported(snapshot, pod))
+    return reportsDeadline(snapshot);
   const restoredBy = mayRestoreUntil(pod, policy);
   if (restoredBy !== null && now < restoredBy) return restoredBy;
   const knownBy = ready ? mayTurnUnreadyUntil(pod) : mayRecoverUntil(pod, policy);
