@@ -1,0 +1,100 @@
+/**
+ * The operator changes its version during rollouts, with the chart's default values and without
+ * `--force-conflicts`. OLDER_CHART is the chart of an older commit: see hack/suites/upgrade.sh.
+ */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createCluster } from '../../support/cluster.ts';
+import { HANG_TIMEOUT } from '../../support/kubectl.ts';
+import { CHART, followOperator, helm } from '../../support/operator.ts';
+import {
+  all,
+  createReleasedFleet,
+  ORDERS,
+  type ReleasedFleet,
+} from '../../support/released-fleet.ts';
+import { createRequest } from '../../support/requests.ts';
+import { until } from '../../support/until.ts';
+
+const WAIT = ['--wait', `--timeout=${HANG_TIMEOUT}`];
+const WAYS = ['restart', 'hot'] as const;
+/** The second wave opens as Helm starts. The third waits, so the other version must finish the rollout. */
+const WAVES = [
+  { upTo: 1, bake: '1s' },
+  { upTo: 2, bake: '10s', approval: 'Required' },
+  { upTo: '100%', bake: '1s', approval: 'Required' },
+];
+const CHANGES = [
+  { config: '2', isOlder: false, change: () => helm('upgrade', CHART, ...WAIT) },
+  { config: '3', isOlder: true, change: () => helm('rollback', '1', ...WAIT) },
+];
+
+test('an upgrade and a rollback of the operator finish open rollouts, and keep refusals', async (t) => {
+  const olderChart = process.env['OLDER_CHART'] ?? assert.fail('run: make suite NAME=upgrade');
+  await helm('install', olderChart, '--create-namespace', ...WAIT);
+  const cluster = await createCluster();
+  t.after(() => cluster.close());
+  const operator = await followOperator(cluster);
+  const createFleets = (name: string, policy: object, replicas: number) =>
+    Promise.all(
+      WAYS.map((way) =>
+        createReleasedFleet(way, `${name}-${way}`, { policy, values: { replicas } }, cluster),
+      ),
+    );
+  const moving = await createFleets('moving', { waves: WAVES }, 3);
+  const refused = await createFleets('refused', ORDERS, 2);
+  await Promise.all(refused.map((fleet) => edit(fleet, 'wrong')));
+  await Promise.all(refused.map((fleet) => fleet.isRefused(...all(2, 'v1 1'))));
+
+  for (const { config, isOlder, change } of CHANGES) {
+    const started = refused.map((fleet) => fleet.started());
+    await Promise.all(moving.map((fleet) => edit(fleet, config)));
+    await Promise.all(moving.map((fleet) => fleet.awaitsApproval()));
+    await Promise.all([change(), ...moving.map((fleet) => fleet.approve())]);
+    await until('all of our pods have the other version', () =>
+      [...operator.pods(), ...operator.webhooks()].every(
+        (pod) => JSON.stringify(pod).includes('operator:older') === isOlder,
+      ),
+    );
+    await operator.settle();
+    assert.deepEqual(
+      refused.map((fleet) => fleet.started()),
+      started,
+      'no idle app is restarted',
+    );
+    await Promise.all([
+      ...moving.map((fleet) => finishRollout(fleet, config)),
+      ...refused.map(assertStillRefused),
+    ]);
+  }
+});
+
+function edit(fleet: ReleasedFleet, config: string): Promise<string> {
+  return fleet.kubectl(
+    'patch',
+    'configmap/web-config',
+    '-p',
+    JSON.stringify({ data: { version: config } }),
+  );
+}
+
+async function finishRollout(fleet: ReleasedFleet, config: string): Promise<void> {
+  await fleet.comesTo(`v1 ${Number(config) - 1}`, ...all(2, `v1 ${config}`));
+  await fleet.awaitsApproval();
+  await createRequest(fleet, { action: 'Approve', rollout: fleet.status().rollout, wave: 3 });
+  await fleet.comesTo(...all(3, `v1 ${config}`));
+  await fleet.until(
+    'the edit has succeeded',
+    ({ phase, outcome }) => phase === 'Healthy' && outcome === 'Succeeded',
+  );
+  assert.equal(fleet.fewestReady(), 3);
+}
+
+/** A new pod must start on stable, although the ConfigMap still has the refused edit. */
+async function assertStillRefused(fleet: ReleasedFleet): Promise<void> {
+  const started = fleet.started();
+  await fleet.kubectl('delete', 'pod', fleet.pods()[0]?.metadata.name ?? '');
+  await fleet.isRefused(...all(2, 'v1 1'));
+  assert.equal(fleet.started(), started + 1);
+}
