@@ -1,6 +1,8 @@
 /** The operator's entry point. It creates the parts that every replica runs, and takes part in the leader election. */
 
-import { createCa, keepCaBundle, keepWebhookKeys, type Syncer } from './runtime/leader/ca.ts';
+import { createCa, keepWebhookKeys, type Syncer } from './runtime/leader/ca.ts';
+import { startInstallCheck } from './runtime/leader/install-check.ts';
+import { keepWebhookConfiguration } from './runtime/leader/webhook-configuration.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { elect } from '../lib/kube/lease.ts';
 import { writeTerminationMessage, watchEndedProcesses } from './runtime/leader/own-pods.ts';
@@ -83,7 +85,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     log,
     signal,
   });
-  /** While this replica leads, these keep the webhook's certificate and the API server's CA bundle up to date. */
+  /** While this replica leads, these keep the webhook's certificate and configuration up to date. */
   let syncers: Syncer[] = [];
   // The callbacks run on later renewals, when `link` and `slotServer` exist.
   const ca = await createCa({
@@ -125,9 +127,19 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   const watchesSynced = watches.known();
   // The promise is awaited below, after the probes are served. Until then a rejection must not count as unhandled.
   watchesSynced.catch(() => {});
+  const whyNotInstalled = await startInstallCheck({
+    kube,
+    namespace,
+    name: options.webhookConfiguration,
+    clock: machineClock,
+    log,
+    signal,
+  });
   const whyUnready = () => {
     const missing = watches.missing();
-    return missing.length === 0 ? null : `waiting for the first list of ${missing.join(', ')}`;
+    return missing.length === 0
+      ? whyNotInstalled()
+      : `waiting for the first list of ${missing.join(', ')}`;
   };
   // The server that the webhook asks which revision a new pod starts with.
   const slotServer = await serveSlots({
@@ -193,9 +205,12 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
           token,
           lifeMs: options.servingLifeMs,
         }),
+        keepWebhookConfiguration({
+          ...leader,
+          name: options.webhookConfiguration,
+          trusted: options.writesCaBundle ? ca.trusted : null,
+        }),
       ];
-      if (options.webhookConfiguration !== null)
-        syncers.push(keepCaBundle({ ...leader, name: options.webhookConfiguration }));
     },
     onLost: () => {
       syncers = [];

@@ -56,8 +56,14 @@ const FLAGS = {
   webhookConfiguration: flag(
     '--webhook-configuration',
     'fleet-reload',
-    textOrNull,
-    'the MutatingWebhookConfiguration that gets our CA; empty if another tool sets it, such as cert-manager',
+    String,
+    'the MutatingWebhookConfiguration that gets secret paths and our CA',
+  ),
+  writesCaBundle: flag(
+    '--write-ca-bundle',
+    'true',
+    parseBoolean,
+    "false if another tool writes the webhook's CA bundle, such as cert-manager",
   ),
   namespace: flag(
     '--namespace',
@@ -228,6 +234,12 @@ const WEBHOOK_FLAGS = {
     String,
     "the Secret with the webhook's certificate, our CA, and a token",
   ),
+  configuration: flag(
+    '--configuration',
+    'fleet-reload',
+    String,
+    'the MutatingWebhookConfiguration whose secret paths are served',
+  ),
   certificate: flag(
     '--certificate',
     '',
@@ -238,7 +250,7 @@ const WEBHOOK_FLAGS = {
     '--client-ca',
     '',
     textOrNull,
-    "a file with the CA of the API server's client certificate; default: any client may call",
+    "a file with the CA of the API server's client certificate; default: the secret path is enough",
   ),
   service: flag(
     '--service',

@@ -12,8 +12,14 @@ import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
 import type { SecretTexts } from '../lib/kube/secret-keys.ts';
 import { createWebhook } from './webhook/webhook.ts';
-import { PATHS, type WebhookServer, serveWebhook } from './webhook/serve.ts';
+import { type WebhookServer, serveWebhook } from './webhook/serve.ts';
 import { connect, pathIn, POLICIES, type KubeObject } from '../lib/kube/client.ts';
+import {
+  entriesByPath,
+  selectConfiguration,
+  WEBHOOK_CONFIGURATIONS,
+  type WebhookEntry,
+} from '../lib/kube/webhook-entries.ts';
 import type { Serving } from '../lib/pki/certificates.ts';
 import { machineClock, createLog, VERSION, runProgram } from '../lib/process/process.ts';
 import { createWebhookMetrics } from './report/metrics/registry.ts';
@@ -65,6 +71,13 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     in: options.namespaces ?? [null],
     at: (scope) => ({ path: pathIn(POLICIES, scope) }),
     strip: (raw, before): PolicyEntry => readPolicy(raw, before, policies.list, classes.get),
+    onChange: () => {},
+  });
+  const configurations = reflectors.watch({
+    name: WEBHOOK_CONFIGURATIONS.plural,
+    in: [null],
+    at: () => selectConfiguration(options.configuration),
+    strip: entriesByPath,
     onChange: () => {},
   });
   metrics.watches({ policies });
@@ -135,11 +148,11 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     log,
     now: () => performance.now(),
   });
-  const answer = (body: string, isHurried: boolean, path: string) => {
-    if (path === PATHS.probe) return answerProbe(body);
-    if (path === PATHS.hold) return holding.answer(body, isHurried);
-    if (path === PATHS.shield) return holding.answerShield(body);
-    return answerPod(body, isHurried, path === PATHS.reinject);
+  const answer = (body: string, isHurried: boolean, entry: WebhookEntry) => {
+    if (entry === 'probe') return answerProbe(body, async () => (await askFailing()) !== 'away');
+    if (entry === 'hold') return holding.answer(body, isHurried);
+    if (entry === 'refused-generation') return holding.answerShield(body);
+    return answerPod(body, isHurried, entry === 'reinject');
   };
   const shutdownRequested = new Promise<null>((resolve) =>
     signal.addEventListener('abort', () => resolve(null), { once: true }),
@@ -151,6 +164,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
       port: options.port,
       serving,
       clientCa,
+      findEntry: (path) => configurations.get(options.configuration)?.get(path),
       answer,
       unready: whyUnready,
       clock,

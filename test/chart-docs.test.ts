@@ -35,7 +35,7 @@ test('the security page lists each object and webhook of a default install', () 
     .filter(({ kind }) => kind !== 'Namespace' && !kind.endsWith('Binding'))
     .flatMap(({ kind, metadata, webhooks = [metadata] }) =>
       webhooks
-        .map(({ name }) => name.replace(/^fleet-reload|\.fleetreload\.dev$/, ''))
+        .map(({ name }) => name.replace(/^fleet-reload|(\.webhook)?\.fleetreload\.dev$/, ''))
         .filter((name) => !isListed(kind, name))
         .map((name) => `${kind} ${name}`),
     );

@@ -44,17 +44,30 @@ for (const [found, expected, why] of [
 
 test('doctor reports that a missing or untrusted webhook cannot inject sidecars', () => {
   assert.equal(
-    webhookMissing({ webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] }, anOperator()),
+    webhookMissing(
+      {
+        webhooks: [
+          {
+            clientConfig: { caBundle: 'LS0t', service: { namespace: 'a', name: 'b', path: '/c' } },
+          },
+        ],
+      },
+      anOperator(),
+    ),
     null,
   );
   const unreadyProblem = webhookMissing(
-    { webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] },
+    {
+      webhooks: [
+        { clientConfig: { caBundle: 'LS0t', service: { namespace: 'a', name: 'b', path: '/c' } } },
+      ],
+    },
     anOperator({ webhookReady: 0 }),
   );
   assert.match(unreadyProblem ?? '', /^none of its replicas is Ready/);
   assert.match(
     webhookMissing({ webhooks: [{ clientConfig: {} }] }, anOperator()) ?? '',
-    /^it has no caBundle yet/,
+    /^it has no caBundle or no paths yet/,
   );
   assert.match(
     webhookMissing(null, anOperator({ webhook: 'my-hook' })) ?? '',

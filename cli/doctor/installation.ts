@@ -176,8 +176,12 @@ export function webhookMissing(
 ): string | null {
   if (found === null)
     return `there is no MutatingWebhookConfiguration ${webhook}: upgrade the release to create it, or add the sidecar to your manifests with \`inject\``;
-  if (!found.webhooks?.every(({ clientConfig }) => clientConfig.caBundle))
-    return 'it has no caBundle yet, so pods start without a sidecar: the leader fills it in, so check its log';
+  if (
+    !found.webhooks?.every(
+      ({ clientConfig }) => clientConfig.caBundle && clientConfig.service?.path,
+    )
+  )
+    return 'it has no caBundle or no paths yet, so new pods are not protected: the leader fills them in, so check its log';
   if (webhookReady !== 0) return null;
   return `none of its replicas is Ready, so pods start without a sidecar: kubectl describe deployment -n ${namespace} ${name}-webhook`;
 }

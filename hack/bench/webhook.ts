@@ -105,7 +105,9 @@ async function isInjected(
 
 /** Matches the API server's span for a call of our webhook. The span has the events `Request completed` and `Patch applied`. */
 function isWebhookCall({ name, attributes }: Span): boolean {
-  return name === 'Call mutating webhook' && attributes['webhook'] === 'inject.fleetreload.dev';
+  return (
+    name === 'Call mutating webhook' && attributes['webhook'] === 'inject.webhook.fleetreload.dev'
+  );
 }
 
 function findings(all: readonly Round[], spans: readonly Span[]): Findings {

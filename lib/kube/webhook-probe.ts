@@ -9,6 +9,9 @@ import { type Kube, type KubeObject, pathOf } from './client.ts';
 export const PROBE_LABEL = 'fleetreload.dev/probe';
 export const PROBE_ANSWER = 'answered';
 
+/** The label's value in a probe. With `leader`, the webhook answers only if it reaches the leader. */
+export type ProbeTarget = 'webhook' | 'leader';
+
 const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
 /** One call may be lost, or go to a replica that has just died. */
 const TRIES = 3;
@@ -18,8 +21,9 @@ export async function probeWebhook(
   kube: Pick<Kube, 'create'>,
   namespace: string,
   signal?: AbortSignal,
+  target: ProbeTarget = 'webhook',
 ): Promise<boolean> {
-  const lease = { metadata: { name: 'webhook-probe', labels: { [PROBE_LABEL]: 'sent' } } };
+  const lease = { metadata: { name: 'webhook-probe', labels: { [PROBE_LABEL]: target } } };
   for (let tries = 0; tries < TRIES; tries += 1) {
     const { metadata } = await kube.create<KubeObject>(pathOf(LEASES, { namespace }), lease, {
       query: { dryRun: 'All' },

@@ -17,7 +17,7 @@ import type { StartingPod, StartingWorkload, Starts } from '../../lib/model/star
 
 /** These refusals are not caused by the sidecar: an object that the pod needs is missing, another webhook does not answer, a quota allows no more pods, or we deferred the pod. */
 const UNRELATED_REFUSALS =
-  /error looking up|failed calling webhook|requested: (count\/)?pods=1, used|inject\.fleetreload\.dev" denied/;
+  /error looking up|failed calling webhook|requested: (count\/)?pods=1, used|inject\.webhook\.fleetreload\.dev" denied/;
 /** A pin requests no resources, and changes nothing that Pod Security checks. */
 const REFUSALS_UNRELATED_TO_PIN = /exceeded quota|failed quota|violates PodSecurity/;
 

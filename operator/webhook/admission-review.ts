@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import jsonPatch, { type Operation } from 'fast-json-patch';
 import { z } from 'zod';
-import { PROBE_ANSWER, PROBE_LABEL } from '../../lib/kube/webhook-probe.ts';
+import { PROBE_ANSWER, PROBE_LABEL, type ProbeTarget } from '../../lib/kube/webhook-probe.ts';
 import { cut } from '../../lib/text/cut.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { Problem } from '../../lib/text/problem.ts';
@@ -80,12 +80,24 @@ export function buildResponse(
   return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
 }
 
-const ProbeReview = z.object({ request: Review.shape.request.pick({ uid: true }) });
+const ProbeReview = z.object({
+  request: z.object({
+    uid: Review.shape.request.shape.uid,
+    object: z.object({ metadata: z.object({ labels: z.object({ [PROBE_LABEL]: z.string() }) }) }),
+  }),
+});
 
 /** Marks the object of a probe, which shows its sender that the API server has reached us. */
-export function answerProbe(body: string): ReviewReply {
+export async function answerProbe(
+  body: string,
+  reachesLeader: () => Promise<boolean>,
+): Promise<ReviewReply> {
   const { data } = ProbeReview.safeParse(parseJson(body));
   if (data === undefined) return { status: 400, body: 'the body is not a review' };
+  const isForLeader =
+    data.request.object.metadata.labels[PROBE_LABEL] === ('leader' satisfies ProbeTarget);
+  if (isForLeader && !(await reachesLeader()))
+    return { status: 200, body: buildResponse(data.request, [], null) };
   const path = `/metadata/labels/${jsonPatch.escapePathComponent(PROBE_LABEL)}`;
   const patch = [{ op: 'add', path, value: PROBE_ANSWER }] as const;
   return { status: 200, body: buildResponse(data.request, patch, null) };

@@ -57,7 +57,7 @@ export function createHolding({ askHold, askFailing, policies, kube, now }: Hold
   return { answer, answerShield };
 
   /**
-   * Handles `/shield`: the delete of a pod that the operator has annotated because its workload's
+   * Handles the delete of a pod that the operator has annotated because its workload's
    * new template failed. This webhook fails closed: without an answer, the delete is refused.
    */
   async function answerShield(body: string): Promise<ReviewReply> {

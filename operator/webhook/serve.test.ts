@@ -60,7 +60,7 @@ const badRequests: [
   status: number,
   message: string,
 ][] = [
-  [['', { path: '/' }], 404, 'another path'],
+  [[aReview(), { path: '/' }], 404, 'a review without the secret path'],
   [['', { method: 'GET' }], 405, 'no review'],
   [['{', {}], 400, 'malformed'],
   [['x'.repeat((4 << 20) + 1), {}], 413, 'a body over 4 MiB'],
@@ -251,6 +251,7 @@ async function aWebhook(
     port: 0,
     serving: firstCertificate,
     clientCa,
+    findEntry: (path) => (path === '/inject' ? 'inject' : undefined),
     answer: (body) =>
       body === '{'
         ? { status: 400, body: 'malformed' }

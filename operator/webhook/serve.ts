@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import type { WebhookEntry } from '../../lib/kube/webhook-entries.ts';
 import { sizeOfJson } from '../../lib/limits/limiters.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock } from '../../lib/process/process.ts';
@@ -15,13 +16,15 @@ export type ServeOptions = {
   /** Port 0 picks a free port. */
   readonly port: number;
   readonly serving: Serving;
-  /** CAs in PEM. The API server must show a client certificate from one of them. With null, every client is answered. */
+  /** CAs in PEM. The API server must show a client certificate from one of them. With null, the path is enough. */
   readonly clientCa: string | null;
+  /** The entry of the webhook's configuration that has this secret path. */
+  readonly findEntry: (path: string) => WebhookEntry | undefined;
   /** `isHurried`: the review must not wait for a policy or for a reconcile of the leader. */
   readonly answer: (
     body: string,
     isHurried: boolean,
-    path: string,
+    entry: WebhookEntry,
   ) => Promise<ReviewReply> | ReviewReply;
   /** The reason why reviews cannot be answered yet, or null if they can. */
   readonly unready: () => string | null;
@@ -32,19 +35,6 @@ export type ServeOptions = {
 
 export type WebhookServer = Awaited<ReturnType<typeof serveWebhook>>;
 
-/**
- * The paths that the API server calls:
- * - `inject`, `reinject`: the first and the repeated review of a new pod.
- * - `hold`, `shield`: a controller writes a ReplicaSet or deletes a pod. See hold-workloads.ts.
- * - `probe`: a dry run tests whether the API server reaches us.
- */
-export const PATHS = {
-  inject: '/inject',
-  reinject: '/reinject',
-  hold: '/hold',
-  shield: '/shield',
-  probe: '/probe',
-};
 /**
  * These limits apply to a connection until its first review is answered.
  * An API server that creates hundreds of pods at once opens as many connections, and waits up to 4 s for each answer.
@@ -70,13 +60,14 @@ const TIMEOUTS = {
 const LINGER_MS = 3_000;
 
 /**
- * Serves the PATHS for the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
+ * Answers the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
  * gets in without a sidecar while the policies are not read yet.
  */
 export async function serveWebhook({
   port,
   serving,
   clientCa,
+  findEntry,
   answer,
   unready,
   clock,
@@ -93,8 +84,9 @@ export async function serveWebhook({
   const server = createServer({ ...timeouts, ...tls, ...serving }, (request, response) => {
     if (clientCa !== null && !(request.socket as TLSSocket).authorized)
       return void request.socket.destroy();
-    respond(request).then(
-      (reply) => send(request, response, reply),
+    const entry = findEntry(request.url?.replace(/\?.*/, '') ?? '');
+    respond(request, entry).then(
+      (reply) => send(request.socket, entry, response, reply),
       // The body was cut off, or the review failed.
       () => response.destroy(),
     );
@@ -122,31 +114,31 @@ export async function serveWebhook({
     },
   };
 
-  async function respond(request: IncomingMessage): Promise<HttpReply> {
-    const path = request.url?.replace(/\?.*/, '') ?? '';
-    if (!Object.values(PATHS).includes(path))
-      return {
-        status: 404,
-        body: `the paths are ${Object.values(PATHS).join(', ')}\n`,
-      };
+  async function respond(
+    request: IncomingMessage,
+    entry: WebhookEntry | undefined,
+  ): Promise<HttpReply> {
+    // The body of a stranger's request is never read.
+    if (entry === undefined) return { status: 404, body: 'not found\n' };
     if (request.method !== 'POST') return { status: 405, body: 'a review is POSTed\n' };
     const message = unready();
     if (message !== null) return { status: 503, body: message };
     return await withBody(request, async (body) =>
       body.kind === 'whole'
-        ? await answer(body.text, body.isHurried, path)
+        ? await answer(body.text, body.isHurried, entry)
         : { status: body.status, body: body.message },
     );
   }
 
   /** Sends the answer. The connection is kept for the next review, unless there was an error, we are ending, or too many are kept. */
   function send(
-    { socket, url }: IncomingMessage,
+    socket: Socket,
+    entry: WebhookEntry | undefined,
     response: ServerResponse,
     { status, body }: HttpReply,
   ) {
     // Each probe needs a new connection, because a new firewall rule may let an old one pass.
-    const isProbe = url?.startsWith(PATHS.probe);
+    const isProbe = entry === 'probe';
     const keepsConnection = status === 200 && !isProbe && !isShuttingDown && mayKeepAlive(socket);
     if (keepsConnection) response.once('finish', () => listener.completeHandshake(socket));
     const close = keepsConnection ? {} : { connection: 'close' };
@@ -180,7 +172,7 @@ export type Body =
 
 /** The limit for one body, in bytes by `sizeOfJson`. A pod reaches that with about 5,000 variables from ConfigMaps. */
 const MAX_BODY_BYTES = 4 << 20;
-/** The limit for all bodies in memory. Any client can send some, and a body stays while its answer waits for the leader. */
+/** The limit for all bodies in memory. A tenant can cause many reviews, and a body stays while its answer waits for the leader. */
 const MAX_TOTAL_BYTES = 16 << 20;
 
 /** A body in memory. `isRead`: its upload is complete. */

@@ -2,10 +2,17 @@
 
 import type { Pod } from './containers.ts';
 import type { Fleet, Kind } from './fleet.ts';
+import { kubectl } from './kubectl.ts';
 import { nginxFleet } from './nginx-fleet.ts';
 import { plainFleet } from './plain-fleet.ts';
 
 export const CONFIGURATION = 'mutatingwebhookconfigurations.admissionregistration.k8s.io';
+
+/** The secret paths of the webhook's entries. The first is for new pods. */
+export async function readWebhookPaths(): Promise<readonly string[]> {
+  const paths = 'jsonpath={.webhooks[*].clientConfig.service.path}';
+  return (await kubectl(['get', CONFIGURATION, 'fleet-reload', '-o', paths])).split(' ');
+}
 
 /** nginx pods that get their sidecar from the webhook. */
 export function injectedFleet(replicas: number): Kind {

@@ -95,6 +95,12 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ toJson $roles }}
 {{- end }}
 
+{{/* A match condition for each rule that can block a workload. It asks for a right that a Role in our namespace grants, so deleting that namespace ends the rule. */}}
+{{- define "fleet-reload.isInstalled" -}}
+{{- $webhook := printf "%s-webhook" (include "fleet-reload.name" .) -}}
+{ name: is-installed, expression: "authorizer.serviceAccount('{{ .Release.Namespace }}', '{{ $webhook }}').group('').resource('secrets').namespace('{{ .Release.Namespace }}').name('{{ $webhook }}-keys').check('watch').allowed()" }
+{{- end }}
+
 {{/* The keys that the copyLabels value copies or adds, as JSON. */}}
 {{- define "fleet-reload.copyLabelKeys" -}}
 {{- $keys := list -}}

@@ -152,13 +152,11 @@ rules:
     resourceNames: {{ prepend . $.Release.Namespace | uniq | toJson }}
     {{- end }}
     verbs: [list, watch]
-  {{- if not .Values.injection.certManager.enabled }}
-  # Update the CA bundle in this release's webhook configuration.
+  # Write the secret paths and the CA bundle into this release's webhook configuration.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]
     resourceNames: [{{ $name }}]
     verbs: [list, watch, patch]
-  {{- end }}
   # Authenticate sidecars. Each token is only valid for its own pod.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]

@@ -345,7 +345,6 @@ spec:
     - expression: request.name == '{{ $name }}' || (request.dryRun && request.name == 'webhook-probe')
       message: the operator can only create the Lease {{ $name }}
 {{- include "fleet-reload.bound" (list . "lease") }}
-{{- if not .Values.injection.certManager.enabled }}
 ---
 # Write access to the rest of the configuration would let an attacker intercept and modify every object in the cluster.
 apiVersion: admissionregistration.k8s.io/v1
@@ -364,18 +363,21 @@ spec:
   validations:
     - expression: >-
         object.webhooks.size() == oldObject.webhooks.size() && object.webhooks.all(its, oldObject.webhooks.exists(was, its.name == was.name
-        && its.clientConfig.?service == was.clientConfig.?service && its.clientConfig.?url == was.clientConfig.?url
+        && its.clientConfig.?url == was.clientConfig.?url
+        && (!has(was.clientConfig.service) || dyn(was.clientConfig.service).all(key, dyn(its.clientConfig.service)[?key] == dyn(was.clientConfig.service)[?key]))
+        {{- if .Values.injection.certManager.enabled }}
+        && its.clientConfig.?caBundle == was.clientConfig.?caBundle
+        {{- end }}
         && its.?rules == was.?rules && its.?namespaceSelector == was.?namespaceSelector && its.?objectSelector == was.?objectSelector
         && its.?matchConditions == was.?matchConditions && its.?matchPolicy == was.?matchPolicy && its.?failurePolicy == was.?failurePolicy
         && its.?reinvocationPolicy == was.?reinvocationPolicy && its.?timeoutSeconds == was.?timeoutSeconds && its.sideEffects == was.sideEffects))
-      message: the operator can only change the CA bundle of the webhook configuration
+      message: the operator can only change the CA bundle of the webhook configuration, and add missing paths
     # The garbage collector deletes an object whose owner does not exist.
     - expression: >-
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations
       message: the operator cannot change the metadata of the webhook configuration
 {{- include "fleet-reload.bound" (list . "webhook") }}
-{{- end }}
 {{- if .Values.jobGate }}
 ---
 # Jobs: the pod spec comes from the policy author (gates.job) or from the app's template (preflight.command).

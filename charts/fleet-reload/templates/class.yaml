@@ -52,6 +52,7 @@ spec:
   matchConditions:
     - name: not-the-operator
       expression: request.userInfo.username != 'system:serviceaccount:{{ .Release.Namespace }}:{{ include "fleet-reload.account" . }}'
+    - {{ include "fleet-reload.isInstalled" . }}
   matchConstraints:
     namespaceSelector:
       matchExpressions:

@@ -72,8 +72,8 @@ spec:
             - --webhook-service={{ $name }}-webhook
             - --webhook-port={{ .Values.webhook.port }}
             - --webhook-keys={{ $name }}-webhook-keys
-            # With cert-manager, the operator does not manage the webhook's CA bundle.
-            - --webhook-configuration={{ if not .Values.injection.certManager.enabled }}{{ $name }}{{ end }}
+            - --webhook-configuration={{ $name }}
+            - --write-ca-bundle={{ not .Values.injection.certManager.enabled }}
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

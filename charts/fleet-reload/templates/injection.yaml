@@ -27,7 +27,7 @@ spec:
   ports:
     - { name: webhook, port: 443, targetPort: webhook }
 ---
-# caBundle is omitted because the leader or cert-manager sets it, and an upgrade must not overwrite it.
+# The operator gives each entry a secret path, and it or cert-manager sets caBundle. Both are omitted, so that an upgrade leaves them alone.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -40,25 +40,29 @@ metadata:
     cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ $name }}-webhook
   {{- end }}
 webhooks:
-  - name: inject.fleetreload.dev
+  - name: inject.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /inject, port: 443 }
+      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, port: 443 }
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
     {{- include "fleet-reload.optedIn" . }}
     failurePolicy: {{ .Values.injection.failurePolicy }}
+    {{- if eq .Values.injection.failurePolicy "Fail" }}
+    matchConditions:
+      - {{ include "fleet-reload.isInstalled" . }}
+    {{- end }}
     timeoutSeconds: 3
     reinvocationPolicy: Never
     # The pod takes a slot in a wave.
     sideEffects: NoneOnDryRun
   # Containers that other webhooks add may read the files, too. The API server also repeats a call that has timed out, so only this short entry is repeated.
   # A replica on a dead node then delays a pod by at most 3 + 1 + 1 seconds.
-  - name: reinject.fleetreload.dev
+  - name: reinject.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /reinject, port: 443 }
+      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, port: 443 }
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
@@ -69,10 +73,10 @@ webhooks:
     sideEffects: NoneOnDryRun
   # A refused template of a StatefulSet or DaemonSet stays refused while the webhook is unavailable, so this entry fails closed.
   # It sees only the controller's deletes of Ready pods that the operator has annotated. The operator removes the annotation for a fix.
-  - name: refused-generation.fleetreload.dev
+  - name: refused-generation.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /shield, port: 443 }
+      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, port: 443 }
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
     matchConditions:
@@ -84,16 +88,17 @@ webhooks:
         expression: >-
           oldObject != null && oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
           && oldObject.status.?conditions.orValue([]).exists(it, it.type == 'Ready' && it.status == 'True')
+      - {{ include "fleet-reload.isInstalled" . }}
     {{- include "fleet-reload.optedIn" . }}
     failurePolicy: Fail
     timeoutSeconds: 1
     sideEffects: None
   # Paces workload controllers: keeps a ReplicaSet's size within its fleetreload.dev/bound label, and stops the StatefulSet and DaemonSet
   # controllers from deleting healthy pods. This entry always fails open, and never sees evictions or deletions by users.
-  - name: hold.fleetreload.dev
+  - name: hold.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /hold, port: 443 }
+      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, port: 443 }
     rules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [replicasets], scope: Namespaced }
       - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
@@ -108,10 +113,10 @@ webhooks:
     timeoutSeconds: 4
     sideEffects: NoneOnDryRun
   # The operator and `kubectl reload doctor` create a Lease as a dry run, to test whether the API server reaches the webhook.
-  - name: probe.fleetreload.dev
+  - name: probe.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /probe, port: 443 }
+      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, port: 443 }
     rules:
       - { apiGroups: [coordination.k8s.io], apiVersions: [v1], operations: [CREATE], resources: [leases], scope: Namespaced }
     objectSelector:
@@ -140,6 +145,8 @@ spec:
       matchExpressions: [{ key: fleetreload.dev/bound, operator: Exists }]
     resourceRules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
+  matchConditions:
+    - {{ include "fleet-reload.isInstalled" . }}
   variables:
     - name: bound
       expression: object.metadata.?labels[?'fleetreload.dev/bound'].orValue('').split('.')

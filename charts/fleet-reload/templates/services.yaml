@@ -10,6 +10,8 @@ spec:
   selector:
     {{- include "fleet-reload.selector" . | nindent 4 }}
     fleetreload.dev/leader: "true"
+  # The leader of a new install becomes Ready only after the webhook has reached it.
+  publishNotReadyAddresses: true
   ports:
     - { name: link, port: 8443, targetPort: link }
     # The webhook uses this port to ask the leader which revision a new pod should start with.

@@ -16,6 +16,7 @@
 {{- end }}
 {{- $webhook := .Values.webhook }}
 {{- $ports := list (int $webhook.port) (int $webhook.metricsPort) (int $webhook.probePort) }}
+{{- if has 0 $ports }}{{ fail "the values of webhook are missing: after an upgrade of the chart, use --reset-then-reuse-values, not --reuse-values" }}{{ end }}
 {{- if ne (len (uniq $ports)) 3 }}{{ fail "webhook.port, webhook.metricsPort and webhook.probePort must differ" }}{{ end }}
 {{- if and $webhook.hostNetwork (has 10250 $ports) }}{{ fail "with webhook.hostNetwork, port 10250 belongs to the kubelet: choose another port" }}{{ end }}
 {{- if and $webhook.hostNetwork (eq $webhook.dnsPolicy "ClusterFirst") }}{{ fail "with webhook.hostNetwork, ClusterFirst uses the node's DNS, which cannot find the operator: leave webhook.dnsPolicy empty" }}{{ end }}
@@ -70,6 +71,7 @@ spec:
             - --port={{ $webhook.port }}
             - --http-port={{ $webhook.metricsPort }}
             - --probe-port={{ $webhook.probePort }}
+            - --configuration={{ $name }}
             - --keys={{ $name }}-webhook-keys
             {{- if .Values.injection.certManager.enabled }}
             - --certificate={{ $name }}-webhook
@@ -146,7 +148,6 @@ metadata:
   name: {{ $name }}-webhook
   namespace: {{ .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
-{{- if not .Values.namespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -154,11 +155,18 @@ metadata:
   name: {{ $name }}-webhook
   labels: {{- $labels | nindent 4 }}
 rules:
+  # Read the secret paths, which prove that a request comes from the API server.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingwebhookconfigurations]
+    resourceNames: [{{ $name }}]
+    verbs: [list, watch]
+  {{- if not .Values.namespaces }}
   {{- include "fleet-reload.webhookRules" . }}
   # Without a leader, a held DaemonSet must still leave a node whose labels have changed.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -170,7 +178,6 @@ roleRef:
   kind: ClusterRole
   name: {{ $name }}-webhook
 {{ $subjects }}
-{{- end }}
 {{- range .Values.namespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,11 +1,9 @@
 /**
  * The operator's own certificate authority (CA). Sidecars verify the operator's certificate with the "bundle": the PEMs of all CAs that
  * are trusted now. The bundle has more than one CA during a rotation. Pods mount it from a ConfigMap in their namespace.
- * The leader also sets up TLS for the admission webhook: its certificate in a Secret, and the bundle in the MutatingWebhookConfiguration.
+ * The leader also keeps the admission webhook's certificate in a Secret.
  */
 
-import type { V1MutatingWebhook } from '@kubernetes/client-node';
-import type { ApiJson } from '../../../lib/kube/api-types.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import {
   keepAuthority,
@@ -29,9 +27,8 @@ import {
   decodeSecret,
   encodeSecret,
 } from '../../../lib/kube/secret-keys.ts';
-import { SECRETS, type Kube, pathIn, pathOf, type KubeObject } from '../../../lib/kube/client.ts';
+import { SECRETS, type Kube, pathIn, pathOf } from '../../../lib/kube/client.ts';
 import { createQueue } from '../../../lib/kube/queue.ts';
-import { reflect } from '../../../lib/kube/reflector.ts';
 
 type CaOptions = Omit<RenewOptions, 'authority'> & {
   readonly kube: CaClient;
@@ -217,93 +214,3 @@ function isCurrent(texts: SecretTexts, { authority, bundle, token, now }: Expect
     new X509Certificate(serving.cert).verify(new X509Certificate(authority.cert).publicKey)
   );
 }
-
-/** The fields of a MutatingWebhookConfiguration that are read. */
-export type WebhookConfiguration = KubeObject & {
-  readonly webhooks?: readonly ApiJson<Pick<V1MutatingWebhook, 'clientConfig'>>[];
-};
-
-export type CaBundleOptions = Pick<WebhookKeysOptions, 'isLeading' | 'signal'> & {
-  readonly kube: Pick<Kube, 'list' | 'watch' | 'patch'>;
-  /** The name of the MutatingWebhookConfiguration. */
-  readonly name: string;
-  /** The PEMs to trust now: more than one while a CA is changed. */
-  readonly trusted: () => Promise<Pick<Trusted, 'bundle'>>;
-  readonly log: Log;
-};
-
-const CONFIGURATIONS = {
-  apiVersion: 'admissionregistration.k8s.io/v1',
-  plural: 'mutatingwebhookconfigurations',
-};
-
-/** Keeps our CA in the configuration's `caBundle`, also after others overwrite it. The API server needs it to trust the webhook. */
-export function keepCaBundle({
-  kube,
-  name,
-  trusted,
-  isLeading,
-  log,
-  signal,
-}: CaBundleOptions): Syncer {
-  const queue = createQueue({
-    workers: 1,
-    work: async () => {
-      const { bundle } = await trusted();
-      const patch = bundlePatch(configurations.get(name), bundle);
-      if (patch.length === 0 || !isLeading()) return;
-      await kube.patch(pathOf(CONFIGURATIONS, { name }), patch, 'json');
-      log.info({ configuration: name }, 'updated the CA bundle of the webhook');
-    },
-    onError: (_name, error) =>
-      log.warn(
-        { configuration: name, message: String(error) },
-        'could not update the CA bundle of the webhook yet',
-      ),
-  });
-  const sync = () => queue.add(name);
-  const configurations = reflect<WebhookConfiguration, WebhookConfiguration>({
-    kube,
-    path: pathOf(CONFIGURATIONS),
-    query: { fieldSelector: `metadata.name=${name}` },
-    strip: (configuration) => configuration,
-    onChange: sync,
-    log,
-    signal,
-  });
-  signal.addEventListener('abort', () => void queue.stop(), { once: true });
-  return { sync };
-}
-
-/**
- * The JSON Patch that sets `caBundle`. It is empty if the bundle is current, or the configuration is missing.
- * It fails after a concurrent write.
- */
-export function bundlePatch(
-  configuration: WebhookConfiguration | undefined,
-  bundle: string,
-): readonly PatchOperation[] {
-  const caBundle = Buffer.from(bundle).toString('base64');
-  const operations = (configuration?.webhooks ?? []).flatMap(
-    ({ clientConfig }, i): PatchOperation[] =>
-      // A webhook that is called by URL is not ours.
-      clientConfig.service === undefined || clientConfig.caBundle === caBundle
-        ? []
-        : [{ op: 'add', path: `/webhooks/${i}/clientConfig/caBundle`, value: caBundle }],
-  );
-  if (configuration === undefined || operations.length === 0) return [];
-  return [
-    {
-      op: 'test',
-      path: '/metadata/resourceVersion',
-      value: configuration.metadata.resourceVersion,
-    },
-    ...operations,
-  ];
-}
-
-type PatchOperation = {
-  readonly op: 'add' | 'test';
-  readonly path: string;
-  readonly value: unknown;
-};

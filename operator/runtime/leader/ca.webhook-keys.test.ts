@@ -1,7 +1,4 @@
-/**
- * Tests how the leader sets up TLS for the webhook: its certificate in a Secret, and the `caBundle`
- * in the MutatingWebhookConfiguration.
- */
+/** Tests how the leader keeps the webhook's certificate in a Secret. */
 
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
@@ -10,7 +7,7 @@ import { type Secret, decodeSecret } from '../../../lib/kube/secret-keys.ts';
 import { makeAuthority } from '../../../lib/pki/certificates.ts';
 import { until } from '../../link/testing/a-link.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
-import { bundlePatch, keepWebhookKeys, type WebhookConfiguration } from './ca.ts';
+import { keepWebhookKeys } from './ca.ts';
 
 const DAY = 24 * 3_600_000;
 const MINUTE = 60_000;
@@ -103,56 +100,3 @@ test('a former leader writes no keys', async () => {
   await waitForSync();
   assert.equal(written(), null);
 });
-
-const OURS = Buffer.from('ours').toString('base64');
-const service = { namespace: 'fleet-reload-system', name: 'fleet-reload-webhook' };
-
-const cases: [
-  webhooks: WebhookConfiguration['webhooks'],
-  written: readonly string[],
-  message: string,
-][] = [
-  [
-    [{ clientConfig: { service } }],
-    ['/webhooks/0/clientConfig/caBundle'],
-    'a fresh install has no CA bundle',
-  ],
-  [
-    [{ clientConfig: { service, caBundle: 'b3RoZXI=' } }],
-    ['/webhooks/0/clientConfig/caBundle'],
-    'the bundle was overwritten',
-  ],
-  [[{ clientConfig: { service, caBundle: OURS } }], [], 'the bundle is up to date'],
-  [
-    [{ clientConfig: {} }, { clientConfig: { service } }],
-    ['/webhooks/1/clientConfig/caBundle'],
-    'a webhook that is addressed by URL is skipped',
-  ],
-  [[], [], 'there is nothing to write'],
-];
-
-for (const [webhooks, written, message] of cases) {
-  test(`${JSON.stringify(webhooks)}: ${message}`, () => {
-    const [precondition, ...steps] = bundlePatch(aConfiguration(webhooks), 'ours');
-    assert.deepEqual(
-      steps,
-      written.map((path) => ({ op: 'add', path, value: OURS })),
-    );
-    assert.deepEqual(
-      precondition,
-      written.length > 0
-        ? { op: 'test', path: '/metadata/resourceVersion', value: '7' }
-        : undefined,
-    );
-  });
-}
-
-test('where there is no configuration, nothing is written', () =>
-  assert.deepEqual(bundlePatch(undefined, 'ours'), []));
-
-function aConfiguration(webhooks: WebhookConfiguration['webhooks']): WebhookConfiguration {
-  return {
-    metadata: { name: 'fleet-reload', uid: '1', resourceVersion: '7' },
-    ...(webhooks && { webhooks }),
-  };
-}

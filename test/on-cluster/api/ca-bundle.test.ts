@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { after, afterEach, before, test } from 'node:test';
-import { type Syncer, keepCaBundle } from '../../../operator/runtime/leader/ca.ts';
+import { keepWebhookConfiguration } from '../../../operator/runtime/leader/webhook-configuration.ts';
 import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { makeAuthority } from '../../../lib/pki/certificates.ts';
 import { stays } from '../../support/stays.ts';
@@ -61,7 +61,7 @@ test('an unreadable CA is written as soon as it can be read', async (t) => {
   const { state, logged } = aKeeper(t, { bundle: null });
   await createConfiguration();
   await until('it says so', () =>
-    logged.includes('could not update the CA bundle of the webhook yet'),
+    logged.includes('could not update the configuration of the webhook yet'),
   );
   state.bundle = first;
   await until('it is ours', hasBundle(first));
@@ -75,7 +75,7 @@ function aKeeper(t: { readonly after: (run: () => void) => void }, given: Partia
   const state: State = { bundle: null, isLeading: true, ...given };
   const logged: string[] = [];
   const logMessage = (_fields: object, message: string) => void logged.push(message);
-  const keeper: Syncer = keepCaBundle({
+  const keeper = keepWebhookConfiguration({
     kube,
     name,
     trusted: async () => {

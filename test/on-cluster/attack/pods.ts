@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { request } from 'node:https';
+import { readWebhookPaths } from '../../support/injected-pods.ts';
 import type { Tenant } from './attack.ts';
 
 /** What the Pod Security Standard `restricted` asks for. */
@@ -105,12 +106,14 @@ export function aDeployment(
   };
 }
 
-/** Sends a review straight to one webhook replica, as any client on the network can. Returns the response. */
-export async function review(host: string, body: string): Promise<string> {
+let leakedPaths: Promise<readonly string[]> | undefined;
+
+/** Sends a review straight to one webhook replica, and returns the response. By default, the attacker knows the secret path. */
+export async function review(host: string, body: string, path?: string): Promise<string> {
   const outgoing = request({
     host,
     port: 9443,
-    path: '/inject',
+    path: path ?? (await (leakedPaths ??= readWebhookPaths()))[0],
     method: 'POST',
     rejectUnauthorized: false,
     agent: false,

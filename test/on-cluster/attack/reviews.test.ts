@@ -7,7 +7,7 @@ import { aTargetPod, injects, review } from './pods.ts';
 const ATTACKER_TEXT = 'call-0800-hackers';
 
 attack(
-  'an unauthenticated client sends reviews of fake pods in many namespaces: no Event quotes them, and pods still get their sidecar',
+  'a client with a leaked path sends reviews of fake pods in many namespaces: no Event quotes them, and pods still get their sidecar',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
     const { spec } = aTargetPod('web') as {

@@ -15,10 +15,11 @@ import {
   injectedFleet,
   isInjected,
   messageOf,
+  readWebhookPaths,
 } from '../../support/injected-pods.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { page } from '../../support/nginx-fleet.ts';
-import { applyOperator, type Operator, SYSTEM } from '../../support/operator.ts';
+import { applyOperator, CHART, helm, type Operator, SYSTEM } from '../../support/operator.ts';
 import { createStartingFleet } from '../../support/starting-fleet.ts';
 import { stays } from '../../support/stays.ts';
 import { storiesOf, story } from '../../support/story.ts';
@@ -156,6 +157,20 @@ withoutPods(
   },
 );
 
+withoutPods('an upgrade keeps the secret paths, and a removed path is replaced', async (fleet) => {
+  const paths = await readWebhookPaths();
+  await helm('upgrade', CHART, '--reuse-values');
+  assert.deepEqual(await readWebhookPaths(), paths);
+  const remove = JSON.stringify([{ op: 'remove', path: '/webhooks/0/clientConfig/service/path' }]);
+  await kubectl(['patch', CONFIGURATION, 'fleet-reload', '--type=json', '-p', remove]);
+  await until(
+    'there is a new path',
+    async () => (await readWebhookPaths()).length === paths.length,
+  );
+  assert.notEqual((await readWebhookPaths())[0], paths[0]);
+  await until('pods are injected', () => isInjected(fleet));
+});
+
 withoutPods('every pod is injected during a rolling restart of the webhook', async (fleet) => {
   await kubectl(['rollout', 'restart', '-n', SYSTEM, WEBHOOK]);
   let isOver = false;
@@ -286,6 +301,7 @@ function leaderAndRestarts(operator: Operator): object {
 /** Sends reviews of fake pods with 3 MB slot annotations, two at a time. */
 function startFlood(namespace: string, hosts: readonly string[]) {
   const agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
+  const paths = readWebhookPaths();
   let isOver = false;
   let answered = 0;
   const ask = async (host: string, i: number) => {
@@ -313,7 +329,7 @@ function startFlood(namespace: string, hosts: readonly string[]) {
     const asking = request({
       host,
       port: 9443,
-      path: '/inject',
+      path: (await paths)[0],
       method: 'POST',
       agent,
       timeout: 5_000,

@@ -10,7 +10,8 @@ import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { connect, type Kube, type KubeObject, requestsAt } from '../../../lib/kube/client.ts';
 import { connectAsAccount } from '../../support/account-client.ts';
 import { elect } from '../../../lib/kube/lease.ts';
-import { bundlePatch, type WebhookConfiguration } from '../../../operator/runtime/leader/ca.ts';
+import type { WebhookConfiguration } from '../../../lib/kube/webhook-entries.ts';
+import { buildConfigurationPatch } from '../../../operator/runtime/leader/webhook-configuration.ts';
 import { keepAuthority, publishCa } from '../../../lib/pki/authority.ts';
 import { createCheck } from '../../../lib/preflight/checker-job.ts';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../../lib/kube/replica-sets.ts';
@@ -122,7 +123,7 @@ test('the operator can create its keys, rotate its CA, and publish it to pods an
   assert.equal(await publishCa(operator, SHOP, later.bundle), null);
   await operator.patch(
     CONFIGURATION,
-    bundlePatch((await configuration()) as WebhookConfiguration, bundle),
+    buildConfigurationPatch((await configuration()) as WebhookConfiguration, bundle),
     'json',
   );
   assert.ok(await operator.remove(`${at('configmaps')}/fleetreload-ca`));
@@ -388,6 +389,16 @@ const ATTACKS: readonly (readonly [what: string, attack: () => Promise<unknown>]
         DRY,
       );
     },
+  ],
+  [
+    'have the reviews sent to another Service',
+    () =>
+      operator.patch(
+        CONFIGURATION,
+        [{ op: 'add', path: '/webhooks/0/clientConfig/service/name', value: 'other' }],
+        'json',
+        DRY,
+      ),
   ],
   [
     'take the Lease of another program',

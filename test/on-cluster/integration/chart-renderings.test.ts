@@ -40,6 +40,7 @@ test('an unknown value is refused by name', async () => {
 });
 
 for (const [values, expectedError] of [
+  ['webhook=null', /--reset-then-reuse-values/],
   ['webhook.port=9090', /must differ/],
   ['webhook.port=10250,webhook.hostNetwork=true', /belongs to the kubelet/],
   ['webhook.dnsPolicy=ClusterFirst,webhook.hostNetwork=true', /cannot find the operator/],

@@ -1,12 +1,14 @@
 /** Imitates a private GKE cluster, whose control plane reaches only the ports 443 and 10250 of pods. */
 
 import assert from 'node:assert/strict';
+import { isReady, linesOf } from '../../support/containers.ts';
 import { canI, HANG_TIMEOUT, kubectl, onCluster } from '../../support/kubectl.ts';
 import { applyOperator, helm, type Operator, SYSTEM } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
 import { createStartingFleet, type StartingFleet } from '../../support/starting-fleet.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
+import { uninstall } from './platform.ts';
 
 /** A slow leader keeps its Lease, and the webhook fails open as by default. */
 const values = ['lease.duration=2m', 'lease.renewDeadline=100s', 'lease.retryPeriod=2s'];
@@ -104,6 +106,31 @@ story(
     await waitForEdit(fleet, 2);
     assert.match((await plugin(['doctor', '-n', namespace])).stdout, /✓ the webhook/);
     await helm('test', `--timeout=${HANG_TIMEOUT}`);
+  },
+  { values },
+);
+
+story(
+  'a new install behind a firewall is not Ready, says why, and becomes Ready when the port opens',
+  async ({ operator }) => {
+    await uninstall('--no-hooks');
+    await onCluster('in', 'nft', FIREWALL);
+    const installing = applyOperator(values);
+    try {
+      await until('doctor names the port', async () =>
+        ADVICE.test((await plugin(['doctor', '-n', 'default'])).stdout),
+      );
+      await until('an unready replica says why', () =>
+        operator
+          .pods()
+          .some(
+            (pod) => !isReady(pod) && linesOf(pod, 'operator').join().includes('check firewalls'),
+          ),
+      );
+    } finally {
+      await onCluster('in', 'nft', 'delete table inet firewall');
+      await installing;
+    }
   },
   { values },
 );

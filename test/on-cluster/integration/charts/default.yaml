@@ -246,7 +246,7 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [list, watch]
-  # Update the CA bundle in this release's webhook configuration.
+  # Write the secret paths and the CA bundle into this release's webhook configuration.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]
     resourceNames: [fleet-reload]
@@ -382,6 +382,11 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 rules:
+  # Read the secret paths, which prove that a request comes from the API server.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingwebhookconfigurations]
+    resourceNames: [fleet-reload]
+    verbs: [list, watch]
   # Read policies to find out which pods they select and which revision new pods should start with.
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
@@ -594,6 +599,8 @@ spec:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
     fleetreload.dev/leader: "true"
+  # The leader of a new install becomes Ready only after the webhook has reached it.
+  publishNotReadyAddresses: true
   ports:
     - { name: link, port: 8443, targetPort: link }
     # The webhook uses this port to ask the leader which revision a new pod should start with.
@@ -689,8 +696,8 @@ spec:
             - --webhook-service=fleet-reload-webhook
             - --webhook-port=9443
             - --webhook-keys=fleet-reload-webhook-keys
-            # With cert-manager, the operator does not manage the webhook's CA bundle.
             - --webhook-configuration=fleet-reload
+            - --write-ca-bundle=true
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -788,6 +795,7 @@ spec:
             - --port=9443
             - --http-port=9090
             - --probe-port=9091
+            - --configuration=fleet-reload
             - --keys=fleet-reload-webhook-keys
             - --sidecar-image=localhost/fleet-reload-sidecar:dev
             - --log-level=info
@@ -827,7 +835,7 @@ spec:
             capabilities: { drop: [ALL] }
 ---
 # Source: fleet-reload/templates/injection.yaml
-# caBundle is omitted because the leader or cert-manager sets it, and an upgrade must not overwrite it.
+# The operator gives each entry a secret path, and it or cert-manager sets caBundle. Both are omitted, so that an upgrade leaves them alone.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -842,10 +850,10 @@ metadata:
     # Without this, AKS rewrites each namespaceSelector, and the next upgrade conflicts with that change.
     admissions.enforcer/disabled: "true"
 webhooks:
-  - name: inject.fleetreload.dev
+  - name: inject.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /inject, port: 443 }
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, port: 443 }
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
@@ -864,10 +872,10 @@ webhooks:
     sideEffects: NoneOnDryRun
   # Containers that other webhooks add may read the files, too. The API server also repeats a call that has timed out, so only this short entry is repeated.
   # A replica on a dead node then delays a pod by at most 3 + 1 + 1 seconds.
-  - name: reinject.fleetreload.dev
+  - name: reinject.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /reinject, port: 443 }
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, port: 443 }
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
@@ -885,10 +893,10 @@ webhooks:
     sideEffects: NoneOnDryRun
   # A refused template of a StatefulSet or DaemonSet stays refused while the webhook is unavailable, so this entry fails closed.
   # It sees only the controller's deletes of Ready pods that the operator has annotated. The operator removes the annotation for a fix.
-  - name: refused-generation.fleetreload.dev
+  - name: refused-generation.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /shield, port: 443 }
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, port: 443 }
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
     matchConditions:
@@ -900,6 +908,7 @@ webhooks:
         expression: >-
           oldObject != null && oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
           && oldObject.status.?conditions.orValue([]).exists(it, it.type == 'Ready' && it.status == 'True')
+      - { name: is-installed, expression: "authorizer.serviceAccount('fleet-reload-system', 'fleet-reload-webhook').group('').resource('secrets').namespace('fleet-reload-system').name('fleet-reload-webhook-keys').check('watch').allowed()" }
     objectSelector:
       matchExpressions:
         - { key: fleetreload.dev/inject, operator: NotIn, values: ["false"] }
@@ -913,10 +922,10 @@ webhooks:
     sideEffects: None
   # Paces workload controllers: keeps a ReplicaSet's size within its fleetreload.dev/bound label, and stops the StatefulSet and DaemonSet
   # controllers from deleting healthy pods. This entry always fails open, and never sees evictions or deletions by users.
-  - name: hold.fleetreload.dev
+  - name: hold.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /hold, port: 443 }
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, port: 443 }
     rules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [replicasets], scope: Namespaced }
       - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
@@ -938,10 +947,10 @@ webhooks:
     timeoutSeconds: 4
     sideEffects: NoneOnDryRun
   # The operator and `kubectl reload doctor` create a Lease as a dry run, to test whether the API server reaches the webhook.
-  - name: probe.fleetreload.dev
+  - name: probe.webhook.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /probe, port: 443 }
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, port: 443 }
     rules:
       - { apiGroups: [coordination.k8s.io], apiVersions: [v1], operations: [CREATE], resources: [leases], scope: Namespaced }
     objectSelector:
@@ -1375,11 +1384,12 @@ spec:
   validations:
     - expression: >-
         object.webhooks.size() == oldObject.webhooks.size() && object.webhooks.all(its, oldObject.webhooks.exists(was, its.name == was.name
-        && its.clientConfig.?service == was.clientConfig.?service && its.clientConfig.?url == was.clientConfig.?url
+        && its.clientConfig.?url == was.clientConfig.?url
+        && (!has(was.clientConfig.service) || dyn(was.clientConfig.service).all(key, dyn(its.clientConfig.service)[?key] == dyn(was.clientConfig.service)[?key]))
         && its.?rules == was.?rules && its.?namespaceSelector == was.?namespaceSelector && its.?objectSelector == was.?objectSelector
         && its.?matchConditions == was.?matchConditions && its.?matchPolicy == was.?matchPolicy && its.?failurePolicy == was.?failurePolicy
         && its.?reinvocationPolicy == was.?reinvocationPolicy && its.?timeoutSeconds == was.?timeoutSeconds && its.sideEffects == was.sideEffects))
-      message: the operator can only change the CA bundle of the webhook configuration
+      message: the operator can only change the CA bundle of the webhook configuration, and add missing paths
     # The garbage collector deletes an object whose owner does not exist.
     - expression: >-
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
@@ -1403,6 +1413,7 @@ spec:
   matchConditions:
     - name: not-the-operator
       expression: request.userInfo.username != 'system:serviceaccount:fleet-reload-system:fleet-reload'
+    - { name: is-installed, expression: "authorizer.serviceAccount('fleet-reload-system', 'fleet-reload-webhook').group('').resource('secrets').namespace('fleet-reload-system').name('fleet-reload-webhook-keys').check('watch').allowed()" }
   matchConstraints:
     namespaceSelector:
       matchExpressions:
@@ -1462,6 +1473,8 @@ spec:
       matchExpressions: [{ key: fleetreload.dev/bound, operator: Exists }]
     resourceRules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
+  matchConditions:
+    - { name: is-installed, expression: "authorizer.serviceAccount('fleet-reload-system', 'fleet-reload-webhook').group('').resource('secrets').namespace('fleet-reload-system').name('fleet-reload-webhook-keys').check('watch').allowed()" }
   variables:
     - name: bound
       expression: object.metadata.?labels[?'fleetreload.dev/bound'].orValue('').split('.')

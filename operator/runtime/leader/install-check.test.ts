@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as settle } from 'node:timers/promises';
+import type { Kube } from '../../../lib/kube/client.ts';
+import { KubeError } from '../../../lib/kube/errors.ts';
+import { PROBE_ANSWER, PROBE_LABEL } from '../../../lib/kube/webhook-probe.ts';
+import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
+import { startInstallCheck } from './install-check.ts';
+
+const failWith = (status: number) => Promise.reject(new KubeError('no', { status, reason: '' }));
+const PROBES = {
+  lost: async () => ({ metadata: {} }),
+  answered: async () => ({ metadata: { labels: { [PROBE_LABEL]: PROBE_ANSWER } } }),
+  outage: () => failWith(503),
+  denied: () => failWith(403),
+};
+
+for (const [path, probes, expected, title] of [
+  [
+    undefined,
+    ['lost', 'outage', 'answered', 'lost'],
+    [false, false, true, true],
+    'a new install is Ready from the first answered probe on',
+  ],
+  ['/secret', ['lost'], [true], 'a restart does not wait for a broken webhook'],
+  [
+    undefined,
+    ['denied'],
+    [true],
+    'an install does not wait for a dry run that the cluster forbids',
+  ],
+] as const)
+  test(title, async () => {
+    const clock = turnedClock();
+    const readiness: boolean[] = [];
+    const configuration = { metadata: {}, webhooks: [{ clientConfig: { service: { path } } }] };
+    const kube = {
+      list: async () => ({ items: [configuration] }),
+      patch: async () => configuration,
+      create: () => PROBES[probes[readiness.length] ?? 'lost'](),
+    };
+    const whyUnready = await startInstallCheck({
+      kube: kube as unknown as Kube,
+      namespace: 'ours',
+      name: 'fleet-reload',
+      clock,
+      log: { info: () => {}, warn: () => {} },
+      signal: new AbortController().signal,
+    });
+    while (readiness.length < probes.length) {
+      await settle();
+      readiness.push(whyUnready() === null);
+      clock.turn(1_000);
+    }
+    assert.deepEqual(readiness, expected);
+  });

@@ -1,0 +1,81 @@
+/**
+ * Keeps a replica of a new install unready until the next pod would be protected. So
+ * `helm install --wait`, Argo CD and `kubectl rollout status` all wait for that.
+ * An install is new if its webhook has no paths yet. A restart or an upgrade never waits.
+ */
+
+import { type Kube, pathOf } from '../../../lib/kube/client.ts';
+import { KubeError, nullIf } from '../../../lib/kube/errors.ts';
+import {
+  selectConfiguration,
+  WEBHOOK_CONFIGURATIONS,
+  type WebhookConfiguration,
+} from '../../../lib/kube/webhook-entries.ts';
+import { probeWebhook } from '../../../lib/kube/webhook-probe.ts';
+import type { Clock, Log } from '../../../lib/process/process.ts';
+import { buildConfigurationPatch } from './webhook-configuration.ts';
+
+type InstallCheckOptions = {
+  readonly kube: Pick<Kube, 'list' | 'patch' | 'create'>;
+  /** The operator's own namespace. */
+  readonly namespace: string;
+  /** The name of the MutatingWebhookConfiguration. */
+  readonly name: string;
+  readonly clock: Pick<Clock, 'after' | 'every'>;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+  readonly signal: AbortSignal;
+};
+
+const POLL_MS = 1_000;
+const WARN_EVERY_MS = 30_000;
+const WAITING =
+  'waiting until the API server reaches the webhook, and the webhook reaches the leader: run kubectl reload doctor, and check firewalls and NetworkPolicies';
+
+/**
+ * Call this before the election. Returns a function that says why the replica is unready, or null.
+ * It never throws: a replica that cannot check the install becomes Ready.
+ */
+export async function startInstallCheck(options: InstallCheckOptions) {
+  const { clock, log } = options;
+  const giveUp = (error: unknown) => {
+    log.warn({ message: String(error) }, 'could not check that new pods are protected');
+    return false;
+  };
+  let isWaiting = await addMissingPaths(options).catch(giveUp);
+  if (isWaiting) {
+    const stopWarning = clock.every(WARN_EVERY_MS, () => log.warn({}, WAITING));
+    void waitForProbe(options)
+      .catch(giveUp)
+      .finally(() => {
+        stopWarning();
+        isWaiting = false;
+      });
+  }
+  return () => (isWaiting ? WAITING : null);
+}
+
+/** Returns whether a path was missing. A leader of an older version would never add it. */
+async function addMissingPaths({ kube, name }: InstallCheckOptions): Promise<boolean> {
+  const { path, query } = selectConfiguration(name);
+  const { items } = await kube.list<WebhookConfiguration>(path, { query });
+  const patch = buildConfigurationPatch(items[0], null);
+  if (patch.length === 0) return false;
+  // The patch is invalid if the other replica was quicker.
+  await kube
+    .patch(pathOf(WEBHOOK_CONFIGURATIONS, { name }), patch, 'json')
+    .catch(nullIf('Invalid'));
+  return true;
+}
+
+async function waitForProbe({ kube, namespace, clock, log, signal }: InstallCheckOptions) {
+  while (!signal.aborted) {
+    const isReached = await probeWebhook(kube, namespace, signal, 'leader').catch(
+      (error: unknown) => {
+        if (error instanceof KubeError && error.kind === 'outage') return false;
+        throw error;
+      },
+    );
+    if (isReached) return log.info({}, 'the install is complete: new pods are protected');
+    await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
+  }
+}
