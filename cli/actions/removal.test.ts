@@ -54,8 +54,15 @@ const CLUSTER: Readonly<Record<string, object>> = {
     spec: { replicas: 2 },
   },
   '/api/v1/namespaces/shop/pods/web-1': {
-    metadata: { uid: 'a', labels: { 'pod-template-hash': 'detached-5d9c7b' } },
-    spec: { containers: [{ envFrom: [{ configMapRef: { name: 'web-0123456789abcdef' } }] }] },
+    metadata: {
+      uid: 'a',
+      generateName: 'web-5d9c7b-',
+      annotations: { 'fleetreload.dev/slot': 'stable' },
+      labels: { 'pod-template-hash': 'detached-5d9c7b' },
+    },
+    spec: {
+      containers: [{ name: 'app', envFrom: [{ configMapRef: { name: 'web-0123456789abcdef' } }] }],
+    },
   },
   [`${configMaps}/web-0123456789abcdef`]: {
     metadata: { labels: { 'fleetreload.dev/copy': 'revision' } },
@@ -114,6 +121,7 @@ async function uninstall(...flags: readonly string[]) {
       const items = listObjects(objects, path, query as Selectors);
       return { metadata: { resourceVersion: '1' }, items: items as T[] };
     },
+    get: async <T>(path: string) => (objects.get(path) ?? null) as T | null,
     patch: async <T>(path: string, body: object) => {
       patches.set(path, body);
       writes.push(path);
@@ -152,7 +160,7 @@ test('without --yes it changes nothing, and says what it would do', async () => 
 
 test('uninstall removes the webhook first and the CRDs last, and keeps unrelated objects', async () => {
   const { objects, writes, exitCode, stderr } = await uninstall('--yes');
-  assert.deepEqual([exitCode, stderr.length], [0, 1]);
+  assert.deepEqual([exitCode, stderr.length], [0, 2]);
   assert.match(writes[0] ?? '', /mutatingwebhookconfigurations/);
   assert.match(writes.at(-1) ?? '', /customresourcedefinitions\/reloadpolicies/);
   assert.deepEqual(
@@ -168,6 +176,13 @@ test('uninstall removes the webhook first and the CRDs last, and keeps unrelated
       `${configMaps}/web`,
     ],
   );
+});
+
+test('uninstall names the workloads that get no edits, also without --yes', async () => {
+  const expected =
+    'To do: deployment/web in shop gets no edits until its pods are replaced: kubectl rollout restart deployment/web -n shop';
+  assert.equal((await uninstall()).stderr[1], expected);
+  assert.equal((await uninstall('--yes')).stderr[1], expected);
 });
 
 test('uninstall keeps the config that an ExternalConfig copied', async () => {

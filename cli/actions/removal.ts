@@ -26,6 +26,7 @@ import { type RawTemplate, stripTemplate } from '../../lib/kube/templates.ts';
 import { COPY_LABEL } from '../../lib/sources/revisions.ts';
 import { MANAGER, poll } from '../cluster/cluster.ts';
 import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/operators.ts';
+import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';
 
 /** Steps with the same description are counted together. A step without `run` is a task for the user. */
 export type RemovalStep = { readonly description: string; readonly run?: () => Promise<unknown> };
@@ -82,6 +83,10 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
   unlabelNamespaces,
   deleteChartObjects,
   deleteCrds,
+  async (kube) =>
+    (await findStaleWorkloads(kube, null)).map((it) => ({
+      description: describeStaleWorkload(it),
+    })),
 ];
 
 /** After the uninstall, new pods read the live sources, even if their content failed. */
@@ -337,7 +342,7 @@ async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
   ];
 }
 
-/** This phase is last, because it deletes all policies and Reloads. Finalizers are removed first: their controller may be gone. */
+/** This deletion is last, because it deletes all policies and Reloads. Finalizers are removed first: their controller may be gone. */
 async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
   const ourCrds = (await listObjects(kube, CRDS)).filter(({ metadata }) =>
     metadata.name.endsWith('.fleetreload.dev'),

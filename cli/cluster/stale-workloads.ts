@@ -1,0 +1,98 @@
+/** Finds the workloads whose pods get no config edits without the operator, and says how to restart them. */
+
+import { type Kube, listInPages, pathIn, pathOf, PODS } from '../../lib/kube/client.ts';
+import { isJob } from '../../lib/kube/pod-config.ts';
+import { isSidecar, PIN_SUFFIX, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import { ownerOf } from '../../lib/kube/pod-owner.ts';
+import { isLiveVolume, type PodSpec, referencesIn } from '../../lib/kube/pod-spec.ts';
+import type { RawPod } from '../../lib/kube/pods.ts';
+import { BUILT_IN_WORKLOADS, type RawWorkload } from '../../lib/kube/workloads.ts';
+import { formatWorkload } from './workloads.ts';
+
+export type StaleWorkload = {
+  readonly namespace: string;
+  /** As kubectl names it: `deployment/web`. */
+  readonly workload: string;
+  /** The command that restarts it, or advice if no single command is safe. */
+  readonly remedy: string;
+};
+
+const PAGE_SIZE = 500;
+
+/** Needs neither the operator nor its CRDs. A null `namespace` means all namespaces. */
+export async function findStaleWorkloads(
+  kube: Kube,
+  namespace: string | null,
+): Promise<readonly StaleWorkload[]> {
+  const pods: StalePod[] = [];
+  for await (const { items } of listInPages<RawPod>(kube, pathIn(PODS, namespace), PAGE_SIZE))
+    pods.push(...items.filter(needsOperatorForEdits).map(toStalePod));
+  const stale: StaleWorkload[] = [];
+  for (const group of Map.groupBy(pods, (it) => `${it.namespace} ${it.workload}`).values()) {
+    const [pod] = group;
+    if (pod === undefined) continue;
+    const remedy = await findRemedy(
+      kube,
+      pod,
+      group.map(({ name }) => name),
+    );
+    stale.push({ namespace: pod.namespace, workload: pod.workload, remedy });
+  }
+  return stale;
+}
+
+export function describeStaleWorkload({ namespace, workload, remedy }: StaleWorkload): string {
+  return `${workload} in ${namespace} gets no edits until its pods are replaced: ${remedy}`;
+}
+
+/** A pinned pod reads immutable copies. A sidecar passes edits on only if it mounts the live sources. */
+function needsOperatorForEdits({ metadata, spec = {}, status }: RawPod): boolean {
+  if (metadata.deletionTimestamp || status?.phase === 'Failed' || isJob(spec)) return false;
+  const { volumes = [] } = spec;
+  if (hasSidecar(spec) && !volumes.some(isLiveVolume)) return true;
+  if (metadata.annotations?.[SLOT_ANNOTATION] === undefined) return false;
+  // The copies from which the sidecar starts do not count.
+  const containers = listContainers(spec).filter(({ name }) => !isSidecar(name));
+  const mounted = new Set(containers.flatMap((it) => it.volumeMounts ?? []).map((it) => it.name));
+  const references = referencesIn({
+    containers,
+    volumes: volumes.filter(({ name }) => mounted.has(name)),
+  });
+  return references.some((it) => PIN_SUFFIX.test(it));
+}
+
+function listContainers({ initContainers = [], containers = [] }: Partial<PodSpec>) {
+  return [...initContainers, ...containers];
+}
+
+function hasSidecar(spec: Partial<PodSpec> = {}): boolean {
+  return listContainers(spec).some(({ name }) => isSidecar(name));
+}
+
+type StalePod = ReturnType<typeof toStalePod>;
+
+function toStalePod({ metadata }: RawPod) {
+  const { namespace = '', name } = metadata;
+  const { owner, controller } = ownerOf(metadata);
+  const top = owner ?? controller ?? { kind: 'Pod', name };
+  return { namespace, name, owner, controller, workload: formatWorkload(top.kind, top.name) };
+}
+
+async function findRemedy(
+  kube: Kube,
+  { namespace, owner, controller, workload }: StalePod,
+  podNames: readonly string[],
+): Promise<string> {
+  const others =
+    podNames.length > 1 ? `, and then, one at a time, ${podNames.slice(1).join(', ')}` : '';
+  const deletePods = `kubectl delete pod ${podNames[0]} -n ${namespace}${others}`;
+  if (owner === null) return controller ? deletePods : 'create the pod again from its manifest';
+  const resource = BUILT_IN_WORKLOADS.find(({ kind }) => kind === owner.kind);
+  if (resource === undefined) return `kubectl argo rollouts restart ${owner.name} -n ${namespace}`;
+  const found = await kube.get<RawWorkload>(pathOf(resource, { namespace, name: owner.name }));
+  const { template, updateStrategy } = found?.spec ?? {};
+  if (hasSidecar(template?.spec)) return 'apply its manifest without the sidecar';
+  const skipsPods =
+    updateStrategy?.type === 'OnDelete' || (updateStrategy?.rollingUpdate?.partition ?? 0) > 0;
+  return skipsPods ? deletePods : `kubectl rollout restart ${workload} -n ${namespace}`;
+}
