@@ -139,6 +139,8 @@ const CASES: readonly (readonly [
   [`undo web --to ${STABLE}`, atRest, /^web-undo-1 was accepted/, /^web-undo-1 was accepted/],
   ['freeze shop', atRest, /^shop is frozen/, /^shop is frozen/],
   ['unfreeze shop', atRest, /^shop /, /^shop /],
+  ['off shop', atRest, /is off in shop/, /is off in shop/],
+  ['on shop', atRest, /^there is nothing to switch on/, /^there is nothing to switch on/],
   ['doctor', atRest, /✓ policy web\n/, /it has not been reconciled yet/],
   ['doctor web-1', atRest, /✓ a policy selects the pod/, /✓ a policy selects the pod/],
   [`lint -f ${FILE}`, atRest, LINT_SUMMARY, LINT_SUMMARY],
@@ -299,7 +301,7 @@ function anApiServer(policy: object): Kube {
         data: { 'app.conf': path.endsWith('/web-config') ? 'edited' : 'kept' },
       };
     if (path.includes('/pods')) return POD;
-    return path === '/api/v1/namespaces/shop' ? { metadata: {} } : null;
+    return path === '/api/v1/namespaces/shop' ? { metadata: { name: 'shop' } } : null;
   };
   const kube: Partial<Kube> = {
     get: async <T>(path: string) => objectAt(path) as T | null,

@@ -8,6 +8,7 @@ import { diff, history } from './commands/history-diff.ts';
 import { init, inject, lint } from './commands/manifests.ts';
 import { get, status } from './commands/get-status.ts';
 import { leave, pin, uninstall } from './commands/pin-leave.ts';
+import { off, on } from './commands/off-on.ts';
 import { plan } from './commands/plan.ts';
 import {
   abort,
@@ -30,7 +31,7 @@ import { listPolicies, readRevisions } from './cluster/objects.ts';
 /** The sections of --help. */
 const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   Troubleshooting: [status, get, diff, history, dashboard, doctor],
-  Recovery: [undo, abort, retry, freeze, unfreeze],
+  Recovery: [undo, abort, retry, freeze, unfreeze, off, on],
   Rollout: [approve, pause, resume, promote],
   Pipeline: [lint, plan, wait],
   Setup: [init, inject, pin, leave, uninstall, version],

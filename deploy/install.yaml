@@ -813,6 +813,7 @@ webhooks:
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        - { key: fleetreload.dev/off, operator: NotIn, values: ["true", cluster] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Ignore
@@ -835,6 +836,7 @@ webhooks:
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        - { key: fleetreload.dev/off, operator: NotIn, values: ["true", cluster] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Ignore
@@ -865,6 +867,7 @@ webhooks:
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        - { key: fleetreload.dev/off, operator: NotIn, values: ["true", cluster] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Fail
@@ -891,6 +894,7 @@ webhooks:
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        - { key: fleetreload.dev/off, operator: NotIn, values: ["true", cluster] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: ["kube-system","fleet-reload-system","kube-node-lease"] }
     failurePolicy: Ignore
@@ -1397,6 +1401,8 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
+    namespaceSelector:
+      matchExpressions: [{ key: fleetreload.dev/off, operator: NotIn, values: ["true", cluster] }]
     objectSelector:
       matchExpressions: [{ key: fleetreload.dev/bound, operator: Exists }]
     resourceRules:

@@ -152,14 +152,15 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
  * Gives detached pods back to their ReplicaSet. The operator detaches a pod by adding a prefix to its pod-template-hash label. The ReplicaSet
  * then deletes one surplus pod, and prefers a pod that is not Ready.
  */
-async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
-  const pods = (await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(
-    ({ metadata }) => metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX),
-  );
+export async function reattachPods(kube: Kube, scope?: string): Promise<readonly RemovalStep[]> {
+  const pods = (
+    await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH, namespace: scope })
+  ).filter(({ metadata }) => metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX));
   if (pods.length === 0) return [];
   const replicaSets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(
     kube,
     REPLICA_SETS,
+    { namespace: scope },
   );
   return pods.map(({ metadata }) => {
     const { name, namespace, uid, labels = {}, ownerReferences = [] } = metadata;
@@ -378,7 +379,7 @@ async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
 type Filter = {
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
-  readonly namespace?: string;
+  readonly namespace?: string | undefined;
 };
 
 /** One step for each object of these kinds that matches. Each step deletes its object. */

@@ -2,6 +2,7 @@
 // the request's status. This file submits these requests. It also has the checks that the commands
 // and the dashboard use to decide whether an action, such as a retry, is possible.
 
+import { hasReason } from '../../lib/inject/claim.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { readReason, type ReasonCode, sayReasons } from '../../lib/model/reasons.ts';
 import { readUserField, type Cluster, MANAGER, poll } from '../cluster/cluster.ts';
@@ -55,10 +56,13 @@ type RequestFields = Omit<ReloadRequestSpec, 'policy' | 'by'>;
 /** Creates a ReloadRequest in the user's name, and waits for the answer. The answer is null after a timeout. */
 async function submitRequest(
   cluster: Cluster,
-  { metadata: policy }: ReloadPolicy,
+  target: ReloadPolicy,
   fields: RequestFields,
   timeoutMs: number,
 ) {
+  // The request would stay open, and take effect after `kubectl reload on`.
+  if (hasReason(target, 'SwitchedOff')) throw new Error(target.status?.message);
+  const { metadata: policy } = target;
   const { kube, namespace } = cluster;
   const request = {
     apiVersion: API_VERSION,

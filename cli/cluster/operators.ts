@@ -7,6 +7,7 @@ import type {
   V1Container,
   V1DeploymentSpec,
   V1DeploymentStatus,
+  V1Lease,
   V1ObjectMeta,
   V1PodSpec,
 } from '@kubernetes/client-node';
@@ -127,6 +128,24 @@ function readFlag(container: Container | undefined, flag: string): string | unde
 
 function parseNamespaces(text: string): readonly string[] | null {
   return text === '*' ? null : text.split(',').filter((name) => name !== '');
+}
+
+export type Lease = ApiJson<V1Lease>;
+
+/** A Lease counts as abandoned after this many lease durations without a renewal. */
+const MAX_LEASE_DURATIONS = 3;
+
+/** The problem and its remedy, or null if the operator has a leader. */
+export function leaderMissing(
+  lease: Lease | null,
+  { namespace, lease: name }: Operator,
+  now: number,
+): string | null {
+  const { holderIdentity, renewTime = '', leaseDurationSeconds = 15 } = lease?.spec ?? {};
+  if (!holderIdentity)
+    return `nobody holds the Lease ${name} in ${namespace}: a running replica should acquire it, so check their logs`;
+  if (now - Date.parse(renewTime) <= leaseDurationSeconds * 1000 * MAX_LEASE_DURATIONS) return null;
+  return `${holderIdentity} has not renewed the Lease in ${namespace} since ${renewTime}: look at the pods there, kubectl get pods -n ${namespace}`;
 }
 
 export type Namespace = { readonly metadata: Metadata };

@@ -7,6 +7,7 @@
 import { CHANGE } from '../../crds/names.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/client.ts';
 import { isAcceptedGap } from '../../lib/policy/protection.ts';
@@ -34,6 +35,8 @@ export function judgeProgress(
   versions: SourceVersions,
   { hasWorkload = false } = {},
 ): Progress {
+  if (hasReason(policy, 'SwitchedOff'))
+    return { kind: 'unprotected', message: policy.status?.message ?? '' };
   const unseen = findUnseen(policy, versions);
   if (unseen !== null) return { kind: 'unseen', message: `the operator has not seen ${unseen}` };
   const { conditions = [], reasons = [], message = '' } = policy.status ?? {};

@@ -36,6 +36,8 @@ export type CommandInput<O> = { readonly args: readonly string[]; readonly optio
 export type ClusterCall<O> = CommandInput<O> & {
   readonly cluster: Cluster;
   readonly screen: Screen;
+  /** Prints a part of the outcome before the command ends. */
+  readonly print: CommandContext['end'];
 };
 
 /**
@@ -161,7 +163,7 @@ export async function runInEach<O>(
 ): Promise<Outcome> {
   const exitCodes = await Promise.all(
     clusters.map(async ({ context, open }) => {
-      const runHere = async () => await run({ ...call, cluster: open() });
+      const runHere = async () => await run({ ...call, print, cluster: open() });
       const { exitCode, stdout, stderr } = await runHere().catch(toFailure);
       print({
         exitCode,
@@ -200,13 +202,13 @@ export function filesOrClusterCommand<O extends object>(
 
 async function runOnCluster<O>(
   input: CommandInput<O & ClusterFlags>,
-  { open }: CommandContext,
+  { open, end }: CommandContext,
   run: (call: ClusterCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
   const cluster = await open(input.options).catch(toProblem);
   if (cluster instanceof Problem) return misused(cluster.message);
   try {
-    return await run({ ...input, cluster, screen: createScreen() });
+    return await run({ ...input, cluster, screen: createScreen(), print: end });
   } catch (error) {
     return toFailure(error);
   } finally {

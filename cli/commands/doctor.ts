@@ -7,6 +7,7 @@ import { pathOf, PODS } from '../../lib/kube/client.ts';
 import { hasOptInLabel, isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies } from '../cluster/objects.ts';
+import { describeServiceState } from '../cluster/service-state.ts';
 import { findWorkload } from '../cluster/workloads.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { isReady, listPods, readSidecarReport } from '../cluster/pods.ts';
@@ -44,6 +45,7 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
   },
   async ({ cluster, args: [typed], options: { system } }) => {
     const pod = typed && (await choosePod(cluster, typed));
+    const notices = await describeServiceState(cluster, { system });
     const findings = [
       await checkRights(cluster),
       ...(await checkInstallation(cluster, system)),
@@ -54,7 +56,7 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
     const isUnhealthy = findings.some(({ problem, unknown }) => problem !== null && !unknown);
     return {
       exitCode: isUnhealthy ? 1 : 0,
-      stdout: findings.map(renderFinding).join(''),
+      stdout: [...notices, ...findings.map(renderFinding)].join(''),
       stderr: [],
     };
   },

@@ -21,6 +21,7 @@ import { readFailure } from '../cluster/failure.ts';
 import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
 import { renderFailure } from '../show/failure.ts';
 import { getNamespace } from '../cluster/operators.ts';
+import { describeServiceState } from '../cluster/service-state.ts';
 import { observePods } from '../cluster/pods.ts';
 import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
@@ -48,6 +49,18 @@ import { renderPolicies, renderContexts, renderSummary } from './policy-table.ts
 
 type ListOptions = { readonly allNamespaces?: boolean; readonly output?: Format };
 const LIST_OPTIONS = [new Option('-A, --all-namespaces', 'include all namespaces'), outputOption()];
+
+/** Says first that we are off, frozen or without a leader. JSON and YAML stay valid. */
+function withServiceState<O extends GetOptions>(run: (call: ClusterCall<O>) => Promise<Outcome>) {
+  return async (call: ClusterCall<O>): Promise<Outcome> => {
+    const { allNamespaces: everywhere, output } = call.options;
+    const notices = await describeServiceState(call.cluster, { everywhere });
+    const isText = output === undefined || output === 'wide';
+    if (notices.length > 0)
+      call.print(isText ? done(`${notices.join('')}\n`) : done('', notices.join('').trimEnd()));
+    return await run(call);
+  };
+}
 
 async function listInCluster({
   cluster,
@@ -124,17 +137,19 @@ export const status = filesOrClusterCommand<
     const hiddenColumns = [...(hasOneNamespace ? ['NAMESPACE'] : []), 'POLICY', 'PROTECTED'];
     return showProtection(rows, { output, where: ' in these files', hiddenColumns });
   },
-  async ({ cluster, args: [name], options: { allNamespaces: everywhere = false, output } }) => {
-    const rows = selectRows(await readProtection(cluster, everywhere), name);
-    if (rows.length === 0 && !everywhere) await requireNamespace(cluster);
-    return everywhere
-      ? showProtection(rows, { output, where: '', hiddenColumns: [] })
-      : showProtection(rows, {
-          output,
-          where: ` in ${cluster.namespace}`,
-          hiddenColumns: ['NAMESPACE'],
-        });
-  },
+  withServiceState(
+    async ({ cluster, args: [name], options: { allNamespaces: everywhere = false, output } }) => {
+      const rows = selectRows(await readProtection(cluster, everywhere), name);
+      if (rows.length === 0 && !everywhere) await requireNamespace(cluster);
+      return everywhere
+        ? showProtection(rows, { output, where: '', hiddenColumns: [] })
+        : showProtection(rows, {
+            output,
+            where: ` in ${cluster.namespace}`,
+            hiddenColumns: ['NAMESPACE'],
+          });
+    },
+  ),
 );
 
 /** A mistyped namespace must not look healthy. A user may lack the right to read a Namespace. */
@@ -247,7 +262,7 @@ export const get = multiClusterCommand<GetOptions>(
       ...LIST_OPTIONS,
     ],
   },
-  async (call) => {
+  withServiceState(async (call) => {
     const { cluster, args, screen } = call;
     const { watch: shouldWatch, allNamespaces, output } = call.options;
     const [name] = args;
@@ -257,7 +272,7 @@ export const get = multiClusterCommand<GetOptions>(
     if (shouldWatch) return await watch(cluster, name, screen);
     const text = output && renderStructured(await getPolicy(cluster, name), output);
     return done(text ?? (await renderPolicyTree(cluster, name, screen)));
-  },
+  }),
   async (call) => {
     const isList = call.args.length === 0 && !call.options.watch;
     return isList

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
+import { leaderMissing } from '../cluster/operators.ts';
 import { aPolicy, healthy, NOW } from '../testing/objects.ts';
 import {
   checkInstallation,
   crdSkew,
-  leaderMissing,
   namespaceUnwatched,
   replicasMissing,
   secretsMissing,

@@ -1,7 +1,7 @@
-// The checks of `kubectl reload doctor` for the installation. A function such as `leaderMissing` or `crdSkew` returns the problem
+// The checks of `kubectl reload doctor` for the installation. A function such as `webhookMissing` or `crdSkew` returns the problem
 // and its remedy as a sentence, or null if all is well.
 
-import type { V1Lease, V1MutatingWebhook, V1ObjectMeta } from '@kubernetes/client-node';
+import type { V1MutatingWebhook, V1ObjectMeta } from '@kubernetes/client-node';
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
@@ -15,11 +15,16 @@ import { CA_CONFIG_MAP } from '../../lib/pki/authority.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
-import { type Operator, findOperators, CRDS, LEASES, WEBHOOKS } from '../cluster/operators.ts';
+import {
+  type Operator,
+  findOperators,
+  CRDS,
+  type Lease,
+  LEASES,
+  leaderMissing,
+  WEBHOOKS,
+} from '../cluster/operators.ts';
 import { type Finding, runCheck } from './checks.ts';
-
-/** A Lease counts as abandoned after this many lease durations without a renewal. */
-const MAX_LEASE_DURATIONS = 3;
 
 const INSTALL_HINT =
   'run make install in a checkout of Fleet Reload, as docs/operations/install.md describes';
@@ -146,7 +151,6 @@ function isIn(namespace: string, namespaces: readonly string[] | null): boolean 
   return namespaces === null || namespaces.includes(namespace);
 }
 
-export type Lease = ApiJson<V1Lease>;
 export type Webhooks = {
   readonly webhooks?: readonly ApiJson<Pick<V1MutatingWebhook, 'clientConfig'>>[];
 };
@@ -156,18 +160,6 @@ export function replicasMissing({ namespace, name, ready, replicas }: Operator):
     return `it is scaled to zero: kubectl scale -n ${namespace} deployment/${name} --replicas=2`;
   if (ready >= replicas) return null;
   return `${ready} of ${replicas} are: for details, run kubectl describe pods -n ${namespace} -l app.kubernetes.io/name=fleet-reload`;
-}
-
-export function leaderMissing(
-  lease: Lease | null,
-  { namespace, lease: name }: Operator,
-  now: number,
-): string | null {
-  const { holderIdentity, renewTime = '', leaseDurationSeconds = 15 } = lease?.spec ?? {};
-  if (!holderIdentity)
-    return `nobody holds the Lease ${name} in ${namespace}: a running replica should acquire it, so check their logs`;
-  if (now - Date.parse(renewTime) <= leaseDurationSeconds * 1000 * MAX_LEASE_DURATIONS) return null;
-  return `${holderIdentity} has not renewed the Lease in ${namespace} since ${renewTime}: look at the pods there, kubectl get pods -n ${namespace}`;
 }
 
 export function webhookMissing(

@@ -47,6 +47,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   WorkloadPaused:
     'No pod of a paused Deployment is replaced for an edit. To continue, run `kubectl rollout resume deployment/NAME`.',
   RolloutPaused: 'Check with the person who paused it, then run `kubectl reload resume POLICY`.',
+  SwitchedOff:
+    'Nothing is protected, and the rest of the status is out of date. Run `kubectl reload on NAMESPACE`: see [Off and on](off-and-on.md).',
   Frozen:
     "The namespace is frozen. To lift the freeze, run `kubectl reload unfreeze NAMESPACE`. A cluster-wide freeze is set on the operator's namespace.",
   WindowClosed: 'Wait, or change `spec.windows`. `undo` and `retry` do not wait for a window.',

@@ -49,6 +49,13 @@ export function hasOptInLabel(labels: Labels = {}): boolean {
   return labels[PROTECT_LABEL] === 'true' || labels[PROTECT_LABEL] === 'manual';
 }
 
+/** This label switches us off in a Namespace. Its value is `true`, or `cluster` after `kubectl reload off -A`. */
+export const OFF_LABEL = 'fleetreload.dev/off';
+
+export function isSwitchedOff(labels: Labels = {}): boolean {
+  return labels[OFF_LABEL] === 'true' || labels[OFF_LABEL] === 'cluster';
+}
+
 /** The end of each message about a missing right to Secrets. */
 export const SECRETS_ADVICE = `that needs the label ${PROTECT_LABEL} on the namespace, and the chart's value secrets.enabled`;
 

@@ -50,6 +50,7 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
     name.startsWith('Rollout ')
       ? `to continue, run kubectl patch ${name.toLowerCase()} -n ${namespace} --type=merge -p '{"spec":{"paused":false}}'`
       : `to continue, run kubectl rollout resume ${name.toLowerCase()} -n ${namespace}`,
+  SwitchedOff: ({ namespace }) => `to continue, run kubectl reload on ${namespace}`,
   Frozen: ({ namespace, frozenNamespace = namespace }) =>
     `to continue, run kubectl reload unfreeze ${frozenNamespace}`,
   RefusedElsewhere: ({ name, namespace }) =>

@@ -296,9 +296,11 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     undone: status.undone ?? null,
     outcome: status.outcome ?? null,
     phase,
-    // The planner did not run while the state was unreadable, so that reason is not its own.
+    // The planner did not run while these reasons applied, so they are not its own.
     reasons: reasons
-      .filter(({ reason }) => reason !== 'StateUnreadable' && reason !== 'SecretsUnreadable')
+      .filter(
+        ({ reason }) => !['StateUnreadable', 'SecretsUnreadable', 'SwitchedOff'].includes(reason),
+      )
       .map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' }),
   };
 }

@@ -33,6 +33,8 @@ export type ActContext = Pick<
   | 'now'
 > & {
   readonly kube: Kube;
+  /** Whether a person has switched us off in the namespace. */
+  readonly isOff: (namespace: string) => boolean;
   readonly limitRanges: Pick<Store<LimitRange>, 'list'>;
   readonly podOf: (uid: string) => Pod | undefined;
   /** The connections to the sidecars. */

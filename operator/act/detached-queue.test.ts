@@ -219,6 +219,7 @@ function setUp() {
     templatesOf: () => [{ name: 'web-5d9c7b' }],
     workloadOf: () => state.workload,
     lead: { isLeading: () => true },
+    isOff: () => false,
     log: { info: () => {}, warn: () => {} },
     now: clock.time.now,
   };

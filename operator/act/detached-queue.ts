@@ -55,7 +55,16 @@ export async function adopt(
 
 export type DetachedContext = Pick<
   ActContext,
-  'kube' | 'pods' | 'policies' | 'workloadOf' | 'templatesOf' | 'cache' | 'lead' | 'log' | 'now'
+  | 'kube'
+  | 'pods'
+  | 'policies'
+  | 'workloadOf'
+  | 'templatesOf'
+  | 'isOff'
+  | 'cache'
+  | 'lead'
+  | 'log'
+  | 'now'
 >;
 
 const POLL_MS = 10_000;
@@ -125,6 +134,7 @@ function isActiveDetached(pod: Pod): boolean {
 
 /** Whether a policy's reconcile will delete or reattach this detached pod. */
 function isReplacedByPolicy(pod: Pod, context: DetachedContext): boolean {
+  if (context.isOff(pod.namespace)) return false;
   // No rollout needs a pod at zero replicas, so the pod does not wait for one.
   if (pod.owner !== null && context.workloadOf(pod.namespace, pod.owner)?.wanted === 0)
     return false;

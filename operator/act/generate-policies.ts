@@ -22,7 +22,7 @@ import {
 } from '../observe/observe-protection.ts';
 import type { ActContext } from './act-context.ts';
 
-type GeneratorContext = ProtectionContext & Pick<ActContext, 'kube' | 'lead' | 'log'>;
+type GeneratorContext = ProtectionContext & Pick<ActContext, 'kube' | 'isOff' | 'lead' | 'log'>;
 
 /** The pause after a run, for each workload of the namespace. Many changes in a large namespace then share one run. */
 const REST_MS_PER_WORKLOAD = 0.2;
@@ -50,7 +50,7 @@ export function createPolicyGenerator(context: GeneratorContext) {
   };
 
   async function updateNamespace(namespace: string): Promise<void> {
-    if (!canProtect(namespace, context)) return;
+    if (!canProtect(namespace, context) || context.isOff(namespace)) return;
     const { retryAt, ...state } = await observeProtection(namespace, context);
     if (retryAt !== null) queue.addAfter(namespace, retryAt - context.now());
     const writes = planGeneratedPolicies(state);

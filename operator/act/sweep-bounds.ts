@@ -21,7 +21,7 @@ const MAX_PODS_PER_SWEEP = 10;
 
 type SweepContext = Pick<
   ActContext,
-  'kube' | 'pods' | 'policies' | 'isLabelled' | 'webhook' | 'lead' | 'log' | 'now'
+  'kube' | 'pods' | 'policies' | 'isLabelled' | 'isOff' | 'webhook' | 'lead' | 'log' | 'now'
 >;
 
 /**
@@ -85,9 +85,9 @@ export function sweepBounds(
     }
   }
 
-  /** While the webhook is down, a Deployment whose rollout is moving loses its bounds. */
+  /** While the webhook is down or switched off, a Deployment whose rollout is moving loses its bounds. */
   function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
-    if (!isWebhookAway(webhook.state())) return true;
+    if (!isWebhookAway(webhook.state()) && !context.isOff(policy.metadata.namespace)) return true;
     const isRefused = sets.some(({ bound }) => bound?.role === 'refused');
     return isRefused || findStoredHold(policy, sets[0]?.owner?.key ?? '')?.expiresAt === null;
   }

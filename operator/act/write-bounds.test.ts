@@ -55,6 +55,7 @@ for (const [isWebhookDown, expiresAt, bound, stays, title] of [
       isLabelled: () => true,
       webhook: { port: 9443, state: () => (isWebhookDown ? 'down' : 'reached') },
       lead: { isLeading: () => true },
+      isOff: () => false,
       pods: { list: () => [] },
       log: { info: () => {} },
       now: () => NOW,

@@ -1,5 +1,6 @@
 /** Finds the problem that keeps a policy's sources from rolling out. Preflight, the check of an edit before any pod gets it, comes last. */
 
+import { hasReason } from '../../lib/inject/claim.ts';
 import type { Checker } from '../../crds/preflight.ts';
 import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -35,7 +36,10 @@ export function findHold(
     heldBy('ClassUnusable', classFault) ??
     heldBy('RevisionGone', loaded.gone) ??
     heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
-  const runsPreflight = holdBeforePreflight === null && listed.policy.spec.mode !== 'Observe';
+  // The first reconcile after `kubectl reload on` only looks for content that pods run already.
+  const mayStartRollout =
+    listed.policy.spec.mode !== 'Observe' && !hasReason(listed.policy, 'SwitchedOff');
+  const runsPreflight = holdBeforePreflight === null && mayStartRollout;
   if (!runsPreflight) {
     // A call without an edit makes preflight drop the edit that it was checking.
     context.checks.verdictOn(regroupedPolicy, null, pods);

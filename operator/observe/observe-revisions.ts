@@ -3,6 +3,7 @@
  * present content of the sources. But a renewal, such as a new certificate, may go ahead of a person's edit.
  */
 
+import { hasReason } from '../../lib/inject/claim.ts';
 import { findBans } from '../../lib/policy/binding-bans.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import type { ObserveContext } from './observe-context.ts';
@@ -115,8 +116,10 @@ function putRenewalFirst(
     workloads: workloads.owners,
     now,
   });
+  // While we were off, pods may have got the edit together with the renewal.
+  const mayHideFix = traits.hidesEdit === 'untried' && hasReason(policy, 'SwitchedOff');
   // The renewal cannot go first, on top of a value that no pod may get.
-  if (revision.sources.some((it) => isRevoked(stored.revoked, it)))
+  if (mayHideFix || revision.sources.some((it) => isRevoked(stored.revoked, it)))
     return { ...stored, traits: { includesRenewal: true } };
   const isNewContent = traits.isRenewal && !contents.some(({ name }) => name === revision.name);
   return {

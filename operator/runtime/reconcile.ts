@@ -40,7 +40,7 @@ import {
 import { writeStableCopies } from './stable-copies.ts';
 import { withoutStaleRequests } from './stale-requests.ts';
 import { SecretsUnknownError } from '../observe/rights.ts';
-import { awaitSecrets, holdUnreadable } from './unreadable-state.ts';
+import { awaitSecrets, holdUnreadable, stayOff } from './unreadable-state.ts';
 import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { shieldPods } from '../act/shield-pods.ts';
@@ -63,6 +63,10 @@ const CLEANUP_RETRY_MS: Millis = 2_000;
  */
 export async function reconcile(key: string, context: Context): Promise<Millis | null> {
   const entry = context.policies.get(key);
+  if (entry?.kind === 'policy' && context.isOff(entry.policy.metadata.namespace)) {
+    await stayOff(context.cache.newest(entry.policy), context);
+    return null;
+  }
   markUnfinished(key, context);
   if (entry?.kind === 'policy' && entry.stateFault !== undefined) {
     await holdUnreadable(entry.policy, entry.stateFault, context);
@@ -79,6 +83,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
 async function runSteps(key: string, context: Context): Promise<Millis | null> {
   const seen = await observe(key, context);
   if (seen === null) return null;
+  // A new status would forget that we were off, before the planner could look for a fix.
+  if (seen.situation.wasOff && seen.reading.kind === 'unknown') return context.now() + RETRY_MS;
   const observed = await withoutStaleRequests(withLogCommands(seen), context);
   const { planned, unstored } = await planAndKeep(observed, context);
   const pinnable = withPinnableSources(observed, planned.progress, unstored);
@@ -171,6 +177,8 @@ async function act(observed: Observed, planned: Plan, context: Context): Promise
   const { policy, situation } = observed;
   const { progress, restarts, forSidecars } = planned;
   const { restart: replacesAlways, restartOn } = policy.spec.handle;
+  // The sources had no preflight, and the pods were compared with a stable that may be outdated.
+  if (situation.wasOff) return null;
   // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile has observed. A new revision waits for the
   // next reconcile, which comes at once. So does an edit that interrupts the adding of sidecars.
   const { stable = null, candidate = null } = situation.progress ?? {};

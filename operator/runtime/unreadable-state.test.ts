@@ -25,7 +25,7 @@ const NEWER: ReloadPolicyStatus = {
 };
 
 /** The context has no means to reach a pod, so a reconcile that tried would throw. */
-function aLeader(status: ReloadPolicyStatus) {
+function aLeader(status: ReloadPolicyStatus, { isOff = false } = {}) {
   const base = aPolicy({ handle: { restart: {} } });
   const policy = { ...base, metadata: { ...base.metadata, generation: 1 }, status };
   const writes: string[][] = [];
@@ -41,6 +41,10 @@ function aLeader(status: ReloadPolicyStatus) {
   const context = {
     policies: { get: read },
     kube: { patch },
+    isOff: () => isOff,
+    gates: { keep() {} },
+    checks: { verdictOn() {} },
+    metrics: { setPolicy() {} },
     slots,
     cache: createLeaderCache(() => time),
     lead: { isLeading: () => true },
@@ -79,4 +83,14 @@ test('the fault ends when the memory is removed', () => {
   assert.ok(hasFault(read()));
   policy.status = { ...NEWER, memory: undefined };
   assert.ok(!hasFault(read()));
+});
+
+test('while we are off, the status says so once, and keeps its refusals', async () => {
+  const before = fullStatus();
+  const { policy, writes, run } = aLeader(before, { isOff: true });
+  await run();
+  await run();
+  assert.deepEqual(writes, [['phase', 'message', 'reasons', 'conditions']]);
+  assert.match(policy.status.message ?? '', /switched off.*kubectl reload on shop$/);
+  assert.deepEqual(progressOf(policy.status)?.quarantined, progressOf(before)?.quarantined);
 });

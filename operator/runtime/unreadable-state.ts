@@ -1,7 +1,7 @@
 /**
  * Replaces the reconcile of a policy whose `status.memory` cannot be parsed, for example after a
  * downgrade of the operator. That field holds the planner's state, so no rollout can continue.
- * The same goes for a policy whose Secrets cannot be read yet.
+ * The same goes for a policy whose Secrets cannot be read yet, or whose namespace is switched off.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -16,12 +16,15 @@ import { sayNextCommand } from '../../lib/model/next-command.ts';
 import { sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { SecretsUnknownError } from '../observe/rights.ts';
+import { SWITCHED_OFF } from '../report/metrics/policy-metrics.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
 import type { Context } from './context.ts';
 import { withoutRenewed } from '../../lib/inject/pin.ts';
 import { toPublicReason } from '../../lib/model/public-reasons.ts';
 
-type Fault = { readonly reason: 'StateUnreadable' | 'SecretsUnreadable'; readonly text: string };
+type Fault =
+  | { readonly reason: 'StateUnreadable' | 'SecretsUnreadable'; readonly text: string }
+  | { readonly reason: 'SwitchedOff' };
 type FaultContext = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now'>;
 
 /** Lets new pods start on stable, and says in the status why nothing else happens. */
@@ -51,6 +54,17 @@ export async function awaitSecrets(
     await writeFault(policy, { reason: 'SecretsUnreadable', text: metadata.namespace }, context);
   else if (status?.stableRevision === undefined) return error.reportAt;
   throw error;
+}
+
+/** Stops all work for the policy. The reason in the status tells a later reconcile that we were off. */
+export async function stayOff(policy: ReloadPolicy, context: Context): Promise<void> {
+  const { namespace, name, uid } = policy.metadata;
+  // Without an offer, the first pod after `kubectl reload on` waits for a reconcile.
+  context.slots.forget(uid);
+  context.gates.keep(policy, null);
+  context.checks.verdictOn(policy, null, []);
+  context.metrics.setPolicy(namespace, name, SWITCHED_OFF);
+  await writeFault(policy, { reason: 'SwitchedOff' }, context);
 }
 
 /** Returns whether the status has changed. */

@@ -8,6 +8,7 @@
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        - { key: fleetreload.dev/off, operator: NotIn, values: ["true", cluster] }
         # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: {{ concat (list "kube-system" .Release.Namespace) (.Values.excludedNamespaces | default list) | uniq | toJson }} }
         {{- with .Values.namespaces }}
@@ -141,6 +142,8 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
+    namespaceSelector:
+      matchExpressions: [{ key: fleetreload.dev/off, operator: NotIn, values: ["true", cluster] }]
     objectSelector:
       matchExpressions: [{ key: fleetreload.dev/bound, operator: Exists }]
     resourceRules:

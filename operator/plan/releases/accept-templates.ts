@@ -54,7 +54,7 @@ function hasJustPassed(state: State, { stage, owner, template }: Release): boole
 }
 
 /** The record keeps the sources' revision, so that a later edit can be recognized. */
-function recordAsPassed(release: Release, live: Revision): ReleaseRecord {
+export function recordAsPassed(release: Release, live: Revision): ReleaseRecord {
   return { ...toRecord(release, live, NO_ROLLOUT), isPassed: true };
 }
 

@@ -1,6 +1,6 @@
 /** Which content and templates do the user's objects ask for? */
 
-export { acceptPassedTemplates, followServingSpecs } from './accept-templates.ts';
+export { acceptPassedTemplates, recordAsPassed, followServingSpecs } from './accept-templates.ts';
 export {
   awaitsScaleUp,
   awaitsTurn,

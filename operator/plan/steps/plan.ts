@@ -60,6 +60,7 @@ import { observeEdits } from './observe-edits.ts';
 import { recordRefusal, takeRequest } from './requests.ts';
 import { followsHandleAt } from './follow-handle.ts';
 import { completeLeave } from './restarts.ts';
+import { resumeAfterOff } from './resume-after-off.ts';
 import { succeed } from './succeed.ts';
 import { rollForward } from './wave.ts';
 
@@ -142,6 +143,8 @@ function withDrivers(situation: Situation): PlanInput {
  */
 function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   const { now, rollout } = view;
+  if (view.situation.wasOff) return { state: resumeAfterOff(view), wakeAt: now, answer: null };
+
   const left = completeLeave(view);
   if (left !== null) return { state: left, wakeAt: null, answer: null };
 

@@ -24,6 +24,21 @@ import { snapshotOf } from '../../plan/steps/index.ts';
 export type PolicySnapshot = ReturnType<typeof takeSnapshot>;
 type LabelledSnapshot = PolicySnapshot & { readonly labels: Policy };
 
+/** Only the alert for a long pause fires while a namespace is switched off. */
+export const SWITCHED_OFF: PolicySnapshot = {
+  stable: null,
+  phase: 'Paused',
+  reason: 'SwitchedOff',
+  outcome: null,
+  revisionsRunning: 0,
+  skewedSince: null,
+  lastStepAt: null,
+  pods: {},
+  gates: [],
+  edits: [],
+  isRefusalLive: false,
+};
+
 export function takeSnapshot(
   situation: Situation,
   { progress, gates }: Plan,

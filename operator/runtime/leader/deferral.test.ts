@@ -52,6 +52,7 @@ for (const [given, expected, why] of [
       sees: { policiesSince: () => 0 },
       // Only a leader writes policies, and only the `isRefused` case needs a write, which fails.
       lead: { isLeading: () => isRefused },
+      isOff: () => false,
       log: { warn },
       shapeOf: () => undefined,
       workloadOf: () => ({ createdAt: NOW - ageMs }),

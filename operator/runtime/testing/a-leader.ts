@@ -104,6 +104,7 @@ export function setUp(
     reloads: { get: () => RECORD, list: () => [RECORD] },
     requests: { list: () => [] },
     pods: { list: () => [] },
+    isOff: () => false,
     freezes: { get: () => null },
     nodes: { get: () => undefined, lostAt: () => null, list: () => [] },
     budgets: { list: () => [] },

@@ -26,7 +26,7 @@ import {
   type Metadata,
   REQUESTS,
 } from '../../../lib/kube/client.ts';
-import { hasOptInLabel, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { hasOptInLabel, isSwitchedOff, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import { type RawWorkload, stripWorkload, WORKLOADS } from '../../../lib/kube/workloads.ts';
@@ -452,6 +452,7 @@ function stripNamespace(raw: { readonly metadata: Metadata }, excluded: readonly
     name: metadata.name ?? '',
     freeze: freezeIn(metadata.annotations),
     isLabelled: hasOptInLabel(metadata.labels),
+    isOff: isSwitchedOff(metadata.labels),
     bindingClass: bindingClassOf(metadata),
     className,
     isUnprotectedOnPurpose: metadata.labels?.[PROTECT_LABEL] === 'false',

@@ -53,6 +53,7 @@ export function createWatches(options: WatchOptions) {
     freezes: { get: (name: string) => namespaces.get(name)?.freeze },
     /** Whether the Namespace has opted in. */
     isLabelled: (name: string): boolean => namespaces.get(name)?.isLabelled ?? false,
+    isOff: (name: string): boolean => namespaces.get(name)?.isOff ?? false,
     bindingClassIn: (name: string): string | null => namespaces.get(name)?.bindingClass ?? null,
     protection: {
       classesIn: (name) => namespaces.get(name) ?? { className: null, bindingClass: null },

@@ -72,6 +72,7 @@ export class Fleet {
   leaderSince = 0;
   isCaughtUp = false;
   isWebhookAway = false;
+  wasOff = false;
   blockedWebhookPort: number | undefined;
   slots = createSlots({ now: () => this.now });
   /** Since when reconciles have failed, because the status cannot be written. */
@@ -156,6 +157,7 @@ export class Fleet {
       isCaughtUp,
       isWebhookAway,
       blockedWebhookPort: this.blockedWebhookPort,
+      wasOff: this.wasOff,
       turn: null,
       isGenerated: this.isGenerated,
       expiries: this.expiries,

@@ -259,6 +259,18 @@ async function perform(
       fleet.isWebhookAway = rest === 'down' || rest === 'blocked';
       fleet.blockedWebhookPort = rest === 'blocked' ? 9443 : undefined;
       return;
+    case 'off':
+      // A reconcile that cannot write changes nothing.
+      Object.assign(fleet.cluster, { webhook: 'unreachable', refused: WRITES });
+      fleet.templates = fleet.templates.map(({ bound: _, ...unbounded }) => unbounded);
+      return;
+    case 'on':
+      Object.assign(fleet.cluster, { webhook: 'answers', refused: [] });
+      fleet.wasOff = true;
+      // The operator records this plan, and does not act on it.
+      fleet.reconcile(true);
+      fleet.wasOff = false;
+      return;
     case 'database':
       // Apps crash while it is away.
       Object.assign(fleet.app, { dependency: rest !== 'away', endsAlone: true });

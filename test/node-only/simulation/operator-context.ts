@@ -48,6 +48,7 @@ export function contextOf(
     refusals: { withStuckReason: async (workload) => workload },
     templatesOf: () => [],
     isLabelled: () => true,
+    isOff: () => false,
     bindingClassIn: () => null,
     shapeOf: () => undefined,
     classOf: () => undefined,

@@ -1,0 +1,98 @@
+/** Finds out whether Fleet Reload is switched off, frozen or without a leader. The policies' statuses may not show that. */
+
+import { NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/kube/pod-marks.ts';
+import { freezeIn } from '../../lib/policy/planned-policy.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import type { Cluster } from './cluster.ts';
+import {
+  findOperators,
+  getNamespace,
+  type Lease,
+  LEASES,
+  leaderMissing,
+  type Namespace,
+  type Operator,
+} from './operators.ts';
+
+type Scope = { readonly everywhere?: boolean | undefined; readonly system?: string | undefined };
+
+const WITHOUT_LEADER =
+  'Edits do not roll out, new pods may get old config, and the status is out of date';
+
+/** One line for each such state. An object that the user may not read gives no line. */
+export async function describeServiceState(
+  cluster: Cluster,
+  { everywhere = false, system }: Scope = {},
+): Promise<readonly string[]> {
+  const [namespaces, operators] = await Promise.all([
+    readNamespaces(cluster, everywhere ? null : cluster.namespace).catch(() => []),
+    findOperators(cluster, system).catch(() => null),
+  ]);
+  const isInUse = namespaces.some(({ metadata }) => hasOptInLabel(metadata.labels));
+  const isGone = isInUse && operators?.length === 0 && system === undefined;
+  const serving = (operators ?? []).filter(
+    (it) => everywhere || (it.namespaces?.includes(cluster.namespace) ?? true),
+  );
+  const ofApps = namespaces.filter(({ metadata }) =>
+    serving.every((it) => it.namespace !== metadata.name),
+  );
+  return [
+    ...describeOff(namespaces),
+    ...(isGone ? [`has no leader, because no operator is installed. ${WITHOUT_LEADER}`] : []),
+    ...(await Promise.all(serving.map((it) => describeOperator(cluster, it)))).flat(),
+    ...ofApps.flatMap((it) => describeFreeze(it, it.metadata.name)),
+  ].map((text) => `! Fleet Reload ${text}\n`);
+}
+
+/** Null stands for all namespaces. */
+export async function readNamespaces(
+  cluster: Cluster,
+  name: string | null,
+): Promise<readonly Namespace[]> {
+  if (name === null) return (await cluster.kube.list<Namespace>(pathIn(NAMESPACES, null))).items;
+  const found = await getNamespace(cluster, name);
+  return found === null ? [] : [found];
+}
+
+function describeOff(namespaces: readonly Namespace[]): readonly string[] {
+  const off = namespaces.map((it) => it.metadata).filter(({ labels }) => isSwitchedOff(labels));
+  const byArgument = Map.groupBy(off, ({ name, labels }) =>
+    labels?.[OFF_LABEL] === 'cluster' ? '-A' : name,
+  );
+  return [...byArgument].map(
+    ([argument, group]) =>
+      `is off in ${group.map(({ name }) => name).join(', ')}, so nothing is protected there. To switch it on: kubectl reload on ${argument}`,
+  );
+}
+
+/** False if a replica is Ready, and the Lease cannot be read. */
+export async function lacksLeader({ kube }: Cluster, operator: Operator): Promise<boolean> {
+  const { namespace, lease: name, ready } = operator;
+  if (ready === 0) return true;
+  return await kube.get<Lease>(pathOf(LEASES, { namespace, name })).then(
+    (lease) => leaderMissing(lease, operator, Date.now()) !== null,
+    () => false,
+  );
+}
+
+async function describeOperator(cluster: Cluster, operator: Operator): Promise<readonly string[]> {
+  const { namespace } = operator;
+  const [isWithoutLeader, ownNamespace] = await Promise.all([
+    lacksLeader(cluster, operator),
+    getNamespace(cluster, namespace).catch(() => null),
+  ]);
+  const noLeader = `has no leader. ${WITHOUT_LEADER}. See: kubectl get deployments,pods -n ${namespace}`;
+  return [
+    ...(isWithoutLeader ? [noLeader] : []),
+    ...(ownNamespace === null ? [] : describeFreeze(ownNamespace, 'the cluster')),
+  ];
+}
+
+function describeFreeze({ metadata }: Namespace, where = ''): readonly string[] {
+  const reason = freezeIn(metadata.annotations);
+  if (reason === null) return [];
+  return [
+    `is frozen in ${where} (${oneLine(reason)}), so edits wait. To continue: kubectl reload unfreeze ${metadata.name}`,
+  ];
+}

@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Kube } from '../../lib/kube/client.ts';
+import { createProgram } from '../program.ts';
+import type { Outcome } from '../terminal/outcome.ts';
+
+const OFF = 'fleetreload.dev/off';
+const PROTECTED = { 'fleetreload.dev/protect': 'true' };
+const OPERATOR = {
+  metadata: { name: 'fleet-reload', namespace: 'system' },
+  spec: { template: { spec: { containers: [{ name: 'operator' }] } } },
+  status: { readyReplicas: 1 },
+};
+const DETACHED = {
+  metadata: { name: 'web-1', namespace: 'shop', labels: { 'pod-template-hash': 'detached-v1' } },
+  spec: { containers: [] },
+};
+
+/** The user may not read the Lease, unless the test gives one. `lists` has objects by plural. */
+async function run(line: string, lists: Record<string, readonly object[]> = {}, lease?: object) {
+  const namespaces = Object.entries({
+    shop: PROTECTED,
+    alone: { ...PROTECTED, [OFF]: 'true' },
+    along: { ...PROTECTED, [OFF]: 'cluster' },
+    system: {},
+  }).map(([name, labels]) => ({ metadata: { name, labels } }));
+  const objects: typeof lists = { namespaces, deployments: [OPERATOR], ...lists };
+  const last = (path: string) => path.split('/').at(-1) ?? '';
+  const writes: string[] = [];
+  const kube = {
+    get: async (path: string) =>
+      path.includes('/leases/')
+        ? (lease ?? assert.fail('forbidden'))
+        : (namespaces.find(({ metadata }) => metadata.name === last(path)) ?? null),
+    list: async (path: string) => ({ metadata: {}, items: objects[last(path)] ?? [] }),
+    patch: async (path: string, { metadata }: { metadata: { labels: object } }) =>
+      writes.push(`${last(path)}=${Object.values(metadata.labels).join()}`),
+    close: async () => {},
+  } as unknown as Kube;
+  const outcomes: Outcome[] = [];
+  await createProgram({
+    open: async ({ namespace = 'shop' }) => ({ namespace, kube }),
+    end: (it) => outcomes.push(it),
+  }).parseAsync(line.split(' '), { from: 'user' });
+  return {
+    writes,
+    stdout: outcomes.map((it) => it.stdout).join(''),
+    exitCode: outcomes.at(-1)?.exitCode,
+  };
+}
+
+for (const [line, exitCode, writes, why] of [
+  ['off shop', 0, ['shop=true'], 'labels one namespace'],
+  ['off -A', 0, ['shop=cluster'], 'labels the namespaces that are on'],
+  ['off -A --dry-run', 0, [], 'writes nothing'],
+  ['off', 2, [], 'does not guess the namespace'],
+  ['off system', 1, [], "does not take the operator's namespace for the cluster"],
+  ['on -A', 0, ['along='], 'skips a namespace that is off by name'],
+] as const)
+  test(`${line} ${why}`, async () => {
+    const result = await run(line);
+    assert.deepEqual([result.exitCode, result.writes], [exitCode, writes]);
+  });
+
+test('off gives a detached pod back to its ReplicaSet', async () => {
+  const set = { metadata: { namespace: 'shop', labels: { 'pod-template-hash': 'v1' } }, spec: {} };
+  const { writes } = await run('off shop', { pods: [DETACHED], replicasets: [set] });
+  assert.deepEqual(writes, ['shop=true', 'web-1=v1']);
+});
+
+test('on changes nothing without a leader', async () => {
+  const { exitCode, writes } = await run('on alone --timeout=0s', {}, {});
+  assert.deepEqual([exitCode, writes], [1, []]);
+});
+
+test('get says first that the leader or the whole operator is gone', async () => {
+  assert.match((await run('get', {}, {})).stdout, /^! Fleet Reload has no leader/);
+  assert.match((await run('get', { deployments: [] })).stdout, /^!.*no operator is installed/);
+});
+
+test('get claims nothing about a Lease that the user may not read', async () => {
+  assert.deepEqual(await run('get'), { writes: [], stdout: '', exitCode: 0 });
+});
+
+test('JSON stays valid while we are off', async () => {
+  assert.ok(JSON.parse((await run('get -n alone -o json')).stdout));
+});

@@ -1,0 +1,179 @@
+/** Tests `kubectl reload off` and `on`. `blue 1` is a pod of the template blue with the config 1. */
+
+import assert from 'node:assert/strict';
+import { kubectl } from '../../support/kubectl.ts';
+import { SYSTEM } from '../../support/operator.ts';
+import { plugin } from '../../support/plugin.ts';
+import {
+  API,
+  configOf,
+  createShop,
+  QUICK,
+  servingTemplate,
+  workloadOf,
+} from '../../support/shop.ts';
+import { type Stage, story } from '../../support/story.ts';
+
+const LONG_BAKE = { waves: [{ upTo: 1, bake: '1h' }, { upTo: '100%' }] };
+const SIDECAR_POLICY = {
+  apiVersion: API,
+  kind: 'ReloadPolicy',
+  metadata: { name: 'deployment-web' },
+  spec: {
+    sources: [{ configMap: { name: 'web' } }],
+    targets: { selector: { matchLabels: { app: 'shop' } } },
+    handle: { fileWatch: {} },
+    ...QUICK,
+  },
+};
+
+async function reload(...args: readonly string[]): Promise<string> {
+  const { status, stdout, stderr } = await plugin(args);
+  assert.equal(status, 0, stdout + stderr);
+  return stdout;
+}
+
+async function scale(program: string, replicas: number): Promise<void> {
+  await kubectl(['scale', '-n', SYSTEM, `deployment/${program}`, `--replicas=${replicas}`]);
+  const wait =
+    replicas === 0
+      ? ['wait', '--for=delete', 'pod', '-l', `app.kubernetes.io/name=${program}`]
+      : ['rollout', 'status', `deployment/${program}`];
+  await kubectl([...wait, '-n', SYSTEM, '--timeout=180s']);
+}
+
+/** Two protected pods that answer `blue 1`. */
+async function createApp(
+  stage: Stage,
+  suffix: string,
+  { kind = 'Deployment', hasSidecar = false } = {},
+) {
+  const namespace = `${stage.namespace}-${suffix}`;
+  const shop = await createShop({ ...stage, namespace }, LONG_BAKE);
+  const annotations = { 'fleetreload.dev/delivery': 'Restart' };
+  const release = (template: string, version: string) =>
+    shop.apply(
+      configOf('web', version),
+      workloadOf('web', { kind, annotations, more: { template: servingTemplate(template) } }),
+    );
+  const policy = `${kind.toLowerCase()}-web`;
+  const status = () => shop.status(policy);
+  const hasReason = (code: string) =>
+    shop.wait(
+      `${namespace} says ${code}`,
+      () => status().reasons?.some(({ reason }) => reason === code) === true,
+    );
+  await shop.protect(hasSidecar ? '=manual' : '=true');
+  if (hasSidecar) await shop.apply(configOf('web', '1'), SIDECAR_POLICY);
+  await release('blue', '1');
+  await shop.answers('blue 1', 'blue 1');
+  await reload('pin', policy, '-n', namespace);
+  const bakeRelease = async () => {
+    await release('green', '2');
+    await hasReason('Baking');
+  };
+  return {
+    ...shop,
+    namespace,
+    status,
+    hasReason,
+    bakeRelease,
+    refuseRelease: async () => {
+      await bakeRelease();
+      await reload('abort', policy, '-n', namespace);
+      await hasReason('TemplateRefused');
+    },
+    /** Returns the check for the time after `on`. */
+    fixAndRestart: async (template: string) => {
+      const readHistory = async () => [
+        await shop.run('get', 'reloads', '-o', 'name'),
+        status().quarantined?.map(({ revision }) => revision),
+      ];
+      const history = await readHistory();
+      await shop.apply(configOf('web', 'fix'));
+      await shop.run('rollout', 'restart', `${kind}/web`);
+      await shop.run('rollout', 'status', `${kind}/web`, '--timeout=180s');
+      await shop.answers(`${template} fix`, `${template} fix`);
+      const started = shop.seen.size;
+      return async () => {
+        await shop.wait(
+          `the fix is stable in ${namespace}`,
+          () => status().stableRevision === status().sourceRevision,
+        );
+        await shop.run('delete', 'pod', shop.pods()[0]?.metadata.name ?? '');
+        await shop.wait('the pod has a successor', () => shop.seen.size > started);
+        await shop.answers(`${template} fix`, `${template} fix`);
+        assert.match(
+          await shop.run('get', 'pods', '-o', 'yaml'),
+          /fleetreload.dev\/revision|name: fleet-reload\n/,
+        );
+        assert.equal(shop.seen.size, started + 1, `no other pod of ${namespace} was replaced`);
+        assert.deepEqual(await readHistory(), history);
+      };
+    },
+  };
+}
+
+async function assertFirstLine(namespace: string, expected: RegExp): Promise<void> {
+  for (const command of ['status', 'get', 'doctor']) {
+    const { stdout } = await plugin([command, '-n', namespace]);
+    assert.match(stdout.split('\n')[0] ?? '', expected, command);
+  }
+}
+
+story('off during a release: Kubernetes finishes it, and a fix stays after on', async (stage) => {
+  const app = await createApp(stage, 'release');
+  const { namespace } = app;
+  await app.bakeRelease();
+  assert.match(await reload('off', namespace), /kubectl rollout restart deployment\/web/);
+  await app.answers('green 2', 'green 2');
+  await assertFirstLine(namespace, /is off in/);
+  assert.equal((await plugin(['wait', 'web', '-n', namespace])).status, 5);
+  assert.match((await plugin(['undo', 'web', '-n', namespace])).stderr, /switched off/);
+  const keepsFix = await app.fixAndRestart('green');
+  await reload('freeze', namespace);
+  await reload('on', namespace);
+  await keepsFix();
+  await assertFirstLine(namespace, /is frozen in/);
+});
+
+story(
+  'off works without the operator and the webhook, also for refused templates',
+  async (stage) => {
+    const [sidecar, stateful, refused, baking] = await Promise.all([
+      createApp(stage, 'sidecar', { hasSidecar: true }),
+      createApp(stage, 'stateful', { kind: 'StatefulSet' }),
+      createApp(stage, 'refused'),
+      createApp(stage, 'baking'),
+    ]);
+    await Promise.all([stateful.refuseRelease(), refused.refuseRelease(), baking.bakeRelease()]);
+    await stateful.wait('a pod is shielded', () =>
+      stateful
+        .pods()
+        .some(({ metadata }) => metadata.annotations?.['fleetreload.dev/refused-generation']),
+    );
+
+    await scale('fleet-reload', 0);
+    await assertFirstLine(sidecar.namespace, /has no leader/);
+    await reload('off', sidecar.namespace);
+    const sidecarKeepsFix = await sidecar.fixAndRestart('blue');
+
+    await scale('fleet-reload-webhook', 0);
+    stage.t.after(() =>
+      kubectl(['label', 'namespace', '-l', 'fleetreload.dev/off', 'fleetreload.dev/off-']),
+    );
+    const output = await reload('off', '-A');
+    stage.t.diagnostic(output);
+    assert.match(output, /-stateful\/statefulset-web.*is off in/s);
+    const checks = await Promise.all(
+      [stateful, refused, baking].map((app) => app.fixAndRestart('green')),
+    );
+    assert.match((await plugin(['on', '-A', '--timeout=1s'])).stderr, /stays off/);
+
+    await Promise.all([scale('fleet-reload', 2), scale('fleet-reload-webhook', 2)]);
+    assert.match(await reload('on', '-A', '--timeout=3m'), /is off in \S+-sidecar,/);
+    await reload('on', sidecar.namespace);
+    await Promise.all([...checks, sidecarKeepsFix].map((check) => check()));
+    assert.equal(stateful.status().quarantined?.length, 1);
+  },
+);
