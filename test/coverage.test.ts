@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { isSpecTooLarge, MAX_SPEC_VALUES } from '../lib/kube/pod-size.ts';
 import { cover, type Shape } from './node-only/coverage/coverage.ts';
 
 const shapes = JSON.parse(
@@ -16,6 +17,14 @@ test('at least 95% of the pods of real charts are managed by a policy with only 
   const covered = await Promise.all(shapes.map(cover));
   const unmanaged = covered.filter(({ missing }) => missing !== null);
   assert.ok(unmanaged.length <= shapes.length * 0.05, JSON.stringify(unmanaged, null, 1));
+});
+
+test('no pod of a real chart reaches a tenth of the size limit', () => {
+  const large = shapes.filter(({ pod }) => isSpecTooLarge(pod.spec, MAX_SPEC_VALUES / 10));
+  assert.deepEqual(
+    large.map(({ id }) => id),
+    [],
+  );
 });
 
 test('a pod that a policy cannot pin is reported with the reason', async () => {

@@ -16,7 +16,11 @@ const HEALTHY_REPORT: PodReport = {
   refused: null,
   trouble: null,
 };
-const SIDECAR = { name: 'fleet-reload', restartPolicy: 'Always' };
+const SIDECAR = {
+  name: 'fleet-reload',
+  volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+  restartPolicy: 'Always',
+};
 const POD: PodManifest = {
   metadata: { labels: { app: 'web' } },
   spec: {

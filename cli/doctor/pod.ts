@@ -247,7 +247,7 @@ function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): re
       checkOwner(pod),
       { title: `${PINNED_TITLE} to revision ${annotations[REVISION_ANNOTATION]}`, problem: null },
     ];
-  const unpinnable = annotations[UNPINNABLE_ANNOTATION];
+  const unpinnable = annotations[UNPINNABLE_ANNOTATION] ?? stripPod(pod).unpinnable;
   if (unpinnable !== undefined)
     return [checkOwner(pod), { title: PINNED_TITLE, problem: unpinnable }];
   const labelFinding = checkLabel(pod, isNamespaceLabelled);

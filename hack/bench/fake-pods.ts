@@ -46,11 +46,18 @@ export async function makePods(
   names: readonly string[],
   labels: object,
 ): Promise<readonly FakePod[]> {
-  const initContainers = [{ ...containerNamed(SIDECAR_CONTAINER), restartPolicy: 'Always' }];
+  const initContainers = [
+    {
+      ...containerNamed(SIDECAR_CONTAINER),
+      restartPolicy: 'Always',
+      volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+    },
+  ];
   const pods = names.map((name) =>
     readyPod(metadataFor(namespace, name, { labels }), {
       initContainers,
       containers: [containerNamed('app')],
+      volumes: [{ name: 'state', emptyDir: {} }],
     }),
   );
   await store(pods);
@@ -86,7 +93,11 @@ type Containers = readonly { readonly name: string; readonly image: string }[];
 /** The object is as large as a small real pod without its managedFields. */
 export function readyPod(
   metadata: FakePod['metadata'],
-  spec: { readonly initContainers?: Containers; readonly containers: Containers },
+  spec: {
+    readonly initContainers?: Containers;
+    readonly containers: Containers;
+    readonly volumes?: readonly object[];
+  },
 ) {
   const now = timestamp();
   const statusOf = ({ name, image }: Containers[number]) => ({

@@ -137,6 +137,7 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
   const category = facts.categories.get(use.source);
   if (category === 'ignored') return { delivery: 'Live', reason: 'NotConfig' };
   if (category === 'unseen') return { delivery: 'Live', reason: 'Unseen' };
+  if (facts.shape.isTooLarge) return { delivery: 'Live', reason: 'TooLarge' };
   if (facts.workload.ownPace === 'UnknownStrategy')
     return { delivery: 'Live', reason: 'UnknownStrategy' };
 

@@ -22,6 +22,7 @@ import {
   type Volume,
   type PodTemplate,
 } from '../kube/pod-spec.ts';
+import { isSpecTooLarge, outlineSpec } from '../kube/pod-size.ts';
 import type { DeliveryReason } from '../model/delivery.ts';
 import { cut } from '../text/cut.ts';
 
@@ -32,6 +33,8 @@ export type ConfigShape = {
   readonly profileAnnotation: string;
   /** Why no sidecar can run in these pods, or null. */
   readonly sidecarObstacle: DeliveryReason | null;
+  /** The spec exceeds the limit of lib/kube/pod-size.ts. `uses` then only names the sources. */
+  readonly isTooLarge?: true;
 };
 
 /** A container that runs as long as its pod. */
@@ -67,11 +70,30 @@ const MAX_PROGRAMS = 8;
 const MAX_MOUNTS = 64;
 const MAX_TEXT = 2_048;
 
+export const EMPTY_SHAPE: ConfigShape = {
+  programs: [],
+  uses: [],
+  deliveryAnnotation: '',
+  profileAnnotation: '',
+  sidecarObstacle: null,
+};
+
+const UNKNOWN_USE: Omit<SourceUse, 'source'> = {
+  isOptional: false,
+  directories: [],
+  isVariable: false,
+  hasSubPath: false,
+  sharesVolume: false,
+  hasUnknownField: false,
+  isRestartedByReloader: false,
+};
+
 export function readConfigShape(
   template: PodTemplate | undefined,
   workloadAnnotations: Annotations = {},
 ): ConfigShape {
   const spec: PodSpec = { containers: [], ...template?.spec };
+  if (isSpecTooLarge(spec)) return readLargeShape(spec);
   const annotations = { ...template?.metadata?.annotations, ...workloadAnnotations };
   const apps = appsOf({ spec }).slice(0, MAX_PROGRAMS);
   return {
@@ -81,6 +103,23 @@ export function readConfigShape(
     profileAnnotation: cut(annotations[PROFILE_ANNOTATION] ?? '', MAX_NAME_LENGTH),
     sidecarObstacle: findSidecarObstacle(spec),
   };
+}
+
+function readLargeShape(spec: PodSpec): ConfigShape {
+  return {
+    ...EMPTY_SHAPE,
+    isTooLarge: true,
+    programs: appsOf({ spec: outlineSpec(spec) })
+      .slice(0, MAX_PROGRAMS)
+      .map(readProgram),
+    uses: listSources(spec).map((source) => ({ ...UNKNOWN_USE, source })),
+  };
+}
+
+function listSources(spec: PodSpec): readonly string[] {
+  return configIn(spec)
+    .filter(({ length }) => length <= MAX_NAME_LENGTH)
+    .slice(0, SOURCES_MAX);
 }
 
 function readProgram({ name, image = '', command = [], args = [] }: Container): Program {
@@ -111,8 +150,7 @@ function readUses(
   const directories = listDirectories(volumes, apps);
   const isRestartedByReloader = readReloaderAnnotations(annotations);
 
-  const sources = configIn(spec).filter(({ length }) => length <= MAX_NAME_LENGTH);
-  return sources.slice(0, SOURCES_MAX).map((source) => ({
+  return listSources(spec).map((source) => ({
     source,
     isOptional: optional.has(source),
     directories: directories

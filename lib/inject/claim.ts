@@ -54,10 +54,12 @@ export function replacingPolicy(
  * Null if that policy is not ready for it, or has turned it off. `isLabelled`: the namespace has our label.
  */
 export function boundingPolicy(
-  { labels, owner }: Selectable,
+  { labels, owner, isTooLarge }: Selectable & { readonly isTooLarge?: true },
   policies: readonly ReloadPolicy[],
   isLabelled: boolean,
 ): ReloadPolicy | null {
+  // Such pods get no pin and no sidecar, so a wave of them would never pass.
+  if (isTooLarge) return null;
   const selecting = policiesSelecting({ labels, owner }, policies);
   const policy = selecting.find(mayReplacePods) ?? selecting[0];
   if (policy === undefined || !hasOptedIn(labels, isLabelled)) return null;

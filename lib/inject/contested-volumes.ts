@@ -4,7 +4,7 @@ import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
-import { isSidecar } from '../kube/pod-marks.ts';
+import { isSidecarContainer } from '../kube/pod-marks.ts';
 import { shownBy, findSidecar } from './filled-volumes.ts';
 import { pathOfSource } from '../sources/content.ts';
 import { appsOf } from './identity.ts';
@@ -135,7 +135,9 @@ function sourcesByVolume(pod: PodManifest): SourcesByVolume {
     byVolume.get(volume)?.push(path) ?? byVolume.set(volume, [path]);
   for (const volume of pod.spec.volumes ?? [])
     for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOfSource(it));
-  const sidecars = new Set(allContainers(pod).flatMap(({ name }) => (isSidecar(name) ? name : [])));
+  const sidecars = new Set(
+    allContainers(pod).flatMap((it) => (isSidecarContainer(it) ? it.name : [])),
+  );
   for (const name of [...sidecars].slice(0, MAX_SIDECARS)) {
     const found = findSidecar(pod, name);
     if (found.kind === 'injected')

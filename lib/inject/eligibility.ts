@@ -5,7 +5,7 @@
 
 import { posix } from 'node:path';
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
-import { isSidecar } from '../kube/pod-marks.ts';
+import { isSidecarContainer } from '../kube/pod-marks.ts';
 import {
   singlePathOf,
   MAX_VARIABLE_KIB,
@@ -55,7 +55,7 @@ function checkNode({ pod: { spec } }: InjectionInput): string | null {
     : null;
 }
 
-/** Containers and volumes of ours are known by their names alone, so nobody else may use these names. */
+/** The sidecar and its volumes have fixed names, so nobody else may use these names. */
 function checkNames(input: InjectionInput): string | null {
   const { pod, found, container } = input;
   if (found.kind === 'foreign')
@@ -65,7 +65,7 @@ function checkNames(input: InjectionInput): string | null {
   // Several sidecars of one pod share the volumes of the token and the CA.
   const shared = new Set(
     allContainers(pod)
-      .filter(({ name }) => isSidecar(name))
+      .filter(isSidecarContainer)
       .flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)),
   );
   const taken = pod.spec.volumes?.find(({ name }) => sidecarVolumes.has(name) && !shared.has(name));

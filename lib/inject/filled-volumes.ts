@@ -7,7 +7,7 @@ import { posix } from 'node:path';
 import type { Source } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { findAddedContainers } from '../kube/pod-additions.ts';
-import { isSidecar } from '../kube/pod-marks.ts';
+import { isSidecarContainer } from '../kube/pod-marks.ts';
 import {
   allContainers,
   type Container,
@@ -163,7 +163,7 @@ function createSoleReaderCheck(
   const added = findAddedContainers(pod);
   // The sidecar runs as the user of the pod's only container, also where the image alone says which user that is.
   const hasOneContainer =
-    allContainers(pod).filter(({ name }) => !isSidecar(name) && !added.has(name)).length === 1;
+    allContainers(pod).filter((it) => !isSidecarContainer(it) && !added.has(it.name)).length === 1;
   const otherUsersContainers = allContainers(pod).filter(({ securityContext }) => {
     const user = securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
     return user === undefined ? !hasOneContainer : user !== owner;
@@ -199,9 +199,15 @@ export function findSidecar(pod: PodManifest, container: string): FoundSidecar {
     return { kind: mountsOurState ? 'byHand' : 'foreign' };
   }
   const filled = filledVolumesIn(text);
-  return filled !== null && pod.spec.initContainers?.includes(sidecar)
+  return filled !== null && pod.spec.initContainers?.includes(sidecar) && canFill(sidecar, filled)
     ? { kind: 'injected', sidecar, filled }
     : { kind: 'foreign' };
+}
+
+/** The pod's author may have written the variable. Our sidecar mounts each volume that it lists, and lists none twice. */
+function canFill(sidecar: Container, filled: readonly FilledVolume[]): boolean {
+  const unlisted = new Set(sidecar.volumeMounts?.map(({ name }) => name));
+  return isSidecarContainer(sidecar) && filled.every(({ name }) => unlisted.delete(name));
 }
 
 /** The volumes in a sidecar's variable; null where the text is no such list. */

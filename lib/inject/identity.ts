@@ -4,7 +4,7 @@ import { signalTarget, writtenVolume } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Memory } from '../../crds/memory.ts';
 import { findAddedContainers, mountsAny } from '../kube/pod-additions.ts';
-import { isSidecar } from '../kube/pod-marks.ts';
+import { isSidecarContainer } from '../kube/pod-marks.ts';
 import { type Container, type PodManifest, type User, referencesIn } from '../kube/pod-spec.ts';
 import type { Pod as RunningPod } from '../kube/pods.ts';
 import { ownerOf } from '../kube/pod-owner.ts';
@@ -137,7 +137,7 @@ function identityFromSpec(users: readonly User[]): Identity | null {
 /** The containers that run as long as the pod does: also native sidecars, which are among the init containers. */
 export function appsOf({ spec }: PodManifest): readonly Container[] {
   const nativeSidecars = (spec.initContainers ?? []).filter(
-    ({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name),
+    (it) => it.restartPolicy === 'Always' && !isSidecarContainer(it),
   );
   return [...spec.containers, ...nativeSidecars];
 }

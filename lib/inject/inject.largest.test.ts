@@ -137,6 +137,7 @@ const pods: Readonly<Record<string, PodManifest['spec']>> = {
     initContainers: [
       {
         name: 'fleet-reload',
+        volumeMounts: fill((i) => ({ name: `${i}`, mountPath: `/fleet/${i}` })).slice(0, 4_500),
         env: [
           {
             name: 'FLEETRELOAD_VOLUMES',
@@ -165,7 +166,10 @@ for (const [filler, spec] of Object.entries(pods)) {
 }
 
 test('finding contested volumes is fast for a 3 MiB pod filled with sidecars', () => {
-  const initContainers = fill((i) => ({ name: `fleet-reload-for-x${i}` }));
+  const initContainers = fill((i) => ({
+    name: `fleet-reload-for-x${i}`,
+    volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+  }));
   const pod = {
     metadata: { labels: { app: 'web' } },
     spec: { initContainers, containers: [app], volumes: [conf] },

@@ -14,7 +14,12 @@ import {
   type User,
   type Volume,
 } from '../kube/pod-spec.ts';
-import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
+import {
+  INJECT_LABEL,
+  isSidecarContainer,
+  SIDECAR_CONTAINER,
+  sidecarNameFor,
+} from '../kube/pod-marks.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
 import {
   identify,
@@ -223,14 +228,14 @@ export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {
   return findSidecarName(policy, pod) !== null;
 }
 
-/** Unlike `hasSidecarOf`, this is false for another container that has the sidecar's name. */
+/** Unlike `hasSidecarOf`, this is false for a sidecar that was written by hand. */
 export function hasInjectedSidecar(policy: ReloadPolicy, pod: PodManifest): boolean {
   const container = findSidecarName(policy, pod);
   return container !== null && findSidecar(pod, container).kind === 'injected';
 }
 
 function findSidecarName(policy: ReloadPolicy, { spec }: PodManifest): string | null {
-  const names = allContainers({ spec }).flatMap(({ name }) => (isSidecar(name) ? name : []));
+  const names = allContainers({ spec }).flatMap((it) => (isSidecarContainer(it) ? it.name : []));
   return sidecarOf(policy)({
     managed: names.includes(SIDECAR_CONTAINER),
     sidecars: names,
@@ -313,8 +318,8 @@ function findPosition(
   const earlier = firstReader === -1 ? initContainers : initContainers.slice(0, firstReader);
   // An added container may redirect the traffic. The app's own sidecars are then not its proxy.
   const hasAddition = earlier.some(({ name }) => added.has(name));
-  const mayBeProxy = ({ name, restartPolicy }: Container) =>
-    restartPolicy === 'Always' && (hasAddition ? added.has(name) : !isSidecar(name));
+  const mayBeProxy = (it: Container) =>
+    it.restartPolicy === 'Always' && (hasAddition ? added.has(it.name) : !isSidecarContainer(it));
   return earlier.findLastIndex(mayBeProxy) + 1;
 }
 

@@ -78,7 +78,8 @@ export function withoutSidecar(pod: PodManifest): PodManifest {
   const volumeAt = new Map(volumeMounts.map((it) => [it.mountPath, volumeByName.get(it.name)]));
   const restored = found.filled.flatMap(({ name, sources: [first] }): readonly Volume[] => {
     const live = volumeAt.get(`/fleet/live/${first?.source}`);
-    const [shown] = live ? shownBy({ ...live, name }) : [];
+    // We add no projected volume there, and many entries may lead to the same long one.
+    const [shown] = live && !live.projected ? shownBy({ ...live, name }) : [];
     if (!shown || !first) return [];
     const { optional } = first;
     return shown.kind === 'Secret'

@@ -79,6 +79,17 @@ export function createCache<R extends KubeObject, T>(
           : { kind: 'added', key, object },
       );
     },
+    /** Repeats `strip` for an object that has not changed. Any other version is ignored, because it may be older. */
+    stripAgain: (raw: R): void => {
+      const key = keyOf(raw);
+      const cached = find(key);
+      const { uid, resourceVersion: version } = raw.metadata;
+      if (cached?.uid !== uid || cached.version !== version) return;
+      const object = strip(raw, cached.object);
+      byNamespace.get(namespaceOf(key))?.set(key, { uid, version, object });
+      lists.delete(namespaceOf(key));
+      onChange({ kind: 'changed', key, object, before: cached.object });
+    },
     drop: (raw: R): void => {
       const key = keyOf(raw);
       if (find(key)?.uid === raw.metadata.uid) remove(key);

@@ -8,7 +8,6 @@ import type {
 } from '@kubernetes/client-node';
 import type { ApiFields, ApiJson } from './api-types.ts';
 import { cut } from '../text/cut.ts';
-import { isSidecar } from './pod-marks.ts';
 
 export type Container = {
   readonly name: string;
@@ -168,6 +167,7 @@ export function troubleOf(
   podStatus: PodStatus,
   endsWithLog = false,
   added: readonly string[] = [],
+  sidecars: ReadonlySet<string> = new Set(),
 ): Trouble | null {
   const unscheduled = podStatus.conditions?.find(
     ({ type, status }) => type === 'PodScheduled' && status === 'False',
@@ -185,7 +185,7 @@ export function troubleOf(
     (status) =>
       (added.includes(status.name)
         ? addedTrouble(status)
-        : containerTrouble(status, endsWithLog)) ?? [],
+        : containerTrouble(status, endsWithLog, sidecars.has(status.name))) ?? [],
   );
   // A problem that the config may have caused counts first.
   return troubles.find(({ cause }) => cause !== 'outside') ?? troubles[0] ?? null;
@@ -207,6 +207,7 @@ function addedTrouble(status: ContainerStatus): Trouble | null {
 function containerTrouble(
   { name, state, lastState }: ContainerStatus,
   endsWithLog: boolean,
+  isSidecar = false,
 ): Trouble | null {
   const { waiting } = state ?? {};
   if (waiting && IMAGE_REASONS.has(waiting.reason ?? ''))
@@ -214,7 +215,7 @@ function containerTrouble(
       cause: 'outside',
       message: `the image of container ${name} is not available (${waiting.reason})`,
       words: cleanMessage(waiting.message),
-      ...(isSidecar(name) && { isSidecar: true }),
+      ...(isSidecar && { isSidecar }),
     };
   const lastRun = waiting ? lastState : state;
   if (endedWithNode(lastRun))
@@ -228,7 +229,7 @@ function containerTrouble(
       cause: 'ended',
       message,
       words: endsWithLog ? null : cleanMessage(ended.message),
-      ...(isSidecar(name) && { isSidecar: true }),
+      ...(isSidecar && { isSidecar }),
     };
   }
   if (!waiting) return null;

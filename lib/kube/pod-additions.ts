@@ -4,7 +4,7 @@
  */
 
 import type { Metadata } from './client.ts';
-import { isSidecar, PIN_SUFFIX, VOLUMES_FOLDER } from './pod-marks.ts';
+import { isSidecarContainer, PIN_SUFFIX, VOLUMES_FOLDER } from './pod-marks.ts';
 import {
   type Container,
   isClusterConfig,
@@ -26,7 +26,7 @@ export function withoutAdditions({ metadata, spec = {} }: Manifest): Referring {
   const written = findCreatorsFields(metadata, containers);
   if (written === undefined) return spec;
   const keepWritten = (all: readonly Container[], list: Fields | undefined) =>
-    all.flatMap((it) => (isSidecar(it.name) ? it : asWritten(it, findItem(list, it))));
+    all.flatMap((it) => (isSidecarContainer(it) ? it : asWritten(it, findItem(list, it))));
   const ofSidecars = listSidecarVolumes(spec, '/fleet/');
   const isOwn = (it: Volume) => ofSidecars.has(it.name) || findItem(written['f:volumes'], it);
   return {
@@ -106,7 +106,7 @@ function listContainers({ initContainers = [], containers = [] }: Referring): re
 /** Other webhooks mount volumes into our sidecars, too, but not below our folders. */
 function listSidecarVolumes(spec: Referring, folder: string): ReadonlySet<string> {
   const mounts = listContainers(spec).flatMap(
-    (it) => (isSidecar(it.name) && it.volumeMounts) || [],
+    (it) => (isSidecarContainer(it) && it.volumeMounts) || [],
   );
   return new Set(mounts.filter((it) => it.mountPath.startsWith(folder)).map(({ name }) => name));
 }

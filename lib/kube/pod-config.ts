@@ -24,6 +24,7 @@ import {
   referencesIn,
   variablesIn,
 } from './pod-spec.ts';
+import { outlineSpec, TOO_LARGE_MESSAGE } from './pod-size.ts';
 import { FIELD_MANAGER, type Metadata } from './client.ts';
 
 export type PodConfig = FromAnnotations & {
@@ -39,6 +40,8 @@ export type PodConfig = FromAnnotations & {
   readonly addedContainers?: readonly string[];
   /** The keys that a pod with a sidecar takes variables from, such as `ConfigMap/web/LEVEL`. */
   readonly variables?: readonly string[];
+  /** The spec exceeds the limit of pod-size.ts. */
+  readonly isTooLarge?: true;
   /** The pod runs to completion, as a Job's pod does. */
   readonly isJob?: true;
   /** The sidecar mounts the user's own sources, as a fallback if it cannot reach the operator. */
@@ -72,10 +75,7 @@ export function readPodConfig(
   hasSidecar: boolean,
   before?: PodConfig,
 ): PodConfig {
-  const refersTo = before?.refersTo ?? boundReferences(referencesIn(spec));
-  const startsOn = before?.startsOn ?? intersect(refersTo, readOnceIn(spec));
-  const optional = before?.optional ?? intersect(refersTo, optionalIn(spec));
-  const variables = before?.variables ?? (hasSidecar ? boundVariables(variablesIn(spec)) : []);
+  const { refersTo, startsOn, optional, variables } = readReferences(spec, hasSidecar, before);
   const additions = pickAdditions(before ?? readAdditions(metadata, spec, refersTo));
   return {
     ...additions,
@@ -88,6 +88,36 @@ export function readPodConfig(
     ...(lacksReadinessProbe(spec, additions.addedContainers) && { isUnprobed: true }),
     ...(isJob(spec) && { isJob: true }),
     ...(hasLiveVolumes(spec) && { hasLiveVolumes: true }),
+  };
+}
+
+/**
+ * Like `readPodConfig`, for a spec that is too large. Its references are read once in the pod's life:
+ * they say which copies must stay, and whether the pod's output may quote a Secret.
+ */
+export function readLargePodConfig(
+  metadata: Metadata,
+  spec: Partial<PodSpec> = {},
+  hasSidecar: boolean,
+  before?: PodConfig,
+): PodConfig {
+  const references = before ?? readReferences(spec, hasSidecar);
+  const config = readPodConfig(metadata, outlineSpec(spec), hasSidecar, references);
+  const isUnprotected = config.slot === undefined && !hasSidecar;
+  return {
+    ...config,
+    isTooLarge: true,
+    ...(isUnprotected && { unpinnable: TOO_LARGE_MESSAGE, leftOut: TOO_LARGE_MESSAGE }),
+  };
+}
+
+function readReferences(spec: Partial<PodSpec>, hasSidecar: boolean, before?: PodConfig) {
+  const refersTo = before?.refersTo ?? boundReferences(referencesIn(spec));
+  return {
+    refersTo,
+    startsOn: before?.startsOn ?? intersect(refersTo, readOnceIn(spec)),
+    optional: before?.optional ?? intersect(refersTo, optionalIn(spec)),
+    variables: before?.variables ?? (hasSidecar ? boundVariables(variablesIn(spec)) : []),
   };
 }
 

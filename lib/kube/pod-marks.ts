@@ -10,8 +10,23 @@ export const SIDECAR_CONTAINER = 'fleet-reload';
 const NAMED_SIDECAR_PREFIX = `${SIDECAR_CONTAINER}-for-`;
 const MAX_CONTAINER_NAME = 63;
 
+/** Whether this is a name that we give to sidecars. Anybody can use it: see `isSidecarContainer`. */
 export function isSidecar(container: string): boolean {
   return container === SIDECAR_CONTAINER || container.startsWith(NAMED_SIDECAR_PREFIX);
+}
+
+type MountPoint = { readonly mountPath: string };
+
+/** A container with a sidecar's name belongs to the app, unless it also mounts a sidecar's folders. */
+export function isSidecarContainer(container: {
+  readonly name: string;
+  readonly volumeMounts?: readonly MountPoint[] | undefined;
+}): boolean {
+  return isSidecar(container.name) && (container.volumeMounts ?? []).some(isSidecarMount);
+}
+
+export function isSidecarMount({ mountPath }: MountPoint): boolean {
+  return mountPath.startsWith('/fleet/');
 }
 
 /** The name of a policy's own sidecar. It has a digest where the policy's name is too long, or has dots. */

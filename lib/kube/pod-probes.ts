@@ -7,7 +7,7 @@ import {
   MAX_PROBES_LENGTH,
   type ProbeRequest,
 } from '../protocol/protocol.ts';
-import { isSidecar } from './pod-marks.ts';
+import { isSidecarContainer } from './pod-marks.ts';
 import type { Container, PodSpec } from './pod-spec.ts';
 
 export type PodProbes = {
@@ -31,7 +31,7 @@ export function readPodProbes(
 ): PodProbes {
   const { initContainers = [], containers = [] } = spec;
   const ofApp = [...initContainers, ...containers].filter(
-    ({ name }) => !isSidecar(name) && !added.includes(name),
+    (it) => !isSidecarContainer(it) && !added.includes(it.name),
   );
   // A new pod has passed its readiness probe on its config. A pod with a sidecar gets new config
   // while it is Ready.
@@ -56,8 +56,9 @@ function startupMsIn({ initContainers = [], containers = [] }: Partial<PodSpec>)
   return initMs + appMs;
 }
 
-function allowedStartupMs({ name, startupProbe }: Container): number {
-  if (startupProbe === undefined || isSidecar(name)) return 0;
+function allowedStartupMs(container: Container): number {
+  const { startupProbe } = container;
+  if (startupProbe === undefined || isSidecarContainer(container)) return 0;
   const { delayMs, failureMs } = timeProbe(startupProbe);
   return delayMs + failureMs;
 }

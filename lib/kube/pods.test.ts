@@ -232,7 +232,10 @@ test('native sidecars are tracked, except for ours, and ordinary init containers
     ...aPod('Job', 'j', {}),
     spec: {
       initContainers: [
-        nativeSidecar('fleet-reload'),
+        {
+          ...nativeSidecar('fleet-reload'),
+          volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+        },
         { name: 'check' },
         nativeSidecar('proxy'),
         nativeSidecar('mesh'),

@@ -4,7 +4,7 @@ import {
   boundLabels,
   boundReferences,
   controllerUid,
-  isSidecar,
+  isSidecarContainer,
   MAX_CONTAINERS,
   MAX_SIDECARS,
   SIDECAR_CONTAINER,
@@ -23,7 +23,8 @@ import {
 } from './containers.ts';
 
 import { findTrueCondition, type KubeObject } from './client.ts';
-import { type PodConfig, readPodConfig } from './pod-config.ts';
+import { type PodConfig, readLargePodConfig, readPodConfig } from './pod-config.ts';
+import { isSpecTooLarge, outlineSpec } from './pod-size.ts';
 import { ownerOf, type PodOwner } from './pod-owner.ts';
 import { type PodProbes, readPodProbes } from './pod-probes.ts';
 
@@ -87,11 +88,15 @@ export type RawPod = KubeObject & {
 };
 
 /** Returns the part of a pod that the operator caches. `before` is the cached state of the same pod. */
-export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod {
-  const sidecars = sidecarsIn(spec);
-  const hasSidecar = sidecars.managed || sidecars.sidecars !== undefined;
+export function stripPod({ metadata, spec: wholeSpec, status }: RawPod, before?: Pod): Pod {
+  const isTooLarge = isSpecTooLarge(wholeSpec);
+  const spec = isTooLarge ? outlineSpec(wholeSpec) : wholeSpec;
+  const sidecars = listSidecars(spec);
+  const hasSidecar = sidecars.size > 0;
   const controller = controllerUid(metadata.ownerReferences);
-  const config = readPodConfig(metadata, spec, hasSidecar, before);
+  const config = isTooLarge
+    ? readLargePodConfig(metadata, wholeSpec, hasSidecar, before)
+    : readPodConfig(metadata, spec, hasSidecar, before);
   const { addedContainers: added = [] } = config;
 
   const pod: Pod = {
@@ -110,15 +115,15 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ip: status?.podIP ?? null,
     ...ownerOf(metadata),
     ...(controller !== undefined && { controllerUid: controller }),
-    ...sidecars,
-    containers: readAppContainers(status, added, before?.containers),
-    ...findInitializing(status, before?.initializing),
+    ...describeSidecars(sidecars),
+    containers: readAppContainers(status, new Set([...sidecars, ...added]), before?.containers),
+    ...findInitializing(status, sidecars, before?.initializing),
     ...nativeSidecarsOf(spec, status, added, before?.nativeSidecars),
     ...config,
     ...readPodProbes(spec ?? {}, hasSidecar, added),
     ...readHealth(spec, status, added, before),
     ...(hasExceededStorage(status) && { isEvicted: true }),
-    ...usersIn(spec, status),
+    ...usersIn(spec, sidecars, status),
     ...keepLastLostAt(before),
   };
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : withAwaitedKeys(pod, spec);
@@ -126,12 +131,12 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
 
 function readAppContainers(
   status: RawPod['status'],
-  added: readonly string[],
+  others: ReadonlySet<string>,
   before?: readonly Container[],
 ): readonly Container[] {
   const known = byName(before);
   return (status?.containerStatuses ?? [])
-    .filter(({ name }) => !isSidecar(name) && !added.includes(name))
+    .filter(({ name }) => !others.has(name))
     .slice(0, MAX_CONTAINERS)
     .map((container) => containerOf(container, known));
 }
@@ -146,13 +151,14 @@ function withAwaitedKeys(pod: Pod, spec: Partial<PodSpec> = {}): Pod {
 
 function findInitializing(
   { phase, initContainerStatuses = [] }: PodStatus = {},
+  sidecars: ReadonlySet<string>,
   before?: Container,
 ): Pick<Pod, 'initializing'> {
   if (phase !== 'Pending') return {};
   const lastStarted = initContainerStatuses.findLast(
     (it) => startsOf([it.state, it.lastState]).length > 0,
   );
-  if (lastStarted === undefined || lastStarted.ready || isSidecar(lastStarted.name)) return {};
+  if (lastStarted === undefined || lastStarted.ready || sidecars.has(lastStarted.name)) return {};
   return { initializing: containerOf(lastStarted, byName(before && [before])) };
 }
 
@@ -198,16 +204,16 @@ function hasExceededStorage(status: RawPod['status']): boolean {
   return status?.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '');
 }
 
-function sidecarsIn({
-  initContainers = [],
-  containers = [],
-}: Partial<PodSpec> = {}): Pick<Pod, 'managed' | 'sidecars'> {
-  const names = [...initContainers, ...containers].flatMap(({ name }) =>
-    isSidecar(name) ? name : [],
+function listSidecars({ initContainers = [], containers = [] }: Partial<PodSpec> = {}) {
+  return new Set(
+    [...initContainers, ...containers].filter(isSidecarContainer).map(({ name }) => name),
   );
-  const sidecars = names.filter((name) => name !== SIDECAR_CONTAINER);
+}
+
+function describeSidecars(names: ReadonlySet<string>): Pick<Pod, 'managed' | 'sidecars'> {
+  const sidecars = [...names].filter((name) => name !== SIDECAR_CONTAINER);
   return {
-    managed: names.includes(SIDECAR_CONTAINER),
+    managed: names.has(SIDECAR_CONTAINER),
     ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MAX_SIDECARS) }),
   };
 }
@@ -215,12 +221,13 @@ function sidecarsIn({
 /** Most pods set their user in the spec, or run as root. Nothing is cached for those. */
 function usersIn(
   spec: RawPod['spec'],
+  sidecars: ReadonlySet<string>,
   { containerStatuses = [], initContainerStatuses = [] }: RawPod['status'] = {},
 ): Pick<Pod, 'users'> {
   if (spec?.securityContext?.runAsUser !== undefined) return {};
   const users = [...containerStatuses, ...initContainerStatuses].flatMap((container) => {
     const { uid = 0, gid = 0 } = container.user?.linux ?? {};
-    return uid === 0 || isSidecar(container.name)
+    return uid === 0 || sidecars.has(container.name)
       ? []
       : [[container.name, `${uid}:${gid}`] as const];
   });
@@ -238,7 +245,7 @@ function readHealth(
   const endsWithLog = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(
     ({ terminationMessagePolicy }) => terminationMessagePolicy === 'FallbackToLogsOnError',
   );
-  const trouble = isReady ? null : troubleOf(status ?? {}, endsWithLog, added);
+  const trouble = isReady ? null : troubleOf(status ?? {}, endsWithLog, added, listSidecars(spec));
 
   // After a reboot of its node, a pod starts like a new one. Earlier times no longer count.
   const statuses = allStatuses(status);
@@ -280,7 +287,7 @@ function nativeSidecarsOf(
   before?: readonly Container[],
 ): Pick<Pod, 'nativeSidecars'> {
   const nativeSidecars = (spec?.initContainers ?? [])
-    .filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name))
+    .filter((it) => it.restartPolicy === 'Always' && !isSidecarContainer(it))
     .concat(spec?.containers?.filter(({ name }) => added.includes(name)) ?? [])
     .slice(0, MAX_SIDECARS);
   if (nativeSidecars.length === 0) return {};

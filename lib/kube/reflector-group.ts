@@ -8,7 +8,7 @@ export type Scope = string | null;
 
 type Watched<R, T> = Pick<
   ReflectOptions<R, T>,
-  'strip' | 'onChange' | 'metadataOnly' | 'nextSignOfKind'
+  'strip' | 'onChange' | 'metadataOnly' | 'nextSignOfKind' | 'after'
 > & {
   /** The collection's name, such as `pods`. */
   readonly name: string;
@@ -44,8 +44,13 @@ export function createReflectors(
   const missing = new Map<Promise<unknown>, string>();
 
   return {
-    watch: <R extends KubeObject, T>(watched: Watched<R, T>) =>
-      joinCaches(watched.in.map((scope) => start(watched, scope, []))),
+    watch: <R extends KubeObject, T>(watched: Watched<R, T>) => {
+      const stores = watched.in.map((scope) => start(watched, scope, []));
+      const stripAgain = (object: R): void => {
+        for (const store of stores) store.stripAgain(object);
+      };
+      return { ...joinCaches(stores), stripAgain };
+    },
     /** Like `watch`, but starts in a scope only after its other collections are synced. So a policy is never seen before its pods. */
     watchLast: <R extends KubeObject, T>(watched: Watched<R, T>) => {
       const prerequisites = [...started];
@@ -94,7 +99,7 @@ export function createReflectors(
         `permission is missing to list ${label}: ${consequence}, until a Role there grants it`,
       );
     };
-    const after = Promise.all(prerequisites.map((it) => it.ready));
+    const after = Promise.all([watched.after, ...prerequisites.map((it) => it.ready)]);
     const store = reflect<R, T>({
       ...base,
       ...at(scope),

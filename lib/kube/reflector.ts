@@ -97,7 +97,9 @@ export type Health = {
 };
 
 /** Keeps a copy of a collection by list and watch, as client-go's Reflector does. */
-export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>): Store<T> {
+export function reflect<R extends KubeObject, T>(
+  options: ReflectOptions<R, T>,
+): Store<T> & { readonly stripAgain: (object: R) => void } {
   const { kube, path, query, metadataOnly, signal, log } = options;
   const tuning = { ...TUNING, ...options.tuning };
   const counts = { lists: 0, reconnects: 0, stalls: 0, garbled: 0 };
@@ -126,6 +128,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   return {
     get: cache.get,
     list: cache.list,
+    stripAgain: cache.stripAgain,
     synced: synced.promise,
     isSynced: () => counts.lists > 0,
     resourceVersion: () => version,

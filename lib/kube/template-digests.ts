@@ -3,6 +3,7 @@
 import type { Template as PlannedTemplate } from '../model/situation.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { TEMPLATE_HASH, shortHash } from './pod-marks.ts';
+import { isSpecTooLarge } from './pod-size.ts';
 import type { PodTemplate, Referring, Container } from './pod-spec.ts';
 
 /** An MD5, SHA-1 or SHA-256 in hex. */
@@ -10,6 +11,7 @@ const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
 
 /** Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables whose value is a digest. */
 export function digestSpec(spec: object): string {
+  if (isSpecTooLarge(spec)) return digestAsWritten(spec);
   const text = JSON.stringify(spec, (key, value: unknown) => {
     if (typeof value !== 'string') return withSortedKeys(value);
     if (key === 'name' || key === 'secretName') return withoutHash(value);
@@ -22,8 +24,14 @@ export function digestSpec(spec: object): string {
 export function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
   const labels = { ...metadata?.labels, [TEMPLATE_HASH]: undefined };
   const parts = [labels, metadata?.annotations, spec];
+  if (isSpecTooLarge(spec)) return digestAsWritten(parts);
   const text = JSON.stringify(parts, (_, value: unknown) => withSortedKeys(value));
   return shortHash(text, 16);
+}
+
+/** Sorting the keys of a huge template is slow. Such a template is never held, so it need not match its ControllerRevision. */
+function digestAsWritten(value: object): string {
+  return shortHash(JSON.stringify(value), 16);
 }
 
 /** A ControllerRevision has the fields of its workload's template in another order. */

@@ -15,6 +15,7 @@ import { cut } from '../text/cut.ts';
 import {
   boundLabels,
   controllerUid,
+  isSidecarContainer,
   SIDECAR_CONTAINER,
   RUN_TWICE_ANNOTATION,
 } from './pod-marks.ts';
@@ -187,7 +188,9 @@ function readPodTemplate(
   template: PodTemplate | undefined,
 ): Pick<Workload, 'hasWritableClaim' | 'nodes' | 'hasSidecar'> {
   const podSpec = template?.spec ?? {};
-  const hasSidecar = podSpec.initContainers?.some(({ name }) => name === SIDECAR_CONTAINER);
+  const hasSidecar = podSpec.initContainers?.some(
+    (it) => it.name === SIDECAR_CONTAINER && isSidecarContainer(it),
+  );
   return {
     ...(hasWritableClaim(podSpec) && { hasWritableClaim: true }),
     ...(kind === 'DaemonSet' && { nodes: nodeSelectors(podSpec as Placement) }),
@@ -274,12 +277,17 @@ type Placement = {
   };
 };
 
+const MAX_REPEATED_LENGTH = 65_536;
+
 function nodeSelectors({
   nodeSelector: matchLabels,
   affinity,
 }: Placement = {}): readonly NodeSelector[] {
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
     ?.nodeSelectorTerms ?? [{}];
+  // Each term repeats the labels. Without the terms more nodes match, so no pod seems misplaced.
+  const repeatedLength = terms.length * JSON.stringify(matchLabels ?? {}).length;
+  if (repeatedLength > MAX_REPEATED_LENGTH) return [{ matchLabels: boundLabels(matchLabels) }];
   return terms.map(({ matchExpressions, matchFields }) => ({
     matchLabels,
     matchExpressions,

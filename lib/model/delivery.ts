@@ -38,6 +38,7 @@ export const DELIVERY_REASONS = {
   Unseen: 'the operator may not read Secrets',
   Missing: 'the Secret does not exist',
   UnknownStrategy: 'Fleet Reload does not know its update strategy',
+  TooLarge: 'its pod spec has more than 10000 fields and list items',
   SidecarHostPid: 'the sidecar cannot be added to a pod with hostPID',
   SidecarWindows: 'the sidecar does not run on Windows',
   SidecarDns: 'the sidecar cannot find the operator with this dnsPolicy',

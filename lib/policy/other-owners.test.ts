@@ -49,3 +49,8 @@ test('the StatefulSet of another API group is another workload', () => {
   const isSelected = (kind: string) => selects({ workload: { kind, name: 'db' } }, aPod(['a']));
   assert.deepEqual(['StatefulSet', 'StatefulSet.apps.kruise.io'].map(isSelected), [false, true]);
 });
+
+test('the sources of a pod that is too large are read live', () => {
+  const pod = aPod(Array.from({ length: 2_000 }, () => 'a'));
+  assert.deepEqual(deliveriesFor(pod), ['ConfigMap/a Live']);
+});

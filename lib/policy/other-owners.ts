@@ -22,7 +22,10 @@ export function withOtherOwner(pod: Pod, { metadata, spec }: RawPod): OwnedPod {
   const { apiVersion, name } = controller;
   const ref = WorkloadRef.safeParse({ kind: qualifyKind(controller), name }).data;
   if (ref === undefined || apiVersion.length > MAX_NAME_LENGTH) return pod;
-  const template = withoutSidecar({ metadata, spec: { containers: [], ...spec } });
+  // Our sidecar may have taken the pod over the limit. That must not end its owner's policy.
+  if (pod.isTooLarge && pod.hasLiveVolumes) return pod;
+  const manifest = { metadata, spec: { containers: [], ...spec } };
+  const template = pod.isTooLarge ? manifest : withoutSidecar(manifest);
   const read = readProtectable(ref.kind, {
     metadata: { ...metadata, name, uid },
     spec: { template },

@@ -5,7 +5,7 @@
 
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
-import { readConfigShape } from '../delivery/config-shape.ts';
+import { EMPTY_SHAPE, readConfigShape } from '../delivery/config-shape.ts';
 import type { DeliveryFields } from '../delivery/delivery-fields.ts';
 import {
   BINDING_CLASS_LABEL,
@@ -16,6 +16,7 @@ import {
   PROTECT_LABEL,
   shortHash,
 } from '../kube/pod-marks.ts';
+import { isSpecTooLarge } from '../kube/pod-size.ts';
 import { configIn, hasInlineConfig, type PodTemplate } from '../kube/pod-spec.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
 import type { KubeObject, Metadata } from '../kube/client.ts';
@@ -32,7 +33,11 @@ export type Protectable = Readonly<ReturnType<typeof readProtectable>>;
 
 export type RawProtectable = KubeObject & { readonly spec?: { readonly template?: PodTemplate } };
 
-export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: RawProtectable) {
+export function readProtectable(
+  kind: WorkloadRef['kind'],
+  { metadata, spec }: RawProtectable,
+  { shouldAnalyse = true } = {},
+) {
   const podSpec = spec?.template?.spec ?? {};
   const labels = boundLabels(spec?.template?.metadata?.labels);
   return {
@@ -41,12 +46,13 @@ export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: R
     apiVersion: String(WORKLOADS.find((it) => it.kind === kind)?.apiVersion),
     uid: metadata.uid,
     labels,
-    readsConfig: configIn(podSpec).length > 0 || hasInlineConfig(podSpec),
+    readsConfig:
+      isSpecTooLarge(podSpec) || configIn(podSpec).length > 0 || hasInlineConfig(podSpec),
     isOptedOut:
       metadata.annotations?.[PROTECT_LABEL] === 'false' || labels[INJECT_LABEL] === 'false',
     isDeleted: metadata.deletionTimestamp !== undefined,
     className: classIn(metadata),
-    shape: readConfigShape(spec?.template, metadata.annotations),
+    shape: shouldAnalyse ? readConfigShape(spec?.template, metadata.annotations) : EMPTY_SHAPE,
   };
 }
 

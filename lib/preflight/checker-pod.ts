@@ -14,7 +14,7 @@ import {
   type Referring,
 } from '../kube/pod-spec.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
-import { isSidecar, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
+import { isSidecarContainer, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
 import {
   singlePathOf,
   VOLUMES_VARIABLE,
@@ -152,7 +152,7 @@ type Privileges = {
  * Returns null if a sidecar does not say which volumes it fills.
  */
 export function withoutSidecars(pod: PodManifest): PodManifest | null {
-  const sidecars = allContainers(pod).filter(({ name }) => isSidecar(name));
+  const sidecars = allContainers(pod).filter(isSidecarContainer);
   if (sidecars.length === 0) return pod;
   const volumesPerSidecar = sidecars.map(volumesFilledBy);
   if (volumesPerSidecar.some((volumes) => volumes.length === 0)) return null;

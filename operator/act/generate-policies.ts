@@ -51,6 +51,7 @@ export function createPolicyGenerator(context: GeneratorContext) {
 
   async function updateNamespace(namespace: string): Promise<void> {
     if (!canProtect(namespace, context) || context.isOff(namespace)) return;
+    if (context.isAnalysisPending(namespace)) return;
     const { retryAt, ...state } = await observeProtection(namespace, context);
     if (retryAt !== null) queue.addAfter(namespace, retryAt - context.now());
     const writes = planGeneratedPolicies(state);

@@ -52,6 +52,8 @@ export type ObserveContext = {
   readonly workloadOf: (namespace: string, owner: WorkloadId) => Workload | undefined;
   /** How the workload's pods read their sources. */
   readonly shapeOf: (namespace: string, owner: WorkloadId) => ConfigShape | undefined;
+  /** The shapes and the other owners of the namespace are not known yet. */
+  readonly isAnalysisPending: (namespace: string) => boolean;
   readonly classOf: ClassLookup;
   readonly scales: Scales;
   readonly refusals: Refusals;

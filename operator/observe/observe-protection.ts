@@ -31,7 +31,7 @@ export type Protection = {
 
 export type ProtectionContext = Protection &
   DeliveryContext &
-  Pick<ObserveContext, 'namespace' | 'policies' | 'pods' | 'sees' | 'now'>;
+  Pick<ObserveContext, 'namespace' | 'policies' | 'pods' | 'sees' | 'now' | 'isAnalysisPending'>;
 
 /** Whether the label can have an effect in the namespace. */
 export function canProtect(namespace: string, context: ProtectionContext): boolean {

@@ -35,7 +35,11 @@ const policyWith = (exemptions: readonly Exemption[]) => ({
 function aPod(phase: string, state: object, name = 'fleet-reload'): Pod {
   return stripPod({
     metadata: { name: 'db-0', uid: 'p', resourceVersion: '1' },
-    spec: { initContainers: [{ name: 'fleet-reload' }] },
+    spec: {
+      initContainers: [
+        { name: 'fleet-reload', volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }] },
+      ],
+    },
     status: { phase, initContainerStatuses: [{ name, ready: false, state }] },
   } as RawPod);
 }

@@ -1,5 +1,6 @@
 /** Finds the pods that a policy selects, and reads what the planner needs about them: their sidecars' reports, node labels and PodDisruptionBudgets. */
 
+import { TOO_LARGE_MESSAGE } from '../../lib/kube/pod-size.ts';
 import { MESSAGE_MAX } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -50,7 +51,11 @@ export function countJobPods(pods: readonly Pod[]): number {
 }
 
 /** The reason that the webhook wrote on the pod. Null for pods that are older than the policy, and for pods with the sidecar. */
-export function whyWithoutSidecar({ metadata }: ReloadPolicy, { leftOut }: Pod): string | null {
+export function whyWithoutSidecar(
+  { metadata }: ReloadPolicy,
+  { leftOut, isTooLarge }: Pod,
+): string | null {
+  if (isTooLarge && leftOut !== undefined) return TOO_LARGE_MESSAGE;
   const start = `${metadata.name}: `;
   const line = leftOut?.split('\n').find((it) => it.startsWith(start));
   return line ? firstLine(line.slice(start.length), MESSAGE_MAX) : null;

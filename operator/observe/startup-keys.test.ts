@@ -31,7 +31,12 @@ const ENV_FROM_SECRET = { envFrom: [{ secretRef: { name: 'login' } }] };
 const aPod = (app: object) =>
   stripPod({
     metadata: { name: 'web-1', uid: 'web-1', resourceVersion: '1' },
-    spec: { initContainers: [{ name: 'fleet-reload' }], containers: [{ name: 'app', ...app }] },
+    spec: {
+      initContainers: [
+        { name: 'fleet-reload', volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }] },
+      ],
+      containers: [{ name: 'app', ...app }],
+    },
   } as unknown as RawPod);
 
 const BEFORE = { 'app.conf': 'a', 'listen.conf': '80', LEVEL: 'info' };

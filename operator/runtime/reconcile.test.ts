@@ -647,3 +647,17 @@ test('a policy that observes a Secret without the label says that it cannot read
   assert.equal(status()?.phase, 'Paused');
   assert.match(status()?.message ?? '', /that needs the label fleetreload\.dev\/protect/);
 });
+
+test('a generated policy takes no step until its workload is analysed', async () => {
+  const metadata = { ...REVERTED.metadata, labels: { 'fleetreload.dev/generated': 'web' } };
+  let isPending = true;
+  const { reconcileOnce, events } = setUp(
+    { ...REVERTED, metadata },
+    { isAnalysisPending: () => isPending },
+  );
+  await reconcileOnce();
+  assert.equal(events.length, 0);
+  isPending = false;
+  await reconcileOnce();
+  assert.deepEqual(events, ['CalledBack']);
+});

@@ -1,6 +1,7 @@
 /** One reconcile of a policy: observe, plan, record, act and report. ARCHITECTURE.md explains each step. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { isGenerated } from '../../lib/inject/claim.ts';
 import { earliest } from '../../lib/model/words.ts';
 import { takeSnapshot } from '../report/metrics/policy-metrics.ts';
 import { forgetKept } from '../report/history/forget-kept.ts';
@@ -72,6 +73,9 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
     await holdUnreadable(entry.policy, entry.stateFault, context);
     return null;
   }
+  // Only the workload's shape says whether its pods may be replaced. The analysis ends with a reconcile.
+  const needsShape = entry?.kind === 'policy' && isGenerated(entry.policy);
+  if (needsShape && context.isAnalysisPending(entry.policy.metadata.namespace)) return null;
   try {
     return await runSteps(key, context);
   } catch (error) {

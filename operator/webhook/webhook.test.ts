@@ -42,6 +42,15 @@ test('a selected pod gets the injection patch and a warning about the shared pro
   ]);
 });
 
+test('a pod that is too large is admitted unchanged, with a warning', async () => {
+  const { answer } = aWebhook({ kind: 'injected', policy: 'web', pod: injected });
+  const spec = { containers: [{ name: 'app', args: Array(10_000).fill('a') }] };
+  const { body } = await answer(aReview({ object: { ...aPod, spec } }));
+  const { allowed, patch, warnings } = answerIn(body);
+  assert.deepEqual([allowed, patch], [true, null]);
+  assert.match(String(warnings), /more than 10000 fields and list items/);
+});
+
 test('an injected pod is unchanged when the webhook is invoked again', async () => {
   const { answer, results } = aWebhook({ kind: 'injected', policy: 'web', pod: aPod });
   assert.equal(answerIn((await answer(aReview())).body).patch, null);

@@ -30,6 +30,7 @@ import {
   type ReviewReply,
 } from './admission-review.ts';
 import { type PodManifest } from '../../lib/kube/pod-spec.ts';
+import { isSpecTooLarge, TOO_LARGE_MESSAGE } from '../../lib/kube/pod-size.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import {
   INJECT_LABEL,
@@ -149,6 +150,7 @@ async function reviewOrDefer(
   options: ReviewOptions,
 ): Promise<Verdict> {
   const { namespace, pod, dryRun } = review;
+  if (isSpecTooLarge(pod['spec'])) return answerTooLarge(review, timing);
   const deferral = dryRun ? null : options.beginDeferral?.(namespace, pod as PodManifest);
   const verdict = await reviewPod(review, timing, options).finally(deferral?.end);
   const isDeferred = verdict.result === 'none' && (await deferral?.isDue(timing.timeLeftMs()));
@@ -228,6 +230,18 @@ async function reviewPod(
       ? `fleet-reload leaves this pod as it is: ${messages.join('; ')}`
       : null;
   }
+}
+
+/** The pod needs no annotation, because the operator applies the same limit. */
+function answerTooLarge(review: PodReview, { isRepeat }: ReviewTiming): Verdict {
+  // An earlier review has given the warning, or has protected the pod while it was smaller.
+  const warning = isRepeat ? null : `fleet-reload leaves this pod as it is: ${TOO_LARGE_MESSAGE}`;
+  return {
+    answer: { status: 200, body: buildResponse(review, [], warning) },
+    isUnchanged: true,
+    result: 'refused',
+    fields: { message: TOO_LARGE_MESSAGE },
+  };
 }
 
 function answerCronJob(review: PodReview, pod: PodManifest): Verdict {

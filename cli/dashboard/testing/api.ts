@@ -93,7 +93,13 @@ export function aPod(name: string, { isReady = true } = {}): object {
       creationTimestamp: '2026-11-02T07:40:00Z',
     },
     spec: {
-      initContainers: [{ name: 'fleet-reload', restartPolicy: 'Always' }],
+      initContainers: [
+        {
+          name: 'fleet-reload',
+          volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+          restartPolicy: 'Always',
+        },
+      ],
       containers: [{ name: 'nginx' }],
     },
     status: {

@@ -45,7 +45,9 @@ export function aLargePod(podIndex: number, padding: string, count: number): Raw
       ],
     },
     spec: {
-      initContainers: [{ name: 'fleet-reload' }],
+      initContainers: [
+        { name: 'fleet-reload', volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }] },
+      ],
       containers: many(count, (n) => ({
         name: `app-${n}`,
         env:
@@ -54,5 +56,23 @@ export function aLargePod(podIndex: number, padding: string, count: number): Raw
             : [],
       })),
     },
+  };
+}
+
+/** A lookalike of our sidecar names one volume 4,000 times, and that volume has 50,000 sources. */
+export function aHeavyPodSpec(container: object = {}) {
+  const filled = many(4_000, (i) => ({ name: `${i}`, sources: [{}] }));
+  const lookalike = {
+    ...container,
+    name: 'fleet-reload',
+    env: [{ name: 'FLEETRELOAD_VOLUMES', value: JSON.stringify(filled) }],
+    volumeMounts: [{ name: 'v', mountPath: '/fleet/live/undefined' }],
+  };
+  return {
+    initContainers: [lookalike],
+    containers: [{ ...container, name: 'app' }],
+    volumes: [
+      { name: 'v', projected: { sources: many(50_000, () => ({ secret: { name: 'a' } })) } },
+    ],
   };
 }

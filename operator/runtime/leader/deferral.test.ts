@@ -55,6 +55,7 @@ for (const [given, expected, why] of [
       isOff: () => false,
       log: { warn },
       shapeOf: () => undefined,
+      isAnalysisPending: () => false,
       workloadOf: () => ({ createdAt: NOW - ageMs }),
       now: () => NOW,
     };

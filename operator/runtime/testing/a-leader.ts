@@ -148,6 +148,7 @@ export function setUp(
     now: () => NOW,
     scales: { workloadFor: async () => null },
     isLabelled: () => true,
+    isAnalysisPending: () => false,
     bindingClassIn: () => null,
     refusals: { completed: async (workload: unknown) => workload },
     lead: {

@@ -115,7 +115,10 @@ function aPod(text: Text): object {
     metadata: metadataOf(text),
     spec: {
       initContainers: [
-        ...many(100, (n) => ({ name: nameOf('fleet-reload-for-', n) })),
+        ...many(100, (n) => ({
+          name: nameOf('fleet-reload-for-', n),
+          volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+        })),
         ...many(100, (n) => ({ name: nameOf('', n), restartPolicy: 'Always' })),
       ],
       containers: [{ name: 'app', env }],

@@ -2,7 +2,7 @@
 
 import type { Reload } from '../../../crds/reload.ts';
 import type { Source } from '../../../crds/source.ts';
-import { hasLeft, hasReason } from '../../../lib/inject/claim.ts';
+import { hasLeft, hasReason, isGenerated } from '../../../lib/inject/claim.ts';
 import { keyOf, type Change, createInterner, namespaceOf } from '../../../lib/kube/cache.ts';
 import {
   covers,
@@ -47,12 +47,14 @@ import { freezeIn } from '../../../lib/policy/planned-policy.ts';
 import { stripRequest } from '../../observe/actions-and-requests.ts';
 import { COPY_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
+import { type AnalysedKind, createAnalysisScope } from './analysis-scope.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
 import {
   CLASS_WATCH,
   type ClassEntry,
   inheritAgain,
   type PolicyEntry,
+  policiesIn,
   policyIn,
   readPolicy,
 } from '../../../lib/policy/read-policy.ts';
@@ -155,6 +157,46 @@ export function watchObjects({
       for (const key of find(change)) listener.policyTouched(key);
     };
 
+  const analysis = createAnalysisScope({
+    kube,
+    log,
+    signal,
+    // Without the label, a generated policy exists only until its pods have left.
+    needsAnalysis: (namespace): boolean =>
+      namespaces.get(namespace)?.isLabelled === true ||
+      policiesIn(policies.list(namespace)).some(
+        (it) => isGenerated(it) || it.spec.mode === 'Leave',
+      ),
+    onComplete: (namespace) => {
+      listener.protectionChanged(namespace);
+      for (const key of concerned.matching(namespace, isGenerated)) listener.policyTouched(key);
+    },
+  });
+
+  const namespaces: WatchCache<typeof DEFAULT_NAMESPACE_STATE> = reflectors.watch({
+    name: NAMESPACES.plural,
+    in:
+      rights.namespaces === null ? [null] : [...new Set([operatorNamespace, ...rights.namespaces])],
+    at: (name) => ({
+      path: pathIn(NAMESPACES, null),
+      ...(name !== null && { query: { fieldSelector: `metadata.name=${name}` } }),
+    }),
+    ifRefused: 'wait',
+    metadataOnly: true,
+    strip: (raw) => stripNamespace(raw, rights.excludedNamespaces),
+    onChange: (change: Change<typeof DEFAULT_NAMESPACE_STATE>) => {
+      const before = change.kind === 'changed' ? change.before : DEFAULT_NAMESPACE_STATE;
+      if (isSame(change.object, { ...before, name: change.key })) return;
+      if (change.object.isLabelled !== before.isLabelled) onRightsChange(change.key);
+      analysis.update(change.key);
+      listener.freezeChanged(change.key);
+      listener.protectionChanged(change.key);
+    },
+  });
+
+  /** Pods and workloads wait for the labels. Otherwise each start would list them twice. */
+  const namespacesKnown = reflectors.known();
+
   const reloads = reflectors.watch<KubeObject, Reload>({
     ...inScopes(RELOADS),
     strip: (raw) => {
@@ -176,11 +218,24 @@ export function watchObjects({
   });
 
   const podsByUid = new Map<string, Pod>();
+  const podKind: AnalysedKind = { resource: PODS, stripAgain: (raw) => pods.stripAgain(raw) };
   const pods = reflectors.watch<RawPod, OwnedPod>({
     ...inScopes(PODS),
-    strip: (raw, before) => intern(withOtherOwner(stripPod(raw, before), raw), ...SHARED_FIELDS),
+    after: namespacesKnown,
+    strip: (raw, before) => {
+      const pod = stripPod(raw, before);
+      const read = (shouldAnalyse: boolean): OwnedPod =>
+        shouldAnalyse ? withOtherOwner(pod, raw) : pod;
+      const mayHaveOtherOwner = pod.controller !== undefined && !pod.isJob;
+      if (!mayHaveOtherOwner) analysis.forget(pod.namespace, pod.uid);
+      return intern<OwnedPod>(
+        mayHaveOtherOwner ? analysis.strip(podKind, raw, read) : pod,
+        ...SHARED_FIELDS,
+      );
+    },
     onChange: (change) => {
       const { kind, object } = change;
+      if (kind === 'removed') analysis.forget(object.namespace, object.uid);
       if (kind === 'removed') podsByUid.delete(object.uid);
       else podsByUid.set(object.uid, object);
       if (kind === 'removed' || object.terminating || object.phase === 'ended')
@@ -195,26 +250,6 @@ export function watchObjects({
       const policiesBefore = change.kind === 'changed' ? policiesOfEarlier(change.before) : [];
       if (policiesBefore.length > 0 && policiesAfter.length === 0) listener.podGone(object);
       for (const key of new Set([...policiesBefore, ...policiesAfter])) listener.policyTouched(key);
-    },
-  });
-
-  const namespaces: WatchCache<typeof DEFAULT_NAMESPACE_STATE> = reflectors.watch({
-    name: NAMESPACES.plural,
-    in:
-      rights.namespaces === null ? [null] : [...new Set([operatorNamespace, ...rights.namespaces])],
-    at: (name) => ({
-      path: pathIn(NAMESPACES, null),
-      ...(name !== null && { query: { fieldSelector: `metadata.name=${name}` } }),
-    }),
-    ifRefused: 'wait',
-    metadataOnly: true,
-    strip: (raw) => stripNamespace(raw, rights.excludedNamespaces),
-    onChange: (change: Change<typeof DEFAULT_NAMESPACE_STATE>) => {
-      const before = change.kind === 'changed' ? change.before : DEFAULT_NAMESPACE_STATE;
-      if (isSame(change.object, { ...before, name: change.key })) return;
-      if (change.object.isLabelled !== before.isLabelled) onRightsChange(change.key);
-      listener.freezeChanged(change.key);
-      listener.protectionChanged(change.key);
     },
   });
 
@@ -281,17 +316,24 @@ export function watchObjects({
 
   /** Resolves at the next change of a Rollout's ReplicaSet, which shows that Argo is installed. */
   let signOfArgo = Promise.withResolvers<void>();
-  const watchWorkloads = ({ kind, ...resource }: (typeof WORKLOADS)[number]) =>
-    reflectors.watch<RawWorkload, WatchedWorkload>({
+  const watchWorkloads = ({ kind, ...resource }: (typeof WORKLOADS)[number]) => {
+    const analysed: AnalysedKind = { resource, stripAgain: (raw) => cache.stripAgain(raw) };
+    const cache = reflectors.watch<RawWorkload, WatchedWorkload>({
+      after: namespacesKnown,
       ...inScopes(resource),
       ...(kind === 'Rollout' && { nextSignOfKind: () => signOfArgo.promise }),
       ifRefused: 'do without',
-      strip: (raw) => ({
-        ...stripWorkload(kind, raw),
-        protectable: { ...readProtectable(kind, raw), namespace: raw.metadata.namespace ?? '' },
-      }),
+      strip: (raw) =>
+        analysis.strip(analysed, raw, (shouldAnalyse) => ({
+          ...stripWorkload(kind, raw),
+          protectable: {
+            ...readProtectable(kind, raw, { shouldAnalyse }),
+            namespace: raw.metadata.namespace ?? '',
+          },
+        })),
       onChange: enqueueOnChange((change) => {
         const { namespace, owner, protectable } = change.object;
+        if (change.kind === 'removed') analysis.forget(namespace, protectable.uid);
         if (
           change.kind !== 'changed' ||
           !isSame(change.before.protectable, protectable) ||
@@ -305,6 +347,8 @@ export function watchObjects({
         );
       }),
     });
+    return cache;
+  };
   /** By kind, such as `Deployment`. */
   const workloads = new Map(WORKLOADS.map((it) => [it.kind as string, watchWorkloads(it)]));
 
@@ -410,6 +454,7 @@ export function watchObjects({
     },
     onChange: (change) => {
       const { kind, key, object } = change;
+      analysis.update(namespaceOf(key));
       if (kind !== 'changed' || protectionInputOf(change.before) !== protectionInputOf(object))
         listener.protectionChanged(namespaceOf(key));
       if (kind === 'changed' && mayNeedFewerCopies(change.before, object))
@@ -430,6 +475,7 @@ export function watchObjects({
   return {
     stores,
     podsByUid,
+    analysis,
     namespaces,
     autoscalers,
     quotas,

@@ -20,6 +20,7 @@ export function createWatches(options: WatchOptions) {
   const {
     stores,
     podsByUid,
+    analysis,
     autoscalers,
     quotas,
     namespaces,
@@ -61,6 +62,7 @@ export function createWatches(options: WatchOptions) {
       workloadsIn: (namespace) => finder.list(namespace).map(({ protectable }) => protectable),
     } satisfies Protection,
     classOf: classes.get,
+    isAnalysisPending: analysis.isPending,
     shapeOf: (namespace: string, { kind, name }: WorkloadId) =>
       finder.get(namespace, kind, name)?.protectable.shape,
     podOf: (uid: string): Pod | undefined => podsByUid.get(uid),

@@ -24,7 +24,13 @@ export function observeProbe({
   const { probes, probeRequests } = stripPod({
     metadata: { name: 'web', uid: 'web', resourceVersion: '1' },
     spec: {
-      initContainers: [{ name: SIDECAR_CONTAINER, restartPolicy: 'Always' }],
+      initContainers: [
+        {
+          name: SIDECAR_CONTAINER,
+          volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+          restartPolicy: 'Always',
+        },
+      ],
       containers: [{ name: 'app', readinessProbe }],
     },
   });

@@ -51,6 +51,7 @@ export function contextOf(
     isOff: () => false,
     bindingClassIn: () => null,
     shapeOf: () => undefined,
+    isAnalysisPending: () => false,
     classOf: () => undefined,
     discovery: { stateOf: async () => 'config', sourcesFor: async () => [] },
     slots: createSlots({ now: context.wall }),

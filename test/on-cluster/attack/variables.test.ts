@@ -47,7 +47,15 @@ function aPodWithVariables(pod: number): object {
     spec: {
       ...RESTRICTED.pod,
       schedulerName: 'nobody',
-      initContainers: [{ ...RESTRICTED.container, name: 'fleet-reload', image: 'a' }],
+      volumes: [{ name: 'state', emptyDir: {} }],
+      initContainers: [
+        {
+          ...RESTRICTED.container,
+          name: 'fleet-reload',
+          volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+          image: 'a',
+        },
+      ],
       containers: [{ ...RESTRICTED.container, name: 'a', image: 'a', env }],
     },
   };

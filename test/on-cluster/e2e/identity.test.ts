@@ -197,7 +197,15 @@ async function aTargetPod(
     metadata: { generateName: `${policy}-`, labels: { app: policy } },
     spec: {
       nodeSelector: { 'fleetreload.dev/no-such-node': '' },
-      initContainers: [{ ...app, name: 'fleet-reload', restartPolicy: 'Always' }],
+      volumes: [{ name: 'state', emptyDir: {} }],
+      initContainers: [
+        {
+          ...app,
+          name: 'fleet-reload',
+          volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+          restartPolicy: 'Always',
+        },
+      ],
       containers: [app],
     },
   });

@@ -2,7 +2,7 @@
 
 import type { Ask } from '../../../http/ask.ts';
 import { findAddedContainers } from '../../../kube/pod-additions.ts';
-import { isSidecar } from '../../../kube/pod-marks.ts';
+import { isSidecarContainer } from '../../../kube/pod-marks.ts';
 import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
 import { originAt } from '../../../kube/transport.ts';
 
@@ -63,7 +63,7 @@ export function appContainers(manifest: PodManifest): readonly Container[] {
 
 function listApps(manifest: PodManifest): readonly Container[] {
   const others = new Set([...findAddedContainers(manifest), ...MESH_CONTAINERS]);
-  return manifest.spec.containers.filter(({ name }) => !isSidecar(name) && !others.has(name));
+  return manifest.spec.containers.filter((it) => !isSidecarContainer(it) && !others.has(it.name));
 }
 
 export function optsOutOfScrapes({ metadata }: PodManifest): boolean {

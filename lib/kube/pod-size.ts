@@ -1,0 +1,55 @@
+/**
+ * The one size limit for the spec of a pod or a pod template. A larger spec is not analysed, and its
+ * pods are reported as unprotected. See docs/design/decisions/0122-large-pods-are-not-analysed.md.
+ */
+
+import { isObject, pickFields } from '../text/json.ts';
+import { isSidecarContainer, isSidecarMount, MAX_CONTAINERS } from './pod-marks.ts';
+import { type Container, isLiveVolume, type PodSpec } from './pod-spec.ts';
+
+/** The most fields and list items, at all depths together. A variable from a ConfigMap has six. */
+export const MAX_SPEC_VALUES = 10_000;
+
+export const TOO_LARGE_MESSAGE = `the pod's spec has more than ${MAX_SPEC_VALUES} fields and list items: shorten its longest lists, for example with envFrom`;
+
+/** The count stops at the limit. */
+export function isSpecTooLarge(spec: unknown, limit = MAX_SPEC_VALUES): boolean {
+  const unvisited = [spec];
+  let count = 0;
+  while (unvisited.length > 0) {
+    const value = unvisited.pop();
+    if (!isObject(value)) continue;
+    const children: readonly unknown[] = Array.isArray(value) ? value : Object.values(value);
+    count += children.length;
+    if (count > limit) return true;
+    unvisited.push(...children);
+  }
+  return false;
+}
+
+/**
+ * Stands in for a spec that is too large. It still shows the pod's node, probes and sidecars: a pod
+ * can outgrow the limit after our webhook has changed it, and must then keep getting its config.
+ */
+export function outlineSpec(spec: Partial<PodSpec> = {}): PodSpec {
+  const { initContainers = [], containers = [], volumes = [] } = spec;
+  return {
+    ...pickFields(spec, ['nodeName', 'restartPolicy', 'securityContext']),
+    initContainers: initContainers.slice(0, MAX_CONTAINERS).map(outlineContainer),
+    containers: containers.slice(0, MAX_CONTAINERS).map(outlineContainer),
+    volumes: volumes.filter(isLiveVolume).slice(0, 1),
+  };
+}
+
+function outlineContainer(container: Container): Container {
+  const { volumeMounts = [] } = container;
+  return {
+    ...pickFields(container, ['name', 'image', 'restartPolicy']),
+    // A container that is left out may have this policy, so no termination message is quoted.
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    ...pickFields(container, ['startupProbe', 'livenessProbe', 'readinessProbe']),
+    volumeMounts: isSidecarContainer(container)
+      ? volumeMounts.filter(isSidecarMount).slice(0, 1)
+      : [],
+  };
+}
