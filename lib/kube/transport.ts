@@ -1,6 +1,6 @@
 /** The HTTP connections to the API server, and the credentials for them. client.ts builds the typed calls on top. */
 
-import { Agent, type Dispatcher } from 'undici';
+import { Agent, type Dispatcher, ProxyAgent } from 'undici';
 import type { Readable } from 'node:stream';
 import { KubeError, outageOf, refusalOf, type ApiStatus } from './errors.ts';
 import { readAtMost, sizeOfJson } from '../limits/limiters.ts';
@@ -62,6 +62,8 @@ export function createTransport(credentials: Credentials, userAgent: string) {
         method,
         headers: { ...usedSession.credential.headers, ...headers, 'user-agent': userAgent },
         body: body ?? null,
+        // A pool behind a SOCKS proxy ignores its own timeouts, so each request has them.
+        ...(over === 'watch' && { headersTimeout: TIMEOUT_MS, bodyTimeout: 0 }),
         signal,
       });
       // The token may have been rotated, so the next request reads the credentials again.
@@ -83,8 +85,8 @@ export function createTransport(credentials: Credentials, userAgent: string) {
 type Session = {
   readonly credential: Credential;
   readonly readAt: number;
-  readonly calls: Agent;
-  readonly watches: Agent;
+  readonly calls: Dispatcher;
+  readonly watches: Dispatcher;
 };
 
 /** Reads the credentials again. New certificates need new connections. A new token uses the old ones. */
@@ -102,20 +104,21 @@ async function renew(last: Session | null, credentials: Credentials): Promise<Se
     keepAlive: true,
     keepAliveInitialDelay: 30_000,
   };
+  const { proxyUrl } = credentials;
+  const createPool = (options: Agent.Options) =>
+    proxyUrl
+      ? new ProxyAgent({ ...options, uri: proxyUrl, requestTls: connect })
+      : new Agent({ ...options, connect });
   return {
     credential,
     readAt,
-    calls: new Agent({
-      connect,
+    calls: createPool({
       allowH2: false,
       connections: CONNECTIONS,
       keepAliveTimeout: 30_000,
     }),
-    watches: new Agent({
-      connect,
+    watches: createPool({
       allowH2: false,
-      headersTimeout: TIMEOUT_MS,
-      bodyTimeout: 0,
       keepAliveTimeout: 5_000,
     }),
   };
@@ -295,6 +298,8 @@ function refusalIn(
 /** The API server's address, and our login. */
 export type Credentials = {
   readonly server: URL;
+  /** The kubeconfig's `proxy-url`. It may contain a password. */
+  readonly proxyUrl?: string | undefined;
   /** The pod's own namespace, or that of the kubeconfig's context. */
   readonly namespace: string;
   /** Reads the current token or certificate. The client calls it regularly, because both are rotated. */
@@ -373,12 +378,9 @@ export async function loadKubeconfig(file?: string, context?: string): Promise<C
     throw new Error(
       `the kubeconfig has no cluster for its current-context '${config.getCurrentContext()}'; set one with: kubectl config use-context`,
     );
-  if (cluster.proxyUrl)
-    throw new Error(
-      `the kubeconfig's cluster '${cluster.name}' has a proxy-url, which is not supported`,
-    );
   return {
     server: new URL(cluster.server),
+    proxyUrl: cluster.proxyUrl,
     namespace: config.getContextObject(config.getCurrentContext())?.namespace ?? 'default',
     read: () => readCredential(config),
   };
