@@ -23,14 +23,18 @@ const PAGE_SIZE = 500;
 export async function findStaleWorkloads(
   kube: Kube,
   namespace: string | null,
+  isAffected: (namespace: string) => Promise<boolean> = async () => true,
 ): Promise<readonly StaleWorkload[]> {
   const pods: StalePod[] = [];
   for await (const { items } of listInPages<RawPod>(kube, pathIn(PODS, namespace), PAGE_SIZE))
     pods.push(...items.filter(needsOperatorForEdits).map(toStalePod));
+  const affected = new Set<string>();
+  for (const name of new Set(pods.map((it) => it.namespace)))
+    if (await isAffected(name)) affected.add(name);
   const stale: StaleWorkload[] = [];
   for (const group of Map.groupBy(pods, (it) => `${it.namespace} ${it.workload}`).values()) {
     const [pod] = group;
-    if (pod === undefined) continue;
+    if (pod === undefined || !affected.has(pod.namespace)) continue;
     const remedy = await findRemedy(
       kube,
       pod,

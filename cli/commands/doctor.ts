@@ -19,6 +19,7 @@ import {
   checkRights,
 } from '../doctor/checks.ts';
 import { checkInstallation } from '../doctor/installation.ts';
+import { checkLeftBehind } from '../doctor/left-behind.ts';
 import { checkNetworkPolicies } from '../doctor/network-policies.ts';
 import { checkPod } from '../doctor/pod.ts';
 import { checkProtection } from '../doctor/protection.ts';
@@ -49,6 +50,7 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
     const findings = [
       await checkRights(cluster),
       ...(await checkInstallation(cluster, system)),
+      ...(await checkLeftBehind(cluster)),
       ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
       ...(pod ? [] : [await checkProtection(cluster), ...(await checkOtherTools(cluster))]),
       ...(await checkNetworkPolicies(cluster, { pod, system })),

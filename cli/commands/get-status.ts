@@ -24,6 +24,7 @@ import { getNamespace } from '../cluster/operators.ts';
 import { describeServiceState } from '../cluster/service-state.ts';
 import { observePods } from '../cluster/pods.ts';
 import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
+import { describeLeftBehind } from '../doctor/left-behind.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
 import {
   createRedrawer,
@@ -141,13 +142,15 @@ export const status = filesOrClusterCommand<
     async ({ cluster, args: [name], options: { allNamespaces: everywhere = false, output } }) => {
       const rows = selectRows(await readProtection(cluster, everywhere), name);
       if (rows.length === 0 && !everywhere) await requireNamespace(cluster);
-      return everywhere
+      const shown = everywhere
         ? showProtection(rows, { output, where: '', hiddenColumns: [] })
         : showProtection(rows, {
             output,
             where: ` in ${cluster.namespace}`,
             hiddenColumns: ['NAMESPACE'],
           });
+      const leftBehind = await describeLeftBehind(cluster, everywhere);
+      return { ...shown, stderr: [...shown.stderr, ...leftBehind] };
     },
   ),
 );

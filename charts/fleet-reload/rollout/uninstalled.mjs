@@ -17,7 +17,7 @@ const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, NAMESPACES } = process
 const server = `https://${KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$&]')}:${KUBERNETES_SERVICE_PORT}`;
 const authorization = `Bearer ${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;
 
-await markPolicies();
+const namespaces = await markPolicies();
 // Pods go back first, so that their Deployment counts them when it moves on.
 let detached = await returnPods(await findDetachedPods());
 await removeBounds();
@@ -28,8 +28,9 @@ while (detached.length > 0 && Date.now() < deadline) {
 }
 for (const { namespace, name } of detached)
   console.log(`Delete pod ${namespace}/${name} when its successor is Ready: no ReplicaSet has it`);
+await nameStaleWorkloads();
 
-/** No operator writes the status any more, so it would say Healthy for ever. */
+/** No operator writes the status any more, so it would say Healthy for ever. Returns the policies' namespaces. */
 async function markPolicies() {
   const message =
     'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart). Revert a refused edit first: new pods get it';
@@ -48,6 +49,44 @@ async function markPolicies() {
   const examples = marked.slice(0, 5).join(', ');
   if (marked.length > 0)
     console.log(`${message}. Policies that stay: ${marked.length}, such as ${examples}`);
+  return new Set(marked.map((it) => it.split('/')[0]));
+}
+
+/** A short form of cli/cluster/stale-workloads.ts. The Job may not read workloads. */
+async function nameStaleWorkloads() {
+  const lines = new Set();
+  for (const namespace of namespaces)
+    for await (const pod of list(PODS, namespace, ''))
+      if (needsOperatorForEdits(pod)) lines.add(sayRestart(pod.metadata));
+  if (lines.size === 0) return;
+  // Helm 4 prints the whole log as one line, so semicolons separate the commands.
+  const last = 'then kubectl reload status -A names those for which a restart was not enough';
+  console.log(
+    `These workloads get no edits until you restart them: ${[...lines, last].join('; ')}`,
+  );
+}
+
+function needsOperatorForEdits({ metadata, spec }) {
+  if (metadata.deletionTimestamp || spec.restartPolicy !== 'Always') return false;
+  const { initContainers = [], containers, volumes = [] } = spec;
+  const all = [...initContainers, ...containers];
+  const apps = all.filter(({ name }) => !/^fleet-reload($|-for-)/.test(name));
+  const passesEditsOn = volumes.some(({ name }) => name.startsWith('fleet-live-'));
+  if (apps.length < all.length && !passesEditsOn) return true;
+  if (metadata.annotations?.['fleetreload.dev/slot'] === undefined) return false;
+  const mounted = new Set(apps.flatMap((it) => it.volumeMounts ?? []).map(({ name }) => name));
+  const read = [apps, volumes.filter(({ name }) => mounted.has(name))];
+  return /"(name|secretName)":"[^"]*-[0-9a-f]{16}"/.test(JSON.stringify(read));
+}
+
+function sayRestart(pod) {
+  const { apiVersion, kind, name } = controllerOf(pod) ?? {};
+  const restart = (workload) => `kubectl rollout restart ${workload} -n ${pod.namespace}`;
+  if (apiVersion === 'apps/v1' && kind !== 'ReplicaSet')
+    return restart(`${kind.toLowerCase()}/${name}`);
+  if (kind === 'ReplicaSet' && pod.labels?.[TEMPLATE_HASH])
+    return restart(`deployment/${name.replace(/-[^-]+$/, '')}`);
+  return `replace the pod ${pod.name} in ${pod.namespace}`;
 }
 
 /**
@@ -130,7 +169,8 @@ async function* listEverywhere(resource, labelSelector = '') {
 async function* list(resource, namespace, labelSelector, accept = 'application/json') {
   let next = '';
   do {
-    const query = new URLSearchParams({ labelSelector, limit: '250', continue: next });
+    const limit = accept === METADATA_ONLY ? '250' : '25';
+    const query = new URLSearchParams({ labelSelector, limit, continue: next });
     const page = await request(`${pathOf(resource, namespace)}?${query.toString()}`, { accept });
     yield* page?.items ?? [];
     next = page?.metadata.continue;
