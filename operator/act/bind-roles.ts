@@ -36,6 +36,17 @@ const MAX_RETRY_MS = 10_000;
 /** Limits the writes if another tool keeps deleting a RoleBinding. */
 const REST_MS = 1_000;
 
+/** The namespaces in which the operator's RoleBinding has outlived the label. */
+export function listBoundWithoutLabel(
+  bindings: WatchedBindings,
+  role: BoundRole | null,
+): readonly string[] {
+  if (role === null) return [];
+  return bindings
+    .namespaces()
+    .filter((it) => !bindings.shouldBeBound(it) && bindings.get(role, it)?.grantsRole);
+}
+
 /** Returns the queue of namespaces. */
 export function createRoleBinder(
   bindings: WatchedBindings,

@@ -32,7 +32,7 @@ export function findHold(
   const holdBeforePreflight =
     heldBy('PolicyConflict', conflict) ??
     live.holdBeforeRead ??
-    heldBy('RightMissing', missingOptIn(listed.policy, context.isLabelled)) ??
+    heldBy('RightMissing', missingOptIn(listed.policy, context.isLabelled, context.sees)) ??
     heldBy('ClassUnusable', classFault) ??
     heldBy('RevisionGone', loaded.gone) ??
     heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);

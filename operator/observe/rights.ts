@@ -104,9 +104,12 @@ export function missingRight(
 export function missingOptIn(
   policy: ReloadPolicy,
   isLabelled: (namespace: string) => boolean,
+  sees: Sees,
 ): string | null {
-  const { namespace } = policy.metadata;
+  const { namespace, name } = policy.metadata;
   const isOnItsWayOut = policy.spec.mode === 'Leave' || isGenerated(policy);
   if (isLabelled(namespace) || isOnItsWayOut || policy.spec.mode === 'Observe') return null;
-  return `the namespace has not opted in: kubectl ${optInCommand(namespace)}`;
+  const message = `the namespace has not opted in: kubectl ${optInCommand(namespace)}`;
+  if (!sees.boundNamespaces().includes(namespace)) return message;
+  return `${message}. The operator can still read Secrets here, until the pods have left: kubectl reload leave ${name} -n ${namespace}`;
 }

@@ -120,6 +120,15 @@ groups:
           summary: '{{ $value }} workloads in {{ $labels.namespace }} read config and have no policy'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadworkloadswithoutpolicy
 
+      # Pods leave in waves after the label is removed, which usually takes minutes.
+      - alert: FleetReloadRightsOutliveLabel
+        expr: max by (namespace) (fleetreload_role_binding_without_label{job="fleet-reload-metrics"}) == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.namespace }} has lost the label, but the operator still has its RoleBinding for Secrets and logs there'
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadrightsoutlivelabel
+
       # Certificates are renewed when a third of their lifetime remains, so reaching a quarter means that renewal has failed.
       - alert: FleetReloadCertificateExpires
         expr: |

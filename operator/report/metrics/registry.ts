@@ -25,6 +25,7 @@ export function createMetrics(now: () => number = Date.now) {
     namespace: string,
     byReason: Readonly<Record<string, number>>,
   ])[] => [];
+  let listBoundWithoutLabel = (): readonly string[] => [];
 
   const leader = gauge(
     'fleetreload_leader',
@@ -64,6 +65,14 @@ export function createMetrics(now: () => number = Date.now) {
           if (count > 0) unprotected.set({ namespace, reason }, count);
     },
   );
+  gauge(
+    'fleetreload_role_binding_without_label',
+    ['namespace'],
+    'The namespace has lost the label, and the operator still has its RoleBinding for Secrets and logs. Leader only.',
+    (bound) => {
+      for (const namespace of listBoundWithoutLabel()) bound.set({ namespace }, 1);
+    },
+  );
   const webhookState = gauge(
     'fleetreload_webhook_state',
     ['state', 'port'],
@@ -93,6 +102,7 @@ export function createMetrics(now: () => number = Date.now) {
     queue: (getDepth: () => number) => void (queueDepth = getDepth),
     /** Sets the function that counts unprotected workloads at each scrape. */
     unprotected: (count: typeof countUnprotected) => void (countUnprotected = count),
+    boundWithoutLabel: (list: typeof listBoundWithoutLabel) => void (listBoundWithoutLabel = list),
     webhookChanged: (state: WebhookState, port: number) => {
       webhookState.reset();
       webhookState.set({ state, port }, 1);
@@ -111,6 +121,7 @@ export function createMetrics(now: () => number = Date.now) {
       webhookState.reset();
       queueDepth = () => 0;
       countUnprotected = () => [];
+      listBoundWithoutLabel = () => [];
     },
   };
 }

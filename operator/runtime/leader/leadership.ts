@@ -24,7 +24,7 @@ import { createChecks } from '../../../lib/preflight/preflight.ts';
 import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
 import { createSlots } from '../../webhook/slots/slots.ts';
-import { createRoleBinder } from '../../act/bind-roles.ts';
+import { createRoleBinder, listBoundWithoutLabel } from '../../act/bind-roles.ts';
 import { createPolicyGenerator } from '../../act/generate-policies.ts';
 import { countUnprotectedByNamespace } from '../../report/metrics/unprotected-workloads.ts';
 import { createDeferral } from './deferral.ts';
@@ -151,6 +151,9 @@ export function createLeadership(options: LeadershipOptions) {
       log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),
   });
   const roleBinder = createRoleBinder(watches.bindings, options.copyLabels, context);
+  context.metrics.boundWithoutLabel(() =>
+    listBoundWithoutLabel(watches.bindings, context.rights.role),
+  );
   const protectionContext = { ...context, ...watches.protection };
   const policyGenerator = createPolicyGenerator(protectionContext);
   context.metrics.unprotected(() => countUnprotectedByNamespace(protectionContext));

@@ -124,8 +124,17 @@ story(
       'the label is missed',
       () => shop.status('web').reasons?.[0]?.reason === 'RightMissing',
     );
+    const hasCondition = () =>
+      JSON.stringify(shop.status('web').conditions).includes('can still read Secrets');
+    const hasMetric = async () =>
+      (await stage.operator.metrics()).includes(
+        `fleetreload_role_binding_without_label{namespace="${stage.namespace}"} 1`,
+      );
+    await shop.wait('a condition reports the remaining right', hasCondition);
+    await shop.wait('a metric reports it', hasMetric);
     await shop.run('delete', 'pods', '--all');
     await waitForCleanup(shop);
+    await shop.wait('both reports have ended', async () => !hasCondition() && !(await hasMetric()));
 
     await shop.protect('=manual');
     await shop.wait('the copy is back', async () =>

@@ -268,6 +268,23 @@ export const CASES: readonly Case[] = [
     fires: null,
   },
   {
+    alert: 'FleetReloadRightsOutliveLabel',
+    when: 'a pinned pod stays after the label is gone',
+    series: { [metric('fleetreload_role_binding_without_label', 'namespace="shop"')]: '1x70' },
+    at: '65m',
+    fires: {
+      labels: { namespace: 'shop' },
+      says: 'shop has lost the label, but the operator still has its RoleBinding for Secrets and logs there',
+    },
+  },
+  {
+    alert: 'FleetReloadRightsOutliveLabel',
+    when: 'the pods leave within twenty minutes',
+    series: { [metric('fleetreload_role_binding_without_label', 'namespace="shop"')]: '1x20' },
+    at: '15m',
+    fires: null,
+  },
+  {
     alert: 'FleetReloadWorkloadsWithoutPolicy',
     when: 'ten services have no policy',
     series: {
