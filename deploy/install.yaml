@@ -1004,9 +1004,6 @@ spec:
     - name: the-operator
       expression: request.userInfo.username == 'system:serviceaccount:fleet-reload-system:fleet-reload'
   matchConstraints:
-    namespaceSelector:
-      matchExpressions:
-        - { key: fleetreload.dev/protect, operator: NotIn, values: ["true", manual] }
     resourceRules:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [configmaps, secrets] }
       - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE, DELETE], resources: [pods] }
@@ -1014,21 +1011,24 @@ spec:
       - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
       - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE], resources: [jobs] }
   variables:
+    - name: hasOptedIn
+      expression: >-
+        namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') in ['true', 'manual'] && !(request.namespace in ["kube-node-lease"])
     - name: kind
       expression: request.kind.kind
     - name: before
       expression: dyn(oldObject)
   validations:
     - expression: >-
-        variables.kind != 'Secret'
+        variables.hasOptedIn || variables.kind != 'Secret'
         || (request.namespace == 'fleet-reload-system' && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', 'fleet-reload-webhook-keys'])
       message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator cannot write Secrets in it
     # Any remaining sidecars still need CA updates.
-    - expression: variables.kind != 'ConfigMap' || (request.operation == 'UPDATE' && request.name == 'fleetreload-ca')
+    - expression: variables.hasOptedIn || variables.kind != 'ConfigMap' || (request.operation == 'UPDATE' && request.name == 'fleetreload-ca')
       message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator cannot write ConfigMaps in it
     # The system-pods rule covers the operator's own namespace.
     - expression: >-
-        variables.kind != 'Pod' || request.namespace == 'fleet-reload-system'
+        variables.hasOptedIn || variables.kind != 'Pod' || request.namespace == 'fleet-reload-system'
         || oldObject.metadata.?annotations[?'fleetreload.dev/slot'].hasValue()
         || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
         || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('detached-')
@@ -1036,13 +1036,13 @@ spec:
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
       message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator can only replace pods that are pinned, are detached or have its sidecar
     # This rule cannot see the pod behind an eviction, so the operator checks disruption budgets with a dry run and then deletes the pod.
-    - expression: variables.kind != 'Eviction' || request.dryRun
+    - expression: variables.hasOptedIn || variables.kind != 'Eviction' || request.dryRun
       message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator cannot evict pods in it
     - expression: >-
-        variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/bound'].hasValue()
+        variables.hasOptedIn || variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/bound'].hasValue()
         && dyn(object).spec.replicas == variables.before.spec.replicas && object.metadata.?annotations == oldObject.metadata.?annotations)
       message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator can only remove the bound from a ReplicaSet
-    - expression: variables.kind != 'Job'
+    - expression: variables.hasOptedIn || variables.kind != 'Job'
       message: "the namespace has not opted in, so the operator cannot run Jobs in it: label it with fleetreload.dev/protect=manual"
 ---
 # Source: fleet-reload/templates/account.yaml
@@ -1535,6 +1535,9 @@ spec:
     - expression: "!(request.namespace in ['kube-system', 'fleet-reload-system'])"
       reason: Forbidden
       message: kube-system and the operator's namespace cannot opt in; use another namespace
+    - expression: '!(request.namespace in ["kube-node-lease"])'
+      reason: Forbidden
+      message: a namespace in the excludedNamespaces Helm value cannot opt in
     - expression: namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') in ['true', 'manual']
       reason: Forbidden
       message: the namespace has not opted in with the fleetreload.dev/protect label

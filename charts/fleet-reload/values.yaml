@@ -88,7 +88,7 @@ webhook:
   dnsPolicy: ""
 
 egress:
-  # The hosts and networks that metrics gates and ExternalConfigs can connect to, in addition to Services in their own namespace, such as [prometheus.monitoring, api.datadoghq.com, 10.20.0.0/16]. See docs/operations/security.md.
+  # The hosts and networks that metrics gates and ExternalConfigs can connect to, in addition to Services in their own namespace, such as [prometheus.monitoring, api.datadoghq.com, 10.20.0.0/16]. An entry such as {host: mimir.monitoring, port: 8080, namespaces: [shop]} opens only that port, and only to those namespaces. See docs/operations/security.md.
   allow: []
   # Networks to exclude from the networks in egress.allow, such as those of your pods, Services and nodes.
   deny: []
@@ -163,6 +163,8 @@ podDisruptionBudget:
 networkPolicy:
   # Restricts ingress to the operator's sidecar, metrics and slot ports, and to the webhook's admission and metrics ports.
   enabled: true
+  # The NetworkPolicy peers that can reach the webhook's admission port, such as [{ipBlock: {cidr: 172.16.0.0/28}}]. They must include the API server, or new pods start unprotected. If empty, every client can connect.
+  webhookFrom: []
 
 metrics:
   # A Secret in the operator's namespace whose `token` key Prometheus must send as a bearer token. If empty, any pod that can reach port 9090 can read the names of all policies.

@@ -149,3 +149,36 @@ test('a name is resolved only by its connection, which checks every address', as
   });
   assert.equal(lookup.mock.callCount(), 1);
 });
+
+const LIMITED = {
+  egressAllow: [
+    'mimir.monitoring?port=8080&namespace=shop&namespace=blog',
+    'vault.infra?namespace=bank',
+    'api.example.com?port=443',
+    'typo.infra?namespaces=bank',
+    '10.20.0.0/16?port=80&namespace=shop',
+  ],
+  egressDeny: [],
+};
+for (const [namespace, address, ip, isAllowed] of [
+  ['blog', 'http://mimir.monitoring:8080', '10.96.0.9', true],
+  ['bank', 'http://mimir.monitoring:8080', '10.96.0.9', false],
+  ['shop', 'http://mimir.monitoring:9095', '10.96.0.9', false],
+  ['shop', 'http://mimir.monitoring', '10.96.0.9', false],
+  ['bank', 'http://vault.infra:8200', '10.96.0.9', true],
+  ['bank', 'https://api.example.com', '93.184.216.34', true],
+  ['shop', 'http://typo.infra', '10.96.0.9', false],
+  ['shop', 'http://10.20.3.4', '10.20.3.4', true],
+  ['shop', 'http://alias.example.com:81', '10.20.3.4', false],
+  ['bank', 'http://alias.example.com', '10.20.3.4', false],
+] as const) {
+  test(`with ports and namespaces in the list, ${namespace} ${isAllowed ? 'may' : 'may not'} ask ${address}`, async () => {
+    const located = await createLocate(aKube(), LIMITED)(new URL(address), namespace);
+    assert.equal(!(located instanceof Problem) && located.mayAsk?.(ip), isAllowed);
+  });
+}
+
+test('a Service cannot map a listed port to another port of a listed address', async () => {
+  const kube = aKube([anEndpoint('10.20.3.4')]);
+  assert.ok((await locate('http://consul:80', LIMITED, kube)) instanceof Problem);
+});

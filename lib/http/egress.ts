@@ -22,7 +22,7 @@ import {
 import type { EgressProxy } from './egress-proxy.ts';
 
 export type EgressLists = {
-  /** Host names, addresses and networks, such as `prometheus.monitoring` and `10.20.0.0/16`. */
+  /** Host names, addresses and networks, such as `10.20.0.0/16` and `mimir.monitoring?port=8080&namespace=shop`. */
   readonly egressAllow: readonly string[];
   /** Networks that are excluded from the networks in `egressAllow`. */
   readonly egressDeny: readonly string[];
@@ -37,7 +37,7 @@ export const EGRESS_FLAGS = {
     '--egress-allow',
     '',
     list,
-    'hosts and networks that all namespaces may connect to, such as prometheus.monitoring,10.20.0.0/16',
+    'hosts and networks that gates and ExternalConfigs may connect to, such as 10.20.0.0/16,mimir.monitoring?port=8080&namespace=shop&namespace=blog',
   ),
   egressDeny: flag(
     '--egress-deny',
@@ -64,20 +64,22 @@ export class ServiceDown extends Problem {
 type Reader = Pick<Kube, 'get' | 'list'>;
 
 export function createLocate(kube: Reader, lists: EgressLists): Locate {
-  const isListedAddress = createAddressCheck(lists);
+  const selectListed = createSelector(lists);
   const findRefusal = createHostCheck(lists);
   return async (url, namespace) => {
     const refusal = findRefusal(url, namespace);
     if (refusal !== null) return refusal;
-    if (isListedName(url, lists))
+    const listed = selectListed(namespace, portOf(url));
+    if (listed.hasName(url.hostname))
       return { ...toDestination(url, isAllowedAddress), proxy: lists.proxy };
     const service = parseServiceHost(url.hostname, namespace);
-    if (service === null) return toDestination(url, isListedAddress);
+    if (service === null) return toDestination(url, listed.hasAddress);
 
     const endpoint = await findEndpoint(kube, service, portOf(url));
     if (endpoint instanceof Problem) return endpoint;
+    const isListed = selectListed(namespace, endpoint.port).hasAddress(endpoint.ip);
     // We connect to the checked pod. The Service's own address could lead elsewhere a moment later.
-    if (isListedAddress(endpoint.ip) || (await isOwnPod(kube, namespace, endpoint)))
+    if (isListed || (await isOwnPod(kube, namespace, endpoint)))
       return toDestination(url, isAllowedAddress, endpoint);
     return new Problem(
       `Service ${service.name} leads to a node, or out of its namespace: ${sayNotListed(endpoint.ip)}`,
@@ -87,14 +89,14 @@ export function createLocate(kube: Reader, lists: EgressLists): Locate {
 
 /** The part of the rule that needs no request, not even to DNS. Null does not mean that the server is allowed. */
 export function createHostCheck(lists: EgressLists) {
-  const isListedAddress = createAddressCheck(lists);
-  const listsAddresses = lists.egressAllow.some((entry) => isIP(entry.replace(/\/.*/, '')) !== 0);
+  const selectListed = createSelector(lists);
   return (url: URL, namespace: string): Problem | null => {
     const host = bareHost(url);
+    const listed = selectListed(namespace, portOf(url));
     if (isIP(host) !== 0)
-      return isListedAddress(host) ? null : new Problem(sayRefusedAddress(host, host));
+      return listed.hasAddress(host) ? null : new Problem(sayRefusedAddress(host, host));
     const mayBeAllowed =
-      listsAddresses || isListedName(url, lists) || parseServiceHost(host, namespace) !== null;
+      listed.hasNetworks || listed.hasName(host) || parseServiceHost(host, namespace) !== null;
     return mayBeAllowed ? null : new Problem(sayNotListed(host));
   };
 }
@@ -125,14 +127,34 @@ export function toDestination(url: URL, mayAsk: MayAsk, endpoint?: Endpoint): De
   };
 }
 
-/** Loopback, link-local and cloud metadata addresses are refused even if they are listed. */
-function createAddressCheck({ egressAllow, egressDeny }: EgressLists): MayAsk {
-  const [isAllowed, isDenied] = [createNetworkCheck(egressAllow), createNetworkCheck(egressDeny)];
-  return (ip) => isAllowedAddress(ip) && isAllowed(ip) && !isDenied(ip);
+/** Returns a function that selects the entries which are open to one namespace, on one port. */
+function createSelector({ egressAllow, egressDeny }: EgressLists) {
+  const entries = egressAllow.map(parseEntry);
+  const isDenied = createNetworkCheck(egressDeny);
+  return (namespace: string, port: number) => {
+    const open = entries.filter(({ isOpenTo }) => isOpenTo({ namespace, port: String(port) }));
+    return {
+      hasNetworks: open.some(({ isNetwork }) => isNetwork),
+      hasName: (name: string) => open.some(({ host }) => host === name),
+      /** Loopback, link-local and cloud metadata addresses are refused even if they are listed. */
+      hasAddress: (ip: string) =>
+        isAllowedAddress(ip) && !isDenied(ip) && open.some(({ contains }) => contains(ip)),
+    };
+  };
 }
 
-function isListedName({ hostname }: URL, { egressAllow }: EgressLists): boolean {
-  return egressAllow.includes(hostname);
+/** An entry with a mistyped limit is open to nobody. */
+function parseEntry(entry: string) {
+  const [host = '', query] = entry.split('?');
+  const limits = new URLSearchParams(query);
+  const keys = [...new Set(limits.keys())];
+  return {
+    host,
+    isNetwork: isIP(host.replace(/\/.*/, '')) !== 0,
+    contains: createNetworkCheck([host]),
+    isOpenTo: (request: Readonly<Record<string, string>>) =>
+      keys.every((key) => limits.getAll(key).some((value) => value === request[key])),
+  };
 }
 
 function bareHost({ hostname }: URL): string {

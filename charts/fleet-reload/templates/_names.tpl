@@ -71,6 +71,20 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ uniq $names | join "," }}
 {{- end }}
 
+{{/* A list of .Values.egress as the value of its option, such as 10.20.0.0/16,mimir.monitoring?port=8080&namespace=shop. */}}
+{{- define "fleet-reload.egressEntries" -}}
+{{- $entries := list -}}
+{{- range . -}}
+{{- if kindIs "string" . }}{{ $entries = append $entries . }}{{ else -}}
+{{- $limits := list -}}
+{{- with .port }}{{ $limits = append $limits (printf "port=%d" (int .)) }}{{ end -}}
+{{- range .namespaces }}{{ $limits = append $limits (printf "namespace=%s" .) }}{{ end -}}
+{{- $entries = append $entries (printf "%s?%s" .host (join "&" $limits)) -}}
+{{- end -}}
+{{- end -}}
+{{ join "," $entries }}
+{{- end }}
+
 {{/* The variables for the egress proxy. It takes .Values.proxy. */}}
 {{- define "fleet-reload.proxyEnv" }}
             {{- if ne (empty .url) (empty .hosts) }}{{ fail "set both proxy.url and proxy.hosts: only the listed hosts use the proxy" }}{{ end }}
@@ -113,6 +127,11 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
     - expression: "!(request.namespace in ['kube-system', '{{ .Release.Namespace }}'])"
       reason: Forbidden
       message: kube-system and the operator's namespace cannot opt in; use another namespace
+    {{- with .Values.excludedNamespaces }}
+    - expression: '!(request.namespace in {{ toJson . }})'
+      reason: Forbidden
+      message: a namespace in the excludedNamespaces Helm value cannot opt in
+    {{- end }}
     - expression: namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') in ['true', 'manual']
       reason: Forbidden
       message: the namespace has not opted in with the fleetreload.dev/protect label

@@ -59,7 +59,7 @@ spec:
             {{- end }}
             {{- range $list, $entries := .Values.egress }}
             {{- with $entries }}
-            - {{ printf "--egress-%s=%s" $list (join "," .) | quote }}
+            - {{ printf "--egress-%s=%s" $list (include "fleet-reload.egressEntries" .) | quote }}
             {{- end }}
             {{- end }}
             - --excluded-namespaces={{ join "," .Values.excludedNamespaces }}

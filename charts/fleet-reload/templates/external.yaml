@@ -68,7 +68,7 @@ spec:
             {{- end }}
             {{- range $list, $entries := .Values.egress }}
             {{- with $entries }}
-            - {{ printf "--egress-%s=%s" $list (join "," .) | quote }}
+            - {{ printf "--egress-%s=%s" $list (include "fleet-reload.egressEntries" .) | quote }}
             {{- end }}
             {{- end }}
             {{- if $brokers }}

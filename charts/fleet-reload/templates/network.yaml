@@ -41,5 +41,10 @@ spec:
   ingress:
     - ports:
         - { protocol: TCP, port: {{ .Values.webhook.port }} }
+    {{- with .Values.networkPolicy.webhookFrom }}
+    {{- if $.Values.webhook.hostNetwork }}{{ fail "networkPolicy.webhookFrom has no effect with webhook.hostNetwork: use the firewall of your nodes" }}{{ end }}
+      from: {{- toYaml . | nindent 8 }}
+    - ports:
+    {{- end }}
         - { protocol: TCP, port: {{ .Values.webhook.metricsPort }} }
 {{- end }}

@@ -20,7 +20,8 @@ import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { until } from '../../support/until.ts';
 
 const [OWN, SHOP, OUTSIDE] = ['tokens-system', 'tokens-shop', 'tokens-outside'];
-const CLOSED = [OUTSIDE, 'kube-system', OWN];
+const EXCLUDED = 'tokens-excluded';
+const CLOSED = [OUTSIDE, EXCLUDED, 'kube-system', OWN];
 const NAME = 'tokens-fleet-reload';
 const ROLE = { name: `${NAME}-protected`, account: NAME };
 const EXTERNAL_ROLE = { name: `${NAME}-external-protected`, account: `${NAME}-external` };
@@ -36,8 +37,8 @@ let external: Kube;
 let installed = '';
 
 before(async () => {
-  // The label must have no effect on the operator's namespace and kube-system.
-  await Promise.all([makeAnew(OWN), makeAnew(SHOP), makeUnlabelled(OUTSIDE)]);
+  // The label must have no effect on the operator's namespace, kube-system and an excluded namespace.
+  await Promise.all([makeAnew(OWN), makeAnew(SHOP), makeAnew(EXCLUDED), makeUnlabelled(OUTSIDE)]);
   await label('kube-system', '=manual');
   installed = await renderAccounts();
   await kubectl(['apply', '-f', '-'], installed);
@@ -61,7 +62,7 @@ after(async () => {
   await Promise.all([operator, external, admin].map((kube) => kube?.close()));
   await label('kube-system', '-');
   await kubectl(['delete', '-f', '-', '--ignore-not-found'], installed);
-  await kubectl(['delete', 'namespace', OWN, SHOP, OUTSIDE, '--wait=false']);
+  await kubectl(['delete', 'namespace', OWN, SHOP, OUTSIDE, EXCLUDED, '--wait=false']);
 });
 
 test("the operator's token reads Secrets and logs only in a namespace that has opted in", async () => {
@@ -90,6 +91,12 @@ test("the operator's token binds no role without the label, in kube-system or in
   );
   const optIn = { metadata: { labels: { 'fleetreload.dev/protect': 'true' } } };
   await assert.rejects(operator.patch(`/api/v1/namespaces/${OUTSIDE}`, optIn, 'merge'), FORBIDDEN);
+});
+
+test("the label does not let the operator's token write in an excluded namespace", async () => {
+  const ca = { metadata: { name: 'fleetreload-ca' } };
+  await operator.create(at(SHOP, 'configmaps'), ca, DRY);
+  await assert.rejects(operator.create(at(EXCLUDED, 'configmaps'), ca, DRY), /has not opted in/);
 });
 
 test("with the label, the operator's token binds no other role or subject, and creates no RoleBinding that would stay or spread", async () => {
@@ -194,7 +201,7 @@ async function renderAccounts(): Promise<string> {
   const files = ['access', 'account', 'protected', 'external'].map(
     (it) => `--show-only=templates/${it}.yaml`,
   );
-  const values = '--set=externalConfig.enabled=true,roles.create=false';
+  const values = `--set=externalConfig.enabled=true,roles.create=false,excludedNamespaces={${EXCLUDED}}`;
   const rendered = await onCluster(
     'helm',
     'template',

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { REVIEW_MS } from '../../../operator/webhook/webhook.ts';
 import { isGolden } from '../../support/golden.ts';
 import { onCluster } from '../../support/kubectl.ts';
@@ -44,10 +44,52 @@ for (const [values, expectedError] of [
   ['webhook.port=9090', /must differ/],
   ['webhook.port=10250,webhook.hostNetwork=true', /belongs to the kubelet/],
   ['webhook.dnsPolicy=ClusterFirst,webhook.hostNetwork=true', /cannot find the operator/],
+  ['egress.allow[0].host=a,egress.allow[0].namespace=shop', /'namespace' not allowed/],
+  [
+    'networkPolicy.webhookFrom[0].ipBlock.cidr=10.0.0.0/8,webhook.hostNetwork=true,webhook.port=9444',
+    /has no effect/,
+  ],
   ['proxy.url=http://proxy:3128', /set both proxy.url and proxy.hosts/],
   ['proxy.url=http://me:sesame@proxy,proxy.hosts={a.test}', /proxy\/url/],
 ] as const)
   test(`Helm refuses ${values}`, () => assert.rejects(render(values), expectedError));
+
+test('the documented values for several tenants close what they promise', async () => {
+  const page = readFileSync('docs/operations/security.md', 'utf8');
+  const [, example = ''] = /with several tenants\n.*?```yaml\n(.*?)```/s.exec(page) ?? [];
+  const values = Object.entries(parse(example) as object).map(
+    ([key, value]) => `--set-json=${key}=${JSON.stringify(value)}`,
+  );
+  const rendered = await onCluster(
+    'helm',
+    'template',
+    'fleet-reload',
+    CHART,
+    '--set=externalConfig.enabled=true,serviceMonitor.enabled=true,webhook.port=9444',
+    ...values,
+  );
+  const documents = parseAllDocuments(rendered);
+  const find = (kind: string, suffix = '') =>
+    documents.find(
+      (it) => it.get('kind') === kind && it.getIn(['metadata', 'name']) === `fleet-reload${suffix}`,
+    );
+
+  assert.deepEqual(
+    JSON.parse(JSON.stringify(find('NetworkPolicy', '-webhook')?.getIn(['spec', 'ingress']))),
+    [
+      { ports: [{ protocol: 'TCP', port: 9444 }], from: [{ ipBlock: { cidr: '172.16.0.0/28' } }] },
+      { ports: [{ protocol: 'TCP', port: 9090 }] },
+    ],
+  );
+  for (const suffix of ['', '-external'])
+    assert.match(
+      JSON.stringify(find('Deployment', suffix)),
+      /"--egress-allow=prometheus.shop-monitoring\?port=9090&namespace=shop"/,
+    );
+  for (const object of [find('Deployment'), find('Deployment', '-webhook'), find('ServiceMonitor')])
+    assert.match(JSON.stringify(object), /metrics-token/);
+  assert.match(JSON.stringify(find('ValidatingAdmissionPolicy', '-account-bindings')), /argocd/);
+});
 
 test("each pod selects Linux, also beside the user's node selector", async () => {
   const rendered = await render('externalConfig.enabled=true', 'nodeSelector.pool=system');
