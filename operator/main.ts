@@ -131,6 +131,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     kube,
     namespace,
     name: options.webhookConfiguration,
+    keys: options.webhookKeys,
     clock: machineClock,
     log,
     signal,

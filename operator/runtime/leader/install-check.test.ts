@@ -15,26 +15,24 @@ const PROBES = {
   denied: () => failWith(403),
 };
 
-for (const [path, probes, expected, title] of [
+for (const [missing, probes, expected, title] of [
   [
-    undefined,
+    'paths',
     ['lost', 'outage', 'answered', 'lost'],
     [false, false, true, true],
     'a new install is Ready from the first answered probe on',
   ],
-  ['/secret', ['lost'], [true], 'a restart does not wait for a broken webhook'],
-  [
-    undefined,
-    ['denied'],
-    [true],
-    'an install does not wait for a dry run that the cluster forbids',
-  ],
+  ['keys', ['lost', 'answered'], [false, true], 'an install waits if our namespace was deleted'],
+  ['nothing', ['lost'], [true], 'a restart does not wait for a broken webhook'],
+  ['paths', ['denied'], [true], 'an install does not wait for a dry run that the cluster forbids'],
 ] as const)
   test(title, async () => {
     const clock = turnedClock();
     const readiness: boolean[] = [];
+    const path = missing === 'paths' ? undefined : '/secret';
     const configuration = { metadata: {}, webhooks: [{ clientConfig: { service: { path } } }] };
     const kube = {
+      get: async () => (missing === 'keys' ? null : {}),
       list: async () => ({ items: [configuration] }),
       patch: async () => configuration,
       create: () => PROBES[probes[readiness.length] ?? 'lost'](),
@@ -43,6 +41,7 @@ for (const [path, probes, expected, title] of [
       kube: kube as unknown as Kube,
       namespace: 'ours',
       name: 'fleet-reload',
+      keys: 'keys',
       clock,
       log: { info: () => {}, warn: () => {} },
       signal: new AbortController().signal,

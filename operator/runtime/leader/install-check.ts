@@ -1,10 +1,10 @@
 /**
  * Keeps a replica of a new install unready until the next pod would be protected. So
  * `helm install --wait`, Argo CD and `kubectl rollout status` all wait for that.
- * An install is new if its webhook has no paths yet. A restart or an upgrade never waits.
+ * An install is new if its webhook has no paths or no keys yet. A restart or an upgrade never waits.
  */
 
-import { type Kube, pathOf } from '../../../lib/kube/client.ts';
+import { type Kube, pathOf, SECRETS } from '../../../lib/kube/client.ts';
 import { KubeError, nullIf } from '../../../lib/kube/errors.ts';
 import {
   selectConfiguration,
@@ -16,11 +16,13 @@ import type { Clock, Log } from '../../../lib/process/process.ts';
 import { buildConfigurationPatch } from './webhook-configuration.ts';
 
 type InstallCheckOptions = {
-  readonly kube: Pick<Kube, 'list' | 'patch' | 'create'>;
+  readonly kube: Pick<Kube, 'get' | 'list' | 'patch' | 'create'>;
   /** The operator's own namespace. */
   readonly namespace: string;
   /** The name of the MutatingWebhookConfiguration. */
   readonly name: string;
+  /** The name of the Secret with the webhook's keys. */
+  readonly keys: string;
   readonly clock: Pick<Clock, 'after' | 'every'>;
   readonly log: Pick<Log, 'info' | 'warn'>;
   readonly signal: AbortSignal;
@@ -41,7 +43,7 @@ export async function startInstallCheck(options: InstallCheckOptions) {
     log.warn({ message: String(error) }, 'could not check that new pods are protected');
     return false;
   };
-  let isWaiting = await addMissingPaths(options).catch(giveUp);
+  let isWaiting = await beginInstall(options).catch(giveUp);
   if (isWaiting) {
     const stopWarning = clock.every(WARN_EVERY_MS, () => log.warn({}, WAITING));
     void waitForProbe(options)
@@ -54,12 +56,20 @@ export async function startInstallCheck(options: InstallCheckOptions) {
   return () => (isWaiting ? WAITING : null);
 }
 
-/** Returns whether a path was missing. A leader of an older version would never add it. */
-async function addMissingPaths({ kube, name }: InstallCheckOptions): Promise<boolean> {
+/** Returns whether the install is new. Adds missing paths, which a leader of an older version would never do. */
+async function beginInstall({
+  kube,
+  namespace,
+  name,
+  keys,
+}: InstallCheckOptions): Promise<boolean> {
   const { path, query } = selectConfiguration(name);
   const { items } = await kube.list<WebhookConfiguration>(path, { query });
+  if (items.length === 0) return false;
   const patch = buildConfigurationPatch(items[0], null);
-  if (patch.length === 0) return false;
+  // The paths outlive a deletion of our namespace, but the keys do not.
+  if (patch.length === 0)
+    return (await kube.get(pathOf(SECRETS, { namespace, name: keys }))) === null;
   // The patch is invalid if the other replica was quicker.
   await kube
     .patch(pathOf(WEBHOOK_CONFIGURATIONS, { name }), patch, 'json')
