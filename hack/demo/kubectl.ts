@@ -8,8 +8,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 
 const KUBECTL = process.env.KUBECTL ?? 'kubectl';
-// kubectl logs local times without a time zone.
-const ENV = { ...process.env, TZ: 'UTC' };
 
 /** Returns kubectl's stdout. Throws an error with the end of its stderr. */
 export async function kubectl(...args: readonly string[]): Promise<string> {
@@ -72,36 +70,18 @@ export async function applyText(manifests: string): Promise<void> {
 
 /** Installs the chart, and waits for the operator. `values` are more arguments for Helm. */
 export async function installOperator(...values: readonly string[]): Promise<void> {
-  const options = ['-n', 'fleet-reload-system', '--create-namespace', '--wait', '--timeout=2m'];
+  const options = ['-n', 'fleet-reload-system', '--create-namespace', '--wait', '--timeout=5m'];
   await helm('install', 'fleet-reload', 'charts/fleet-reload', ...values, ...options);
 }
 
-/** `answeredAt` is when the API server responded to the PATCH, in ms since 1970. It comes from kubectl's log. */
+/** `answeredAt` is when kubectl returned the API server's response, in ms since 1970. */
 export type Applied = { readonly answeredAt: number; readonly resourceVersion: string };
 
 /** `kubectl apply -f FILE` of one object. */
 export async function apply(file: string): Promise<Applied> {
-  const { stdout, stderr } = await run(KUBECTL, [
-    'apply',
-    '-f',
-    file,
-    '-v=6',
-    '-o',
-    'jsonpath={.metadata.resourceVersion}',
-  ]);
-  // With -v=6, kubectl logs each response. A line starts like `I1102 10:42:00.123456`: the month,
-  // the day and the time, but no year.
-  const answers = stderr.split('\n').filter((line) => /verb="PATCH".* status="200 OK"/.test(line));
-  const time = /^I(\d\d)(\d\d) ([\d:.]+) /.exec(answers.at(-1) ?? '');
-  if (!time)
-    throw new Error(
-      `kubectl apply -f ${file} patched nothing:\n${stderr.split('\n').slice(-8).join('\n')}`,
-    );
-  const [, month, day, clock] = time;
-  return {
-    answeredAt: Date.parse(`${new Date().getUTCFullYear()}-${month}-${day}T${clock}Z`),
-    resourceVersion: stdout.trim(),
-  };
+  const output = '--output=jsonpath={.metadata.resourceVersion}';
+  const resourceVersion = await kubectl('apply', '-f', file, output);
+  return { answeredAt: Date.now(), resourceVersion };
 }
 
 /** Calls `onLine` for each line of a long-running kubectl, such as a watch. Restarts kubectl until `signal` aborts. */
@@ -111,7 +91,7 @@ export function follow(
   signal: AbortSignal,
 ): void {
   if (signal.aborted) return;
-  const child = spawn(KUBECTL, args, { env: ENV, stdio: ['ignore', 'pipe', 'ignore'], signal });
+  const child = spawn(KUBECTL, args, { stdio: ['ignore', 'pipe', 'ignore'], signal });
   child.on('error', (error) => {
     if (!signal.aborted) throw error;
   });
@@ -121,7 +101,7 @@ export function follow(
 
 async function run(program: string, args: readonly string[], stdin = '') {
   try {
-    const running = promisify(execFile)(program, args, { env: ENV, maxBuffer: 64 << 20 });
+    const running = promisify(execFile)(program, args, { maxBuffer: 64 << 20 });
     // If the program ends before it has read its input, its exit code reports the failure.
     running.child.stdin?.on('error', () => {}).end(stdin);
     return await running;
