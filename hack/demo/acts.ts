@@ -8,13 +8,14 @@ import type { Reload } from '../../crds/reload.ts';
 import {
   type LoggedAck,
   type Observer,
+  askPod,
   countServing,
   installCheckout,
   podUrls,
   readReload,
 } from './cluster.ts';
 import { type Applied, apply, until, follow, readPolicyStatus, patchPolicy } from './kubectl.ts';
-import { type Load, fetchOnce } from './load.ts';
+import type { Load } from './load.ts';
 import { FIRST_BAKE_MS } from './quick-policy.ts';
 import { live } from './screen.ts';
 
@@ -61,8 +62,7 @@ const ACT_TIMEOUT_S = 90;
 export async function perform(act: Act, observer: Observer, load: Load): Promise<Facts> {
   const before = {
     rollout: observer.status().rollout ?? 0,
-    requests: load.requests(),
-    failed: load.failed(),
+    ...(await load.report()),
   };
   if (act.checker)
     await patchPolicy('web', 'shop', { preflight: { command: { command: act.checker } } });
@@ -85,7 +85,9 @@ export async function perform(act: Act, observer: Observer, load: Load): Promise
   const rollout = observer.status().rollout ?? 0;
   const reload = rollout > before.rollout ? await waitForFinishedReload(rollout) : null;
   const answers = reload ? acksFor(reload.spec.revision, observer) : [];
-  const servedBy = load.servedBy(act.version).size;
+  const serving = await countServing();
+  const after = await load.report();
+  const servedBy = after.servedBy[act.version]?.length ?? 0;
   return {
     applied,
     reload,
@@ -93,18 +95,18 @@ export async function perform(act: Act, observer: Observer, load: Load): Promise
     quarantined: observer.status().quarantined ?? [],
     message: reload?.status?.message ?? observer.status().message ?? '',
     answers,
-    fired: observer
-      .answers()
-      .filter(({ firedAt }) => firedAt !== null && firedAt >= applied.answeredAt).length,
+    // Both times come from pods. The clock of a virtual machine may differ from ours.
+    fired: observer.answers().filter(({ firedAt }) => firedAt !== null && firedAt >= before.at)
+      .length,
     reached: Math.max(
       servedBy,
       reload?.status?.podCounts?.assigned ?? 0,
       new Set(answers.map(({ pod }) => pod)).size,
     ),
     servedBy,
-    serving: await countServing(),
-    requests: load.requests() - before.requests,
-    failed: load.failed() - before.failed,
+    serving,
+    requests: after.requests - before.requests,
+    failed: after.failed - before.failed,
   };
 }
 
@@ -271,7 +273,7 @@ export async function releaseBadly(
   } = await readPolicyStatus('deployment-checkout', 'shop');
   const reached = [...seenPods].filter((line) => line.endsWith(` ${quarantined[0]?.revision}`));
   const answers = await Promise.all(
-    (await podUrls('checkout')).map((url) => fetchOnce(url).catch(() => '')),
+    (await podUrls('checkout')).map((url) => askPod(url).catch(() => '')),
   );
   const onOldConfig = answers.filter((it) => it === 'v1').length;
   const promises = {

@@ -1,7 +1,7 @@
 /**
  * Installs the demo in a cluster, and observes its rollouts: the policy's status, the operator's log, the Reloads, and each pod.
  * By default the cluster runs on this machine and has the images. For another cluster, hack/install/demo.ts sets DEMO_IMAGES,
- * and requests go through `kubectl proxy`.
+ * and single pods are asked through `kubectl proxy`. The load always comes from a pod.
  */
 
 import { readFileSync } from 'node:fs';
@@ -16,7 +16,8 @@ import {
   waitUntilAdopted,
 } from './kubectl.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { fetchOnce } from './load.ts';
+import { fetchOnce, type Load, type LoadReport } from './load.ts';
+import { buildLoadPod } from './load-pod.ts';
 import { type ImageRef, imageValues } from '../install/images.ts';
 import { readQuickPolicy } from './quick-policy.ts';
 import { live } from './screen.ts';
@@ -28,8 +29,7 @@ const EXAMPLE = 'examples/nginx';
 /** The URL of the namespace behind `kubectl proxy`, once `install` has started one. */
 let proxy: string | undefined;
 
-/** With a proxy, each request goes through the user's API server, so the rate is lower. */
-export const REQUESTS_A_SECOND = IMAGES === null ? 100 : 20;
+export const REQUESTS_A_SECOND = 100;
 
 /** Returns the image that stands for an image of the embedded cluster. */
 function replaceImage(local: string): string {
@@ -56,23 +56,39 @@ async function applyFiles(...files: readonly string[]): Promise<void> {
   );
 }
 
-export async function serviceUrl(): Promise<string> {
-  if (proxy !== undefined) return `${proxy}/services/web:http/proxy/`;
-  return `http://${await kubectl('get', 'service', 'web', '-n', 'shop', '-o', 'jsonpath={.spec.clusterIP}')}/`;
+async function createLoadPod(): Promise<void> {
+  const ip = await kubectl('get', 'service/web', '-n', 'shop', '-o', 'jsonpath={.spec.clusterIP}');
+  const image = replaceImage('localhost/fleet-reload-sidecar:dev');
+  await applyText(JSON.stringify(buildLoadPod(image, `http://${ip}/`, REQUESTS_A_SECOND)));
+  await kubectl('wait', '--for=condition=Ready', 'pod/load', '-n', 'shop', '--timeout=5m');
 }
 
-/** Returns the URL of each pod of the app that has an IP address. */
+/** Starts the load in the pod that `install` created. A report throws if that pod has ended. */
+export async function startLoadInPod(): Promise<Load> {
+  const [url] = await podUrls('load');
+  if (url === undefined) throw new Error('the pod shop/load is gone');
+  const report = async () => JSON.parse(await askPod(url)) as LoadReport;
+  await report();
+  return { report };
+}
+
+/** Returns a pod's answer. The timeout is long, because a slow API server is no fault of the pod. */
+export function askPod(url: string): Promise<string> {
+  return fetchOnce(url, 30_000);
+}
+
+/** Returns the URL of each pod of the app that has an IP address, and is not being deleted. */
 export async function podUrls(app: string): Promise<readonly string[]> {
   const { items } = JSON.parse(
     await kubectl('get', 'pods', '-n', 'shop', '-l', `app=${app}`, '-o', 'json'),
   ) as {
     readonly items: readonly {
-      readonly metadata: { readonly name: string };
+      readonly metadata: { readonly name: string; readonly deletionTimestamp?: string };
       readonly status: { readonly podIP?: string };
     }[];
   };
   return items.flatMap(({ metadata, status: { podIP } }) => {
-    if (podIP === undefined) return [];
+    if (podIP === undefined || metadata.deletionTimestamp) return [];
     return proxy === undefined
       ? `http://${podIP}:8080/`
       : `${proxy}/pods/${metadata.name}:8080/proxy/`;
@@ -87,7 +103,7 @@ export async function install(signal: AbortSignal): Promise<void> {
   if (IMAGES) await startProxy(signal);
   const images = IMAGES ? imageValues(IMAGES.operator, IMAGES.sidecar) : [];
   const rolledOut = (name: string) =>
-    kubectl('rollout', 'status', `deployment/${name}`, '-n', 'shop', '--timeout=120s');
+    kubectl('rollout', 'status', `deployment/${name}`, '-n', 'shop', '--timeout=5m');
   live('the operator');
   // `nginx -t` runs in a Job.
   await installOperator('--set', 'jobGate=true', '--set', 'crds.keep=false', ...images);
@@ -98,7 +114,12 @@ export async function install(signal: AbortSignal): Promise<void> {
   await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', 'shop', '--timeout=60s');
   live('ten nginx pods with the sidecar, five plain pods, and a chart of four pods');
   await applyFiles(`${EXAMPLE}/4-web.yaml`, 'hack/demo/plain.yaml');
-  await Promise.all([rolledOut('web'), rolledOut('plain'), installCheckout('version=v1', '2m')]);
+  await Promise.all([
+    rolledOut('web'),
+    rolledOut('plain'),
+    installCheckout('version=v1', '5m'),
+    createLoadPod(),
+  ]);
   live('the operator adopts the pods');
   await waitUntilAdopted('web', 'shop', 60);
 }
@@ -164,7 +185,7 @@ export async function readReload(rollout: number): Promise<Reload> {
 
 /** Asks each pod, and returns the number of pods for each version, such as `v2 → 10`. */
 export async function countServing(): Promise<ReadonlyMap<string, number>> {
-  const versionAt = async (url: string) => (await fetchOnce(url)).split(' ')[0] ?? '';
+  const versionAt = async (url: string) => (await askPod(url)).split(' ')[0] ?? '';
   const versions = await Promise.all(
     (await podUrls('web')).map((url) => versionAt(url).catch(() => 'no answer')),
   );

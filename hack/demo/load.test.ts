@@ -30,12 +30,13 @@ test('every request has a connection of its own, and what is not answered 200 is
     end.signal,
     NO_TIMEOUT,
   );
-  await until('three requests have failed', () => load.failed() >= 3);
+  await until('three requests have failed', async () => (await load.report()).failed >= 3);
   end.abort();
-  await until('all requests are answered', () => answered === load.requests());
+  const { requests, lastFailure, servedBy } = await load.report();
+  await until('all requests are answered', () => answered === requests);
   server.close();
   assert.equal(connections, answered);
-  assert.ok(load.requests() >= 6);
-  assert.equal(load.lastFailure(), 'status 503');
-  assert.deepEqual([...load.servedBy('v7')], ['pod-1']);
+  assert.ok(requests >= 6);
+  assert.equal(lastFailure, 'status 503');
+  assert.deepEqual(servedBy, { v7: ['pod-1'] });
 });

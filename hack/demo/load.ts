@@ -1,10 +1,25 @@
-/** A load generator with a steady rate. Each request opens a connection, so a reload that drops connections causes failures. */
+/**
+ * A load generator with a steady rate. Each request opens a connection, so a reload that drops connections causes failures.
+ * A pod runs the text of this file (see load-pod.ts), so it may import only Node.js's own modules.
+ */
 
-import { type IncomingMessage, request } from 'node:http';
+import { createServer, type IncomingMessage, request, type Server } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-export type Load = ReturnType<typeof startLoad>;
+export type Load = { readonly report: () => Promise<LoadReport> };
+
+/** The totals since the load started. */
+export type LoadReport = {
+  /** The sender's clock, in ms since 1970. */
+  readonly at: number;
+  readonly requests: number;
+  /** Counts responses other than 200, timeouts, and broken connections. */
+  readonly failed: number;
+  readonly lastFailure: string | null;
+  /** The pods that have answered with each version, such as `v3`. */
+  readonly servedBy: Readonly<Record<string, readonly string[]>>;
+};
 
 const TIMEOUT_MS = 2000;
 /** The load stops after this time, even if the demo hangs. */
@@ -16,7 +31,7 @@ export function startLoad(
   perSecond: number,
   signal: AbortSignal,
   timeoutMs = TIMEOUT_MS,
-) {
+): Load {
   const podsByVersion = new Map<string, Set<string>>();
   const failures: string[] = [];
   let requests = 0;
@@ -35,13 +50,26 @@ export function startLoad(
     },
   );
   return {
-    requests: () => requests,
-    /** Counts responses other than 200, timeouts, and broken connections. */
-    failed: () => failures.length,
-    lastFailure: () => failures.at(-1) ?? null,
-    /** The pods that have answered with this version, such as `v3`. */
-    servedBy: (version: string): ReadonlySet<string> => podsByVersion.get(version) ?? new Set(),
+    report: () =>
+      Promise.resolve({
+        at: Date.now(),
+        requests,
+        failed: failures.length,
+        lastFailure: failures.at(-1) ?? null,
+        servedBy: Object.fromEntries(
+          [...podsByVersion].map(([version, pods]) => [version, [...pods]]),
+        ),
+      }),
   };
+}
+
+/** Answers each request with a report. The first request starts the load, so the server can start before the app. */
+export function createLoadServer(start: () => Load): Server {
+  let load: Load | undefined;
+  return createServer((_, response) => {
+    load ??= start();
+    void load.report().then((report) => response.end(JSON.stringify(report)));
+  });
 }
 
 /** Sends a GET on a new connection, and returns the body. Rejects unless the status is 200. */

@@ -8,8 +8,14 @@
 
 import { median } from '../bench/findings.ts';
 import { ACTS, perform, type Promises, releaseBadly, type Facts } from './acts.ts';
-import { createObserver, install, REQUESTS_A_SECOND, serviceUrl, podUrls } from './cluster.ts';
-import { startLoad, fetchOnce } from './load.ts';
+import {
+  askPod,
+  createObserver,
+  install,
+  REQUESTS_A_SECOND,
+  startLoadInPod,
+  podUrls,
+} from './cluster.ts';
 import { describeAct, live, runAsMain, say, seconds, title } from './screen.ts';
 import { until, apply } from './kubectl.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,7 +27,7 @@ await runAsMain(runDemo);
 async function runDemo(signal: AbortSignal): Promise<boolean> {
   const startedAt = Date.now();
   await install(signal);
-  const load = startLoad(await serviceUrl(), REQUESTS_A_SECOND, signal);
+  const load = await startLoadInPod();
   const observer = createObserver(signal);
   if (!(await until(() => observer.status().phase, 20)))
     throw new Error("the policy's status cannot be watched");
@@ -57,9 +63,10 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   say(
     `With Fleet Reload, a good edit reached its first pod after ${seconds(median(firstPodTimesMs))}.`,
   );
-  say(`In all, ${load.failed()} of ${load.requests()} requests failed.`);
-  if (load.failed() > 0) say(`The last failure: ${load.lastFailure()}`);
-  const allKept = broken.length === 0 && load.failed() === 0;
+  const { requests, failed, lastFailure } = await load.report();
+  say(`In all, ${failed} of ${requests} requests failed.`);
+  if (failed > 0) say(`The last failure: ${lastFailure}`);
+  const allKept = broken.length === 0 && failed === 0;
   say(
     allKept
       ? styleText('green', 'Every promise was kept.')
@@ -108,7 +115,7 @@ async function editPlainPods(signal: AbortSignal): Promise<() => Promise<void>> 
   const delaysSeconds: number[] = [];
   const waitFor = async (url: string) => {
     while (!signal.aborted) {
-      const version = await fetchOnce(`${url}version`).catch(() => '');
+      const version = await askPod(`${url}version`).catch(() => '');
       if (version === 'v2') return void delaysSeconds.push((Date.now() - answeredAt) / 1000);
       await sleep(500, undefined, { signal }).catch(() => {});
     }
