@@ -1,0 +1,159 @@
+/**
+ * Downloads programs from their makers' releases into our cache, and verifies their checksums.
+ * `node hack/install/download.ts PROGRAM...` prints the path of each program, which is alone in its
+ * folder. That command honours HTTPS_PROXY, NO_PROXY and NODE_EXTRA_CA_CERTS.
+ */
+
+import { execFileSync } from 'node:child_process';
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import http from 'node:http';
+import { homedir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { SetupError } from './machine.ts';
+
+const VERSIONS = {
+  kubernetes: '1.34.3',
+  etcd: '3.6.5',
+  coredns: '1.13.1',
+  helm: '4.1.3',
+  kind: '0.31.0',
+};
+
+type Release = {
+  readonly version: string;
+  readonly url: string;
+  readonly checksumUrl: string;
+  /** The program's path in the file, if the file is a .tar.gz archive. */
+  readonly member?: string;
+};
+
+export type DownloadContext = {
+  readonly platform: string;
+  /** As Kubernetes names it, such as `amd64`. */
+  readonly architecture: string;
+  readonly cache: string;
+  fetch(url: string): Promise<Response>;
+};
+
+/** Returns the path of the program. May run twice at once. */
+export async function download(program: string, context: DownloadContext): Promise<string> {
+  const { platform, architecture, cache } = context;
+  const release = findRelease(program, platform, architecture);
+  if (release === null)
+    throw new SetupError(
+      `No download of ${program} is known for ${platform}/${architecture}. Install ${program} yourself.`,
+    );
+  const folder = `${program}-${release.version}-${platform}-${architecture}`;
+  const path = join(cache, 'downloads', folder, program);
+  if (existsSync(path)) return path;
+  try {
+    writeAtomically(path, unpack(await fetchVerified(release, context), release));
+    return path;
+  } catch (error) {
+    throw new SetupError(
+      `The download of ${release.url} failed: ${describeCause(error)}. ` +
+        `Check the network (HTTPS_PROXY, NODE_EXTRA_CA_CERTS), or install ${program} ${release.version} yourself.`,
+    );
+  }
+}
+
+function findRelease(program: string, os: string, arch: string): Release | null {
+  const isClient = ['kubectl', 'helm', 'kind'].includes(program);
+  const isSupported = os === 'linux' || (os === 'darwin' && isClient);
+  if (!isSupported || !['amd64', 'arm64'].includes(arch)) return null;
+  if (program.startsWith('kube')) {
+    const version = VERSIONS.kubernetes;
+    const url = `https://dl.k8s.io/release/v${version}/bin/${os}/${arch}/${program}`;
+    return { version, url, checksumUrl: `${url}.sha256` };
+  }
+  if (program === 'etcd') {
+    const version = VERSIONS.etcd;
+    const base = `https://github.com/etcd-io/etcd/releases/download/v${version}`;
+    const name = `etcd-v${version}-${os}-${arch}`;
+    const url = `${base}/${name}.tar.gz`;
+    return { version, url, checksumUrl: `${base}/SHA256SUMS`, member: `${name}/etcd` };
+  }
+  if (program === 'coredns') {
+    const version = VERSIONS.coredns;
+    const url = `https://github.com/coredns/coredns/releases/download/v${version}/coredns_${version}_${os}_${arch}.tgz`;
+    return { version, url, checksumUrl: `${url}.sha256`, member: 'coredns' };
+  }
+  if (program === 'helm') {
+    const version = VERSIONS.helm;
+    const url = `https://get.helm.sh/helm-v${version}-${os}-${arch}.tar.gz`;
+    return { version, url, checksumUrl: `${url}.sha256sum`, member: `${os}-${arch}/helm` };
+  }
+  if (program === 'kind') {
+    const version = VERSIONS.kind;
+    const url = `https://github.com/kubernetes-sigs/kind/releases/download/v${version}/kind-${os}-${arch}`;
+    return { version, url, checksumUrl: `${url}.sha256sum` };
+  }
+  return null;
+}
+
+/** Keeps the file in memory, so that a download that is killed leaves nothing on the disk. */
+async function fetchVerified(release: Release, context: DownloadContext): Promise<Buffer> {
+  const checksums = await fetchBytes(release.checksumUrl, context);
+  const expected = findChecksum(checksums.toString(), basename(release.url));
+  if (expected === null) throw new Error(`${release.checksumUrl} has no checksum for it`);
+  const file = await fetchBytes(release.url, context);
+  const actual = createHash('sha256').update(file).digest('hex');
+  if (actual !== expected) throw new Error(`its SHA-256 is ${actual}, and should be ${expected}`);
+  return file;
+}
+
+async function fetchBytes(url: string, context: DownloadContext): Promise<Buffer> {
+  const response = await context.fetch(url);
+  const body = Buffer.from(await response.arrayBuffer());
+  if (!response.ok) throw new Error(`HTTP ${response.status} for ${basename(url)}`);
+  return body;
+}
+
+/** Kubernetes publishes a bare hash. The others publish the output of `sha256sum`. */
+function findChecksum(checksums: string, file: string): string | null {
+  const lines = [...checksums.matchAll(/^([0-9a-f]{64})(?: +\*?(\S+))? *$/gm)];
+  return lines.find(([, , name = file]) => basename(name) === file)?.[1] ?? null;
+}
+
+function unpack(file: Buffer, { member }: Release): Buffer {
+  if (member === undefined) return file;
+  const options = { input: file, stdio: 'pipe', maxBuffer: Infinity } as const;
+  return execFileSync('tar', ['-xzOf', '-', member], options);
+}
+
+function writeAtomically(path: string, program: Buffer): void {
+  mkdirSync(dirname(path), { recursive: true });
+  const temporary = `${path}.${randomUUID()}`;
+  try {
+    writeFileSync(temporary, program, { mode: 0o755, flush: true });
+    renameSync(temporary, path);
+  } finally {
+    rmSync(temporary, { force: true });
+  }
+}
+
+/** The error of `fetch` says only "fetch failed". The innermost cause says why. */
+function describeCause(error: unknown): string {
+  if (error instanceof AggregateError) return describeCause(error.errors[0]);
+  if (!(error instanceof Error)) return String(error);
+  return error.cause ? describeCause(error.cause) : error.message.trim().replaceAll('\n', '; ');
+}
+
+if (import.meta.main) {
+  http.setGlobalProxyFromEnv();
+  const caches = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache');
+  const context = {
+    platform: process.platform,
+    architecture: process.arch === 'x64' ? 'amd64' : process.arch,
+    cache: process.env['FLEET_CACHE'] || join(caches, 'fleet-reload'),
+    fetch,
+  };
+  try {
+    for (const program of process.argv.slice(2)) console.log(await download(program, context));
+  } catch (error) {
+    if (!(error instanceof SetupError)) throw error;
+    console.error(error.message);
+    process.exitCode = 1;
+  }
+}
