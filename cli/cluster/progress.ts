@@ -35,16 +35,15 @@ export function judgeProgress(
   versions: SourceVersions,
   { hasWorkload = false } = {},
 ): Progress {
-  if (hasReason(policy, 'SwitchedOff'))
-    return { kind: 'unprotected', message: policy.status?.message ?? '' };
+  const { conditions = [], message = '' } = policy.status ?? {};
+  if (hasReason(policy, 'SwitchedOff')) return { kind: 'unprotected', message };
   const unseen = findUnseen(policy, versions);
   if (unseen !== null) return { kind: 'unseen', message: `the operator has not seen ${unseen}` };
-  const { conditions = [], reasons = [], message = '' } = policy.status ?? {};
   const [ready, stalled, protection] = ['Ready', 'Stalled', 'Protected'].map((type) =>
     conditions.find((it) => it.type === type),
   );
   // After an undo the pods are healthy, but they do not run the content of the sources.
-  const isHeldByUndo = reasons.some(({ reason }) => reason === 'HeldByUndo');
+  const isHeldByUndo = hasReason(policy, 'HeldByUndo');
   if (stalled?.status === 'True' || isHeldByUndo) return { kind: 'failed', message };
   // If Ready is Unknown, nothing changes until a person acts.
   const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';

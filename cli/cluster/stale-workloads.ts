@@ -17,17 +17,23 @@ export type StaleWorkload = {
   readonly remedy: string;
 };
 
+type StaleOptions = {
+  readonly isAffected?: (namespace: string) => Promise<boolean>;
+  /** The sidecars keep their connection to the operator, as after `kubectl reload off`. */
+  readonly staysConnected?: boolean;
+};
+
 const PAGE_SIZE = 500;
 
 /** Needs neither the operator nor its CRDs. A null `namespace` means all namespaces. */
 export async function findStaleWorkloads(
   kube: Kube,
   namespace: string | null,
-  isAffected: (namespace: string) => Promise<boolean> = async () => true,
+  { isAffected = async () => true, staysConnected = false }: StaleOptions = {},
 ): Promise<readonly StaleWorkload[]> {
   const pods: StalePod[] = [];
   for await (const { items } of listInPages<RawPod>(kube, pathIn(PODS, namespace), PAGE_SIZE))
-    pods.push(...items.filter(needsOperatorForEdits).map(toStalePod));
+    pods.push(...items.filter((it) => needsOperatorForEdits(it, staysConnected)).map(toStalePod));
   const affected = new Set<string>();
   for (const name of new Set(pods.map((it) => it.namespace)))
     if (await isAffected(name)) affected.add(name);
@@ -49,11 +55,14 @@ export function describeStaleWorkload({ namespace, workload, remedy }: StaleWork
   return `${workload} in ${namespace} gets no edits until its pods are replaced: ${remedy}`;
 }
 
-/** A pinned pod reads immutable copies. A sidecar passes edits on only if it mounts the live sources. */
-function needsOperatorForEdits({ metadata, spec = {}, status }: RawPod): boolean {
+/** A pinned pod reads immutable copies. A sidecar passes edits on only if it mounts the live sources, and has lost the operator. */
+function needsOperatorForEdits(
+  { metadata, spec = {}, status }: RawPod,
+  staysConnected: boolean,
+): boolean {
   if (metadata.deletionTimestamp || status?.phase === 'Failed' || isJob(spec)) return false;
   const { volumes = [] } = spec;
-  if (hasSidecar(spec) && !volumes.some(isLiveVolume)) return true;
+  if (hasSidecar(spec) && (staysConnected || !volumes.some(isLiveVolume))) return true;
   if (metadata.annotations?.[SLOT_ANNOTATION] === undefined) return false;
   // The copies from which the sidecar starts do not count.
   const containers = listContainers(spec).filter(({ name }) => !isSidecar(name));

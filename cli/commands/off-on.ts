@@ -48,7 +48,9 @@ export const off = clusterCommand<ScopeOptions & { readonly dryRun?: true }>(
           ? 'no namespace uses Fleet Reload'
           : `${scope} does not use Fleet Reload. For the whole cluster, use -A`,
       );
-    const stale = await findStaleWorkloads(cluster.kube, scope).catch(warn);
+    const stale = await findStaleWorkloads(cluster.kube, scope, { staysConnected: true }).catch(
+      warn,
+    );
     print(
       done([...policies.flatMap(warnOfRefusal), ...stale.map(describeStaleWorkload)].join('\n')),
     );

@@ -19,11 +19,9 @@ export async function describeLeftBehind(
     const found = await getNamespace(cluster, namespace).catch(nullIf('Forbidden'));
     return found !== null && !hasOptInLabel(found.metadata.labels);
   };
-  const stale = await findStaleWorkloads(
-    cluster.kube,
-    everywhere ? null : cluster.namespace,
-    isUnserved,
-  );
+  const stale = await findStaleWorkloads(cluster.kube, everywhere ? null : cluster.namespace, {
+    isAffected: isUnserved,
+  });
   if (stale.length === 0) return [];
   const cause = isGone ? 'Fleet Reload is not installed' : 'The label is gone';
   return [

@@ -10,7 +10,7 @@ import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { encryptFailedLog, keepFailedLog, withLogCommands } from './app-log.ts';
 import { lookUpFailedProbe } from './probe-lookup.ts';
-import { plan } from '../plan/steps/index.ts';
+import { isTooEarlyToResume, plan } from '../plan/steps/index.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import {
@@ -88,7 +88,7 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
   const seen = await observe(key, context);
   if (seen === null) return null;
   // A new status would forget that we were off, before the planner could look for a fix.
-  if (seen.situation.wasOff && seen.reading.kind === 'unknown') return context.now() + RETRY_MS;
+  if (isTooEarlyToResume(seen.situation)) return context.now() + RETRY_MS;
   const observed = await withoutStaleRequests(withLogCommands(seen), context);
   const { planned, unstored } = await planAndKeep(observed, context);
   const pinnable = withPinnableSources(observed, planned.progress, unstored);

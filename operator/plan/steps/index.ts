@@ -3,3 +3,4 @@
 export { findRefusal } from './new-workload.ts';
 export { plan, snapshotOf, viewOf } from './plan.ts';
 export { whyRefused } from './refuse-request.ts';
+export { isTooEarlyToResume } from './resume-after-off.ts';

@@ -3,7 +3,13 @@
  * Kubernetes has released meanwhile becomes stable. Waves would bring back older config.
  */
 
-import type { Owner, Revision, Target, TargetPod } from '../../../lib/model/situation.ts';
+import type {
+  Owner,
+  Revision,
+  Situation,
+  Target,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
 import {
   endAs,
   historyAfterAdvance,
@@ -16,9 +22,17 @@ import {
   type View,
   withoutBake,
 } from '../state/index.ts';
-import { byOwner } from '../pods/index.ts';
+import { byOwner, unreportedPods } from '../pods/index.ts';
 import { isEditHidden, recordAsPassed } from '../releases/index.ts';
 import { withMarksUsed } from './urgency.ts';
+
+/** The step is taken only once, so it waits until the sources and the sidecars' files are known. */
+export function isTooEarlyToResume(situation: Situation): boolean {
+  const { wasOff, source, isGenerated, progress } = situation;
+  if (!wasOff) return false;
+  const maySidecarsHaveFix = isGenerated === true && liveRevision(source) !== progress?.stable;
+  return source.kind === 'unknown' || (maySidecarsHaveFix && unreportedPods(situation).length > 0);
+}
 
 export function resumeAfterOff(view: View): State {
   return adoptReleasedTarget(view) ?? restartClocks(view);
@@ -63,6 +77,7 @@ function adoptReleasedTarget(view: View): State | null {
  */
 function hasMoved(view: View, owner: Owner, pods: readonly TargetPod[], live: Revision): boolean {
   const newest = pods.filter(({ template }) => template === owner.templates[0]?.name);
+  if (view.isGenerated && live !== view.stable && newest.some(hasCopiedEdit)) return true;
   const stableSince = view.state.stable?.since ?? 0;
   const cameWithoutUs = (pod: TargetPod) => pod.bornAt > stableSince && !hasPinOrSidecar(pod);
   const areOthersCanaries =
@@ -70,6 +85,15 @@ function hasMoved(view: View, owner: Owner, pods: readonly TargetPod[], live: Re
     view.releases.some((it) => it.owner.name === owner.name && it.stage === 'open');
   const isServing = newest.some((pod) => pod.ready && cameWithoutUs(pod));
   return isServing && (areOthersCanaries || newest.every(cameWithoutUs));
+}
+
+/**
+ * While the operator is down, the sidecar of a generated policy copies edits as the kubelet would.
+ * It then reports no revision, because it has not told the app to reload.
+ */
+function hasCopiedEdit({ ready, link, running, asked, refused }: TargetPod): boolean {
+  const isAtRest = ready && link.kind === 'connected' && asked === null && refused === null;
+  return isAtRest && running?.revision === null;
 }
 
 function hasPinOrSidecar({ pin, managed }: TargetPod): boolean {

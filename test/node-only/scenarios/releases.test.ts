@@ -262,7 +262,10 @@ async function perform(
     case 'off':
       // A reconcile that cannot write changes nothing.
       Object.assign(fleet.cluster, { webhook: 'unreachable', refused: WRITES });
-      fleet.templates = fleet.templates.map(({ bound: _, ...unbounded }) => unbounded);
+      fleet.templates = fleet.templates.map((it) => {
+        const { bound: _, ...unbounded } = it;
+        return unbounded;
+      });
       return;
     case 'on':
       Object.assign(fleet.cluster, { webhook: 'answers', refused: [] });

@@ -46,11 +46,11 @@ async function scale(program: string, replicas: number): Promise<void> {
 async function createApp(
   stage: Stage,
   suffix: string,
-  { kind = 'Deployment', hasSidecar = false } = {},
+  { kind = 'Deployment', hasSidecar = false, delivery = 'Restart' } = {},
 ) {
   const namespace = `${stage.namespace}-${suffix}`;
   const shop = await createShop({ ...stage, namespace }, LONG_BAKE);
-  const annotations = { 'fleetreload.dev/delivery': 'Restart' };
+  const annotations = { 'fleetreload.dev/delivery': delivery };
   const release = (template: string, version: string) =>
     shop.apply(
       configOf('web', version),
@@ -140,7 +140,8 @@ story('off during a release: Kubernetes finishes it, and a fix stays after on', 
 story(
   'off works without the operator and the webhook, also for refused templates',
   async (stage) => {
-    const [sidecar, stateful, refused, baking] = await Promise.all([
+    const [watching, sidecar, stateful, refused, baking] = await Promise.all([
+      createApp(stage, 'watching', { delivery: 'Watch' }),
       createApp(stage, 'sidecar', { hasSidecar: true }),
       createApp(stage, 'stateful', { kind: 'StatefulSet' }),
       createApp(stage, 'refused'),
@@ -155,6 +156,8 @@ story(
 
     await scale('fleet-reload', 0);
     await assertFirstLine(sidecar.namespace, /has no leader/);
+    assert.match(await reload('off', watching.namespace), /rollout restart/);
+    await watching.apply(configOf('web', 'fix'));
     await reload('off', sidecar.namespace);
     const sidecarKeepsFix = await sidecar.fixAndRestart('blue');
 
@@ -163,16 +166,23 @@ story(
       kubectl(['label', 'namespace', '-l', 'fleetreload.dev/off', 'fleetreload.dev/off-']),
     );
     const output = await reload('off', '-A');
-    stage.t.diagnostic(output);
     assert.match(output, /-stateful\/statefulset-web.*is off in/s);
     const checks = await Promise.all(
       [stateful, refused, baking].map((app) => app.fixAndRestart('green')),
     );
     assert.match((await plugin(['on', '-A', '--timeout=1s'])).stderr, /stays off/);
+    // These sidecars have lost the operator, so they copy the fix without a restart.
+    await watching.answers('blue fix', 'blue fix');
 
     await Promise.all([scale('fleet-reload', 2), scale('fleet-reload-webhook', 2)]);
     assert.match(await reload('on', '-A', '--timeout=3m'), /is off in \S+-sidecar,/);
     await reload('on', sidecar.namespace);
+    await reload('on', watching.namespace);
+    await watching.wait(
+      'the fix is stable',
+      () => watching.status().stableRevision === watching.status().sourceRevision,
+    );
+    await watching.answers('blue fix', 'blue fix');
     await Promise.all([...checks, sidecarKeepsFix].map((check) => check()));
     assert.equal(stateful.status().quarantined?.length, 1);
   },
