@@ -8,7 +8,9 @@ const live = { name: 'fleet-live-0', configMap: { name: 'web' } };
 const volumeMounts = [{ name: 'copy', mountPath: '/config' }];
 const pinned = { containers: [{ name: 'app', volumeMounts }], volumes: [copy] };
 const sidecar = {
-  initContainers: [{ name: 'fleet-reload', volumeMounts }],
+  initContainers: [
+    { name: 'fleet-reload', volumeMounts: [{ name: 'copy', mountPath: '/fleet/boot' }] },
+  ],
   containers: [{ name: 'app' }],
   volumes: [copy],
 };
@@ -31,6 +33,11 @@ const cases: readonly (readonly [string, Given, readonly string[]])[] = [
     [RESTART],
   ],
   ['a name that only looks like a copy is not a pin', { metadata: { annotations: {} } }, []],
+  [
+    'an app with the name of our sidecar needs no restart',
+    { spec: { containers: [{ name: 'fleet-reload' }] } },
+    [],
+  ],
   ["a Job's pod ends by itself", { spec: { ...pinned, restartPolicy: 'Never' } }, []],
   ['a terminating pod needs no restart', { metadata: { deletionTimestamp: 'now' } }, []],
   [

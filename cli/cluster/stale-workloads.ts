@@ -2,7 +2,7 @@
 
 import { type Kube, listInPages, pathIn, pathOf, PODS } from '../../lib/kube/client.ts';
 import { isJob } from '../../lib/kube/pod-config.ts';
-import { isSidecar, PIN_SUFFIX, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import { isSidecarContainer, PIN_SUFFIX, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { ownerOf } from '../../lib/kube/pod-owner.ts';
 import { isLiveVolume, type PodSpec, referencesIn } from '../../lib/kube/pod-spec.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
@@ -65,7 +65,7 @@ function needsOperatorForEdits(
   if (hasSidecar(spec) && (staysConnected || !volumes.some(isLiveVolume))) return true;
   if (metadata.annotations?.[SLOT_ANNOTATION] === undefined) return false;
   // The copies from which the sidecar starts do not count.
-  const containers = listContainers(spec).filter(({ name }) => !isSidecar(name));
+  const containers = listContainers(spec).filter((it) => !isSidecarContainer(it));
   const mounted = new Set(containers.flatMap((it) => it.volumeMounts ?? []).map((it) => it.name));
   const references = referencesIn({
     containers,
@@ -79,7 +79,7 @@ function listContainers({ initContainers = [], containers = [] }: Partial<PodSpe
 }
 
 function hasSidecar(spec: Partial<PodSpec> = {}): boolean {
-  return listContainers(spec).some(({ name }) => isSidecar(name));
+  return listContainers(spec).some(isSidecarContainer);
 }
 
 type StalePod = ReturnType<typeof toStalePod>;

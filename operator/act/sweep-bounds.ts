@@ -77,7 +77,9 @@ export function sweepBounds(
     for (const [namespace, pods] of Map.groupBy(shielded, (pod) => pod.namespace)) {
       const policiesOf = indexPolicies(policiesIn(policies.list(namespace)));
       const unattended = pods.filter(
-        (pod) => boundingPolicy(pod, policiesOf(pod), isLabelled(namespace)) === null,
+        // The size of the template counts, and not that of the pod.
+        ({ isTooLarge: _, ...pod }) =>
+          boundingPolicy(pod, policiesOf(pod), isLabelled(namespace)) === null,
       );
       // Anybody can annotate pods, so one namespace must not take up the sweep.
       for (const pod of unattended.slice(0, MAX_PODS_PER_SWEEP))

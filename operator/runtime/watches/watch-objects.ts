@@ -165,7 +165,7 @@ export function watchObjects({
     needsAnalysis: (namespace): boolean =>
       namespaces.get(namespace)?.isLabelled === true ||
       policiesIn(policies.list(namespace)).some(
-        (it) => isGenerated(it) || it.spec.mode === 'Leave',
+        (it) => isGenerated(it) || (it.spec.mode === 'Leave' && !hasLeft(it)),
       ),
     onComplete: (namespace) => {
       listener.protectionChanged(namespace);
