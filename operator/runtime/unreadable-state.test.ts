@@ -38,10 +38,16 @@ function aLeader(status: ReloadPolicyStatus, { isOff = false } = {}) {
     policy.status = { ...policy.status, ...body.status };
   };
   const slots = createSlots({ now: () => time });
+  const pod = { uid: 'web-0', labels: policy.spec.targets.selector?.matchLabels, owner: null };
+  const withdrawn = new Set<string>();
   const context = {
     policies: { get: read },
     kube: { patch },
     isOff: () => isOff,
+    ...(isOff && {
+      pods: { list: () => [pod] },
+      link: { withdraw: (uid: string) => withdrawn.add(uid) },
+    }),
     gates: { keep() {} },
     checks: { verdictOn() {} },
     metrics: { setPolicy() {} },
@@ -51,7 +57,7 @@ function aLeader(status: ReloadPolicyStatus, { isOff = false } = {}) {
     log: { error() {} },
     now: () => (time += 1000),
   } as unknown as Context;
-  return { policy, writes, slots, read, run: () => reconcile('shop/web', context) };
+  return { policy, writes, slots, withdrawn, read, run: () => reconcile('shop/web', context) };
 }
 
 test('the memory of a newer version is left alone, and the status says so once', async () => {
@@ -93,4 +99,10 @@ test('while we are off, the status says so once, and keeps its refusals', async 
   assert.deepEqual(writes, [['phase', 'message', 'reasons', 'conditions']]);
   assert.match(policy.status.message ?? '', /switched off.*kubectl reload on shop$/);
   assert.deepEqual(progressOf(policy.status)?.quarantined, progressOf(before)?.quarantined);
+});
+
+test('while we are off, a sidecar that reconnects gets no assignment', async () => {
+  const { withdrawn, run } = aLeader(fullStatus(), { isOff: true });
+  await run();
+  assert.deepEqual([...withdrawn], ['web-0']);
 });

@@ -16,6 +16,7 @@ import { sayNextCommand } from '../../lib/model/next-command.ts';
 import { sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { SecretsUnknownError } from '../observe/rights.ts';
+import { selectedPods, sidecarsIn } from '../observe/selected-pods.ts';
 import { SWITCHED_OFF } from '../report/metrics/policy-metrics.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
 import type { Context } from './context.ts';
@@ -61,6 +62,9 @@ export async function stayOff(policy: ReloadPolicy, context: Context): Promise<v
   const { namespace, name, uid } = policy.metadata;
   // Without an offer, the first pod after `kubectl reload on` waits for a reconcile.
   context.slots.forget(uid);
+  // A sidecar that reconnects must not get a candidate that nobody judges.
+  const pods = selectedPods(policy, context.pods.list(namespace));
+  for (const { address } of pods.flatMap(sidecarsIn)) context.link.withdraw(address);
   context.gates.keep(policy, null);
   context.checks.verdictOn(policy, null, []);
   context.metrics.setPolicy(namespace, name, SWITCHED_OFF);

@@ -83,7 +83,10 @@ function hasMoved(view: View, owner: Owner, pods: readonly TargetPod[], live: Re
   const areOthersCanaries =
     view.candidate === live &&
     view.releases.some((it) => it.owner.name === owner.name && it.stage === 'open');
-  const isServing = newest.some((pod) => pod.ready && cameWithoutUs(pod));
+  // A pod that started before the last edit proves nothing about it.
+  const editedAt = live === view.stable ? 0 : (view.situation.editedAt ?? 0);
+  const hasReadLive = (pod: TargetPod) => hasPinOrSidecar(pod) || pod.bornAt >= editedAt;
+  const isServing = newest.some((pod) => pod.ready && cameWithoutUs(pod) && hasReadLive(pod));
   return isServing && (areOthersCanaries || newest.every(cameWithoutUs));
 }
 

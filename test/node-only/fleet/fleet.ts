@@ -158,6 +158,7 @@ export class Fleet {
       isWebhookAway,
       blockedWebhookPort: this.blockedWebhookPort,
       wasOff: this.wasOff,
+      editedAt: this.textEditedAt,
       turn: null,
       isGenerated: this.isGenerated,
       expiries: this.expiries,
