@@ -184,8 +184,9 @@ test('the timeouts of all calls for one write add up to at most 5 s, and the web
 
 test('a release with another name and namespace does not refer to the default release', async () => {
   const lines = (await onCluster('helm', 'template', 'blue', CHART, '-n', 'ops'))
-    // The operator's field manager has one name in all releases.
+    // The operator's field manager and the sidecar have one name in all releases.
     .replace("manager === 'fleet-reload'", '')
+    .replace('/^fleet-reload($$|-for-)/', '')
     .split('\n')
     .map((line) => line.trim());
   assert.deepEqual(
