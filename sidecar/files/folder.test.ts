@@ -5,10 +5,10 @@ import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { openFolder, removeAll } from './folder.ts';
-import { mountAt, NO_MOUNTS } from '../testing/mount.ts';
+import { mountAt, NO_IMMUTABLE_FOLDERS } from '../testing/mount.ts';
 
 test('a file or symlink that cannot be removed reports the unlink error', {
-  skip: NO_MOUNTS,
+  skip: NO_IMMUTABLE_FOLDERS,
 }, (t) => {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'folder-'));
   const mount = mountAt(root, 'size=64k');

@@ -14,7 +14,7 @@ import { describe, test, type TestContext } from 'node:test';
 import { createFolders } from './volume-folders.ts';
 import type { Ack } from '../../lib/protocol/protocol.ts';
 import { areInPlace, swap } from './swap.ts';
-import { type Mount, mountAt, NO_MOUNTS } from '../testing/mount.ts';
+import { type Mount, mountAt, NO_IMMUTABLE_FOLDERS, NO_MOUNTS } from '../testing/mount.ts';
 import { anAssignment } from '../testing/operator-double.ts';
 import { aPod } from '../testing/pod.ts';
 import { aVolume, put } from '../testing/volume.ts';
@@ -29,6 +29,7 @@ const READ_ONLY_MESSAGE =
   'EROFS: read-only file system (the sidecar must mount it without readOnly)';
 
 type DiskFault = {
+  readonly skip?: string | false;
   readonly cause: (at: string, mount: Mount) => void;
   readonly repair: (at: string, mount: Mount) => void;
 };
@@ -54,13 +55,12 @@ const REMOUNTED_READ_ONLY: DiskFault = {
   repair: (_, mount) => mount.remount('rw'),
 };
 const MADE_IMMUTABLE: DiskFault = {
+  skip: NO_IMMUTABLE_FOLDERS,
   cause: (at) => void execFileSync('chattr', ['+i', at]),
   repair: (at) => void execFileSync('chattr', ['-i', at]),
 };
 
-describe('a disk error refuses the assignment without touching the files or the app, and the next assignment succeeds after the repair:', {
-  skip: NO_MOUNTS,
-}, () => {
+describe('a disk error refuses the assignment without touching the files or the app, and the next assignment succeeds after the repair:', () => {
   for (const [title, faultyFolder, fault, message] of [
     ['a volume is full', 'volumes/configmaps/web', FULL, NO_SPACE_MESSAGE],
     ['a volume has no inode left', 'volumes/configmaps/web', NO_INODES, NO_SPACE_MESSAGE],
@@ -75,7 +75,7 @@ describe('a disk error refuses the assignment without touching the files or the 
     ['the journal’s volume has no inode left', 'state', NO_INODES, NO_SPACE_MESSAGE],
     ['the journal’s volume became read-only', 'state', REMOUNTED_READ_ONLY, READ_ONLY_MESSAGE],
   ] as const) {
-    test(title, async (t) => {
+    test(title, { skip: fault.skip ?? NO_MOUNTS }, async (t) => {
       const { at, mount, pod, sidecar, assign, reloads, listFiles } = await aPodOnASmallDisk(
         t,
         faultyFolder,
@@ -101,15 +101,13 @@ describe('a disk error refuses the assignment without touching the files or the 
   }
 });
 
-describe('a swap of two volumes changes neither, and succeeds after the repair, if the second volume', {
-  skip: NO_MOUNTS,
-}, () => {
+describe('a swap of two volumes changes neither, and succeeds after the repair, if the second volume', () => {
   for (const [title, fault, message] of [
     ['has no inode left', NO_INODES, NO_SPACE_MESSAGE],
     ['became read-only', REMOUNTED_READ_ONLY, READ_ONLY_MESSAGE],
     ['was made immutable', MADE_IMMUTABLE, IMMUTABLE_MESSAGE],
   ] as const) {
-    test(title, (t) => {
+    test(title, { skip: fault.skip ?? NO_MOUNTS }, (t) => {
       const { root, mounts, at, volume } = aVolume(t, ['configmaps/web', 'secrets/tls']);
       const small = volume('secrets/tls');
       const mount = mountAt(small, 'size=64k,nr_inodes=40');

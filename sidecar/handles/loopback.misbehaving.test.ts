@@ -7,6 +7,7 @@ import { test, type TestContext } from 'node:test';
 import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { holdClock } from '../../test/support/held-clock.ts';
+import { skipUnlessIpv6 } from '../../test/support/skip-unless.ts';
 import { testCa } from '../testing/certificate.ts';
 import { askApp } from './loopback.ts';
 import { checkOverHttp } from './verify.ts';
@@ -271,6 +272,8 @@ test('each request uses a new connection, so a server may close it despite keep-
 });
 
 test('an app that listens on IPv6 alone is asked there', async (t) => {
+  const reason = await skipUnlessIpv6();
+  if (reason) return t.skip(reason);
   const server = net.createServer((socket) =>
     sends(`${OK}Content-Length: 16\r\n\r\n{"version":"r2"}`)(socket),
   );

@@ -8,6 +8,7 @@ import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test, type TestContext } from 'node:test';
 import pLimit from 'p-limit';
+import { skipUnlessIpv6 } from '../../../test/support/skip-unless.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
 import { createAsk } from '../../http/ask.ts';
@@ -182,6 +183,8 @@ test('only the first 256 canary pods with an IP are probed', async () => {
 });
 
 test('a pod with an IPv6 address is probed', async (t) => {
+  const reason = await skipUnlessIpv6();
+  if (reason) return t.skip(reason);
   const server = await aServer(t, (_, response) => response.end('ok'), { host: '::1' });
   const outcome = await gateOn(server.port, {}, { podOf: podsAt('::1') }).measure(
     aBake(),

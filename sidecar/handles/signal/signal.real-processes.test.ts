@@ -10,12 +10,13 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { before, after, test, type TestContext } from 'node:test';
+import { skipUnless } from '../../../test/support/skip-unless.ts';
 import { until } from '../../../test/support/until.ts';
 import type { AppProcesses } from '../../state/journal.ts';
 import { listProcesses, readProcess } from '../processes.ts';
 import { findTarget, type Signal, sendSignal } from './signal.ts';
 
-const isRoot = process.getuid?.() === 0;
+const OTHER_UID = process.getuid?.() === 65534 ? 65533 : 65534;
 let folder = '';
 let counter = 0;
 
@@ -77,7 +78,7 @@ test('a process that reuses the pid is not signalled', async (t) => {
 });
 
 test('process 1 of a PID namespace is never signalled', {
-  skip: !isRoot && 'a namespace takes root',
+  skip: skipUnless('the right to create a PID namespace', 'unshare --pid --fork --mount-proc true'),
 }, async (t) => {
   const name = aUniqueProgram();
   const outer = spawn(
@@ -93,13 +94,13 @@ test('process 1 of a PID namespace is never signalled', {
 });
 
 test("signalling another user's process fails with advice about runAsUser", {
-  skip: !isRoot && 'another uid takes root',
+  skip: skipUnless('the right to run as another user', 'true', { uid: OTHER_UID }),
 }, async (t) => {
   const name = aUniqueProgram();
   const child = await start(t, name);
   // Another user may not be able to read this folder, nor the Node in it.
   const { stderr } = spawnSync('/bin/sh', ['-c', `kill -HUP ${child.pid}`], {
-    uid: 65534,
+    uid: OTHER_UID,
     cwd: '/',
     env: { LC_ALL: 'C' },
     encoding: 'utf8',
@@ -109,7 +110,7 @@ test("signalling another user's process fails with advice about runAsUser", {
     throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' });
   };
   const { pid } = mustFind(name);
-  const expected = `may not send SIGHUP to ${name} ${pid}: the sidecar runs as uid 0; give it its runAsUser`;
+  const expected = `may not send SIGHUP to ${name} ${pid}: the sidecar runs as uid ${process.getuid?.()}; give it its runAsUser`;
   assert.equal(
     message(
       sendSignal(hup(name), mustFind(name), { proc: '/proc', kill: refuse, wallClock: Date.now }),
