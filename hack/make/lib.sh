@@ -1,7 +1,7 @@
 # lib.sh: what the scripts behind the Makefile share. Sourced; each of them does one target.
 set -euo pipefail
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-CACHE=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/fleet-reload
+. "$ROOT/hack/make/cache.sh"
 # The processes of the tests share compiled code, which halves their CPU time.
 export NODE_COMPILE_CACHE=$CACHE/compiled
 . "$ROOT/hack/make/progress.sh"
