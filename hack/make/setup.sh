@@ -31,9 +31,6 @@ npm_ci() {
 # binaries: etcd, Kubernetes, CoreDNS and Helm, once on each machine. Sets BIN to their folder.
 # shellcheck disable=SC2034 # cluster.sh reads BIN
 binaries() {
-  local what='Kubernetes and Helm from conda-forge'
-  # shellcheck source=/dev/null
-  [ "$(. "$ROOT/test/cluster/lib.sh" && echo "$FROM")" != go ] || what='building Kubernetes and Helm with Go, once on this machine (6 to 15 minutes)'
-  progress "$what" "$ROOT/test/cluster/binaries.sh"
+  progress 'Kubernetes and Helm' "$ROOT/test/cluster/binaries.sh"
   BIN=$("$ROOT/test/cluster/binaries.sh")
 }

@@ -1,21 +1,37 @@
 #!/bin/bash
 # binaries.sh: gets etcd, Kubernetes, CoreDNS and Helm into the cache, once, and prints their folder as its last line.
-# They come from conda-forge if micromamba or conda is on the PATH. Otherwise, or with KUBE_FROM=go, they are built from the Go modules in go/.
+# It tries conda-forge, then the makers' release files, then a build from the Go modules in go/. KUBE_FROM=conda|download|go tries only one.
 # KUBE_BIN=DIR uses the programs in DIR. This script may be killed, and may run twice at once.
 . "$(dirname "$0")/lib.sh"
 options "$@"
 
 from_conda() {
-  local prefix=${B%/bin}
+  local prefix=${B%/bin} conda
+  conda=$(type -P micromamba || type -P conda) || stop "neither micromamba nor conda is on the PATH"
   say "installing from conda-forge: ${CONDA_PACKAGES[*]}"
   rm -rf "$prefix"
-  "$CONDA" create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "${CONDA_PACKAGES[@]}" 7>&- ||
-    stop "$(basename "$CONDA") could not install Kubernetes from conda-forge. Check the network, or set KUBE_FROM=go to build it with Go."
+  "$conda" create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "${CONDA_PACKAGES[@]}" 7>&- ||
+    stop "$(basename "$conda") could not install Kubernetes from conda-forge"
+  # etcd 3.4 refuses to start on Arm.
+  "$B/etcd" --version >/dev/null || stop "conda-forge's etcd does not run on this machine"
   touch "$B/.complete"
 }
 
+from_download() {
+  local program path
+  for program in $(missing_binaries); do
+    say "downloading $program"
+    path=$("$HERE/../../hack/make/npm.sh" node hack/install/download.ts "$program" 7>&- | tail -n 1)
+    mkdir -p "$B"
+    ln -sf "$path" "$B/$program"
+  done
+}
+
 from_go() {
-  command -v go >/dev/null || stop "needs micromamba, conda, or Go 1.25 or later on the PATH"
+  has_go || stop "Go 1.25 or later is not on the PATH"
+  local free
+  free=$(df -Pk "$CACHE" | awk 'NR==2 {print int($4 / 1048576)}')
+  [ "$free" -ge 6 ] || stop "a build with Go needs 6 GB of free disk, and $CACHE has $free GB"
   mkdir -p "$B"
   rm -rf "$B"/.tmp.*
   tmp=$(mktemp -d "$B/.tmp.XXXXXX")
@@ -40,14 +56,24 @@ build() { # build MODULE NAME=PACKAGE...: builds the missing programs in one go 
     p+=("${x#*=}")
   }; done
   [ ${#n[@]} -gt 0 ] || return 0
-  say "building ${n[*]}"
+  say "building with Go (6 to 15 minutes, once): ${n[*]}"
   if [ ${#n[@]} = 1 ]; then set -- -o "$tmp/${n[0]}"; else set -- -o "$tmp/"; fi
   (cd "$HERE/go/$m" && go build -ldflags "$ld" "$@" "${p[@]}") 2>&1 7>&- | { grep -v '^go: downloading' || true; } >&2 || stop "go build in go/$m failed"
   for x in "${n[@]}"; do mv "$tmp/$x" "$B/$x"; done
 }
 
+try_each_source() {
+  local source
+  trap 'exit 130' INT # Ctrl-C must not start the next source
+  for source in "${SOURCES[@]}"; do
+    if KUBE_FROM=$source "$HERE/binaries.sh"; then exit 0; fi
+  done
+  stop "could not get Kubernetes. Check the network, or install micromamba (https://mamba.readthedocs.io) or Go 1.25 (https://go.dev/dl), or set KUBE_BIN to a folder with: ${PROGRAMS[*]}"
+}
+
 if [ -n "$(missing_binaries)" ]; then
-  [ $FROM != user ] || stop "KUBE_BIN=$B lacks: $(missing_binaries)"
+  [ "$FROM" != user ] || stop "KUBE_BIN=$B lacks: $(missing_binaries)"
+  [ -n "${KUBE_FROM:-}" ] || try_each_source
   mkdir -p "$CACHE"
   exec 7>>"$CACHE/binaries-$FROM.lock"
   flock -n 7 || {
