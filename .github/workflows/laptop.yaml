@@ -1,4 +1,4 @@
-# What a new user runs, without root and outside the devcontainer.
+# What a new user runs, outside the devcontainer.
 name: laptop
 on:
   push:
@@ -8,20 +8,48 @@ permissions:
   contents: read
 jobs:
   kind:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        # GitHub's Macs with Apple silicon cannot run the virtual machine that Docker needs.
+        system: [ubuntu-24.04, ubuntu-24.04-arm, macos-15-intel]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: { persist-credentials: false }
-      # The runner has Docker, kind, kubectl, Go and Node.js.
-      - name: Build Helm 4
+      - name: Start Docker
+        if: runner.os == 'macOS'
         run: |
-          go -C test/cluster/go/helm build -o "$RUNNER_TEMP/bin/helm" helm.sh/helm/v4/cmd/helm
-          echo "$RUNNER_TEMP/bin" >>"$GITHUB_PATH"
+          brew install colima docker docker-buildx
+          mkdir -p ~/.docker/cli-plugins
+          ln -sf "$(command -v docker-buildx)" ~/.docker/cli-plugins/
+          colima start --cpu 4 --memory 8
+      # The demo uses the runner's kind, kubectl and Helm, and fetches those that are missing.
       - run: make demo
+      - name: Put the pinned kind and Helm on the PATH
+        shell: bash
+        run: node_modules/.bin/node hack/install/download.ts kind helm | xargs -n1 dirname >>"$GITHUB_PATH"
       - run: kind create cluster --wait 3m
       - run: make install YES=1
       - run: helm test fleet-reload --namespace fleet-reload-system
+  # A container with the default capabilities, and without conda, Go or an engine.
+  container:
+    strategy:
+      fail-fast: false
+      matrix:
+        user: [root, node]
+    runs-on: ubuntu-24.04
+    container: { image: "node:20-bookworm", options: --init }
+    timeout-minutes: 40
+    env:
+      RUN_AS: ${{ matrix.user }}
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with: { persist-credentials: false }
+      - run: chown -R "$RUN_AS" .
+      - run: runuser -u "$RUN_AS" -- make demo
+      - run: runuser -u "$RUN_AS" -- make test
   npm-test:
     strategy:
       fail-fast: false
