@@ -12,7 +12,10 @@ ARG BASE_IMAGE=${NODE_IMAGE}
 FROM --platform=${BUILDPLATFORM} ${NODE_IMAGE} AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
-RUN npm ci --ignore-scripts
+# Both secrets are optional: an .npmrc that names a mirror, and more CA certificates.
+RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca \
+  if [ -s /run/secrets/ca ]; then export NODE_EXTRA_CA_CERTS=/run/secrets/ca; fi \
+  && npm ci --ignore-scripts
 # Without an entry in /etc/passwd, our user would be in the group root.
 RUN mkdir /accounts \
   && printf 'root:x:0:0:root:/:/sbin/nologin\nnonroot:x:65532:65532::/tmp:/sbin/nologin\n' >/accounts/passwd \

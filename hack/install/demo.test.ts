@@ -24,3 +24,28 @@ for (const [what, options] of [
     await assert.rejects(demo(machine), /would change|exists/);
     assert.deepEqual(commands, []);
   });
+
+test('a failed build starts no cluster', async (t) => {
+  const { machine, commands } = aMachine(t, { failing: /--target=demo/ });
+  await assert.rejects(demo(machine), /docker failed/);
+  assert.doesNotMatch(commands.join('\n'), /^kind/m);
+});
+
+test('a cluster that does not start leaves its logs, and advice for Podman', async (t) => {
+  const { machine, commands } = aMachine(t, { failing: /^kind create/ });
+  const calls = t.mock.method(machine, 'succeeds').mock;
+  await assert.rejects(demo(machine), /Delegate=yes/);
+  assert.match(commands.at(-2) ?? '', /^kind create .*--retain/);
+  assert.deepEqual(
+    calls.calls.slice(-2).map((call) => call.arguments[1]),
+    ['export', 'delete'],
+  );
+});
+
+test('an old kind is not used, and KIND_IMAGE chooses the node image', async (t) => {
+  const outputs = { 'kind version': 'kind v0.20.0 go1.20.4', 'download.ts kind': '/cache/kind' };
+  const { machine, commands } = aMachine(t, { outputs, env: { KIND_IMAGE: 'mirror/node:1' } });
+  await demo(machine);
+  assert.equal(machine.env['KIND'], '/cache/kind');
+  assert.match(commands.join('\n'), /^kind create .*--image=mirror\/node:1$/m);
+});

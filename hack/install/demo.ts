@@ -1,50 +1,92 @@
 /** `make demo` without the embedded cluster: on the current context if REGISTRY is set, and otherwise on a new kind cluster. */
 
 import { join } from 'node:path';
-import { deliverImage } from './images.ts';
-import { confirm, type Machine, runOnThisMachine, SetupError } from './machine.ts';
+import { buildImage, type BuiltImage, sendImage } from './images.ts';
+import {
+  confirm,
+  type Machine,
+  pathOf,
+  runOnThisMachine,
+  SetupError,
+  withAdvice,
+} from './machine.ts';
 import { describeTarget, registryOf, selectTarget, type Target } from './target.ts';
-import { type Engine, requireTools } from './tools.ts';
+import { type Engine, findEngine, OLDEST_HELM, provideTool } from './tools.ts';
 
 const KIND_CLUSTER = 'fleet-reload-demo';
 const NAMESPACES = ['namespace/shop', 'namespace/fleet-reload-system'];
 const CRD = 'customresourcedefinition/reloadpolicies.fleetreload.dev';
+const LOGS = 'dist/demo-logs';
+const KIND_ADVICE = `Without root, Podman and Docker need cgroup v2 with delegation. See https://kind.sigs.k8s.io/docs/user/rootless/, or try:
+    systemd-run --scope --user --property=Delegate=yes make demo
+If the node image cannot be pulled, name another one with KIND_IMAGE.`;
+/** The first version with `kubectl wait --for=create`. */
+const OLDEST_KUBECTL = '1.31';
+/** It starts Kubernetes 1.32. Older versions cannot load images into newer nodes. */
+const OLDEST_KIND = '0.27';
+/** The engine may run in a virtual machine, whose architecture is not ours. */
+const ARCHITECTURE_ARGS = {
+  docker: ['version', '--format={{.Server.Arch}}'],
+  podman: ['info', '--format={{.Host.Arch}}'],
+};
 
 export async function demo(machine: Machine): Promise<void> {
+  provideTool(machine, 'kubectl', OLDEST_KUBECTL);
+  provideTool(machine, 'helm', OLDEST_HELM);
   if (registryOf(machine)) await playOnCurrentContext(machine);
   else playOnKind(machine);
 }
 
 function playOnKind(machine: Machine): void {
   const { env } = machine;
-  const engine = requireTools(machine, ['kubectl', 'helm', 'kind']);
+  const engine = findEngine(machine, 'kind') as 'docker' | 'podman';
+  provideTool(machine, 'kind', OLDEST_KIND);
   // The user's own kubeconfig and current context stay as they are.
   env['KUBECONFIG'] = join(machine.folder, 'kubeconfig');
   env['KIND_EXPERIMENTAL_PROVIDER'] = engine;
   const name = `--name=${KIND_CLUSTER}`;
-  if (machine.read('kind', 'get', 'clusters').split('\n').includes(KIND_CLUSTER))
-    throw new SetupError(
-      `The cluster of another demo exists. To delete it: kind delete cluster ${name}`,
-    );
+  requireNoDemoCluster(machine);
+  const images = buildImages(machine, engine, machine.read(engine, ...ARCHITECTURE_ARGS[engine]));
+  // Check again, because the builds can take minutes.
+  requireNoDemoCluster(machine);
+  // Without --retain, kind deletes a node that fails to start, and its logs.
+  const flags = [name, '--wait=3m', '--retain'];
+  if (env['KIND_IMAGE']) flags.push(`--image=${env['KIND_IMAGE']}`);
   try {
-    machine.run('kind', 'create', 'cluster', name, '--wait=3m');
-    prepareImages(machine, engine, selectTarget(machine));
+    machine.say('Starting a kind cluster. The first start downloads its node image.');
+    withAdvice(KIND_ADVICE, () => machine.runQuietly('kind', 'create', 'cluster', ...flags));
+    sendImages(machine, engine, images, selectTarget(machine));
     machine.run('node', 'hack/demo/main.ts');
+  } catch (error) {
+    machine.say(`Saving the cluster's logs in ${LOGS}. KEEP=1 keeps the cluster, too.`);
+    if (!machine.succeeds('kind', 'export', 'logs', LOGS, name))
+      machine.say('Some logs could not be saved.');
+    throw error;
   } finally {
-    if (env['KEEP']) machine.say(`The cluster is kept. To use it: kind export kubeconfig ${name}`);
+    if (env['KEEP'])
+      machine.say(
+        `The cluster is kept. To use it: ${pathOf('kind', env)} export kubeconfig ${name}`,
+      );
     else machine.run('kind', 'delete', 'cluster', name);
   }
 }
 
+function requireNoDemoCluster(machine: Machine): void {
+  if (machine.read('kind', 'get', 'clusters').split('\n').includes(KIND_CLUSTER))
+    throw new SetupError(
+      `The cluster of another demo exists. To delete it: ${pathOf('kind', machine.env)} delete cluster --name=${KIND_CLUSTER}`,
+    );
+}
+
 async function playOnCurrentContext(machine: Machine): Promise<void> {
-  const engine = requireTools(machine, ['kubectl', 'helm']);
+  const engine = findEngine(machine);
   const target = selectTarget(machine);
   requireUnusedNames(machine);
   await confirm(
     machine,
     `${describeTarget(target)}\nThe demo installs the chart, and creates the namespaces fleet-reload-system and shop. It deletes them at the end.`,
   );
-  prepareImages(machine, engine, target);
+  sendImages(machine, engine, buildImages(machine, engine, target.architecture), target);
   // Check again, because the confirmation and the builds can take minutes.
   requireUnusedNames(machine);
   try {
@@ -61,12 +103,23 @@ function requireUnusedNames(machine: Machine): void {
     throw new SetupError(`The demo does not start, because it would change:\n${found}`);
 }
 
-function prepareImages(machine: Machine, engine: Engine, target: Target): void {
-  machine.env['DEMO_IMAGES'] = JSON.stringify({
-    operator: deliverImage(machine, engine, 'operator', target),
-    sidecar: deliverImage(machine, engine, 'sidecar', target),
-    demo: deliverImage(machine, engine, 'demo', target),
-  });
+function buildImages(
+  machine: Machine,
+  engine: Engine,
+  architecture: string,
+): readonly BuiltImage[] {
+  const names = ['operator', 'sidecar', 'demo'] as const;
+  return names.map((name) => buildImage(machine, engine, name, architecture));
+}
+
+function sendImages(
+  machine: Machine,
+  engine: Engine,
+  images: readonly BuiltImage[],
+  { destination }: Target,
+): void {
+  const refs = images.map((image) => [image.name, sendImage(machine, engine, image, destination)]);
+  machine.env['DEMO_IMAGES'] = JSON.stringify(Object.fromEntries(refs));
 }
 
 function removeDemo(machine: Machine): void {

@@ -2,9 +2,10 @@
 
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Machine, runOnThisMachine, runOrAdvise } from './machine.ts';
-import { registryOf, type Target } from './target.ts';
-import { type Engine, requireTools } from './tools.ts';
+import { type Machine, runOnThisMachine, withAdvice } from './machine.ts';
+import { writeNpmSecrets } from './npm-secrets.ts';
+import { type Destination, registryOf, type Target } from './target.ts';
+import { type Engine, findEngine } from './tools.ts';
 
 export type ImageRef = { readonly repository: string; readonly tag: string };
 
@@ -15,6 +16,8 @@ const SOURCES = {
   demo: ['--file=hack/demo/Dockerfile', 'test/cluster/src'],
 };
 type ImageName = keyof typeof SOURCES;
+/** `tag` is the short ID of the image. */
+export type BuiltImage = { readonly name: ImageName; readonly tag: string };
 
 const LOAD_ARGS = {
   kind: ['load', 'image-archive', '--name'],
@@ -29,20 +32,31 @@ export function deliverImage(
   name: ImageName,
   { architecture, destination }: Pick<Target, 'architecture' | 'destination'>,
 ): ImageRef {
-  const tag = buildImage(machine, engine, name, architecture);
+  return sendImage(machine, engine, buildImage(machine, engine, name, architecture), destination);
+}
+
+/** Pushes or loads an image. */
+export function sendImage(
+  machine: Machine,
+  engine: Engine,
+  { name, tag }: BuiltImage,
+  destination: Destination,
+): ImageRef {
   const registry = destination.kind === 'registry' ? destination.name : 'localhost';
   const repository = `${registry}/fleet-reload-${name}`;
   const ref = `${repository}:${tag}`;
-  machine.run(engine, 'tag', localRef(name), ref);
+  machine.say(`Sending the ${name} image to ${destination.name}`);
+  machine.runQuietly(engine, 'tag', localRef(name), ref);
   if (destination.kind === 'registry') {
     // Docker has no --tls-verify flag for a push: insecure registries are set in its daemon.
     const skipsTls = machine.env['INSECURE'] === '1' && engine !== 'docker';
     const advice = `Check REGISTRY, and log in: ${engine} login ${registry.split('/')[0]}\nFor a registry without TLS, Podman and Buildah need INSECURE=1.`;
-    runOrAdvise(machine, advice, engine, 'push', ...(skipsTls ? ['--tls-verify=false'] : []), ref);
+    const flags = skipsTls ? ['--tls-verify=false'] : [];
+    withAdvice(advice, () => machine.runQuietly(engine, 'push', ...flags, ref));
   } else {
     const file = join(machine.folder, `${name}.tar`);
     saveImage(machine, engine, ref, file);
-    machine.run(destination.kind, ...LOAD_ARGS[destination.kind], destination.name, file);
+    machine.runQuietly(destination.kind, ...LOAD_ARGS[destination.kind], destination.name, file);
   }
   return { repository, tag };
 }
@@ -58,17 +72,16 @@ export function imageValues(operator: ImageRef, sidecar: ImageRef): readonly str
   );
 }
 
-/** Returns the short ID of the image. */
-function buildImage(
+export function buildImage(
   machine: Machine,
   engine: Engine,
   name: ImageName,
   architecture: string,
-): string {
-  machine.say(`Building the ${name} image with ${engine}`);
+): BuiltImage {
+  machine.say(`Building the ${name} image with ${engine}. A first build can take minutes.`);
   const idFile = join(machine.folder, `${name}.id`);
   const bases = ['NODE_IMAGE', 'BASE_IMAGE'].filter((key) => machine.env[key]);
-  machine.run(
+  machine.runQuietly(
     engine,
     // Docker's provenance has the time of the build, so it would change the ID each time.
     ...(engine === 'docker'
@@ -79,15 +92,17 @@ function buildImage(
     `--tag=${localRef(name)}`,
     `--iidfile=${idFile}`,
     ...bases.map((key) => `--build-arg=${key}=${machine.env[key]}`),
+    ...(name === 'demo' ? [] : writeNpmSecrets(machine)),
     ...SOURCES[name],
   );
-  return readFileSync(idFile, 'utf8').replace('sha256:', '').slice(0, 12);
+  return { name, tag: readFileSync(idFile, 'utf8').replace('sha256:', '').slice(0, 12) };
 }
 
 function saveImage(machine: Machine, engine: Engine, ref: string, file: string): void {
   rmSync(file, { force: true });
-  if (engine === 'buildah') machine.run(engine, 'push', ref, `docker-archive:${file}:${ref}`);
-  else machine.run(engine, 'save', `--output=${file}`, ref);
+  if (engine === 'buildah')
+    machine.runQuietly(engine, 'push', ref, `docker-archive:${file}:${ref}`);
+  else machine.runQuietly(engine, 'save', `--output=${file}`, ref);
 }
 
 /** The name in the chart's default values. */
@@ -97,7 +112,7 @@ function localRef(name: ImageName): string {
 
 function makeImages(machine: Machine): void {
   const destination = registryOf(machine);
-  const engine = requireTools(machine, []);
+  const engine = findEngine(machine);
   const architecture = machine.env['ARCH'] || machine.architecture;
   const results = (['operator', 'sidecar'] as const).map((name) => {
     if (destination) {

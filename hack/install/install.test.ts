@@ -5,7 +5,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { install } from './install.ts';
 import { aMachine } from './testing/a-machine.ts';
@@ -29,8 +29,7 @@ for (const [context, minikube, load] of [
 test('the chart gets the images that were built for the nodes and pushed to REGISTRY', async (t) => {
   const { machine, commands } = aMachine(t, {
     env: { REGISTRY: 'example.com/team/' },
-    outputs: { architecture: 'arm64 arm64' },
-    failing: /^docker info/,
+    outputs: { architecture: 'arm64 arm64', 'engine.sh': 'podman' },
   });
   await install(machine);
   assert.match(commands[0] ?? '', /^podman build .*--platform=linux\/arm64/);
@@ -68,15 +67,7 @@ for (const [options, message, reason] of [
   [{ answer: null, env: { YES: '0' } }, /add YES=1/, 'nobody can be asked'],
   [{ outputs: { 'current-context': 'prod' } }, /REGISTRY=/, 'the images cannot reach the nodes'],
   [{ outputs: { architecture: 'amd64 arm64' } }, /make release/, 'some nodes could not run them'],
-  [{ outputs: { 'helm version': 'v3.19.0' } }, /Helm 4:\n.*linux-amd64/, 'Helm is too old'],
-  [{ failing: /^kind/ }, /kind-linux-amd64/, 'kind is missing'],
-  [{ failing: / info/ }, /A running docker/, 'Docker is stopped'],
-  [{ failing: /buildx|podman|buildah|dnf/ }, /apt-get install docker-buildx/, 'buildx is missing'],
-  [
-    { platform: 'darwin', failing: /./ },
-    /brew install kubectl[^]*brew install helm[^]*brew install podman/,
-    'a Mac lacks all tools',
-  ],
+  [{ outputs: { 'current-context': 'k3d-a' }, failing: /^k3d/ }, /Put k3d on/, 'k3d is missing'],
 ] as const)
   test(`nothing is built or installed if ${reason}`, async (t) => {
     const { machine, commands } = aMachine(t, options);
@@ -91,4 +82,55 @@ for (const [failing, advice] of [
   test(`a failed ${failing.source} ends with the next step`, async (t) => {
     const { machine } = aMachine(t, { env: { REGISTRY: 'example.com/team' }, failing });
     await assert.rejects(install(machine), advice);
+  });
+
+test('Helm 3 installs the chart, without the flag that only Helm 4 has', async (t) => {
+  const { machine, commands } = aMachine(t, { outputs: { 'helm version': 'v3.14.0+gc309b6f' } });
+  await install(machine);
+  assert.equal(machine.env['HELM'], undefined);
+  assert.match(commands.at(-1) ?? '', /^helm upgrade (?!.*--force-conflicts)/);
+});
+
+test('an old Helm and a missing kind come from our cache, and an old kubectl is used', async (t) => {
+  const outputs = {
+    'helm version': 'v3.9.4',
+    'kubectl version': 'Client Version: v1.30.0',
+    'download.ts helm': '/cache/helm',
+    'download.ts kind': '/cache/kind',
+  };
+  const { machine } = aMachine(t, { outputs, failing: /^kind version/ });
+  await install(machine);
+  const { HELM, KIND, KUBECTL } = machine.env;
+  assert.deepEqual([HELM, KIND, KUBECTL], ['/cache/helm', '/cache/kind', undefined]);
+});
+
+test("the build gets npm's mirror, its login and the CAs as secrets, and no other login", async (t) => {
+  const home = aMachine(t).machine.folder;
+  writeFileSync(
+    `${home}/.npmrc`,
+    '//npm.example.com/:_authToken=${TOKEN}\n//npm.example.com.au/:_authToken=other',
+  );
+  for (const name of ['one', 'two']) writeFileSync(`${home}/${name}.pem`, name);
+  const { machine, commands } = aMachine(t, {
+    env: { TOKEN: 'hidden', NODE_EXTRA_CA_CERTS: `${home}/two.pem` },
+    outputs: {
+      'get registry': 'https://npm.example.com/all/',
+      'get userconfig': `${home}/.npmrc`,
+      'get cafile': `${home}/one.pem`,
+    },
+  });
+  await install(machine);
+  assert.match(commands[0] ?? '', /--secret=id=npmrc,src=npmrc --secret=id=ca,src=ca /);
+  assert.equal(
+    readFileSync(`${machine.folder}/npmrc`, 'utf8'),
+    'registry=https://npm.example.com/all/\n//npm.example.com/:_authToken=hidden',
+  );
+  assert.equal(readFileSync(`${machine.folder}/ca`, 'utf8'), 'one\ntwo');
+});
+
+for (const registry of ['https://registry.npmjs.org/', 'http://localhost:4873/'])
+  test(`the build gets no secret for ${registry}`, async (t) => {
+    const { machine, commands } = aMachine(t, { outputs: { 'get registry': registry } });
+    await install(machine);
+    assert.doesNotMatch(commands.join('\n'), /--secret/);
   });

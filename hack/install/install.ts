@@ -3,9 +3,9 @@
 import { existsSync } from 'node:fs';
 import { GROUP } from '../../crds/kind.ts';
 import { deliverImage, imageValues } from './images.ts';
-import { confirm, type Machine, runOnThisMachine, runOrAdvise, SetupError } from './machine.ts';
+import { confirm, type Machine, runOnThisMachine, SetupError, withAdvice } from './machine.ts';
 import { describeTarget, selectTarget } from './target.ts';
-import { requireTools } from './tools.ts';
+import { findEngine, hasVersion, OLDEST_HELM, provideTool } from './tools.ts';
 
 const MANAGED_BY = 'app.kubernetes.io/managed-by';
 const HELM_ADVICE = `To see whether another install is running, or pods cannot start:
@@ -15,7 +15,9 @@ const HELM_ADVICE = `To see whether another install is running, or pods cannot s
 export async function install(machine: Machine): Promise<void> {
   const values = machine.env['VALUES'];
   if (values && !existsSync(values)) throw new SetupError(`VALUES: there is no file ${values}.`);
-  const engine = requireTools(machine, ['kubectl', 'helm']);
+  const engine = findEngine(machine);
+  provideTool(machine, 'kubectl');
+  provideTool(machine, 'helm', OLDEST_HELM);
   const target = selectTarget(machine);
   await confirm(
     machine,
@@ -25,10 +27,7 @@ export async function install(machine: Machine): Promise<void> {
   const sidecar = deliverImage(machine, engine, 'sidecar', target);
   adoptCrds(machine);
   machine.say('Installing the chart. To watch: kubectl get pods -n fleet-reload-system');
-  runOrAdvise(
-    machine,
-    HELM_ADVICE,
-    'helm',
+  const args = [
     'upgrade',
     '--install',
     'fleet-reload',
@@ -36,12 +35,14 @@ export async function install(machine: Machine): Promise<void> {
     '--namespace=fleet-reload-system',
     '--create-namespace',
     '--reset-then-reuse-values',
-    // kubectl shares the ownership of the fields that it applied, so Helm could not change the CRDs.
-    '--force-conflicts',
+    // kubectl shares the ownership of the fields that it applied, so Helm 4 could not change the CRDs.
+    // Helm 3 ignores that ownership, and has no such flag.
+    ...(hasVersion(machine, 'helm', '4.0') ? ['--force-conflicts'] : []),
     '--wait',
     ...(values ? [`--values=${values}`] : []),
     ...imageValues(operator, sidecar),
-  );
+  ];
+  withAdvice(HELM_ADVICE, () => machine.run('helm', ...args));
 }
 
 /**

@@ -19,6 +19,8 @@ export type Machine = {
   readonly folder: string;
   /** Runs a command, and shows its output. Throws if it fails. */
   run(program: string, ...args: readonly string[]): void;
+  /** Runs a command. If it fails, the error has the end of its output. */
+  runQuietly(program: string, ...args: readonly string[]): void;
   /** Returns the output of a command. Throws if it fails. */
   read(program: string, ...args: readonly string[]): string;
   succeeds(program: string, ...args: readonly string[]): boolean;
@@ -30,14 +32,10 @@ export type Machine = {
 /** An error that the user can fix. It is printed without a stack trace. */
 export class SetupError extends Error {}
 
-/** Runs a command. If it fails, the error ends with `advice`. */
-export function runOrAdvise(
-  machine: Machine,
-  advice: string,
-  ...command: Parameters<Machine['run']>
-): void {
+/** If `step` fails, the error ends with `advice`. */
+export function withAdvice(advice: string, step: () => void): void {
   try {
-    machine.run(...command);
+    step();
   } catch (error) {
     throw error instanceof SetupError ? new SetupError(`${error.message}\n${advice}`) : error;
   }
@@ -66,6 +64,7 @@ export async function runOnThisMachine(
       env: process.env,
       folder,
       run: (program, ...args) => void execute(program, args, 'inherit'),
+      runQuietly,
       read: (program, ...args) => execute(program, args, 'pipe').trim(),
       succeeds: (program, ...args) => spawnSync(pathOf(program), args).status === 0,
       say: console.log,
@@ -80,8 +79,17 @@ export async function runOnThisMachine(
   }
 }
 
-function pathOf(program: string): string {
-  return { kubectl: process.env['KUBECTL'], helm: process.env['HELM'] }[program] || program;
+/** The variables KUBECTL, HELM and KIND override the PATH. */
+export function pathOf(program: string, env: Machine['env'] = process.env): string {
+  return { kubectl: env['KUBECTL'], helm: env['HELM'], kind: env['KIND'] }[program] || program;
+}
+
+function runQuietly(program: string, ...args: readonly string[]): void {
+  const options = { encoding: 'utf8', maxBuffer: Infinity } as const;
+  const { status, stdout, stderr, error } = spawnSync(pathOf(program), args, options);
+  if (status === 0) return;
+  const cause = error?.message ?? `${stdout}${stderr}`.trim().split('\n').slice(-40).join('\n');
+  throw new SetupError(`This command failed: ${program} ${args.join(' ')}\n${cause}`);
 }
 
 function execute(program: string, args: readonly string[], output: 'inherit' | 'pipe'): string {

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { type Machine, SetupError } from './machine.ts';
-import { requireTools } from './tools.ts';
+import { provideTool } from './tools.ts';
 
 /** `name` is the name of the local cluster, or the registry with its path. */
 export type Destination = {
@@ -31,7 +31,12 @@ export function selectTarget(machine: Machine): Target {
   const context = machine.read('kubectl', 'config', 'current-context');
   pinContext(machine, context);
   const destination = registryOf(machine) ?? findLocalCluster(machine, context);
-  if (destination.kind !== 'registry') requireTools(machine, [destination.kind]);
+  const { kind } = destination;
+  if (kind === 'kind') provideTool(machine, kind);
+  else if (kind !== 'registry' && !machine.succeeds(kind, '--help'))
+    throw new SetupError(
+      `The context ${context} needs ${kind} to load images. Put ${kind} on the PATH, or set REGISTRY.`,
+    );
   const output = '--output=jsonpath={.clusters[0].cluster.server}';
   const server = machine.read('kubectl', 'config', 'view', '--minify', output);
   const [architecture = machine.architecture, ...others] = readNodes(

@@ -1,67 +1,37 @@
-/** Finds the programs that an install needs. One message says how to get all the missing ones. */
+/** Finds the programs that an install needs. A tool that is missing or too old is fetched into our cache. */
 
-import { type Machine, SetupError } from './machine.ts';
+import { type Machine, pathOf } from './machine.ts';
 
-const ENGINES = ['docker', 'podman', 'buildah'] as const;
-export type Engine = (typeof ENGINES)[number];
+export type Engine = 'docker' | 'podman' | 'buildah';
 
-/** The download of each tool for Linux. */
-const DOWNLOADS = {
-  kubectl: 'https://dl.k8s.io/release/v1.34.3/bin/linux/ARCH/kubectl',
-  helm: 'https://get.helm.sh/helm-v4.1.3-linux-ARCH.tar.gz',
-  kind: 'https://kind.sigs.k8s.io/dl/v0.30.0/kind-linux-ARCH',
-  k3d: 'https://github.com/k3d-io/k3d/releases/latest/download/k3d-linux-ARCH',
-  minikube: 'https://github.com/kubernetes/minikube/releases/latest/download/minikube-linux-ARCH',
+const VERSION_ARGS = {
+  kubectl: ['version', '--client'],
+  helm: ['version', '--short'],
+  kind: ['version'],
 };
-type Tool = keyof typeof DOWNLOADS;
+type Tool = keyof typeof VERSION_ARGS;
 
-/** Returns the first container engine that works. Throws if there is none, or if a tool is missing. */
-export function requireTools(machine: Machine, tools: readonly Tool[]): Engine {
-  const wanted = machine.env['ENGINE'];
-  // kind runs its nodes in containers, and buildah only builds images.
-  const suitable = ENGINES.filter((name) => name !== 'buildah' || !tools.includes('kind'));
-  const candidates = suitable.filter((name) => !wanted || name === wanted);
-  if (candidates.length === 0)
-    throw new SetupError(`ENGINE is ${wanted}. Use one of: ${suitable.join(', ')}.`);
-  const engine = candidates.find((name) => canBuild(machine, name));
-  const missing = tools
-    .filter((tool) => !isInstalled(machine, tool))
-    .map((tool) => `${tool === 'helm' ? 'Helm 4' : tool}:\n    ${installCommand(machine, tool)}`);
-  if (engine === undefined) missing.push(engineAdvice(machine, candidates));
-  else if (missing.length === 0) return engine;
-  throw new SetupError(['This machine needs:', ...missing].join('\n- '));
+/** The first version with --reset-then-reuse-values. */
+export const OLDEST_HELM = '3.14';
+
+/** `make` has run the same script before, so the user has seen its advice if no engine works. */
+export function findEngine(machine: Machine, ...purpose: readonly 'kind'[]): Engine {
+  return machine.read('hack/make/engine.sh', ...purpose) as Engine;
 }
 
-function canBuild(machine: Machine, engine: Engine): boolean {
-  if (!machine.succeeds(engine, 'info')) return false;
-  return engine !== 'docker' || machine.succeeds('docker', 'buildx', 'version');
+/** Later commands use the fetched tool. The user's own tool stays as it is. */
+export function provideTool(machine: Machine, tool: Tool, oldest = '0.0'): void {
+  if (hasVersion(machine, tool, oldest)) return;
+  const fault = hasVersion(machine, tool, '0.0') ? `older than ${oldest}` : 'missing';
+  machine.say(`${tool} is ${fault}. Fetching it into our cache.`);
+  machine.env[tool.toUpperCase()] = machine.read('node', 'hack/install/download.ts', tool);
+  machine.say(`Using ${pathOf(tool, machine.env)}`);
 }
 
-function isInstalled(machine: Machine, tool: Tool): boolean {
-  if (!machine.succeeds(tool, '--help')) return false;
-  return tool !== 'helm' || !machine.read('helm', 'version', '--short').startsWith('v3.');
-}
-
-function installCommand({ platform, architecture }: Machine, tool: Tool): string {
-  if (platform === 'darwin') return `brew install ${tool}`;
-  const url = DOWNLOADS[tool].replace('ARCH', architecture);
-  const unpack = url.endsWith('.tar.gz') ? ` | tar -xzO linux-${architecture}/${tool}` : '';
-  const file = `~/.local/bin/${tool}`;
-  return `mkdir -p ~/.local/bin && curl -fsSL ${url}${unpack} >${file} && chmod +x ${file} && export PATH=~/.local/bin:$PATH`;
-}
-
-function engineAdvice(machine: Machine, candidates: readonly Engine[]): string {
-  const installed = candidates.find((name) => machine.succeeds(name, '--version'));
-  if (installed && !machine.succeeds(installed, 'info'))
-    return `A running ${installed}. Start it, and check that you may use it:\n    ${installed} info`;
-  const isMac = machine.platform === 'darwin';
-  const manager = machine.succeeds('dnf', '--version') ? 'dnf' : 'apt-get';
-  const install = isMac ? 'brew install' : `sudo ${manager} install`;
-  // Docker does not look into Homebrew's folders. Docker's own repository has another package name.
-  const rest = isMac
-    ? '&& mkdir -p ~/.docker/cli-plugins && ln -sf "$(command -v docker-buildx)" ~/.docker/cli-plugins/'
-    : '# with Docker CE: docker-buildx-plugin';
-  if (installed) return `Docker's plugin buildx:\n    ${install} docker-buildx ${rest}`;
-  const start = isMac ? ' && podman machine init --now' : '';
-  return `A container engine (${candidates.join(', ')}), for example:\n    ${install} podman${start}`;
+export function hasVersion(machine: Machine, tool: Tool, oldest: string): boolean {
+  if (!machine.succeeds(tool, ...VERSION_ARGS[tool])) return false;
+  // A build from source may name no version. It counts as new.
+  const version = /v(\d+\.\d+)/.exec(machine.read(tool, ...VERSION_ARGS[tool]))?.[1];
+  if (version === undefined || version === '0.0') return true;
+  return version.localeCompare(oldest, 'en', { numeric: true }) >= 0;
 }

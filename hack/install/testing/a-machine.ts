@@ -16,7 +16,11 @@ type Options = {
 /** A machine with all tools and the context kind-dev. It records the commands that change something. */
 export function aMachine(t: TestContext, options: Options = {}) {
   const { platform = 'linux', env = {}, failing, answer = 'y' } = options;
-  const outputs = Object.entries({ 'current-context': 'kind-dev', ...options.outputs });
+  const outputs = Object.entries({
+    'current-context': 'kind-dev',
+    'engine.sh': 'docker',
+    ...options.outputs,
+  });
   const folder = mkdtempSync(join(tmpdir(), 'machine-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const commands: string[] = [];
@@ -32,6 +36,7 @@ export function aMachine(t: TestContext, options: Options = {}) {
       const idFile = words.find((word) => word.startsWith('--iidfile='))?.split('=')[1];
       if (idFile) writeFileSync(idFile, 'sha256:0123456789abcdef');
     },
+    runQuietly: (...words) => machine.run(...words),
     read: (...words) => outputs.find(([key]) => words.join(' ').includes(key))?.[1] ?? '',
     succeeds: (...words) => !failing?.test(words.join(' ')),
     say: (text) => void messages.push(text),
