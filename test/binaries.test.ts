@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { skipUnless } from '../../test/support/skip-unless.ts';
+import { skipUnless } from './support/skip-unless.ts';
 
 const BINARIES = 'test/cluster/binaries.sh';
 const COPIED = [BINARIES, 'test/cluster/lib.sh', 'hack/make/cache.sh', 'hack/install/download.ts'];
