@@ -57,6 +57,13 @@ cluster_env() {
   KUBECTL=$BIN/kubectl HELM=$BIN/helm
 }
 
+# local_env: exports what hack/local needs, and forgets any other cluster.
+local_env() {
+  [ -n "${BIN:-}" ] || binaries || return
+  unset CLUSTER KUBECONFIG
+  export KUBE_BIN=$BIN KUBECTL=$BIN/kubectl HELM=$BIN/helm
+}
+
 kubeconfig() { echo "${XDG_STATE_HOME:-${HOME:-/root}/.local/state}/fleet-reload/$1/kubeconfig"; }
 
 # images: the operator's and the sidecar's, made where their code changed. DOCKERFILE=1 builds them with a container engine.

@@ -154,3 +154,11 @@ new_operator() { OPERATOR=shared node_test test/on-cluster/disruptive/new-operat
 readme() { node_test test/on-cluster/readme/readme.test.ts && cluster_end readme; }
 # These look through all that the stories before them have left on the cluster.
 hygiene() { node_test --test-concurrency=1 'test/on-cluster/hygiene/**/*.test.ts'; }
+
+# These two need Linux and no root: see hack/local. Each starts and ends a control plane of its own, so it can run beside any tier.
+local_api() (
+  local_env && node_test --test-global-setup=./test/on-cluster/local/global-setup.ts $SIDE_BY_SIDE 'test/on-cluster/api/**/*.test.ts'
+)
+local_story() (
+  local_env && node_test test/on-cluster/local/rollout.test.ts
+)

@@ -1,5 +1,5 @@
 import { parseAllDocuments } from 'yaml';
-import { kubectl, onCluster } from './kubectl.ts';
+import { helmTemplate, kubectl } from './kubectl.ts';
 import { until } from './until.ts';
 
 const PLURALS = [
@@ -32,9 +32,7 @@ export async function applyDefinitions(): Promise<void> {
 
 /** The admission policies of a release that manages one namespace, as YAML. The release and its own namespace have the same name. */
 export async function renderAdmissionPolicies(release: string, namespace: string): Promise<string> {
-  const rendered = await onCluster(
-    'helm',
-    'template',
+  const rendered = await helmTemplate(
     release,
     'charts/fleet-reload',
     '-n',

@@ -25,6 +25,11 @@ export function kubectl(args: readonly string[], input = ''): Promise<string> {
   return run(process.env.KUBECTL ?? 'kubectl', args, stdin);
 }
 
+/** Runs `helm template ARGS`, which needs no cluster. */
+export function helmTemplate(...args: readonly string[]): Promise<string> {
+  return run(process.env.HELM ?? 'helm', ['template', ...args], '');
+}
+
 /** Runs `kubectl auth can-i ARGS`. Throws if kubectl answers neither yes nor no. */
 export function canI(args: readonly string[]): Promise<boolean> {
   return new Promise((resolve, reject) => {

@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { API_VERSION } from '../../../crds/kind.ts';
 import { eventually } from '../../support/api-user.ts';
 import { applyDefinitions } from '../../support/definitions.ts';
-import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { helmTemplate, kubectl } from '../../support/kubectl.ts';
 
 const NAME = 'log-keys';
 const run = (line: string, input = '') => kubectl(['-n', NAME, ...line.split(' ')], input);
@@ -36,7 +36,7 @@ before(async () => {
   await applyDefinitions();
   await run(`create namespace ${NAME}`);
   const flags = ['--show-only=templates/log-keys.yaml'];
-  policy = await onCluster('helm', 'template', NAME, 'charts/fleet-reload', ...flags);
+  policy = await helmTemplate(NAME, 'charts/fleet-reload', ...flags);
   await run('apply -f -', policy);
   await run('create role all --verb=update --resource=logkeys.fleetreload.dev');
   await run('create rolebinding all --role=all --group=system:authenticated');

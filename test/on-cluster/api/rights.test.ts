@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { isGolden } from '../../support/golden.ts';
-import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { helmTemplate, kubectl } from '../../support/kubectl.ts';
 import { until } from '../../support/until.ts';
 
 const OPERATOR_NAMESPACE = 'rights-system';
@@ -73,10 +73,7 @@ test('helm test may edit only in its temporary namespace', async () => {
  */
 async function renderRoles(values: readonly string[], ofTest = false): Promise<string> {
   const set = values.flatMap((value) => ['--set', value]);
-  const rendered = await onCluster(
-    'helm',
-    'template',
-    'rights',
+  const rendered = await helmTemplate('rights',
     'charts/fleet-reload',
     '-n',
     OPERATOR_NAMESPACE,

@@ -16,7 +16,7 @@ import {
 import { connectAsAccount } from '../../support/account-client.ts';
 import { eventually } from '../../support/api-user.ts';
 import { makeAnew, makeUnlabelled } from '../../support/fleet.ts';
-import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { helmTemplate, kubectl } from '../../support/kubectl.ts';
 import { until } from '../../support/until.ts';
 
 const [OWN, SHOP, OUTSIDE] = ['tokens-system', 'tokens-shop', 'tokens-outside'];
@@ -202,10 +202,7 @@ async function renderAccounts(): Promise<string> {
     (it) => `--show-only=templates/${it}.yaml`,
   );
   const values = `--set=externalConfig.enabled=true,roles.create=false,excludedNamespaces={${EXCLUDED}}`;
-  const rendered = await onCluster(
-    'helm',
-    'template',
-    'tokens',
+  const rendered = await helmTemplate('tokens',
     'charts/fleet-reload',
     '-n',
     OWN,
