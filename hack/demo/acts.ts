@@ -9,7 +9,6 @@ import {
   type LoggedAck,
   type Observer,
   askPod,
-  countServing,
   installCheckout,
   podUrls,
   readReload,
@@ -57,7 +56,8 @@ export type Facts = {
   readonly failed: number;
 };
 
-const ACT_TIMEOUT_S = 90;
+/** It only turns a hang into a failure. */
+const ACT_TIMEOUT_S = 300;
 
 export async function perform(act: Act, observer: Observer, load: Load): Promise<Facts> {
   const before = {
@@ -85,7 +85,7 @@ export async function perform(act: Act, observer: Observer, load: Load): Promise
   const rollout = observer.status().rollout ?? 0;
   const reload = rollout > before.rollout ? await waitForFinishedReload(rollout) : null;
   const answers = reload ? acksFor(reload.spec.revision, observer) : [];
-  const serving = await countServing();
+  const serving = await observer.serving();
   const after = await load.report();
   const servedBy = after.servedBy[act.version]?.length ?? 0;
   return {
@@ -115,7 +115,7 @@ async function waitForFinishedReload(rollout: number): Promise<Reload> {
   const done = await until(async () => {
     const reload = await readReload(rollout);
     return reload.status?.completionTime ? reload : null;
-  }, 10);
+  }, ACT_TIMEOUT_S);
   return done ?? (await readReload(rollout));
 }
 
@@ -138,7 +138,7 @@ export const ACTS: readonly Act[] = [
   },
   {
     title: 'An edit with a typo (v3)',
-    story: 'One pod got it, and its nginx did not load it. The pod was rolled back.',
+    story: 'One pod got it, and its app did not load it. The pod was rolled back.',
     edit: 'hack/demo/edits/2-bad.yaml',
     version: 'v3',
     promises: (facts) => ({

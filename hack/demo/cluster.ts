@@ -141,6 +141,7 @@ export type Observer = {
   readonly status: () => ReloadPolicyStatus;
   /** The acks of the pods in the operator's log, oldest first. */
   readonly answers: () => readonly LoggedAck[];
+  readonly serving: () => ReturnType<typeof countServing>;
 };
 
 /** A line in the operator's log with the answer of a pod to an edit. */
@@ -157,12 +158,8 @@ export type LoggedAck = {
 
 export function createObserver(signal: AbortSignal): Observer {
   let status: ReloadPolicyStatus = {};
-  const answers = new Map<string, LoggedAck>();
+  const logLines: string[] = [];
   const onStatus = (line: string) => line && (status = JSON.parse(line) as ReloadPolicyStatus);
-  const onLogLine = (line: string) => {
-    const ack = /"pod (applied|refused)"/.test(line) ? (JSON.parse(line) as LoggedAck) : null;
-    if (ack) answers.set(`${ack.msg} ${ack.pod} ${ack.revision} ${ack.attempt}`, ack);
-  };
   const operatorPods = ['-n', 'fleet-reload-system', '-l', 'app.kubernetes.io/name=fleet-reload'];
   follow(
     ['get', 'reloadpolicy', 'web', '-n', 'shop', '--watch', '-o', 'jsonpath={.status}{"\\n"}'],
@@ -171,10 +168,24 @@ export function createObserver(signal: AbortSignal): Observer {
   );
   follow(
     ['logs', ...operatorPods, '--tail=-1', '--follow', '--max-log-requests=10'],
-    onLogLine,
+    (line) => logLines.push(line),
     signal,
   );
-  return { status: () => status, answers: () => [...answers.values()] };
+  return {
+    status: () => status,
+    answers: () => parseAcks(logLines),
+    serving: async () => countServing(await podUrls('web')),
+  };
+}
+
+/** Returns each ack once, although a restarted `kubectl logs` repeats its lines. */
+export function parseAcks(logLines: readonly string[]): readonly LoggedAck[] {
+  const acks = new Map<string, LoggedAck>();
+  for (const line of logLines) {
+    const ack = /"pod (applied|refused)"/.test(line) ? (JSON.parse(line) as LoggedAck) : null;
+    if (ack) acks.set(`${ack.msg} ${ack.pod} ${ack.revision} ${ack.attempt}`, ack);
+  }
+  return [...acks.values()];
 }
 
 export async function readReload(rollout: number): Promise<Reload> {
@@ -184,11 +195,9 @@ export async function readReload(rollout: number): Promise<Reload> {
 }
 
 /** Asks each pod, and returns the number of pods for each version, such as `v2 → 10`. */
-export async function countServing(): Promise<ReadonlyMap<string, number>> {
+export async function countServing(urls: readonly string[]): Promise<ReadonlyMap<string, number>> {
   const versionAt = async (url: string) => (await askPod(url)).split(' ')[0] ?? '';
-  const versions = await Promise.all(
-    (await podUrls('web')).map((url) => versionAt(url).catch(() => 'no answer')),
-  );
+  const versions = await Promise.all(urls.map((url) => versionAt(url).catch(() => 'no answer')));
   return new Map(
     [...new Set(versions)]
       .toSorted()

@@ -27,7 +27,7 @@ const MAX_DURATION_MS = 15 * 60_000;
 
 /** Sends requests until the signal aborts. Each response has the version and the pod's name, such as `v2 web-abc`. */
 export function startLoad(
-  url: string,
+  url: string | (() => string),
   perSecond: number,
   signal: AbortSignal,
   timeoutMs = TIMEOUT_MS,
@@ -44,7 +44,8 @@ export function startLoad(
     AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]),
     () => {
       requests += 1;
-      fetchOnce(url, timeoutMs).then(recordResponse, (error: Error) =>
+      const target = typeof url === 'string' ? url : url();
+      fetchOnce(target, timeoutMs).then(recordResponse, (error: Error) =>
         failures.push(error.message),
       );
     },

@@ -7,7 +7,7 @@
  */
 
 import { median } from '../bench/findings.ts';
-import { ACTS, perform, type Promises, releaseBadly, type Facts } from './acts.ts';
+import { ACTS, perform, releaseBadly, type Facts } from './acts.ts';
 import {
   askPod,
   createObserver,
@@ -16,7 +16,8 @@ import {
   startLoadInPod,
   podUrls,
 } from './cluster.ts';
-import { describeAct, live, runAsMain, say, seconds, title } from './screen.ts';
+import { reportAct, reportEdit, reportTotals } from './report.ts';
+import { live, runAsMain, say, seconds, title } from './screen.ts';
 import { until, apply } from './kubectl.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { styleText } from 'node:util';
@@ -51,8 +52,7 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   for (const [index, act] of ACTS.entries()) {
     title(index + 2, act.title);
     const facts = await perform(act, observer, load);
-    const texts = { story: act.story, result: describeResult(facts), message: facts.message };
-    broken.push(...reportAct(texts, act.promises(facts)));
+    broken.push(...reportEdit(act, facts));
     const first = msUntilFirstReload(facts);
     if (facts.reload?.status?.outcome === 'Succeeded' && first !== null)
       firstPodTimesMs.push(first);
@@ -63,46 +63,13 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   say(
     `With Fleet Reload, a good edit reached its first pod after ${seconds(median(firstPodTimesMs))}.`,
   );
-  const { requests, failed, lastFailure } = await load.report();
-  say(`In all, ${failed} of ${requests} requests failed.`);
-  if (failed > 0) say(`The last failure: ${lastFailure}`);
-  const allKept = broken.length === 0 && failed === 0;
-  say(
-    allKept
-      ? styleText('green', 'Every promise was kept.')
-      : styleText('red', `Broken: ${broken.join('; ') || 'no request fails'}.`),
-  );
-  return allKept;
-}
-
-/** Prints how an act went, and returns its broken promises. */
-function reportAct(
-  texts: Parameters<typeof describeAct>[0],
-  promises: Promises,
-): readonly string[] {
-  const broken = Object.keys(promises).filter((claim) => !promises[claim]);
-  for (const text of describeAct(texts, broken)) say(text);
-  return broken;
-}
-
-/** Such as `10 pods serve v2 after 14.1 s. 0 of 1786 requests failed.` */
-function describeResult(facts: Facts): string {
-  const serving = [...facts.serving].map(([version, pods]) => `${pods} pods serve ${version}`);
-  const hasSucceeded = facts.reload?.status?.outcome === 'Succeeded';
-  const time = hasSucceeded ? ` after ${seconds(msUntilLastReload(facts))}` : '';
-  return `${serving.join(', ')}${time}. ${facts.failed} of ${facts.requests} requests failed.`;
+  return reportTotals(await load.report(), broken);
 }
 
 /** Returns the time from the response to the PATCH until the first reload, or null if no pod reloaded. */
 function msUntilFirstReload({ answers, applied }: Facts): number | null {
   const firedAt = answers[0]?.firedAt;
   return firedAt ? Math.round(firedAt - applied.answeredAt) : null;
-}
-
-/** Returns the time until the last pod confirmed its reload. */
-function msUntilLastReload({ answers, applied }: Facts): number {
-  const last = Math.max(...answers.map(({ firedAt, tookMs }) => (firedAt ?? 0) + (tookMs ?? 0)));
-  return last - applied.answeredAt;
 }
 
 /**

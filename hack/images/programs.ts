@@ -77,7 +77,7 @@ export const PROGRAMS = {
 /** Builds the files that the image adds to its base. */
 export async function bundledFiles({
   files,
-}: Program): Promise<readonly (Bundle & { readonly path: string })[]> {
+}: Pick<Program, 'files'>): Promise<readonly (Bundle & { readonly path: string })[]> {
   const buildFile = (path: string, source: string) =>
     buildBundle(join(ROOT, source), path.endsWith('.cjs') ? 'cjs' : 'esm');
   return await Promise.all(

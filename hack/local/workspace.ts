@@ -81,13 +81,13 @@ export function createWorkspace() {
 
     /** Polls until `ask` has a truthy answer, and returns it. An error counts as no answer. */
     async waitFor<T>(what: string, ask: () => Promise<T>): Promise<NonNullable<T>> {
-      let cause: unknown;
+      let lastError = '';
       for (const deadline = Date.now() + HANG_MS; Date.now() < deadline; await sleep(250)) {
         end.signal.throwIfAborted();
-        const answer = await ask().catch((error: unknown) => void (cause = error));
+        const answer = await ask().catch((error: Error) => void (lastError = error.message));
         if (answer) return answer;
       }
-      throw new Error(`The wait for ${what} timed out. KEEP=1 keeps the logs.`, { cause });
+      throw new Error(`The wait for ${what} timed out. KEEP=1 keeps the logs. ${lastError}`.trim());
     },
 
     async close(): Promise<void> {

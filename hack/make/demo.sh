@@ -1,12 +1,38 @@
 #!/bin/bash
-# demo.sh: the demo on a cluster of its own (KEEP=1 keeps it): the embedded one where that can run, and otherwise kind.
-# With REGISTRY, it uses the cluster of the current context.
+# demo.sh: the demo on the first of these that can run: the embedded cluster, kind, or local processes (Linux).
+# With REGISTRY, it uses the cluster of the current context. KEEP=1 keeps the cluster, or the logs of the local processes.
 . "$(dirname "$0")/lib.sh"
-if [ -n "${REGISTRY:-}" ] || ! needs cluster 2>/dev/null; then
-  [ -n "${REGISTRY:-}" ] || echo 'The demo uses kind. The embedded cluster cannot run here: `make cluster` says why.'
-  exec "$ROOT/hack/make/npm.sh" node hack/install/demo.ts
+cd "$ROOT"
+needs packages
+
+# with_engine [kind]: a missing engine is reported before anything is downloaded.
+with_engine() {
+  hack/make/engine.sh "$@" >/dev/null
+  exec hack/make/npm.sh node hack/install/demo.ts
+}
+
+[ -z "${REGISTRY:-}" ] || with_engine
+
+if lacks=$(needs cluster 2>&1); then
+  echo 'The demo uses the embedded cluster, because this machine can run it.'
+  alone demo
+  packages
+  cluster_fresh demo
+  node hack/demo/main.ts
+  exit
 fi
-alone demo
+
+# The first item of the list, on one line, and without its advice.
+lacks=$(tr -s '\n ' ' ' <<<"${lacks#*- }")
+echo "The embedded cluster needs ${lacks%% Do: *}"
+
+if [ "$(uname -s)" != Linux ] || [ -n "${ENGINE:-}" ] || hack/make/engine.sh kind >/dev/null 2>&1; then
+  echo 'So the demo uses kind.'
+  with_engine kind
+fi
+
+echo 'kind needs a working Docker with buildx, or Podman. So the demo uses local processes.'
 packages
-cluster_fresh demo
-node "$ROOT/hack/demo/main.ts"
+local_env
+trade_memory_for_cpu
+exec node hack/local/main.ts

@@ -73,7 +73,8 @@ test('helm test may edit only in its temporary namespace', async () => {
  */
 async function renderRoles(values: readonly string[], ofTest = false): Promise<string> {
   const set = values.flatMap((value) => ['--set', value]);
-  const rendered = await helmTemplate('rights',
+  const rendered = await helmTemplate(
+    'rights',
     'charts/fleet-reload',
     '-n',
     OPERATOR_NAMESPACE,

@@ -202,13 +202,7 @@ async function renderAccounts(): Promise<string> {
     (it) => `--show-only=templates/${it}.yaml`,
   );
   const values = `--set=externalConfig.enabled=true,roles.create=false,excludedNamespaces={${EXCLUDED}}`;
-  const rendered = await helmTemplate('tokens',
-    'charts/fleet-reload',
-    '-n',
-    OWN,
-    values,
-    ...files,
-  );
+  const rendered = await helmTemplate('tokens', 'charts/fleet-reload', '-n', OWN, values, ...files);
   const items = parseAllDocuments(rendered)
     .map((document) => document.toJS() as { readonly kind: string } | null)
     .filter((object) => /ServiceAccount|Role|AdmissionPolicy/.test(object?.kind ?? ''));

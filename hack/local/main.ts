@@ -1,0 +1,36 @@
+/** The demo for Linux without root and without containers. It needs KUBE_BIN and KUBECTL, which `make demo` provides. */
+
+import { styleText } from 'node:util';
+import { reportEdit, reportTotals } from '../demo/report.ts';
+import { runAsMain, say, seconds, title } from '../demo/screen.ts';
+import { LOCAL_ACTS, REQUESTS_A_SECOND, startShop } from './shop.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
+
+await runAsMain(() => {
+  const workspace = createWorkspace();
+  return runDemo(workspace).finally(() => workspace.close());
+});
+
+/** Returns true if every promise was kept. */
+async function runDemo(workspace: Workspace): Promise<boolean> {
+  const startedAt = Date.now();
+  say(styleText('bold', 'Fleet Reload: a bad change stops at one pod'));
+  say('The pods of this demo are local processes, not containers.');
+  say('Real: etcd, API server, controller manager, operator, webhook and sidecars.');
+  say('Stand-ins: the kubelet, the scheduler and the network.');
+  say();
+  const shop = await startShop(workspace, (step) => say(styleText('gray', `${step} …`)));
+  say(`The setup took ${seconds(Date.now() - startedAt)}.`);
+
+  say();
+  say(`Ten pods of a web app with a ReloadPolicy, under ${REQUESTS_A_SECOND} requests a second.`);
+  say('They reload without a restart. Each step applies a file of hack/local/edits.');
+  say('The demo shortens the bakes. For waves that are safe to copy, see examples/nginx.');
+  const broken: string[] = [];
+  for (const [index, act] of LOCAL_ACTS.entries()) {
+    title(index + 1, act.title);
+    broken.push(...reportEdit(act, await shop.perform(act)));
+  }
+  say();
+  return reportTotals(await shop.load.report(), broken);
+}
