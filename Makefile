@@ -29,7 +29,7 @@ images: ## Build the images into dist/images/whole, or push them (REGISTRY=…)
 unit: ## Run the tests that need no cluster
 	@hack/make/unit.sh
 
-test: ## Run those, and the main tests on a real cluster where this machine can start one
+test: ## Run the unit tests, and the main rollouts on a real Kubernetes
 	@hack/make/test.sh
 
 suite: ## Run a long suite (NAME=twin). Without NAME, list them
@@ -49,7 +49,7 @@ generate: ## Update the CRDs, the reference pages and the other generated files
 fmt: ## Format the code
 	@hack/make/npm.sh biome format --write
 
-check: ## Run what CI runs: the static checks, and `make test` with nothing left out (Debian, root)
+check: ## Run what CI runs: the static checks, `make test` and the slow stories (Debian, root)
 	@hack/make/check.sh
 
 cluster: ## Start the embedded cluster, or load new images into it (Debian, root)

@@ -1,5 +1,5 @@
 #!/bin/bash
-# check.sh: all that CI runs: the static checks, and `make test`. No keyboard, a fresh clone, root. A skipped test fails it.
+# check.sh: all that CI runs: the static checks, and all-tests.sh. No keyboard, a fresh clone, root. A skipped test fails it.
 . "$(dirname "$0")/lib.sh"
 needs cluster
 cd "$ROOT"
@@ -31,4 +31,4 @@ echo "── shellcheck, shfmt and the audit"
 finish_job shell
 finish_job audit
 echo "── static: $(passed $SECONDS)"
-NO_SKIPS=1 exec hack/make/test.sh
+NO_SKIPS=1 exec hack/make/all-tests.sh

@@ -31,6 +31,6 @@ npm_ci() {
 # binaries: etcd, Kubernetes, CoreDNS and Helm, once on each machine. Sets BIN to their folder.
 # shellcheck disable=SC2034 # cluster.sh reads BIN
 binaries() {
-  progress 'Kubernetes and Helm' "$ROOT/test/cluster/binaries.sh"
+  progress 'Kubernetes and Helm' "$ROOT/test/cluster/binaries.sh" || return
   BIN=$("$ROOT/test/cluster/binaries.sh")
 }

@@ -1,64 +1,40 @@
 #!/bin/bash
-# test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. All tiers run, whichever of them fail.
-# Where that cluster cannot run, it runs the other tests, and says what it left out. NO_SKIPS=1 makes that a failure.
-# test.sh --extended: then also the other tests that CONTRIBUTING.md lists. KEEP=1 keeps the clusters, which are named test and readme.
-# TIMINGS=default: only the promises, with the timings of test/support/timings.ts.
+# test.sh: the unit tests, the tests of the API, and the main rollouts on the best cluster that this machine can run.
+# All tiers run, whichever of them fail. `make check` adds the slow stories. KEEP=1 keeps the embedded cluster, which is named test.
 . "$(dirname "$0")/lib.sh"
-[ "${TIMINGS:-default}" = default ] || {
-  echo "TIMINGS is '$TIMINGS'. Its only value is 'default'." >&2
-  exit 2
-}
-extended=''
-[ "${1:-}" != --extended ] || extended=1
-if [ -n "$extended" ]; then
-  needs go
-  export HYGIENE=1
-elif [ -n "${NO_SKIPS:-}${TIMINGS:-}" ]; then
-  needs cluster
-elif ! needs cluster 2>/dev/null; then
-  exec "$ROOT/hack/make/unit.sh" --instead-of-all
-fi
-alone test
+[ -z "${TIMINGS:-}" ] || exec "$ROOT/hack/make/all-tests.sh"
+needs packages
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
+if command -v flock >/dev/null; then alone test; fi
 begin_tiers test
-
 failed=0
-tiers() {
-  local name
-  for name; do tier "$name" || failed=1; done
-}
 
-if [ -n "${TIMINGS:-}" ]; then
-  trade_memory_for_cpu
-  cluster_fresh test
-  progress 'installing the operator' node test/support/install-shared.ts --patient
-  # These stories mostly wait.
-  SIDE_BY_SIDE=--test-concurrency=$((4 * JOBS)) tiers promises
+if [ "$(uname -s)" != Linux ]; then
+  for name in local_api rollouts; do skip_tier $name 'these tiers need Linux'; done
+  tiers units fuzz
   exit $failed
 fi
 
-tiers units simulations
+# The set-up and the rollouts mostly wait, so the tiers that compute run beside them.
+start_tier units
 trade_memory_for_cpu
-cluster_fresh readme test
-# The README's story mostly waits for two real bakes.
-start_tier readme
-tiers fuzz
-cluster_env test
-tiers api
-# The stories of e2e need the chart's own Lease and failure policy.
-values=(--patient)
-[ -z "$extended" ] || values=()
-progress 'installing the operator' node test/support/install-shared.ts "${values[@]}"
-tiers promises
-[ -n "$extended" ] || tiers new_operator
-finish_tier readme || failed=1
-[ -n "$extended" ] || exit $failed
-
-for tool in gitops oldest; do progress "building test/cluster/go/$tool" test/cluster/go-tool.sh --build $tool; done
-tiers e2e matrix hygiene slow
-# Tests that change or kill the operator or the API server get a cluster of their own.
-cluster_fresh test
-tiers integration disruptive hygiene
+if ! binaries; then
+  echo 'Without Kubernetes, only the unit tests can run.' >&2
+  finish_tier units
+  exit 1
+fi
+if needs cluster 2>/dev/null; then
+  cluster_fresh test
+  progress 'installing the operator' node test/support/install-shared.ts --patient
+  stories=rollouts
+else
+  skip_tier rollouts 'real pods need the embedded cluster, and `make cluster` says why it cannot run here'
+  stories=local_story
+fi
+start_tier $stories
+finish_tier units || failed=1
+tiers local_api fuzz
+finish_tier $stories || failed=1
 exit $failed

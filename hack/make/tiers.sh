@@ -38,6 +38,11 @@ run_tier() {
   printf '\n%s %s: %s (%s)\n' $mark "$1" "$(node test/reporter.ts "$TEST_TIER")" "$(passed $((SECONDS - began)))"
   return $failed
 }
+# tiers NAME...: runs them one after another, and sets the caller's `failed` if one fails.
+tiers() {
+  local name
+  for name; do tier "$name" || failed=1; done
+}
 # count_tests LOG LINES: the tests that have passed, after the first LINES of the log.
 count_tests() { awk -v from="$2" 'NR > from && $1 == "✔" { n++ } END { print "(" n + 0 " passed so far)" }' "$1"; }
 
@@ -138,6 +143,8 @@ SIDE_BY_SIDE=--test-concurrency=$((JOBS + 1))
 api() { node_test $SIDE_BY_SIDE 'test/on-cluster/api/**/*.test.ts'; }
 # These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
 promises() { OPERATOR=shared node_test $SIDE_BY_SIDE 'test/on-cluster/promises/**/*.test.ts'; }
+# The part of the promises that `make test` runs: a good edit, a rollback and a pause, with and without a sidecar.
+rollouts() { OPERATOR=shared node_test $SIDE_BY_SIDE test/on-cluster/promises/{default-probes,outcomes,restart-smallest}.test.ts; }
 e2e() { OPERATOR=shared node_test --test-concurrency=$((2 * JOBS)) 'test/on-cluster/e2e/**/*.test.ts'; }
 matrix() { OPERATOR=shared node_test test/on-cluster/matrix/matrix.test.ts; }
 # `account` installs the chart's admission policies for all namespaces, so it runs alone.

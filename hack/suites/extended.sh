@@ -1,4 +1,4 @@
 #!/bin/bash
-## Run `make test`, and the slow and disruptive tests (needs Go)
+## Run the tests of `make check`, and the slowest ones (needs Go)
 cd "$(dirname "$0")/../.." || exit
-exec hack/make/test.sh --extended
+exec hack/make/all-tests.sh --extended

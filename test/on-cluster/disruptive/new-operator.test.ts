@@ -1,5 +1,5 @@
 /**
- * Promise I7 of docs/design/promises.md: a change of leader reloads no app. `make test` runs this
+ * Promise I7 of docs/design/promises.md: a change of leader reloads no app. `make check` runs this
  * story last and alone, because it disrupts the operator that the other stories share.
  */
 

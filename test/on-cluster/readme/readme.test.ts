@@ -1,6 +1,6 @@
 /**
  * Runs the README's scenario at full length: the label, the default class and the default gate.
- * The story mostly waits, and it stops the operator. So `make test` gives it a cluster of its own,
+ * The story mostly waits, and it stops the operator. So `make check` gives it a cluster of its own,
  * and runs other tiers meanwhile.
  */
 

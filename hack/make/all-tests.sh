@@ -1,0 +1,61 @@
+#!/bin/bash
+# all-tests.sh: the tests of `make check`. First those without a cluster, then those of the API and a story for each promise, on one cluster with one install. All tiers run, whichever of them fail.
+# NO_SKIPS=1 makes a skipped test a failure.
+# all-tests.sh --extended: then also the other tests that CONTRIBUTING.md lists. KEEP=1 keeps the clusters, which are named test and readme.
+# TIMINGS=default: only the promises, with the timings of test/support/timings.ts.
+. "$(dirname "$0")/lib.sh"
+[ "${TIMINGS:-default}" = default ] || {
+  echo "TIMINGS is '$TIMINGS'. Its only value is 'default'." >&2
+  exit 2
+}
+extended=''
+[ "${1:-}" != --extended ] || extended=1
+if [ -n "$extended" ]; then
+  needs go
+  export HYGIENE=1
+else
+  needs cluster
+fi
+alone test
+packages
+cd "$ROOT"
+. hack/make/tiers.sh
+begin_tiers test
+
+failed=0
+
+if [ -n "${TIMINGS:-}" ]; then
+  trade_memory_for_cpu
+  cluster_fresh test
+  progress 'installing the operator' node test/support/install-shared.ts --patient
+  # These stories mostly wait.
+  SIDE_BY_SIDE=--test-concurrency=$((4 * JOBS)) tiers promises
+  exit $failed
+fi
+
+binaries
+start_tier local_story
+tiers units simulations
+finish_tier local_story || failed=1
+trade_memory_for_cpu
+cluster_fresh readme test
+# The README's story mostly waits for two real bakes.
+start_tier readme
+tiers fuzz
+cluster_env test
+tiers api
+# The stories of e2e need the chart's own Lease and failure policy.
+values=(--patient)
+[ -z "$extended" ] || values=()
+progress 'installing the operator' node test/support/install-shared.ts "${values[@]}"
+tiers promises
+[ -n "$extended" ] || tiers new_operator
+finish_tier readme || failed=1
+[ -n "$extended" ] || exit $failed
+
+for tool in gitops oldest; do progress "building test/cluster/go/$tool" test/cluster/go-tool.sh --build $tool; done
+tiers e2e matrix hygiene slow
+# Tests that change or kill the operator or the API server get a cluster of their own.
+cluster_fresh test
+tiers integration disruptive hygiene
+exit $failed
