@@ -34,7 +34,8 @@ for (const [missing, probes, expected, title] of [
     const kube = {
       get: async () => (missing === 'keys' ? null : {}),
       list: async () => ({ items: [configuration] }),
-      patch: async () => configuration,
+      // The other replica is quicker.
+      patch: () => Promise.reject(new KubeError('no', { status: 422, reason: 'Conflict' })),
       create: () => PROBES[probes[readiness.length] ?? 'lost'](),
     };
     const whyUnready = await startInstallCheck({

@@ -70,10 +70,10 @@ async function beginInstall({
   // The paths outlive a deletion of our namespace, but the keys do not.
   if (patch.length === 0)
     return (await kube.get(pathOf(SECRETS, { namespace, name: keys }))) === null;
-  // The patch is invalid if the other replica was quicker.
+  // The patch conflicts if the other replica was quicker.
   await kube
     .patch(pathOf(WEBHOOK_CONFIGURATIONS, { name }), patch, 'json')
-    .catch(nullIf('Invalid'));
+    .catch(nullIf('Conflict'));
   return true;
 }
 
