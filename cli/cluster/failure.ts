@@ -43,6 +43,8 @@ const AFTER_REVOCATION = 'fix the change, but do not revert the Secret: its old 
 export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promise<Failure | null> {
   const { phase, conditions = [] } = policy.status ?? {};
   if (phase === undefined || phase === 'Healthy') return null;
+  // The failure is from before `off`. The advice to revert could now undo its fix.
+  if (hasReason(policy, 'SwitchedOff')) return null;
   const pods = (await listPods(cluster, policy).catch(nullIf('Forbidden'))) ?? [];
   const mountError = await findMountError(cluster, policy, pods).catch(nullIf('Forbidden'));
   const reason = conditions.find(({ type }) => type === 'Ready')?.reason;

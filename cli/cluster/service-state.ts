@@ -20,6 +20,9 @@ type Scope = { readonly everywhere?: boolean | undefined; readonly system?: stri
 const WITHOUT_LEADER =
   'Edits do not roll out, new pods may get old config, and the status is out of date';
 
+const NOT_INSTALLED =
+  'has no leader, because no operator is installed. New pods read your sources, even a refused edit, and the status is out of date';
+
 /** One line for each such state. An object that the user may not read gives no line. */
 export async function describeServiceState(
   cluster: Cluster,
@@ -39,7 +42,7 @@ export async function describeServiceState(
   );
   return [
     ...describeOff(namespaces),
-    ...(isGone ? [`has no leader, because no operator is installed. ${WITHOUT_LEADER}`] : []),
+    ...(isGone ? [NOT_INSTALLED] : []),
     ...(await Promise.all(serving.map((it) => describeOperator(cluster, it)))).flat(),
     ...ofApps.flatMap((it) => describeFreeze(it, it.metadata.name)),
   ].map((text) => `! Fleet Reload ${text}\n`);

@@ -175,7 +175,7 @@ export function webhookMissing(
   )
     return 'it has no caBundle or no paths yet, so new pods are not protected: the leader fills them in, so check its log';
   if (webhookReady !== 0) return null;
-  return `none of its replicas is Ready, so pods start without a sidecar: kubectl describe deployment -n ${namespace} ${name}-webhook`;
+  return `none of its replicas is Ready, so new pods are not protected: kubectl describe deployment -n ${namespace} ${name}-webhook`;
 }
 
 async function webhookBlocked(

@@ -54,7 +54,7 @@ function aLeader(status: ReloadPolicyStatus, { isOff = false } = {}) {
     slots,
     cache: createLeaderCache(() => time),
     lead: { isLeading: () => true },
-    log: { error() {} },
+    log: { error() {}, info() {} },
     now: () => (time += 1000),
   } as unknown as Context;
   return { policy, writes, slots, withdrawn, read, run: () => reconcile('shop/web', context) };

@@ -68,7 +68,8 @@ export async function stayOff(policy: ReloadPolicy, context: Context): Promise<v
   context.gates.keep(policy, null);
   context.checks.verdictOn(policy, null, []);
   context.metrics.setPolicy(namespace, name, SWITCHED_OFF);
-  await writeFault(policy, { reason: 'SwitchedOff' }, context);
+  if (await writeFault(policy, { reason: 'SwitchedOff' }, context))
+    context.log.info({ namespace, policy: name }, 'Fleet Reload is switched off for this policy');
 }
 
 /** Returns whether the status has changed. */
