@@ -76,11 +76,11 @@ export function sweepBounds(
     const shielded = context.pods.list().filter((pod) => pod.refusedGeneration !== undefined);
     for (const [namespace, pods] of Map.groupBy(shielded, (pod) => pod.namespace)) {
       const policiesOf = indexPolicies(policiesIn(policies.list(namespace)));
-      const unattended = pods.filter(
+      const unattended = pods.filter((pod) => {
         // The size of the template counts, and not that of the pod.
-        ({ isTooLarge: _, ...pod }) =>
-          boundingPolicy(pod, policiesOf(pod), isLabelled(namespace)) === null,
-      );
+        const { labels, owner } = pod;
+        return boundingPolicy({ labels, owner }, policiesOf(pod), isLabelled(namespace)) === null;
+      });
       // Anybody can annotate pods, so one namespace must not take up the sweep.
       for (const pod of unattended.slice(0, MAX_PODS_PER_SWEEP))
         await writeShield(pod, undefined, context);
