@@ -64,7 +64,7 @@ async function measure(rounds: number, given: Given) {
         items: [
           {
             metadata: { annotations },
-            spec: { containers: containers(pod).map((name) => ({ name })) },
+            spec: { containers: containers(pod).map((name) => ({ name, ...(name === 'fleet-reload' && { volumeMounts: [{ mountPath: '/fleet/state' }] }) })) },
           },
         ],
       };
