@@ -37,6 +37,7 @@ binaries
 start_tier local_story
 tiers units simulations
 finish_tier local_story || failed=1
+tiers local_api
 trade_memory_for_cpu
 cluster_fresh readme test
 # The README's story mostly waits for two real bakes.

@@ -1,5 +1,6 @@
 #!/bin/bash
 # demo.sh: the demo on the first of these that can run: the embedded cluster, kind, or local processes (Linux).
+# ENGINE=none chooses local processes.
 # With REGISTRY, it uses the cluster of the current context. KEEP=1 keeps the cluster, or the logs of the local processes.
 . "$(dirname "$0")/lib.sh"
 cd "$ROOT"
@@ -11,7 +12,15 @@ with_engine() {
   exec hack/make/npm.sh node hack/install/demo.ts
 }
 
+with_local_processes() {
+  packages
+  local_env
+  trade_memory_for_cpu
+  exec node hack/local/main.ts
+}
+
 [ -z "${REGISTRY:-}" ] || with_engine
+[ "${ENGINE:-} $(uname -s)" != 'none Linux' ] || with_local_processes
 
 if lacks=$(needs cluster 2>&1); then
   echo 'The demo uses the embedded cluster, because this machine can run it.'
@@ -27,12 +36,10 @@ lacks=$(tr -s '\n ' ' ' <<<"${lacks#*- }")
 echo "The embedded cluster needs ${lacks%% Do: *}"
 
 if [ "$(uname -s)" != Linux ] || [ -n "${ENGINE:-}" ] || hack/make/engine.sh kind >/dev/null 2>&1; then
-  echo 'So the demo uses kind.'
+  echo 'So the demo uses kind. If that fails on Linux, `make demo ENGINE=none` needs no containers.'
+  alone demo
   with_engine kind
 fi
 
 echo 'kind needs a working Docker with buildx, or Podman. So the demo uses local processes.'
-packages
-local_env
-trade_memory_for_cpu
-exec node hack/local/main.ts
+with_local_processes

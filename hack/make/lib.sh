@@ -22,6 +22,7 @@ on_exit() {
 
 # alone NAME: one of a kind at a time on this machine; the other waits, and says for what. The kernel lets go of it when we end, however we end.
 alone() {
+  command -v flock >/dev/null || return 0 # macOS
   mkdir -p "$CACHE"
   exec 8>>"$CACHE/$1.lock" # append: the holder's pid stays readable
   if ! flock -n 8; then

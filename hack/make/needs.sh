@@ -42,7 +42,7 @@ cluster() {
     lacks+=("Linux: the Kubernetes here is made of Linux namespaces, and this is $(uname -s).  Do: run it in a Debian virtual machine; \`make install\`, \`make demo\` and \`make test\` run here")
     return
   fi
-  [ "$(id -u)" = 0 ] || lacks+=("root, for namespaces, cgroups and containerd; you are $(id -un).  Do: sudo -E env PATH=\"\$PATH\" make …; \`make install\`, \`make demo\` and \`make test\` need no root")
+  [ "$(id -u)" = 0 ] || lacks+=("root, for namespaces, cgroups and containerd; you are $(id -un).  Do: sudo -EH env PATH=\"\$PATH\" make …; \`make install\`, \`make demo\` and \`make test\` need no root")
   . "$root/test/cluster/lib.sh"
   set +e
   local right=''

@@ -7,7 +7,7 @@ needs packages
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
-if command -v flock >/dev/null; then alone test; fi
+alone test
 begin_tiers test
 failed=0
 
@@ -21,8 +21,9 @@ fi
 start_tier units
 trade_memory_for_cpu
 if ! binaries; then
-  echo 'Without Kubernetes, only the unit tests can run.' >&2
-  finish_tier units
+  for name in local_api rollouts; do skip_tier $name 'Kubernetes could not be fetched, which fails this run'; done
+  finish_tier units || true
+  tiers fuzz
   exit 1
 fi
 if needs cluster 2>/dev/null; then
