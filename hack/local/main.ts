@@ -6,9 +6,13 @@ import { runAsMain, say, seconds, title } from '../demo/screen.ts';
 import { LOCAL_ACTS, REQUESTS_A_SECOND, startShop } from './shop.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
-await runAsMain(() => {
+await runAsMain(async () => {
   const workspace = createWorkspace();
-  return runDemo(workspace).finally(() => workspace.close());
+  try {
+    return await runDemo(workspace);
+  } finally {
+    await workspace.close();
+  }
 });
 
 /** Returns true if every promise was kept. */

@@ -64,7 +64,12 @@ async function measure(rounds: number, given: Given) {
         items: [
           {
             metadata: { annotations },
-            spec: { containers: containers(pod).map((name) => ({ name, ...(name === 'fleet-reload' && { volumeMounts: [{ mountPath: '/fleet/state' }] }) })) },
+            spec: {
+              containers: containers(pod).map((name) => ({
+                name,
+                ...(name === 'fleet-reload' && { volumeMounts: [{ mountPath: '/fleet/state' }] }),
+              })),
+            },
           },
         ],
       };
