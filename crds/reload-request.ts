@@ -28,7 +28,7 @@ const Fields = z.object({
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe(
-      'The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed. Required for every action except Undo.',
+      'The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy has refused the edit. Required for every action except Undo.',
     ),
   wave: waveNumber()
     .optional()

@@ -10,6 +10,7 @@ import {
   isRolloutPaused,
   requestRevision,
 } from '../actions/request.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
 import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
 import {
   getPolicy,
@@ -326,7 +327,7 @@ export const retry = clusterCommand<RetryOptions>(
     usage: 'retry <name|revision>',
     summary: 'Try a failed edit again',
     description:
-      'try a refused revision again, without any wait: the one that you name, or the last one that failed in a workload. If the sources still have this content, it rolls out again',
+      'try a refused revision again, without any wait: the one that you name, or the last one that failed in a workload. If the sources still have this content, it rolls out again. This also releases a workload that waits because another one has refused the edit',
     example: "kubectl reload retry web --reason 'the disk is empty again'",
     options: [
       new Option(
@@ -342,6 +343,10 @@ export const retry = clusterCommand<RetryOptions>(
   async ({ cluster, args: [typed = ''], options: { reason, policy: typedPolicy } }) => {
     // The argument names a policy or a workload. If neither matches, it is taken as a revision.
     const named = await resolvePolicy(cluster, typed);
+    if (named !== null && hasReason(named, 'RefusedElsewhere')) {
+      const rollout = (named.status?.rollout ?? 0) + 1;
+      return await requestRevision(cluster, named, { action: 'Retry', rollout, reason });
+    }
     const revision = named === null ? typed : retryableRevisions(named.status).at(-1)?.revision;
     if (revision === undefined) return refused(`${typed} has refused no revision`);
     const policyName = (typedPolicy ? await getPolicy(cluster, typedPolicy) : named)?.metadata.name;

@@ -36,7 +36,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'These pods get each edit directly. Follow [FleetReloadUnmanagedPods](#fleetreloadunmanagedpods).',
   BudgetExhausted:
     'Repair pods that are not Ready, add a replica, or relax the budget. One replica with `minAvailable: 1` never allows an eviction.',
-  RefusedElsewhere: 'Fix the source, or retry the edit in the other policy.',
+  RefusedElsewhere:
+    'Fix the source, or retry the edit in the other policy. If only that app is fragile, `kubectl reload retry` on the waiting policy lets it go on alone.',
   AwaitingScaleUp:
     'The workload is scaled to zero, so the policy is Healthy. To check the edit now, scale the workload up.',
   AwaitingNextStart:

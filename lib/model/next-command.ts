@@ -53,8 +53,8 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   SwitchedOff: ({ namespace }) => `to continue, run kubectl reload on ${namespace}`,
   Frozen: ({ namespace, frozenNamespace = namespace }) =>
     `to continue, run kubectl reload unfreeze ${frozenNamespace}`,
-  RefusedElsewhere: ({ name, namespace }) =>
-    `to try it again now, run kubectl reload retry ${name} -n ${namespace} --reason TEXT`,
+  RefusedElsewhere: ({ policy, namespace }) =>
+    `to try it here anyway, run kubectl reload retry ${policy} -n ${namespace} --reason TEXT`,
   BudgetExhausted: ({ name, namespace }) =>
     `for details, run kubectl describe pdb ${name} -n ${namespace}`,
   NoRoom: sayList('events'),

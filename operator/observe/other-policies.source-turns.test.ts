@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
-import { waitForTurn } from './other-policies.ts';
+import { findCandidateRefuser, waitForTurn } from './other-policies.ts';
 
 const sourcesAt = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'shared', digest }];
 const OLD = { name: 'r1', sources: sourcesAt('1') };
@@ -39,17 +39,16 @@ function askForTurn(
 ) {
   const policies = [aPolicy('web', AT_REST, namespace), aPolicy('api', status, namespace)];
   const asking = policies.find(({ metadata }) => metadata.name === policyName);
-  const context = {
+  const reading = { kind: 'present', revision: NEW } as never;
+  return waitForTurn(asking as never, reading, aContext(policies, turns), now);
+}
+
+function aContext(policies: readonly object[], turns: object) {
+  return {
     policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
     reloads: { list: () => [] },
     cache: { newest: (policy: unknown) => policy, turns },
-  };
-  return waitForTurn(
-    asking as never,
-    { kind: 'present', revision: NEW } as never,
-    context as never,
-    now,
-  );
+  } as never;
 }
 
 function aPolicy(name: string, status: ReloadPolicyStatus, namespace: string) {
@@ -165,3 +164,41 @@ test('a policy without pods claims no turn', () => {
   assert.equal(askForTurn(asleep, { turns }), null);
   assert.equal(askForTurn(asleep, { turns, policyName: 'api' })?.kind, 'claimed');
 });
+
+for (const [title, kind, stableOfRefuser, expected] of [
+  ['a pass does not outweigh a refusal', 'ConfigMap', 'r1', 'worker'],
+  ['a pass lets a changed Secret through, whoever has refused it', 'Secret', 'r1', undefined],
+  [
+    'a refusal ends when its policy accepts the edit, also without pods',
+    'ConfigMap',
+    'r3',
+    undefined,
+  ],
+] as const)
+  test(title, () => {
+    const revisions = [OLD, NEW, { ...NEW, name: 'r3' }].map(({ name, sources }) => ({
+      name,
+      sources: sources.map((it) => ({ ...it, kind })),
+    }));
+    const statuses: Record<string, ReloadPolicyStatus> = {
+      web: ROLLING,
+      api: { ...AT_REST, stableRevision: 'r2' },
+      worker: {
+        ...AT_REST,
+        stableRevision: stableOfRefuser,
+        pods: { managed: 0 } as never,
+        quarantined: [{ revision: 'r2', reason: 'PodRefused', message: '', failureTime: '' }],
+      },
+    };
+    const policies = Object.entries(statuses).map(([name, it]) =>
+      aPolicy(name, { ...it, revisions }, 'shop'),
+    );
+    const context = aContext(
+      policies,
+      createExpiring<string>(10, () => 0),
+    );
+    const web = policies[0] as never;
+    const reading = { kind: 'present', revision: revisions[1] } as never;
+    assert.equal(waitForTurn(web, reading, context, 0)?.policy, expected);
+    assert.equal(findCandidateRefuser(web, context, 0), expected);
+  });

@@ -1,6 +1,7 @@
 /** How the other policies of the namespace affect this policy: they may select the same pods, or read the same sources. */
 
 import { stableIn } from '../../crds/reload-policy-status.ts';
+import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import {
   conflictWith,
@@ -18,7 +19,7 @@ import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Millis, Situation } from '../../lib/model/situation.ts';
-import { type OtherPolicy, whoseTurn } from '../plan/holds/index.ts';
+import { type OtherPolicy, stopsOthers, whoseTurn } from '../plan/holds/index.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { editedSources } from './edits.ts';
@@ -28,6 +29,7 @@ import { selects } from '../../lib/kube/selector.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 
 type Policies = Pick<ObserveContext, 'policies'>;
+type TurnContext = Pick<ObserveContext, 'policies' | 'reloads' | 'cache'>;
 
 /**
  * Returns the conflict with an older policy, or null. Several policies may select one pod if they claim different volumes. In a conflict the older policy wins,
@@ -104,7 +106,7 @@ export const CLAIM_MS: Millis = 5_000;
 export function waitForTurn(
   policy: ReloadPolicy,
   reading: Reading,
-  context: Pick<ObserveContext, 'policies' | 'reloads' | 'cache'>,
+  context: TurnContext,
   now: Millis,
 ): Situation['turn'] {
   const { uid, namespace } = policy.metadata;
@@ -113,43 +115,89 @@ export function waitForTurn(
     reading.kind === 'present' && reading.revision.name === policy.status?.stableRevision;
   if (edited.length === 0 || isLiveStable) return null;
 
-  const reloads = context.reloads.list(namespace);
+  const refuser = findRefuser(policy, edited, context, now);
+  if (refuser !== undefined) return { kind: 'refused', policy: refuser };
+
   const { turns } = context.cache;
   const keys = edited.map(({ kind, name, digest }) => `${namespace}/${kind}/${name}/${digest}`);
   const claimants = keys.flatMap((key) => turns.get(key) ?? []);
-  const policies = policiesIn(context.policies.list(namespace));
-  let readers: number | undefined;
-  const countReaders = () => (readers ??= countPodsThatRead(edited, policies));
-  const describe = (other: ReloadPolicy): readonly OtherPolicy[] => {
-    let kept: ReadonlyMap<string, readonly SourceRef[]> | undefined;
-    const sourcesIn = (revision: string) =>
-      other.status?.revisions?.find(({ name }) => name === revision)?.sources ??
-      (kept ??= keptRevisions(other, reloads)).get(revision);
-    const containsEdit = (revision?: string | null) =>
-      revision != null &&
-      edited.some((source) => findSource(sourcesIn(revision), source)?.digest === source.digest);
-    const { stableRevision, candidateRevision, quarantined = [], pods } = other.status ?? {};
-    const tried = [stableRevision, candidateRevision, ...quarantined.map((it) => it.revision)];
-    const hasClaimed = claimants.includes(other.metadata.uid);
-    // Most policies have not tried the edit, and reading their progress is costly.
-    if (!hasClaimed && !tried.some(containsEdit)) return [];
-
-    const progress = progressOf(other.status) ?? INITIAL_PROGRESS;
-    const hasPods = (pods?.managed ?? 0) > 0;
-    return [
-      { name: other.metadata.name, progress, hasPods, hasClaimed, containsEdit, countReaders },
-    ];
-  };
   // The iterator is lazy, so the search ends at the first policy where the edit has passed.
-  const others = policies
-    .values()
-    .filter(({ metadata }) => metadata.uid !== uid)
-    .flatMap((other) => describe(context.cache.newest(other)));
+  const others = listOthers(policy, context).flatMap(
+    createDescriber(namespace, edited, claimants, context),
+  );
   const turn = whoseTurn(others, now);
   // A policy without pods can prove nothing, so it leaves the turn to the others.
   if (turn !== null || policy.status?.pods?.total === 0) return turn;
   for (const key of keys) turns.set(key, uid, now + CLAIM_MS);
   return null;
+}
+
+/** The name of another policy that has refused an edit in this policy's candidate. */
+export function findCandidateRefuser(policy: ReloadPolicy, context: TurnContext, now: Millis) {
+  const { revisions, candidateRevision } = policy.status ?? {};
+  const stable = stableIn(policy.status)?.sources;
+  const candidate = revisions?.find(({ name }) => name === candidateRevision)?.sources ?? [];
+  const edited = candidate.filter(
+    (it) => it.digest != null && findSource(stable, it)?.digest !== it.digest,
+  );
+  return edited.length === 0 ? undefined : findRefuser(policy, edited, context, now);
+}
+
+function findRefuser(
+  policy: ReloadPolicy,
+  edited: readonly SourceRef[],
+  context: TurnContext,
+  now: Millis,
+): string | undefined {
+  // The old value of a Secret may have stopped working, whoever has changed it.
+  if (edited.some(({ kind }) => kind === 'Secret')) return undefined;
+  const hasFailures = ({ status }: ReloadPolicy) =>
+    status?.phase === 'Degraded' || (status?.quarantined?.length ?? 0) > 0;
+  return listOthers(policy, context)
+    .filter(hasFailures)
+    .flatMap(createDescriber(policy.metadata.namespace, edited, [], context))
+    .find((other) => stopsOthers(other, now))?.name;
+}
+
+function listOthers({ metadata }: ReloadPolicy, { policies, cache }: TurnContext) {
+  return policiesIn(policies.list(metadata.namespace))
+    .values()
+    .filter((other) => other.metadata.uid !== metadata.uid)
+    .map((other) => cache.newest(other));
+}
+
+/** The returned function describes a policy that has tried or claimed the edit, and skips any other. */
+function createDescriber(
+  namespace: string,
+  edited: readonly SourceRef[],
+  claimants: readonly string[],
+  { policies, reloads }: TurnContext,
+): (other: ReloadPolicy) => readonly OtherPolicy[] {
+  let readers: number | undefined;
+  const countReaders = () =>
+    (readers ??= countPodsThatRead(edited, policiesIn(policies.list(namespace))));
+  let history: ReadonlyMap<string, readonly Reload[]> | undefined;
+  const historyOf = (name: string) =>
+    (history ??= Map.groupBy(reloads.list(namespace), ({ spec }) => spec.policy)).get(name) ?? [];
+  return (other) => {
+    const { name, uid } = other.metadata;
+    let kept: ReadonlyMap<string, readonly SourceRef[]> | undefined;
+    const sourcesIn = (revision: string) =>
+      other.status?.revisions?.find((it) => it.name === revision)?.sources ??
+      (kept ??= keptRevisions(other, historyOf(name))).get(revision);
+    const containsEdit = (revision?: string | null) =>
+      revision != null &&
+      edited.some((source) => findSource(sourcesIn(revision), source)?.digest === source.digest);
+    const { stableRevision, candidateRevision, quarantined = [], pods } = other.status ?? {};
+    const tried = [stableRevision, candidateRevision, ...quarantined.map((it) => it.revision)];
+    const hasClaimed = claimants.includes(uid);
+    // Most policies have not tried the edit, and reading their progress is costly.
+    if (!hasClaimed && !tried.some(containsEdit)) return [];
+
+    const progress = progressOf(other.status) ?? INITIAL_PROGRESS;
+    const hasPods = (pods?.managed ?? 0) > 0;
+    return [{ name, progress, hasPods, hasClaimed, containsEdit, countReaders }];
+  };
 }
 
 function countPodsThatRead(

@@ -86,7 +86,7 @@ spec:
                     - RevokeApproval
                     - RevokePromotion
                 rollout:
-                  description: The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed. Required for every action except Undo.
+                  description: The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy has refused the edit. Required for every action except Undo.
                   type: integer
                   format: int32
                   minimum: 1

@@ -46,6 +46,7 @@ import {
   holdByEditRate,
   holdByInterval,
   holdByOtherPolicy,
+  holdByRefusedCandidate,
   holdForPair,
   holdOfRenewal,
 } from './pacing.ts';
@@ -62,6 +63,7 @@ export function currentHold(snapshot: Snapshot): Hold | null {
     holdByFailure(snapshot) ??
     holdByUnpinnedPods(snapshot) ??
     currentStop(snapshot) ??
+    holdByRefusedCandidate(snapshot) ??
     holdByPausedWorkload(snapshot) ??
     holdByBlockedWebhook(snapshot) ??
     holdByNoRoom(snapshot) ??

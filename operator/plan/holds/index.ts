@@ -9,5 +9,5 @@ export { finishesFirst } from './next-revision.ts';
 export { currentNoRoom, keepsOnlyPod, noRoomTimes, recordNoRoom } from './no-room.ts';
 export { holdForPair } from './pacing.ts';
 export { sayPaused } from './paused-workloads.ts';
-export { type OtherPolicy, whoseTurn } from './turns.ts';
+export { type OtherPolicy, stopsOthers, whoseTurn } from './turns.ts';
 export { sayAwaitingArgo } from './argo-holds.ts';

@@ -21,7 +21,7 @@ export function newerRevision(snapshot: ActiveSnapshot): Revision | null {
 
 /**
  * Whether the next edit waits for the end of the rollout, instead of superseding it. The policy's
- * `onNewRevision` decides that, with six exceptions.
+ * `onNewRevision` decides that, with seven exceptions.
  */
 export function finishesFirst(snapshot: ActiveSnapshot): boolean {
   const { policy, rollout } = snapshot;
@@ -30,6 +30,8 @@ export function finishesFirst(snapshot: ActiveSnapshot): boolean {
   // A restart tests no new content, and the edit would replace the same pods a second time.
   if (causeOf(rollout).restart !== null) return false;
   if (wouldReverseUndo(snapshot)) return true;
+  // Such a rollout is paused, and the next edit may be its fix.
+  if (snapshot.candidateRefusedBy !== undefined) return false;
   if (isTemplatePastFirstWave(snapshot)) return true;
   if (mustCatchUp(snapshot)) return true;
   return policy.onNewRevision === 'Finish';

@@ -7,6 +7,7 @@
 import type { Millis } from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
 import {
+  currentCause,
   type Hold,
   holdIndefinitely,
   holdUntil,
@@ -14,7 +15,7 @@ import {
   liveRevision,
   type Snapshot,
 } from '../state/index.ts';
-import { isNextStart } from '../pods/index.ts';
+import { isFailing, isNextStart, isPinnedTo, runsOrIsAskedFor } from '../pods/index.ts';
 import {
   awaitsEditUntil,
   awaitsTemplateUntil,
@@ -121,4 +122,21 @@ export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
   // A new template does not wait either. Its pipeline has one timeout for all its workloads.
   if (releases.some(({ stage }) => stage !== 'passed')) return null;
   return holdUntil({ reason: 'AwaitingTurn', names }, pollAt);
+}
+
+/**
+ * Another policy has refused the edit that is rolling out. Nothing is rolled back, because the other
+ * app may just be fragile.
+ */
+export function holdByRefusedCandidate(snapshot: Snapshot): Hold | null {
+  const { candidateRefusedBy, rollout, candidate, pods, now } = snapshot;
+  if (candidateRefusedBy === undefined || candidate === null || !isActive(rollout)) return null;
+  if (!currentCause(rollout).obeysRefusals || rollout.noWaves !== null) return null;
+  // A rollout finishes if it has reached all its pods, or if the others are failing anyway.
+  const hasPodToProtect = pods.some(
+    (pod) =>
+      !runsOrIsAskedFor(pod, candidate) && !isPinnedTo(pod, candidate) && !isFailing(pod, snapshot),
+  );
+  if (!hasPodToProtect) return null;
+  return holdUntil({ reason: 'RefusedElsewhere', names: [candidateRefusedBy] }, now + TURN_POLL_MS);
 }

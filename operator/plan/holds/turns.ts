@@ -1,6 +1,7 @@
 /**
  * Policies that read the same source take turns with an edit of it. One begins, and the others
- * follow when its first wave has passed. If the edit fails there, they wait for another edit.
+ * follow when its first wave has passed. If the edit fails in any of them, the others pause, and
+ * wait for another edit or a retry.
  * Without turns, an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
  * A policy whose workload has a new template does not wait for its turn. A policy without pods
  * goes last.
@@ -55,6 +56,11 @@ export function whoseTurn(others: Iterable<OtherPolicy>, now: Millis): Situation
   if (first.refused !== undefined) return { kind: 'refused', policy: first.refused };
   if (first.begun !== undefined) return { kind: 'begun', policy: first.begun };
   return first.claimed === undefined ? null : { kind: 'claimed', policy: first.claimed };
+}
+
+/** Whether the policy's refusal stops the others, even if the edit has passed in a third one. */
+export function stopsOthers(other: OtherPolicy, now: Millis): boolean {
+  return !other.containsEdit(other.progress.stable) && editState(other, now) === 'refused';
 }
 
 function editState(other: OtherPolicy, now: Millis): EditState {

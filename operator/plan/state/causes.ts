@@ -14,6 +14,8 @@ export type Cause = {
   readonly waitsForResume: boolean;
   /** With `onNewRevision: Finish`, it waits for the end of the present rollout. */
   readonly waitsForFinish: boolean;
+  /** It pauses when another policy refuses its edit. Two refusals must not block each other's retries. */
+  readonly obeysRefusals: boolean;
   /** Pod templates that wait for a rollout are a part of this one. */
   readonly takesTemplates: boolean;
   /** A new pod template began the rollout, and not a change of the sources or a request. */
@@ -64,6 +66,7 @@ const USUAL: Cause = {
   waitsForApproval: true,
   waitsForResume: true,
   waitsForFinish: true,
+  obeysRefusals: false,
   takesTemplates: true,
   isStartedByTemplate: false,
   skipsWaves: 'never',
@@ -87,9 +90,9 @@ const WITHOUT_WAITING = {
 
 export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** The sources changed. */
-  Edit: { ...USUAL, getsSecondTry: true, refusesEarly: true },
+  Edit: { ...USUAL, obeysRefusals: true, getsSecondTry: true, refusesEarly: true },
   /** A workload has a new pod template. Its own controller is held to the waves. */
-  Release: { ...USUAL, isStartedByTemplate: true, refusesEarly: true },
+  Release: { ...USUAL, obeysRefusals: true, isStartedByTemplate: true, refusesEarly: true },
   /** A machine renewed a Secret: see renewals.ts. The policy may waive approvals. */
   Renewal: { ...WITHOUT_WAITING, waitsForApproval: true, waitsForResume: false, renews: true },
   /**

@@ -2,6 +2,7 @@
 
 import {
   type ActiveView,
+  causeOf,
   findPromoter,
   liveRevision,
   type StepResult,
@@ -19,7 +20,8 @@ export function followOtherPolicy(view: ActiveView): StepResult | null {
   if (awaitsTurn(view))
     return keepWaiting(withRollout(view, { ...withoutBake(rollout), pace: 'Held' }));
   if (turn?.kind !== 'refused' || liveRevision(source) !== candidate) return null;
-  if (!isTriedOnFirstPods(view) || findPromoter(rollout) !== null) return null;
+  const isWantedByPerson = findPromoter(rollout) !== null || causeOf(rollout).isNamedByPerson;
+  if (!isTriedOnFirstPods(view) || isWantedByPerson) return null;
   const hasOwnVerdict = rollout.failed !== null || rollout.waves.some((it) => it.passedAt !== null);
   if (!awaitsScaleUp(view) && (hasOwnVerdict || !canRollBack(view))) return null;
   // The edit is not quarantined here, so it begins again if the other policy accepts it later.

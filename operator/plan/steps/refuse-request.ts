@@ -8,6 +8,7 @@ import {
   hasCandidate,
   hasExpiredCertificate,
   hasRevokedSecret,
+  liveRevision,
   NO_ROLLOUT,
   pendingEdit,
   sayRevoked,
@@ -23,12 +24,22 @@ export function whyRefused(view: View, request: RevisionRequest): string | null 
   return request.kind === 'retry' ? whyNoRetry(view, request) : whyNoUndo(view, request);
 }
 
-/** A retry needs a failure of that rollout: one that waits for a person, or one in quarantine. */
+/** A retry needs a failure of that rollout: one that waits for a person, is in quarantine, or happened elsewhere. */
 function whyNoRetry(view: View, request: RevisionRequest): string | null {
   const { quarantined, rollout } = view;
   if (waitsForDecision(view, request)) return whyStopped(view);
+  if (overridesRefusal(view, request)) return whyNoOverride(view);
   if (quarantined.some((it) => it.rollout === request.rollout)) return null;
   return `nothing that failed in rollout ${request.rollout} is still refused; the present one is ${rollout.number}`;
+}
+
+function whyNoOverride(view: View): string | null {
+  const { broughtBack, candidate, source, rollout } = view;
+  // A retry needs no approval for that, but the person may not know of it.
+  if (broughtBack != null) return `the edit brings back a change that was undone: ${broughtBack}`;
+  if (isChangingTarget(view) && candidate !== liveRevision(source))
+    return `rollout ${rollout.number} has another revision: wait for its end, or abort it`;
+  return whyStopped(view);
 }
 
 /** `revision` is where the undo goes. `missing` says why its content is gone, if it is. */
@@ -76,4 +87,13 @@ export function isChangingTarget(view: View): view is ActiveView {
 export function waitsForDecision(view: View, request: RevisionRequest): boolean {
   const hasFailed = isChangingTarget(view) && view.rollout.failed !== null;
   return hasFailed && request.rollout === view.rollout.number;
+}
+
+/** The policy waits because another one has refused its edit. Such a retry names the rollout that it will begin. */
+export function overridesRefusal(
+  { state, rollout, turn }: View,
+  request: RevisionRequest,
+): boolean {
+  const isWaiting = state.reasons.some(({ reason }) => reason === 'RefusedElsewhere');
+  return isWaiting && turn?.kind === 'refused' && request.rollout === rollout.number + 1;
 }

@@ -26,7 +26,13 @@ import {
 } from '../state/index.ts';
 import { waitingReleases } from '../releases/index.ts';
 import { followTarget, mayRollbackHang } from './follow-target.ts';
-import { isChangingTarget, waitsForDecision, whyRefused, whyStopped } from './refuse-request.ts';
+import {
+  isChangingTarget,
+  overridesRefusal,
+  waitsForDecision,
+  whyRefused,
+  whyStopped,
+} from './refuse-request.ts';
 import { failCandidate } from './roll-back.ts';
 import { type Start, startRollout } from './start.ts';
 
@@ -90,6 +96,8 @@ function retry(view: View, request: RevisionRequest): State {
       startedBy,
       undone: view.rollout.undone,
     });
+  if (source.kind === 'present' && overridesRefusal(view, request))
+    return startRollout(view, state, { revision: source.revision, startedBy });
 
   const retried = quarantined.filter((it) => it.rollout === request.rollout);
   const pardoned = { ...state, quarantined: quarantined.filter((it) => !retried.includes(it)) };

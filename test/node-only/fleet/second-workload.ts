@@ -6,7 +6,7 @@
 import type { Revision, Situation } from '../../../lib/model/situation.ts';
 import { workloadId } from '../../../lib/kube/workload-id.ts';
 import { describeDependency } from '../../../operator/observe/observe-dependencies.ts';
-import { whoseTurn } from '../../../operator/plan/holds/index.ts';
+import { type OtherPolicy, stopsOthers, whoseTurn } from '../../../operator/plan/holds/index.ts';
 import { Fleet } from './fleet.ts';
 import { runControllers, runKubelet } from './kubernetes.ts';
 import { offerSlots, reconcileIfDue, runDetachedQueue } from './replaced-pods.ts';
@@ -83,6 +83,7 @@ function shareSource(web: Fleet, api: Fleet): Fleet {
   const observeBeside = (other: Fleet) => (fleet: Fleet) => ({
     ...driver.observe(fleet),
     turn: findTurn(fleet, other),
+    candidateRefusedBy: findRefuser(fleet, other),
     dependencies: findDependencies(fleet, other),
   });
   const reconcileWeb = watch(web, () => api.progress);
@@ -102,27 +103,32 @@ function shareSource(web: Fleet, api: Fleet): Fleet {
 }
 
 /** As `waitForTurn` does. These reconciles never overlap, so no policy has to claim its turn. */
-function findTurn(
-  { source, progress: own, now }: Fleet,
-  { progress, workload, pods }: Fleet,
-): Situation['turn'] {
-  if (source.kind !== 'present' || progress === null) return null;
+function findTurn({ source, progress: own, now }: Fleet, other: Fleet): Situation['turn'] {
+  if (source.kind !== 'present') return null;
   if (own?.stable == null || own.stable === source.revision) return null;
-  const containsEdit = (revision: Revision | null) => revision === source.revision;
-  const { name } = workload.owner;
-  return whoseTurn(
-    [
-      {
-        name,
-        progress,
-        hasPods: pods.length > 0,
-        hasClaimed: false,
-        containsEdit,
-        countReaders: () => pods.length,
-      },
-    ],
-    now,
-  );
+  return whoseTurn(describeOther(other, source.revision), now);
+}
+
+/** As `findCandidateRefuser` does. */
+function findRefuser({ progress: own, contents, now }: Fleet, other: Fleet): string | undefined {
+  if (own?.candidate == null || own.candidate === own.stable) return undefined;
+  if (contents.get(own.candidate)?.secret !== contents.get(own.stable ?? '')?.secret)
+    return undefined;
+  return describeOther(other, own.candidate).find((it) => stopsOthers(it, now))?.name;
+}
+
+function describeOther({ progress, workload, pods }: Fleet, edit: Revision): OtherPolicy[] {
+  if (progress === null) return [];
+  return [
+    {
+      name: workload.owner.name,
+      progress,
+      hasPods: pods.length > 0,
+      hasClaimed: false,
+      containsEdit: (revision) => revision === edit,
+      countReaders: () => pods.length,
+    },
+  ];
 }
 
 /** As `observeDependencies` does. */
