@@ -18,7 +18,7 @@ const OF_REPLICA_SET = {
 };
 
 attack(
-  'an unauthenticated client sends reviews of fake pods with 3 MB slot annotations: the webhook retains none of them, and is not killed',
+  'a client with a leaked path sends reviews of fake pods with 3 MB slot annotations: the webhook retains none of them, and is not killed',
   async ({ tenant, operator }) => {
     await tenant.apply(
       aSource('web-config', { a: '1' }),

@@ -14,7 +14,7 @@ import { aTargetPod, injects, review } from './pods.ts';
 const HEAVY = Array.from({ length: 65_000 }, () => 0);
 
 attack(
-  'somebody without a token sends heavy reviews that wait for a policy: other pods get their sidecar meanwhile',
+  'somebody with a leaked path sends heavy reviews that wait for a policy: other pods get their sidecar meanwhile',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
     assert.ok(await injects(tenant, aTargetPod('web')));
