@@ -202,3 +202,12 @@ for (const [title, kind, stableOfRefuser, expected] of [
     assert.equal(waitForTurn(web, reading, context, 0)?.policy, expected);
     assert.equal(findCandidateRefuser(web, context, 0), expected);
   });
+
+test('a failure that waits for a person also pauses a running neighbour', () => {
+  const memory = { progress: { failed: { reason: 'PodRestarted', message: '' } } } as never;
+  const policies = [
+    aPolicy('web', ROLLING, 'shop'),
+    aPolicy('api', { ...ROLLING, memory }, 'shop'),
+  ];
+  assert.equal(findCandidateRefuser(policies[0] as never, aContext(policies, {}), 0), 'api');
+});

@@ -152,7 +152,7 @@ function findRefuser(
   // The old value of a Secret may have stopped working, whoever has changed it.
   if (edited.some(({ kind }) => kind === 'Secret')) return undefined;
   const hasFailures = ({ status }: ReloadPolicy) =>
-    status?.phase === 'Degraded' || (status?.quarantined?.length ?? 0) > 0;
+    status?.memory?.progress?.failed != null || (status?.quarantined?.length ?? 0) > 0;
   return listOthers(policy, context)
     .filter(hasFailures)
     .flatMap(createDescriber(policy.metadata.namespace, edited, [], context))
