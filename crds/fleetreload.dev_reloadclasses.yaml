@@ -1069,6 +1069,41 @@ spec:
                   enum:
                     - Allow
                     - Forbid
+                fleet:
+                  description: Coordinates the rollouts of all namespaces whose fleetreload.dev/fleet label names this class. Policies do not inherit this field, and keep their own class.
+                  type: object
+                  properties:
+                    maxConcurrent:
+                      description: The maximum number of rollouts that replace pods at the same time. A rollout counts for at most ten minutes. Rollbacks, releases, retries, urgent edits and unlisted Secrets count, but never wait. If omitted, there is no limit.
+                      type: integer
+                      format: int64
+                      minimum: 1
+                    sources:
+                      description: The sources whose changes are shared, such as ConfigMap/base. A shared change starts in one namespace, follows the stages, and stops if it fails. List a Secret only if all namespaces of the fleet may know its value.
+                      type: array
+                      default: []
+                      maxItems: 16
+                      items:
+                        type: string
+                        maxLength: 263
+                        x-kubernetes-validations:
+                          - rule: self.matches('^(ConfigMap|Secret)/[-.a-z0-9]+$')
+                            message: write a source as ConfigMap/NAME or Secret/NAME, such as ConfigMap/base
+                      x-kubernetes-list-type: atomic
+                    maxFailures:
+                      description: The number of namespaces in which a shared change can fail without stopping it in the others.
+                      type: integer
+                      format: int64
+                      default: 0
+                      minimum: 0
+                    maxWait:
+                      description: How long a change waits to arrive in an earlier stage. After that it starts without that stage, with a warning. A duration from 1s to 720h.
+                      type: string
+                      default: 5m
+                      maxLength: 32
+                      x-kubernetes-validations:
+                        - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('720h')
+                          message: maxWait must be a duration between 1s and 720h, in a format such as 30s or 1h30m
                 profiles:
                   description: Program profiles to use in addition to the built-in ones. Profiles determine how edits are delivered to workloads in this class.
                   type: array

@@ -86,7 +86,7 @@ spec:
                     - RevokeApproval
                     - RevokePromotion
                 rollout:
-                  description: The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy has refused the edit. Required for every action except Undo.
+                  description: The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy or the fleet holds the edit. Required for every action except Undo.
                   type: integer
                   format: int32
                   minimum: 1
@@ -104,6 +104,9 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: revision must be a revision name of 16 hex digits
+                queue:
+                  description: If true, Retry only ends the refusal. The edit then waits like a new one, for example for its fleet's stages and limit.
+                  type: boolean
                 reason:
                   description: A free-form explanation. Required for Retry and Undo.
                   type: string
@@ -127,6 +130,8 @@ spec:
                   message: revision is required for Undo
                 - rule: '!has(self.revision) || self.action in ["Undo"]'
                   message: revision can only be set for Undo
+                - rule: '!has(self.queue) || self.action in ["Retry"]'
+                  message: queue can only be set for Retry
                 - rule: has(self.reason) || !(self.action in ["Retry","Undo"])
                   message: reason is required for Retry and Undo
             status:

@@ -28,7 +28,7 @@ const Fields = z.object({
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe(
-      'The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy has refused the edit. Required for every action except Undo.',
+      'The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy or the fleet holds the edit. Required for every action except Undo.',
     ),
   wave: waveNumber()
     .optional()
@@ -36,6 +36,12 @@ const Fields = z.object({
       'The wave to approve, or the last wave to promote, starting from 1. Promote defaults to all waves.',
     ),
   revision: revisionName('revision').optional().describe('The revision that Undo rolls out.'),
+  queue: z
+    .boolean()
+    .optional()
+    .describe(
+      "If true, Retry only ends the refusal. The edit then waits like a new one, for example for its fleet's stages and limit.",
+    ),
   reason: messageField(LISTED_MESSAGE_MAX)
     .min(1)
     .optional()
@@ -80,6 +86,7 @@ const ReloadRequestSpec = ruled(
   onlyFor('wave', 'Approve', 'Promote'),
   requiredFor('revision', 'Undo'),
   onlyFor('revision', 'Undo'),
+  onlyFor('queue', 'Retry'),
   requiredFor('reason', 'Retry', 'Undo'),
 );
 

@@ -343,7 +343,10 @@ export const retry = clusterCommand<RetryOptions>(
   async ({ cluster, args: [typed = ''], options: { reason, policy: typedPolicy } }) => {
     // The argument names a policy or a workload. If neither matches, it is taken as a revision.
     const named = await resolvePolicy(cluster, typed);
-    if (named !== null && hasReason(named, 'RefusedElsewhere')) {
+    if (
+      named !== null &&
+      (hasReason(named, 'RefusedElsewhere') || named.status?.memory?.fleet?.waits)
+    ) {
       const rollout = (named.status?.rollout ?? 0) + 1;
       return await requestRevision(cluster, named, { action: 'Retry', rollout, reason });
     }

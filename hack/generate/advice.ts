@@ -3,6 +3,8 @@
 import type { ReasonCode } from '../../lib/model/reasons.ts';
 import type { FINDINGS } from '../../lib/model/verdict.ts';
 
+const FOLLOW_FLEET =
+  'No action is needed. `kubectl reload get -A` shows the fleet. If the edit cannot wait, `kubectl reload retry NAME` starts it now.';
 const FIX_OR_RETRY = '[Fix the edit, or retry it](#an-edit-failed).';
 const SEE_NEXT = 'The rest of the message explains why.';
 
@@ -36,6 +38,11 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'These pods get each edit directly. Follow [FleetReloadUnmanagedPods](#fleetreloadunmanagedpods).',
   BudgetExhausted:
     'Repair pods that are not Ready, add a replica, or relax the budget. One replica with `minAvailable: 1` never allows an eviction.',
+  FleetStopped:
+    '`kubectl reload get -A` shows where the change failed. Fix or revert the source, or retry the change there.',
+  StageHeld:
+    '`kubectl reload get -A` shows what the earlier stage is waiting for. `kubectl reload retry` on the waiting policy lets it go on alone.',
+  FleetUnusable: "Correct the namespace's label or the ReloadClass, as the message says.",
   RefusedElsewhere:
     'Fix the source, or retry the edit in the other policy. If only that app is fragile, `kubectl reload retry` on the waiting policy lets it go on alone.',
   AwaitingScaleUp:
@@ -135,6 +142,10 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingQuiet: 'The wait ends after `trigger.maxWait` at the latest.',
   AwaitingInterval: 'Wait, or lower that interval.',
   AwaitingArgo: 'If the Rollout is paused, promote or abort it with `kubectl argo rollouts`.',
+  AwaitingFleetTurn: FOLLOW_FLEET,
+  AwaitingFleetLimit: FOLLOW_FLEET,
+  AwaitingStage: FOLLOW_FLEET,
+  AwaitingArrival: FOLLOW_FLEET,
   AwaitingTurn: 'If this persists, check the other policy.',
   PromotionHeld: 'Promote does not skip a pause, a freeze or a closed window.',
   RenewalComesAfter: 'Wait. See [renewed Secrets](../guides/renewed-secrets.md).',

@@ -31,6 +31,9 @@ const RETRY: Say = (given) =>
     ? DOCTOR(given)
     : `to try it again now, run kubectl reload retry ${given.refused} --policy ${given.policy} -n ${given.namespace} --reason TEXT`;
 
+const GO_ALONE: Say = ({ policy, namespace }) =>
+  `to try it here anyway, run kubectl reload retry ${policy} -n ${namespace} --reason TEXT`;
+
 const REVERT_OR_RETRY: Say = (given) => `to drop the edit, revert the sources; ${RETRY(given)}`;
 
 /** Null for a wait that ends by itself. */
@@ -53,8 +56,10 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   SwitchedOff: ({ namespace }) => `to continue, run kubectl reload on ${namespace}`,
   Frozen: ({ namespace, frozenNamespace = namespace }) =>
     `to continue, run kubectl reload unfreeze ${frozenNamespace}`,
-  RefusedElsewhere: ({ policy, namespace }) =>
-    `to try it here anyway, run kubectl reload retry ${policy} -n ${namespace} --reason TEXT`,
+  RefusedElsewhere: GO_ALONE,
+  FleetStopped: GO_ALONE,
+  StageHeld: GO_ALONE,
+  FleetUnusable: GO_ALONE,
   BudgetExhausted: ({ name, namespace }) =>
     `for details, run kubectl describe pdb ${name} -n ${namespace}`,
   NoRoom: sayList('events'),

@@ -266,7 +266,13 @@ export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inh
     };
   if (found instanceof Problem)
     return { spec, classFault: `ReloadClass ${className} is not valid: ${found.message}` };
-  const { profiles: _, liveSources: _live, togetherSources: _together, ...inherited } = found;
+  const {
+    profiles: _,
+    fleet: _fleet,
+    liveSources: _live,
+    togetherSources: _together,
+    ...inherited
+  } = found;
   const effective = overlay({ ...spec, ...inherited } as ReloadPolicySpec, overrides);
   // Each object is valid alone. Only the names of gates can clash between them.
   const clash =

@@ -41,6 +41,8 @@ export type Reading =
       readonly changedBy: string | null;
       /** The different values of the sources' annotation `fleetreload.dev/change`. */
       readonly changes?: readonly string[];
+      /** The same annotations, by source. */
+      readonly changeBySource?: ReadonlyMap<string, string>;
       /** By `ConfigMap/web`: when the object was edited last. */
       readonly editedAt: ReadonlyMap<string, number>;
       /** The sources that a machine renews, such as `Secret/db`. */
@@ -172,6 +174,9 @@ export function sourceReader(
       revision,
       observed,
       changes,
+      changeBySource: new Map(
+        found.map(({ source, object }) => [keyOfSource(source), object?.change ?? '']),
+      ),
       changedBy: changedBy(objects),
       editedAt: editTimes(sources, objects),
       urgentMarks: new Map(

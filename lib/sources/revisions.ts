@@ -189,6 +189,9 @@ export function createRevisions(
     },
     /** The fingerprint of a namespace's digest key. The status stores it with the revisions' names. */
     keyFingerprint,
+    /** A digest that is equal in all namespaces of the fleet. No namespace has a `/` in its name. */
+    digestInFleet: (fleet: string, { kind, name, files }: SourceContent): string =>
+      digestOf(files, digestKeys(`fleet/${fleet}/${name}`, kind)),
     hasOtherKey,
   };
 

@@ -27,6 +27,8 @@ export type ActContext = Pick<
   | 'slots'
   | 'gates'
   | 'isLabelled'
+  | 'fleetLabelsOf'
+  | 'classOf'
   | 'webhook'
   | 'revisions'
   | 'log'

@@ -30,6 +30,7 @@ import { acceptsRetry, acceptsUndo } from './advised-requests.ts';
 import { type CommandArguments, withNextCommand } from '../../lib/model/next-command.ts';
 import { FINDINGS } from '../../lib/model/verdict.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
+import { findFleetMistake } from '../../lib/policy/fleet-membership.ts';
 import { collectNotes } from './rollout-notes.ts';
 
 export type Recorded = {
@@ -123,7 +124,7 @@ export async function record(
 /** Builds `status.memory`, except for the planner's progress. crds/memory.ts has the schema. */
 function buildMemory(
   observed: Observed,
-  { progress, exempted, untriedSpecs, heldTemplates }: Plan,
+  { progress, exempted, untriedSpecs, heldTemplates, fleet }: Plan,
   input: StatusInput,
   context: ActContext,
 ): StatusFacts['memory'] {
@@ -136,6 +137,7 @@ function buildMemory(
     digestKey: context.revisions.keyFingerprint(policy.metadata.namespace),
     ...(files > FEW_FILES && { files }),
     names: observed.names,
+    ...(fleet && { fleet }),
     ...collectNotes(observed, progress, context.cache.probeLookups.get(policy.metadata.uid)),
     ...(situation.harm && { harm: situation.harm }),
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
@@ -255,6 +257,8 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
   const unseen = [...(references ?? [])].filter(
     (ref) => ref.startsWith('Secret/') && !sees.secrets(policy.metadata.namespace),
   );
+  const fleetLabels = context.fleetLabelsOf(policy.metadata.namespace);
+  const fleetMistake = findFleetMistake(fleetLabels, context.classOf);
   return {
     vitals,
     departing,
@@ -276,6 +280,7 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     hasSources: policy.spec.sources.length > 0,
     mistake: observed.deliveries?.mistake ?? observed.ignoredLive,
     warnings: [
+      ...(fleetMistake === null ? [] : [fleetMistake]),
       ...(observed.ignoredUrgency ? [`the edit is not urgent: ${observed.ignoredUrgency}`] : []),
       ...gates.warnOfServers(policy),
       ...situation.workloads.flatMap(({ name }) =>

@@ -176,10 +176,11 @@ function readRetryOrUndo(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
 ): RevisionRequest {
-  const { action, revision = '', rollout = null } = request.spec;
+  const { action, revision = '', rollout = null, queue } = request.spec;
   const { by, reason } = readAttribution(request);
   const common = { reload: requestName(request), revision, rollout, by, reason: reason ?? '' };
-  if (action === 'Retry') return { ...common, kind: 'retry', missing: null };
+  if (action === 'Retry')
+    return { ...common, kind: 'retry', missing: null, ...(queue && { queue }) };
 
   return { ...common, kind: 'goTo', missing: whyNotKept(revision, policy, reloads) };
 }

@@ -25,6 +25,7 @@ import type { Sees } from './rights.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { WebhookHealth } from './observe-webhook.ts';
 import type { Slots } from '../webhook/slots/slots.ts';
+import type { FleetLabels } from '../../lib/policy/fleet-membership.ts';
 import type { WorkloadId } from '../../lib/kube/workload-id.ts';
 import type { ReloadRequest } from '../../crds/reload-request.ts';
 
@@ -67,6 +68,7 @@ export type ObserveContext = {
   readonly isLabelled: (namespace: string) => boolean;
   /** The class that all policies of the namespace must follow, or null. */
   readonly bindingClassIn: (namespace: string) => string | null;
+  readonly fleetLabelsOf: (namespace: string) => FleetLabels;
   readonly gates: Pick<Gates, 'keep' | 'keepBaseline' | 'measured' | 'warnOfServers'>;
   readonly webhook: WebhookHealth;
   /** The preflight checks, which test an edit before any pod gets it. */

@@ -301,6 +301,17 @@ export function mistakeEvents(
   return mistake && !findMistake(before) ? [warning(mistake.reason, mistake.message)] : [];
 }
 
+/** Warns of a rollout that has begun without an earlier stage of its fleet. */
+export function skippedStageEvents(
+  before: ReloadPolicyStatus | undefined,
+  after: ReloadPolicyStatus,
+): readonly Event[] {
+  const stage = after.memory?.fleet?.skippedStage ?? null;
+  if (stage === null || before?.rollout === after.rollout) return [];
+  const message = `rollout ${after.rollout} started without stage ${stage} of the fleet, which did not receive the change within fleet.maxWait`;
+  return [warning('StageSkipped', message)];
+}
+
 /** Warns once of each source that loses its protection because it keeps changing. */
 export function madeLiveEvents(
   before: ReloadPolicyStatus | undefined,

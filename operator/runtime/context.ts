@@ -6,6 +6,7 @@ import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { ActContext } from '../act/act-context.ts';
 import type { Burst, Changes } from '../observe/edit-times.ts';
+import type { Fleets } from '../observe/fleets.ts';
 import type { ObserveContext } from '../observe/observe-context.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { AppLog } from '../../lib/kube/pod-log.ts';
@@ -23,6 +24,7 @@ export type Context = ObserveContext &
   ReportContext &
   ActContext & {
     readonly cache: LeaderCache;
+    readonly fleets: Fleets;
     readonly publishCa: (namespace: string, labels?: object) => Promise<string | null>;
   };
 

@@ -19,6 +19,7 @@ import {
   alarmEvents,
   madeLiveEvents,
   mistakeEvents,
+  skippedStageEvents,
   newlyAcknowledged,
   transitionsOf,
 } from '../report/events.ts';
@@ -81,6 +82,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   } catch (error) {
     if (!(error instanceof SecretsUnknownError) || entry?.kind !== 'policy') throw error;
     return await awaitSecrets(context.cache.newest(entry.policy), error, context);
+  } finally {
+    if (entry?.kind === 'policy') context.fleets.release(entry.policy.metadata.uid);
   }
 }
 
@@ -89,8 +92,8 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
   if (seen === null) return null;
   // A new status would forget that we were off, before the planner could look for a fix.
   if (isTooEarlyToResume(seen.situation)) return context.now() + RETRY_MS;
-  const observed = await withoutStaleRequests(withLogCommands(seen), context);
-  const { planned, unstored } = await planAndKeep(observed, context);
+  const current = await withoutStaleRequests(withLogCommands(seen), context);
+  const { observed, planned, unstored } = await planAndKeep(current, context);
   const pinnable = withPinnableSources(observed, planned.progress, unstored);
   const hasLeft = hasPolicyLeft(planned);
 
@@ -233,12 +236,15 @@ function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): bo
 }
 
 /** If the plan needs a copy that cannot be stored, the planner is told so and decides again. */
-async function planAndKeep(observed: Observed, context: Context) {
+async function planAndKeep(seen: Observed, context: Context) {
+  const { fleets } = context;
+  const observed = { ...seen, situation: fleets.withAnswers(seen.policy, seen.situation) };
   const firstPlan = plan(observed.situation);
+  fleets.claim(observed.policy, firstPlan);
   const unstored = await keepRevisions(observed, firstPlan.progress, context);
   const fault = asSourceFault(observed, firstPlan.progress, unstored);
   const planned = fault === null ? firstPlan : plan({ ...observed.situation, source: fault });
-  return { planned, unstored };
+  return { observed, planned, unstored };
 }
 
 /** Called after each record: the next reconcile does not see this change any more, and so would not count it. */
@@ -289,6 +295,7 @@ async function reportChange(
     ...alarmEvents(policy.status, status),
     ...madeLiveEvents(policy.status, status),
     ...mistakeEvents(policy.status, status),
+    ...skippedStageEvents(policy.status, status),
   ];
   // A new reason to wait gets no Event, so it is only logged.
   if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons))

@@ -41,8 +41,10 @@ import {
   holdByUnpinnedPods,
   holdStartByUnpinnedPods,
 } from './fault-holds.ts';
+import { holdByFleet, holdStartByFleet } from './fleet-holds.ts';
 import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
 import {
+  hasPodToProtect,
   holdByEditRate,
   holdByInterval,
   holdByOtherPolicy,
@@ -69,7 +71,8 @@ export function currentHold(snapshot: Snapshot): Hold | null {
     holdByNoRoom(snapshot) ??
     (awaitsTurn(snapshot) ? holdByOtherPolicy(snapshot) : null) ??
     holdByNextRevision(snapshot) ??
-    holdByNextTemplate(snapshot)
+    holdByNextTemplate(snapshot) ??
+    holdByFleet(snapshot)
   );
 }
 
@@ -104,8 +107,16 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
     holdByEditRate(snapshot);
   if (hold !== null) return hold;
   // A renewal has its own limit. An edit waits for `minInterval`, and for its turn among policies.
-  if (cause.renews) return holdOfRenewal(snapshot);
-  return holdByInterval(snapshot) ?? holdByOtherPolicy(snapshot);
+  if (cause.renews) return holdOfRenewal(snapshot) ?? holdStartByFleet(snapshot);
+  return holdByInterval(snapshot) ?? holdByOthers(snapshot);
+}
+
+/** The fleet comes last, so that a policy queues only if it is ready to begin. */
+function holdByOthers(snapshot: Snapshot): Hold | null {
+  const byNeighbour = holdByOtherPolicy(snapshot);
+  const byFleet = holdStartByFleet(snapshot);
+  // A neighbour that has only claimed the turn may be waiting for the fleet, too.
+  return snapshot.turn?.kind === 'claimed' ? (byFleet ?? byNeighbour) : (byNeighbour ?? byFleet);
 }
 
 /**
@@ -163,8 +174,8 @@ export function queuedRevision(snapshot: ActiveSnapshot, hold: Hold | null): Hol
 }
 
 /**
- * A newer edit is about to supersede the candidate, after the short wait of `holdByEditRate`. No
- * more pods get this candidate meanwhile.
+ * A newer edit is about to supersede the candidate, after the short wait of `holdByEditRate` or
+ * when its fleet allows it. No more pods get this candidate meanwhile.
  */
 function holdByNextRevision(snapshot: Snapshot): Hold | null {
   if (!hasCandidate(snapshot) || currentRestart(snapshot.rollout) !== null) return null;
@@ -172,7 +183,8 @@ function holdByNextRevision(snapshot: Snapshot): Hold | null {
   if (revision === null || revision === snapshot.stable || finishesFirst(snapshot)) return null;
   // In a freeze, nothing supersedes the candidate.
   if (snapshot.freeze !== null) return null;
-  const hold = holdByEditRate(snapshot);
+  const hold =
+    holdByEditRate(snapshot) ?? (hasPodToProtect(snapshot) ? holdStartByFleet(snapshot) : null);
   return hold && { ...hold, reasons: [{ reason: 'RevisionComesNext', revision }, ...hold.reasons] };
 }
 

@@ -2,6 +2,9 @@
 
 export { findTooFastSources, isLongBacklog, trackBacklog } from './backlog.ts';
 export { holdsOnlyTheEdit } from './fault-holds.ts';
+export { awaitsPerson, hasChange, listAnswers, replacesPodsFor } from './fleet-holds.ts';
+export { createLimitJudge } from './fleet-limit.ts';
+export { createChangeJudge } from './fleet-order.ts';
 export { currentHold, currentStop, holdBeforeStart } from './holds.ts';
 export { isHeldBy, keepWaiting } from './keep-waiting.ts';
 export { mayLeaveNow } from './leaving.ts';

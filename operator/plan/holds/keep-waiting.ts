@@ -3,7 +3,7 @@
  * progress deadline does not run.
  */
 
-import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
+import { findFleetRule, joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Millis, Reason } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
 import type { ActiveView, StepResult } from '../state/index.ts';
@@ -39,7 +39,7 @@ export function keepWaiting(
   };
 }
 
-/** Whether the reasons stop the deadline. A wait that is Progressing, such as a bake, does not. */
+/** Whether the reasons stop the deadline. A routine wait, such as a bake, does not. */
 export function isHeldBy(reasons: readonly Reason[]): boolean {
-  return phaseOf(reasons) !== 'Progressing';
+  return phaseOf(reasons) !== 'Progressing' || findFleetRule(reasons) !== undefined;
 }

@@ -4,10 +4,12 @@
  */
 
 import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
+import { findFleetRule } from '../../../lib/model/reasons.ts';
 import type { Revision } from '../../../lib/model/situation.ts';
 import { type ActiveSnapshot, causeOf, liveRevision } from '../state/index.ts';
 import { awaitsScaleUp, recordsOfRollout, waitingReleases } from '../releases/index.ts';
 import { mustCatchUp } from './backlog.ts';
+import { holdByFleet } from './fleet-holds.ts';
 
 /**
  * The sources' revision, if it is a new edit. It is not new if it is in quarantine, is the
@@ -31,7 +33,8 @@ export function finishesFirst(snapshot: ActiveSnapshot): boolean {
   if (causeOf(rollout).restart !== null) return false;
   if (wouldReverseUndo(snapshot)) return true;
   // Such a rollout is paused, and the next edit may be its fix.
-  if (snapshot.candidateRefusedBy !== undefined) return false;
+  const isStoppedByFleet = findFleetRule(holdByFleet(snapshot)?.reasons ?? []) === 'Stop';
+  if (snapshot.candidateRefusedBy !== undefined || isStoppedByFleet) return false;
   if (isTemplatePastFirstWave(snapshot)) return true;
   if (mustCatchUp(snapshot)) return true;
   return policy.onNewRevision === 'Finish';

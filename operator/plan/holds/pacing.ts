@@ -129,14 +129,19 @@ export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
  * app may just be fragile.
  */
 export function holdByRefusedCandidate(snapshot: Snapshot): Hold | null {
-  const { candidateRefusedBy, rollout, candidate, pods, now } = snapshot;
-  if (candidateRefusedBy === undefined || candidate === null || !isActive(rollout)) return null;
+  const { candidateRefusedBy, rollout, now } = snapshot;
+  if (candidateRefusedBy === undefined || !isActive(rollout)) return null;
   if (!currentCause(rollout).obeysRefusals || rollout.noWaves !== null) return null;
-  // A rollout finishes if it has reached all its pods, or if the others are failing anyway.
-  const hasPodToProtect = pods.some(
+  if (!hasPodToProtect(snapshot)) return null;
+  return holdUntil({ reason: 'RefusedElsewhere', names: [candidateRefusedBy] }, now + TURN_POLL_MS);
+}
+
+/** False if the rollout has reached all its pods, or if the others are failing anyway. */
+export function hasPodToProtect(snapshot: Snapshot): boolean {
+  const { candidate, pods } = snapshot;
+  if (candidate === null) return false;
+  return pods.some(
     (pod) =>
       !runsOrIsAskedFor(pod, candidate) && !isPinnedTo(pod, candidate) && !isFailing(pod, snapshot),
   );
-  if (!hasPodToProtect) return null;
-  return holdUntil({ reason: 'RefusedElsewhere', names: [candidateRefusedBy] }, now + TURN_POLL_MS);
 }

@@ -29,6 +29,7 @@ export {
   isEditHidden,
   doRenewalsNeedApproval,
   hasRenewedSource,
+  isNeededNow,
   isRenewal,
   joinsRunningRenewal,
   nextRenewalAt,

@@ -78,7 +78,7 @@ function delaysUntriedEdit({ source, rollout }: Snapshot): boolean {
  * The renewal cannot wait: stable's certificate has expired, a new template may be waiting for the
  * renewal, or the renewal may be the fix for pods that fail.
  */
-function isNeededNow(snapshot: Snapshot): boolean {
+export function isNeededNow(snapshot: Snapshot): boolean {
   if (hasExpiredCertificate(snapshot, snapshot.stable)) return true;
   const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
   return hasNewTemplate || snapshot.pods.some((pod) => isFailing(pod, snapshot));

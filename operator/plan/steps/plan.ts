@@ -54,6 +54,7 @@ import { acknowledgeAction } from './actions.ts';
 import { awaitReturn } from './await-return.ts';
 import { reportIdle } from './between-rollouts.ts';
 import { deriveReasons, withoutDerived } from './derived-reasons.ts';
+import { recordForFleet } from './fleet-record.ts';
 import { followTarget, interruptsRollbackAt } from './follow-target.ts';
 import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
@@ -103,6 +104,7 @@ export function plan(situation: Situation): Plan {
   ];
   return {
     progress,
+    fleet: recordForFleet(view, progress.reasons),
     exempted,
     answer,
     assignments,

@@ -1,6 +1,6 @@
 /** Checks a person's request for a retry or an undo. Each `why…` returns the refusal, or null. */
 
-import { sayReasons } from '../../../lib/model/reasons.ts';
+import { findFleetRule, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
 import {
   type ActiveView,
@@ -89,11 +89,13 @@ export function waitsForDecision(view: View, request: RevisionRequest): boolean 
   return hasFailed && request.rollout === view.rollout.number;
 }
 
-/** The policy waits because another one has refused its edit. Such a retry names the rollout that it will begin. */
+/** The policy waits for its fleet, or a neighbour has refused its edit. Such a retry names the rollout that it will begin. */
 export function overridesRefusal(
   { state, rollout, turn }: View,
   request: RevisionRequest,
 ): boolean {
   const isWaiting = state.reasons.some(({ reason }) => reason === 'RefusedElsewhere');
-  return isWaiting && turn?.kind === 'refused' && request.rollout === rollout.number + 1;
+  const isHeld =
+    (isWaiting && turn?.kind === 'refused') || findFleetRule(state.reasons) !== undefined;
+  return isHeld && request.rollout === rollout.number + 1;
 }

@@ -108,7 +108,7 @@ function retry(view: View, request: RevisionRequest): State {
   const { revision } = source;
   const isInSources = retried.some((it) => it.revision === revision);
   const isChange = revision !== stable || waitingReleases(view).length > 0;
-  const mayBegin = !isActive(rollout) && whyStopped(view) === null;
+  const mayBegin = !request.queue && !isActive(rollout) && whyStopped(view) === null;
   return isInSources && isChange && mayBegin
     ? startRollout(view, pardoned, { revision, startedBy })
     : pardoned;

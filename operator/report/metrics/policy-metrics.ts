@@ -37,11 +37,12 @@ export const SWITCHED_OFF: PolicySnapshot = {
   gates: [],
   edits: [],
   isRefusalLive: false,
+  fleet: undefined,
 };
 
 export function takeSnapshot(
   situation: Situation,
-  { progress, gates }: Plan,
+  { progress, gates, fleet }: Plan,
   status: ReloadPolicyStatus,
 ) {
   const { revisions, since } = skewOf(situation.pods);
@@ -63,6 +64,7 @@ export function takeSnapshot(
     edits: progress.edits.filter(({ isFirst }) => !isFirst) as Progress['edits'],
     /** New pods would start on an edit that was refused. */
     isRefusalLive: reasons.some((it) => it.reason === 'RefusedEditLive'),
+    fleet,
   };
 }
 
@@ -221,6 +223,16 @@ function policyGauges(
     ['state'],
     'Pods, as in status.pods. The states overlap: do not add them up.',
     ({ pods }) => Object.entries(pods).map(([state, count]) => [count ?? 0, { state }]),
+  );
+  register(
+    'fleetreload_fleet_wait_seconds',
+    ['fleet', 'rule'],
+    'For how long a policy has been waiting for its fleet. The rule is Limit, Order or Stop. Absent unless it waits.',
+    ({ fleet }) => {
+      if (!fleet?.waits) return [];
+      const { rule, since } = fleet.waits;
+      return [[Math.max(0, now() - since) / 1000, { fleet: fleet.name, rule }]];
+    },
   );
   register(
     'fleetreload_refused_edit_live',

@@ -205,6 +205,7 @@ function aSnapshot(overrides: Partial<PolicySnapshot> = {}): PolicySnapshot {
     lastStepAt: 1000,
     edits: [],
     isRefusalLive: false,
+    fleet: undefined,
   } as const;
   return { ...rest, pods, gates: [], ...overrides };
 }

@@ -5,7 +5,7 @@ import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { createAsk, withProxy } from '../../../lib/http/ask.ts';
 import type { EgressLists } from '../../../lib/http/egress.ts';
 import { createGates } from '../../gates/measuring.ts';
-import { sidecarOf } from '../../../lib/inject/claim.ts';
+import { hasReason, sidecarOf } from '../../../lib/inject/claim.ts';
 import { keyOf, namespaceOf } from '../../../lib/kube/cache.ts';
 import type { Election } from '../../../lib/kube/lease.ts';
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
@@ -23,6 +23,7 @@ import { type Context, createLeaderCache } from '../context.ts';
 import { createChecks } from '../../../lib/preflight/preflight.ts';
 import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
+import { createFleets } from '../../observe/fleets.ts';
 import { createSlots } from '../../webhook/slots/slots.ts';
 import { createRoleBinder, listBoundWithoutLabel } from '../../act/bind-roles.ts';
 import { createPolicyGenerator } from '../../act/generate-policies.ts';
@@ -65,6 +66,9 @@ export type Leadership = ReturnType<typeof createLeadership>;
 
 /** The pause after pods were matched to policies again, for each policy of the namespace. An idle policy's reconcile takes about 1 ms. */
 const REST_MS_PER_POLICY = 5;
+
+/** One check serves all policies that depend on their fleet, so that none of them has to poll. */
+const FLEET_CHECK_MS = 500;
 
 export function createLeadership(options: LeadershipOptions) {
   const { kube, metrics, log, watches, link, sources, election } = options;
@@ -110,6 +114,17 @@ export function createLeadership(options: LeadershipOptions) {
     },
     log,
   });
+  const fleets = createFleets({
+    ...watches,
+    listPolicies: () => policiesIn(watches.policies.list()).map(cache.newest),
+    isStalled: (policy) =>
+      cache.failingSince.has(policy.metadata.uid) ||
+      watches.isOff(policy.metadata.namespace) ||
+      hasReason(policy, 'StateUnreadable'),
+    leaderSince: Date.now(),
+    now: Date.now,
+  });
+  const fleetTimer = setInterval(() => fleets.takeOutdated().forEach(enqueue), FLEET_CHECK_MS);
   const context: Context = {
     ...options,
     ...watches,
@@ -121,6 +136,7 @@ export function createLeadership(options: LeadershipOptions) {
     gates,
     checks,
     cache,
+    fleets,
     receiversFor: (namespace) =>
       options.messages.receivers.flatMap((it) => (follows(it, namespace) ? it.name : [])),
     now: Date.now,
@@ -231,6 +247,7 @@ export function createLeadership(options: LeadershipOptions) {
     },
     end: async () => {
       epoch.stop();
+      clearInterval(fleetTimer);
       link.follow();
       gates.stop();
       const keys = policiesIn(watches.policies.list()).map(keyOf);
@@ -255,6 +272,7 @@ export function createLeadership(options: LeadershipOptions) {
 
   function forgetPolicy(key: string, uid: string): void {
     for (const store of [cache, slots, gates, checks]) store.forget(uid);
+    fleets.forget(key);
     forgetSources(key);
     revisionCollector.schedule(namespaceOf(key));
   }

@@ -1,5 +1,6 @@
 /** Test fixture: a fake context in which whole reconciles run. */
 
+import { WITHOUT_FLEETS } from '../../observe/testing/no-fleets.ts';
 import assert from 'node:assert/strict';
 import jsonPatch from 'fast-json-patch';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -149,6 +150,7 @@ export function setUp(
     scales: { workloadFor: async () => null },
     isLabelled: () => true,
     isAnalysisPending: () => false,
+    ...WITHOUT_FLEETS,
     bindingClassIn: () => null,
     refusals: { completed: async (workload: unknown) => workload },
     lead: {

@@ -43,6 +43,7 @@ import {
   isInRollout,
   readProtectable,
 } from '../../../lib/policy/protection.ts';
+import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
 import { freezeIn } from '../../../lib/policy/planned-policy.ts';
 import { stripRequest } from '../../observe/actions-and-requests.ts';
 import { COPY_LABEL } from '../../../lib/sources/revisions.ts';
@@ -421,6 +422,11 @@ export function watchObjects({
   const classes: WatchCache<ClassEntry> = reflectors.watch({
     ...CLASS_WATCH,
     onChange: ({ key }) => {
+      const members = concerned.matching(
+        undefined,
+        ({ metadata }) => namespaces.get(metadata.namespace)?.fleet.name === key,
+      );
+      for (const member of members) listener.policyTouched(member);
       for (const policy of inheritAgain(policies.list(), key, classes.get)) {
         listener.policyTouched(keyOf(policy));
         listener.protectionChanged(policy.metadata.namespace);
@@ -501,6 +507,7 @@ function stripNamespace(raw: { readonly metadata: Metadata }, excluded: readonly
     isOff: isSwitchedOff(metadata.labels),
     bindingClass: bindingClassOf(metadata),
     className,
+    fleet: readFleetLabels(metadata.labels),
     isUnprotectedOnPurpose: metadata.labels?.[PROTECT_LABEL] === 'false',
   };
 }

@@ -4,6 +4,7 @@ import type { Source } from '../../../crds/source.ts';
 import { POLICIES } from '../../../lib/kube/client.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
+import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
 import type { Protection } from '../../observe/observe-protection.ts';
 import { partsOf } from '../../link/authenticate.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
@@ -56,6 +57,7 @@ export function createWatches(options: WatchOptions) {
     isLabelled: (name: string): boolean => namespaces.get(name)?.isLabelled ?? false,
     isOff: (name: string): boolean => namespaces.get(name)?.isOff ?? false,
     bindingClassIn: (name: string): string | null => namespaces.get(name)?.bindingClass ?? null,
+    fleetLabelsOf: (name: string) => namespaces.get(name)?.fleet ?? readFleetLabels(),
     protection: {
       classesIn: (name) => namespaces.get(name) ?? { className: null, bindingClass: null },
       isUnprotectedOnPurpose: (name) => namespaces.get(name)?.isUnprotectedOnPurpose ?? false,

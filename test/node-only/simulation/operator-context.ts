@@ -1,3 +1,4 @@
+import { WITHOUT_FLEETS } from '../../../operator/observe/testing/no-fleets.ts';
 import type { Gates } from '../../../operator/gates/measuring.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import type { Log } from '../../../lib/process/process.ts';
@@ -49,6 +50,7 @@ export function contextOf(
     templatesOf: () => [],
     isLabelled: () => true,
     isOff: () => false,
+    ...WITHOUT_FLEETS,
     bindingClassIn: () => null,
     shapeOf: () => undefined,
     isAnalysisPending: () => false,

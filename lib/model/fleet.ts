@@ -1,0 +1,132 @@
+/**
+ * A fleet is a group of namespaces that roll out their shared changes together. It has no state of
+ * its own: each policy stores a `FleetRecord` in its status, and reads the records of the others.
+ */
+
+import type { Millis, Revision } from './policy.ts';
+
+/**
+ * How far one policy has come with a shared change.
+ * - `Passed`: the rollout is past its first wave, so the rest of the stage may follow.
+ * - `Suspected`: the change was rolled back, and gets a second try.
+ * - `Failed`: the change was refused, aborted or undone.
+ * - `Retrying`: the change is rolling out again. Its failure counts until it succeeds.
+ * - `Unproved`: the change became stable, but no pod was judged on it.
+ * - `Withdrawn`: the source left the change before it had a result, or was reverted afterwards.
+ */
+export type ChangeState =
+  | 'Waiting'
+  | 'Running'
+  | 'Passed'
+  | 'Suspected'
+  | 'Failed'
+  | 'Retrying'
+  | 'Done'
+  | 'Unproved'
+  | 'Withdrawn';
+
+/** New content of a source that the fleet lists, as one policy has seen it. */
+export type SharedChange = {
+  /** Such as `ConfigMap/base`. */
+  readonly source: string;
+  /** The digest with the namespace's key, as in the policy's revisions. */
+  readonly digest: string;
+  /** The digest with the fleet's key. Equal content has the same id in all namespaces. */
+  readonly id: string;
+  /** The source's annotation `fleetreload.dev/change`, if a new one came with the content. */
+  readonly name: string | null;
+  /** The policy's revision that brings the change, or with which it failed. */
+  readonly revision: Revision;
+  readonly arrivedAt: Millis;
+  readonly state: ChangeState;
+  /** When the state began. */
+  readonly since: Millis;
+};
+
+/** What a policy can wait for. `Stop` ends only with a fix or a person's command. */
+export type FleetRule = 'Limit' | 'Order' | 'Stop';
+
+/** What a policy tells the other policies of its fleet. It says nothing about any other namespace. */
+export type FleetRecord = {
+  /** The name of the fleet, which is the name of its ReloadClass. */
+  readonly name: string;
+  /** Null comes last. */
+  readonly stage: number | null;
+  /** The recent changes, oldest first. */
+  readonly changes: readonly SharedChange[];
+  /** By listed source that the policy reads: its last annotation `fleetreload.dev/change`, or empty. */
+  readonly sources: Readonly<Record<string, string>>;
+  /** Since when the rollout counts against `maxConcurrent`. */
+  readonly replacesSince: Millis | null;
+  readonly waits: { readonly rule: FleetRule; readonly since: Millis } | null;
+  /** The policy waits for something outside the fleet, such as an approval or the end of a freeze. */
+  readonly isHeld: boolean;
+  /** False if no rollout would reach a pod now, as at zero replicas. Nobody waits for such a policy. */
+  readonly canProve: boolean;
+  /** The earlier stage that did not get the present rollout's change within `maxWait`. */
+  readonly skippedStage: number | null;
+};
+
+/** `spec.fleet` of a ReloadClass. */
+export type FleetRules = {
+  readonly maxConcurrent: number;
+  readonly maxFailures: number;
+  readonly maxWaitMs: Millis;
+  readonly sources: readonly string[];
+};
+
+export type FleetMember = {
+  readonly uid: string;
+  readonly namespace: string;
+  readonly pods: number;
+  readonly record: FleetRecord;
+};
+
+/**
+ * What the rest of the fleet says about one policy's change.
+ * - `stopped`: the change has failed in too many namespaces.
+ * - `stageBusy`, `stageHeld`, `notArrived`: an earlier stage is still rolling it out, has no
+ *   success and is not moving, or has yet to get it.
+ * - `turn`: another policy of the same stage goes first.
+ */
+export type ChangeAnswer =
+  | { readonly kind: 'go'; readonly skippedStage: number | null }
+  | { readonly kind: 'stopped'; readonly failures: number }
+  | { readonly kind: 'stageBusy' | 'stageHeld' | 'notArrived'; readonly stage: number }
+  | { readonly kind: 'turn' };
+
+/** The planner's input about the policy's fleet. */
+export type FleetSituation = {
+  /** The stored record, with the changes that have arrived since. */
+  readonly record: FleetRecord;
+  /** Why the fleet's class or the namespace's labels cannot be used, or null. */
+  readonly fault: string | null;
+  /** The sources' revision, even if preflight holds it. Null if they could not be read. */
+  readonly live: Revision | null;
+  /** By revision, and then by source: the digest of the content. */
+  readonly digests: ReadonlyMap<Revision, ReadonlyMap<string, string | null>>;
+  /** One answer for each of the record's changes. Empty if the policy has nothing to roll out. */
+  readonly answers: readonly ChangeAnswer[];
+  /** The limit lets this policy replace pods now. */
+  readonly hasRoom: boolean;
+  /** The pods of all its policies. */
+  readonly pods: number;
+};
+
+export function isSameChange(a: SharedChange, b: SharedChange): boolean {
+  return a.source === b.source && (a.id === b.id || (a.name !== null && a.name === b.name));
+}
+
+/** The change is the candidate of a rollout. */
+export function isRollingOut({ state }: SharedChange): boolean {
+  return state === 'Running' || state === 'Passed' || state === 'Retrying';
+}
+
+/** The change has yet to get its result. */
+export function isUnderWay(change: SharedChange): boolean {
+  return isRollingOut(change) || change.state === 'Waiting' || change.state === 'Suspected';
+}
+
+export function hasFailed({ state }: SharedChange): boolean {
+  return state === 'Failed' || state === 'Retrying';
+}

@@ -1,0 +1,14 @@
+import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
+import type { Fleets } from '../fleets.ts';
+
+/** The part of a reconcile's context for a cluster in which no namespace is in a fleet. */
+export const WITHOUT_FLEETS = {
+  fleetLabelsOf: () => readFleetLabels(),
+  fleets: {
+    withAnswers: (_, situation) => situation,
+    claim() {},
+    release() {},
+    forget() {},
+    takeOutdated: () => [],
+  } satisfies Fleets,
+};

@@ -1,0 +1,156 @@
+/**
+ * Turns the answers of fleet-order.ts and fleet-limit.ts into holds. Not every change obeys them:
+ *
+ * | change                                               | order, limit | stop |
+ * | ---------------------------------------------------- | ------------ | ---- |
+ * | an edit of a ConfigMap, a change of a listed Secret  | yes          | yes  |
+ * | a release, an urgent edit, an edit for the next pod  | no           | yes  |
+ * | an unlisted Secret, a Secret that is needed now      | no           | no   |
+ * | a rollback, undo, retry, second try or rescue        | no           | no   |
+ */
+
+import type { ChangeAnswer, FleetSituation, SharedChange } from '../../../lib/model/fleet.ts';
+import type { Reason, Revision } from '../../../lib/model/situation.ts';
+import {
+  currentCause,
+  findApprover,
+  findPromoter,
+  hasRevokedSecret,
+  type Hold,
+  holdIndefinitely,
+  isActive,
+  isRevert,
+  liveRevision,
+  type Snapshot,
+} from '../state/index.ts';
+import { isFailing, runsCandidate } from '../pods/index.ts';
+import {
+  isNeededNow,
+  isScaledToZero,
+  isTriedOnFirstPods,
+  waitingReleases,
+} from '../releases/index.ts';
+import { hasPodToProtect } from './pacing.ts';
+
+/** Keeps the sources' revision from starting. The leader wakes the policy when the answer changes. */
+export function holdStartByFleet(snapshot: Snapshot): Hold | null {
+  const { fleet, source, stable, state, quarantined } = snapshot;
+  if (fleet === undefined || source.kind !== 'present' || stable === null) return null;
+  const isAnotherTry =
+    quarantined.some(({ revision }) => revision === source.revision) &&
+    waitingReleases(snapshot).every(({ triedWith }) => triedWith !== null);
+  if (isAnotherTry || isRevert(snapshot, source.revision)) return null;
+  const isUrgent = (source.urgentMarks ?? []).some((mark) => !state.usedMarks.includes(mark));
+  return holdRevision(snapshot, fleet, source.revision, isUrgent);
+}
+
+/** Pauses a rollout whose change has failed elsewhere, or that needs room again after a hold. */
+export function holdByFleet(snapshot: Snapshot): Hold | null {
+  const { fleet, rollout, candidate, pods } = snapshot;
+  if (fleet === undefined || candidate === null || !isActive(rollout)) return null;
+  const { obeysRefusals, renews } = currentCause(rollout);
+  if (!(obeysRefusals || renews) || rollout.noWaves !== null) return null;
+  const awaitsFirstPod =
+    isTriedOnFirstPods(snapshot) && !pods.some((pod) => runsCandidate(pod, snapshot));
+  if (!awaitsFirstPod && !hasPodToProtect(snapshot)) return null;
+  return holdRevision(snapshot, fleet, candidate, rollout.isUrgent || awaitsPerson(snapshot));
+}
+
+function holdRevision(
+  snapshot: Snapshot,
+  fleet: FleetSituation,
+  revision: Revision,
+  skipsQueue: boolean,
+): Hold | null {
+  if (hasUrgentSecret(snapshot, fleet, revision)) return null;
+  const answers = listAnswers(snapshot, fleet, revision);
+  const [stop] = answers.filter(({ kind }) => kind === 'stopped').flatMap(toReason);
+  if (stop !== undefined) return holdIndefinitely(stop);
+  if (skipsQueue || cannotQueue(snapshot)) return null;
+
+  if (fleet.fault !== null) return holdIndefinitely({ reason: 'FleetUnusable', text: fleet.fault });
+  const [wait] = answers.flatMap(toReason);
+  if (wait !== undefined) return holdIndefinitely(wait);
+  const lacksRoom = !fleet.hasRoom && replacesPodsFor(snapshot, revision);
+  return lacksRoom ? holdIndefinitely({ reason: 'AwaitingFleetLimit' }) : null;
+}
+
+/** The old value of the Secret may have stopped working. */
+function hasUrgentSecret(snapshot: Snapshot, fleet: FleetSituation, revision: Revision): boolean {
+  const stable = fleet.digests.get(snapshot.stable ?? '');
+  const secrets = [...(fleet.digests.get(revision) ?? [])]
+    .filter(([source, digest]) => source.startsWith('Secret/') && stable?.get(source) !== digest)
+    .map(([source]) => source);
+  if (secrets.length === 0) return false;
+  if (secrets.some((source) => !(source in fleet.record.sources))) return true;
+  // A failing canary says nothing about the old value.
+  const pods = snapshot.pods.filter((pod) => !runsCandidate(pod, snapshot));
+  const withoutRelease = { ...snapshot, pods, releases: [] };
+  return hasRevokedSecret(snapshot, snapshot.stable) || isNeededNow(withoutRelease);
+}
+
+/** A pipeline has a timeout, the next pod may come at any time, and an app that is down needs its fix. */
+function cannotQueue(snapshot: Snapshot): boolean {
+  const { harm, pods } = snapshot;
+  const isDown = pods.length > 0 && pods.every((pod) => isFailing(pod, snapshot));
+  return harm !== undefined || isDown || hasNewTemplate(snapshot);
+}
+
+function hasNewTemplate({ releases }: Snapshot): boolean {
+  return releases.some(({ stage }) => stage !== 'passed');
+}
+
+/** The open wave is complete, and only a person can open the next one. */
+export function awaitsPerson({ state, rollout }: Snapshot): boolean {
+  const needsPerson = state.reasons.some(
+    ({ reason }) => reason === 'AwaitingApproval' || reason === 'AwaitingGateFix',
+  );
+  return needsPerson && findApprover(rollout) === null && findPromoter(rollout) === null;
+}
+
+/** Whether a rollout of the revision counts against the limit. A hot reload does not. */
+export function replacesPodsFor(snapshot: Snapshot, revision: Revision): boolean {
+  const { driver, harm, source, isReplacingNext = false } = snapshot;
+  if (isScaledToZero(snapshot)) return false;
+  if (hasNewTemplate(snapshot)) return true;
+  const replacesNext = isReplacingNext && liveRevision(source) === revision;
+  return harm === undefined && (driver.replacesPods || replacesNext);
+}
+
+/** The answers for the shared changes that the revision adds to stable. */
+export function listAnswers(
+  { stable }: Snapshot,
+  fleet: FleetSituation,
+  revision: Revision | null,
+): readonly ChangeAnswer[] {
+  return fleet.record.changes.flatMap((change, i) => {
+    const isAdded = hasChange(fleet, revision, change) && !hasChange(fleet, stable, change);
+    return isAdded ? (fleet.answers[i] ?? []) : [];
+  });
+}
+
+export function hasChange(
+  { digests }: FleetSituation,
+  revision: Revision | null,
+  { source, digest }: SharedChange,
+): boolean {
+  return digests.get(revision ?? '')?.get(source) === digest;
+}
+
+/** The reasons have only stages and counts, because tenants can read them. */
+function toReason(answer: ChangeAnswer): Reason | [] {
+  switch (answer.kind) {
+    case 'go':
+      return [];
+    case 'stopped':
+      return { reason: 'FleetStopped', text: String(answer.failures) };
+    case 'stageBusy':
+      return { reason: 'AwaitingStage', text: String(answer.stage) };
+    case 'stageHeld':
+      return { reason: 'StageHeld', text: String(answer.stage) };
+    case 'notArrived':
+      return { reason: 'AwaitingArrival', text: String(answer.stage) };
+    case 'turn':
+      return { reason: 'AwaitingFleetTurn' };
+  }
+}

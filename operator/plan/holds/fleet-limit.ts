@@ -1,0 +1,40 @@
+/**
+ * Decides which policies of a fleet may begin to replace pods under `maxConcurrent`. The namespace
+ * and the source with the fewest running rollouts go first, and then the policy that has waited
+ * longest. So a change to 200 namespaces does not keep one tenant's own edit waiting for an hour.
+ */
+
+import { type FleetMember, isUnderWay } from '../../../lib/model/fleet.ts';
+import { type FleetSnapshot, STRAGGLER_MS } from './fleet-order.ts';
+
+/** The returned function says whether there is room for a member, which need not be queued yet. */
+export function createLimitJudge({ members, rules, now }: FleetSnapshot) {
+  const running = members.filter(
+    ({ record }) => record.replacesSince !== null && now < record.replacesSince + STRAGGLER_MS,
+  );
+  const free = rules.maxConcurrent - running.length;
+  const byNamespace = Map.groupBy(running, ({ namespace }) => namespace);
+  const bySource = Map.groupBy(running, findSharedSource);
+  const countRunning = (member: FleetMember) =>
+    (byNamespace.get(member.namespace)?.length ?? 0) +
+    (bySource.get(findSharedSource(member))?.length ?? 0);
+  const waitsSince = ({ record }: FleetMember) => record.waits?.since ?? now;
+  const byPriority = (a: FleetMember, b: FleetMember) =>
+    countRunning(a) - countRunning(b) ||
+    waitsSince(a) - waitsSince(b) ||
+    Number(a.uid > b.uid) - Number(a.uid < b.uid);
+
+  const queue = free > 0 ? members.filter(({ record }) => record.waits?.rule === 'Limit') : [];
+  const lastAdmitted = queue.toSorted(byPriority)[free - 1];
+  return (member: FleetMember): boolean => {
+    if (member.record.replacesSince !== null) return true;
+    if (free <= 0) return false;
+    if (lastAdmitted === undefined || lastAdmitted.uid === member.uid) return true;
+    return byPriority(member, lastAdmitted) < 0;
+  };
+}
+
+/** Undefined for all edits that are not shared, which thus count as one source. */
+function findSharedSource({ record }: FleetMember): string | undefined {
+  return record.changes.find(isUnderWay)?.source;
+}

@@ -1,0 +1,118 @@
+/** Derives what a policy tells its fleet, from the state after the plan's step. */
+
+import {
+  type ChangeState,
+  type FleetRecord,
+  type FleetSituation,
+  hasFailed,
+  isRollingOut,
+  isUnderWay,
+  type SharedChange,
+} from '../../../lib/model/fleet.ts';
+import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
+import { findFleetRule, isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
+import type { Millis, Reason } from '../../../lib/model/situation.ts';
+import { type ActiveView, areAllUnmanaged, hasCandidate, type View } from '../state/index.ts';
+import { isScaledToZero, isTriedOnFirstPods } from '../releases/index.ts';
+import {
+  awaitsPerson,
+  currentHold,
+  hasChange,
+  isHeldBy,
+  listAnswers,
+  replacesPodsFor,
+} from '../holds/index.ts';
+
+/** The record keeps this many failed changes, and as many other finished ones. */
+const MAX_FINISHED = 8;
+
+export function recordForFleet(view: View, reasons: readonly Reason[]): FleetRecord | undefined {
+  const { fleet, now } = view;
+  if (fleet === undefined) return undefined;
+  const { record } = fleet;
+  const rule = findFleetRule(reasons);
+  const since = record.waits?.since ?? view.edited?.first ?? now;
+  return {
+    ...record,
+    changes: dropOldChanges(record.changes.flatMap((it) => followChange(view, fleet, it))),
+    replacesSince: findReplacesSince(view, fleet),
+    waits: rule === undefined ? null : { rule, since },
+    isHeld: ['Paused', 'Degraded'].includes(phaseOf(reasons)),
+    canProve: canProve(view),
+    skippedStage: findSkippedStage(view, fleet),
+  };
+}
+
+function followChange(view: View, fleet: FleetSituation, change: SharedChange): SharedChange | [] {
+  const { stable, quarantined, rollout, now } = view;
+  const become = (state: ChangeState, revision = change.revision) => {
+    return { ...change, state, revision, since: state === change.state ? change.since : now };
+  };
+  if (hasChange(fleet, stable, change)) return become(isProved(view, change) ? 'Done' : 'Unproved');
+  if (hasCandidate(view) && hasChange(fleet, view.candidate, change))
+    return become(findRunningState(view, fleet, change), view.candidate);
+
+  const isLive = hasChange(fleet, fleet.live, change);
+  const failure = quarantined.findLast(
+    ({ revision }) => revision === change.revision || (isLive && revision === fleet.live),
+  );
+  if (failure !== undefined && (hasFailed(change) || !isUnproved(failure.reason)))
+    return become('Failed', failure.revision);
+  if (fleet.live === null && !isRollingOut(change)) return change;
+  if (isLive) return become(failure ? 'Suspected' : 'Waiting', fleet.live ?? change.revision);
+
+  // A person has retried a change that the source no longer has. That ends its refusal.
+  if (change.state === 'Failed') return [];
+  const isReverted = rollout.noWaves === 'GoingBack';
+  return isUnderWay(change) || isReverted ? become('Withdrawn') : change;
+}
+
+function isProved({ situation, pods }: View, change: SharedChange): boolean {
+  const hasReachedPods = situation.progress?.waves.some((wave) => wave.pods > 0) === true;
+  return change.state === 'Done' || (isRollingOut(change) && hasReachedPods && pods.length > 0);
+}
+
+function findRunningState(
+  { rollout }: ActiveView,
+  fleet: FleetSituation,
+  change: SharedChange,
+): ChangeState {
+  if (rollout.failed !== null) return 'Failed';
+  if (hasFailed(change)) return 'Retrying';
+  const [firstWave] = rollout.waves;
+  // After a short bake, a large fleet waits until the change is stable here.
+  const isTooEarly = firstWave?.shortened !== undefined && fleet.pods >= LARGE_FLEET_PODS;
+  return firstWave?.passedAt == null || isTooEarly ? 'Running' : 'Passed';
+}
+
+function dropOldChanges(changes: readonly SharedChange[]): readonly SharedChange[] {
+  const finished = changes.filter((it) => !isUnderWay(it));
+  const dropped = [...Map.groupBy(finished, hasFailed).values()].flatMap((group) =>
+    group.slice(0, -MAX_FINISHED),
+  );
+  return changes.filter((it) => !dropped.includes(it));
+}
+
+/** A rollout makes room for the others while it waits for a person. With full nodes it does not. */
+function findReplacesSince(view: View, { record }: FleetSituation): Millis | null {
+  if (view.rollout.kind === 'Returning') return record.replacesSince;
+  if (!hasCandidate(view) || !replacesPodsFor(view, view.candidate)) return null;
+  const holds = (currentHold(view)?.reasons ?? []).filter(({ reason }) => reason !== 'NoRoom');
+  if (isHeldBy(holds) || awaitsPerson(view)) return null;
+  return record.replacesSince ?? view.now;
+}
+
+function canProve(view: View): boolean {
+  const { harm, pods, workloads, isLeaving = false } = view;
+  const hasNoTarget = pods.length === 0 && workloads.length === 0;
+  if (hasNoTarget || isScaledToZero(view) || isTriedOnFirstPods(view)) return false;
+  return harm === undefined && !isLeaving && !areAllUnmanaged(pods);
+}
+
+function findSkippedStage(view: View, fleet: FleetSituation): number | null {
+  if (!hasCandidate(view)) return null;
+  const hasJustBegun = view.rollout.number !== view.situation.progress?.rollout;
+  if (!hasJustBegun) return fleet.record.skippedStage;
+  const answers = listAnswers(view, fleet, view.candidate);
+  return answers.flatMap((it) => (it.kind === 'go' ? (it.skippedStage ?? []) : []))[0] ?? null;
+}
