@@ -11,6 +11,7 @@ import { chooseDeliveries, type DeliveryInput, type SourceState } from './choose
 import { readConfigShape } from './config-shape.ts';
 import { findCheckCommand, toPolicyFields } from './delivery-fields.ts';
 import { profilesOfClass } from './recognize-programs.ts';
+import { categorize } from './source-category.ts';
 
 /** Changes to the defaults. `app` overrides the container's fields, and `second` adds another. */
 type Given = {
@@ -47,6 +48,17 @@ const KNOWN_HOSTS = argoCd('/app/config/ssh');
 const deliveryAnnotation = (value: string) => ({ 'fleetreload.dev/delivery': value });
 /** Asks Stakater's Reloader to restart the pods after each edit. */
 const RELOADER = { 'reloader.stakater.com/auto': 'true' };
+const BUNDLE = {
+  category: categorize({
+    metadata: {
+      name: 'web',
+      namespace: 'shop',
+      uid: '1',
+      resourceVersion: '1',
+      labels: { 'trust.cert-manager.io/bundle': 'web' },
+    },
+  }),
+};
 
 function choose({
   app,
@@ -124,6 +136,24 @@ const CASES: readonly (readonly [title: string, given: Given, deliveries: string
   ['a certificate', { category: 'certificate' }, 'Live'],
   ['a certificate with a subPath', { category: 'certificate', app: SUB_PATH }, 'Restart'],
   ['a certificate and Reloader', { category: 'certificate', annotations: RELOADER }, 'Restart'],
+  ['a CA bundle', BUNDLE, 'Live'],
+  ['a CA bundle with a subPath', { ...BUNDLE, app: SUB_PATH }, 'Live'],
+  ['a CA bundle and Reloader', { ...BUNDLE, annotations: RELOADER }, 'Live'],
+  [
+    'a CA bundle that the annotation names',
+    { ...BUNDLE, annotations: deliveryAnnotation('web=Restart') },
+    'Restart',
+  ],
+  [
+    'a CA bundle and an annotation for all sources',
+    { ...BUNDLE, annotations: deliveryAnnotation('Watch') },
+    'Watch',
+  ],
+  [
+    'a CA bundle and an annotation for another source',
+    { ...BUNDLE, app: PASSWORD, annotations: deliveryAnnotation('db=Restart') },
+    'Live Restart',
+  ],
   ['known hosts and a password', { app: { ...KNOWN_HOSTS, ...PASSWORD } }, 'Live Restart'],
   ['known hosts under a binding class', { app: KNOWN_HOSTS, liveBan: 'banned' }, 'Watch'],
   ['known hosts that another program reads, too', { app: KNOWN_HOSTS, second: {} }, 'Live'],
@@ -236,6 +266,16 @@ for (const value of ['Live', 'web=Live', 'Restart, db=NextStart', 'nonsense'])
     );
     assert.match(mistake ?? '', /^banned/);
   });
+
+test('an annotation that names a lock is reported, and the other sources keep their delivery', () => {
+  const ask = (value: string) =>
+    choose({ category: 'ignored', app: PASSWORD, annotations: deliveryAnnotation(value) });
+  const { mistake, sources } = ask('web=Restart');
+  assert.match(mistake ?? '', /is ignored for ConfigMap\/web: .* Remove/);
+  assert.equal(sources.map(({ delivery }) => delivery).join(' '), 'Live Restart');
+  assert.equal(ask('Restart').mistake, null);
+  assert.equal(ask('web=Live').mistake, null);
+});
 
 test('a binding class leaves a mounted certificate to the kubelet, and restarts no only pod', () => {
   const given = { annotations: deliveryAnnotation('Live'), liveBan: 'banned' };

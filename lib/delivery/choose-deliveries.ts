@@ -129,8 +129,16 @@ function chooseWithAnnotations(input: DeliveryInput, banned: readonly string[] =
     harm: remainingHarm(harm, sources),
     programs,
     reloaded: hasDelivery(sources, 'Reload') ? reloaded : null,
-    mistake,
+    mistake: mistake ?? describeIgnoredEntry(facts),
   };
+}
+
+/** The message for an annotation that names a source which is never rolled out, or null. */
+function describeIgnoredEntry({ asked, categories }: Facts): string | null {
+  for (const [source, delivery] of asked.bySource)
+    if (delivery !== 'Live' && categories.get(source) === 'ignored')
+      return `the annotation ${DELIVERY_ANNOTATION} is ignored for ${source}: the source is a credential, a lock, or belongs to a controller. Remove its entry from the annotation`;
+  return null;
 }
 
 function chooseForSource(use: SourceUse, facts: Facts): Choice {
@@ -164,6 +172,10 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
   const annotated = asked.bySource.get(use.source) ?? asked.forAll;
   if (annotated !== null && isPossible(annotated, use, reloaded))
     return { delivery: annotated, reason: 'Annotated' };
+
+  // One bundle reaches every namespace, so no default may restart pods for it.
+  if (facts.categories.get(use.source) === 'bundle')
+    return { delivery: 'Live', reason: 'NotConfig' };
 
   if (hasReloader(shape, use)) return { delivery: 'Watch', reason: 'ReloaderContainer' };
   const isWatched = programs.some((it) => it.profile.watches && readsAsConfig(it, use));

@@ -10,10 +10,11 @@ import { isRenewed, type SourceData } from '../sources/source-kinds.ts';
  * - `config`: ordinary configuration.
  * - `certificate`: a TLS Secret that no controller is known to renew.
  * - `renewed`: a controller, such as cert-manager, rewrites the object.
- * - `ignored`: one of CREDENTIAL_TYPES, a trust bundle, a leader lock, or one of our copies.
+ * - `bundle`: a CA bundle from trust-manager. It is rolled out only if the user asks for that.
+ * - `ignored`: one of CREDENTIAL_TYPES, a leader lock, or one of our copies.
  *   operator/observe/discover.ts also ignores objects of the pods' own controller.
  */
-export type Category = 'config' | 'certificate' | 'renewed' | 'ignored';
+export type Category = 'config' | 'certificate' | 'renewed' | 'bundle' | 'ignored';
 
 const TRUST_BUNDLE_LABEL = 'trust.cert-manager.io/bundle';
 
@@ -32,13 +33,9 @@ const CREDENTIAL_TYPES = new Set([
 
 export function categorize({ type = '', metadata }: SourceData): Category {
   const { labels = {}, annotations = {} } = metadata;
-  if (
-    CREDENTIAL_TYPES.has(type) ||
-    COPY_LABEL in labels ||
-    TRUST_BUNDLE_LABEL in labels ||
-    LEADER_LOCK_ANNOTATION in annotations
-  )
+  if (CREDENTIAL_TYPES.has(type) || COPY_LABEL in labels || LEADER_LOCK_ANNOTATION in annotations)
     return 'ignored';
+  if (TRUST_BUNDLE_LABEL in labels) return 'bundle';
   if (isRenewed(metadata)) return 'renewed';
   return categorizeByType(type);
 }

@@ -108,7 +108,7 @@ type Writer = {
 
 /**
  * Known writers of sources, and how their default installations mark an object. The first match counts.
- * In order: our ExternalConfigs, Sealed Secrets, cert-manager, External Secrets, Vault Secrets Operator, Secrets Store CSI driver.
+ * In order: our ExternalConfigs, Sealed Secrets, cert-manager, External Secrets, Vault Secrets Operator, Secrets Store CSI driver, trust-manager.
  */
 const WRITERS: readonly Writer[] = [
   { by: 'people', owner: GROUP },
@@ -117,6 +117,8 @@ const WRITERS: readonly Writer[] = [
   { by: 'machine', owner: 'external-secrets.io', mark: 'reconcile.external-secrets.io/managed' },
   { by: 'machine', owner: 'secrets.hashicorp.com' },
   { by: 'machine', mark: 'secrets-store.csi.k8s.io/managed' },
+  // People choose the CAs of a bundle, and the old CAs usually stay valid.
+  { by: 'people', owner: 'trust.cert-manager.io' },
 ];
 
 /** Whether a machine renews the object, so that its old content may have expired. An object of an unknown controller counts as renewed. */

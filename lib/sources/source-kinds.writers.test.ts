@@ -100,6 +100,21 @@ for (const [writer, metadata, renewed] of [
     false,
   ],
   [
+    'trust-manager, which copies the CAs that people chose,',
+    {
+      ownerReferences: [
+        {
+          apiVersion: 'trust.cert-manager.io/v1alpha1',
+          kind: 'Bundle',
+          name: 'ca',
+          uid: '1',
+          controller: true,
+        },
+      ],
+    },
+    false,
+  ],
+  [
     'another controller',
     {
       ownerReferences: [

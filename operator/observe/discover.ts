@@ -264,6 +264,7 @@ function isConfig(category: Category, isReadAtStartup: boolean, policy: ReloadPo
       return isReadAtStartup;
     case 'renewed':
       return isReadAtStartup || !isGenerated(policy);
+    case 'bundle':
     case 'ignored':
       return false;
   }
