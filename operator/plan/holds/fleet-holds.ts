@@ -5,7 +5,8 @@
  * | ---------------------------------------------------- | ------------ | ---- |
  * | an edit of a ConfigMap, a change of a listed Secret  | yes          | yes  |
  * | a release, an urgent edit, an edit for the next pod  | no           | yes  |
- * | an unlisted Secret, a Secret that is needed now      | no           | no   |
+ * | a person's edit that includes an unlisted Secret     | no           | yes  |
+ * | an unlisted Secret's renewal, a Secret needed now    | no           | no   |
  * | a rollback, undo, retry, second try or rescue        | no           | no   |
  */
 
@@ -25,6 +26,7 @@ import {
 } from '../state/index.ts';
 import { isFailing, runsCandidate } from '../pods/index.ts';
 import {
+  hasRenewedSource,
   isNeededNow,
   isScaledToZero,
   isTriedOnFirstPods,
@@ -53,7 +55,9 @@ export function holdByFleet(snapshot: Snapshot): Hold | null {
   const awaitsFirstPod =
     isTriedOnFirstPods(snapshot) && !pods.some((pod) => runsCandidate(pod, snapshot));
   if (!awaitsFirstPod && !hasPodToProtect(snapshot)) return null;
-  return holdRevision(snapshot, fleet, candidate, rollout.isUrgent || awaitsPerson(snapshot));
+  const keepsRoom = fleet.record.replacesSince !== null;
+  const skipsQueue = keepsRoom || rollout.isUrgent || awaitsPerson(snapshot);
+  return holdRevision(snapshot, fleet, candidate, skipsQueue);
 }
 
 function holdRevision(
@@ -62,11 +66,16 @@ function holdRevision(
   revision: Revision,
   skipsQueue: boolean,
 ): Hold | null {
-  if (hasUrgentSecret(snapshot, fleet, revision)) return null;
+  const secrets = listChangedSecrets(snapshot, fleet, revision);
+  // The old value of an unlisted Secret may be a password that has stopped working.
+  const hasUnlistedSecret = secrets.some((source) => !(source in fleet.record.sources));
+  if (hasUnlistedSecret && hasRenewedSource(snapshot.source)) return null;
+  if (secrets.length > 0 && isSecretNeededNow(snapshot)) return null;
+
   const answers = listAnswers(snapshot, fleet, revision);
   const [stop] = answers.filter(({ kind }) => kind === 'stopped').flatMap(toReason);
   if (stop !== undefined) return holdIndefinitely(stop);
-  if (skipsQueue || cannotQueue(snapshot)) return null;
+  if (skipsQueue || hasUnlistedSecret || cannotQueue(snapshot)) return null;
 
   if (fleet.fault !== null) return holdIndefinitely({ reason: 'FleetUnusable', text: fleet.fault });
   const [wait] = answers.flatMap(toReason);
@@ -75,14 +84,18 @@ function holdRevision(
   return lacksRoom ? holdIndefinitely({ reason: 'AwaitingFleetLimit' }) : null;
 }
 
-/** The old value of the Secret may have stopped working. */
-function hasUrgentSecret(snapshot: Snapshot, fleet: FleetSituation, revision: Revision): boolean {
-  const stable = fleet.digests.get(snapshot.stable ?? '');
-  const secrets = [...(fleet.digests.get(revision) ?? [])]
-    .filter(([source, digest]) => source.startsWith('Secret/') && stable?.get(source) !== digest)
+function listChangedSecrets(
+  { stable }: Snapshot,
+  { digests }: FleetSituation,
+  revision: Revision,
+): readonly string[] {
+  const before = digests.get(stable ?? '');
+  return [...(digests.get(revision) ?? [])]
+    .filter(([source, digest]) => source.startsWith('Secret/') && before?.get(source) !== digest)
     .map(([source]) => source);
-  if (secrets.length === 0) return false;
-  if (secrets.some((source) => !(source in fleet.record.sources))) return true;
+}
+
+function isSecretNeededNow(snapshot: Snapshot): boolean {
   // A failing canary says nothing about the old value.
   const pods = snapshot.pods.filter((pod) => !runsCandidate(pod, snapshot));
   const withoutRelease = { ...snapshot, pods, releases: [] };

@@ -4,14 +4,13 @@
  * longest. So a change to 200 namespaces does not keep one tenant's own edit waiting for an hour.
  */
 
-import { type FleetMember, isUnderWay } from '../../../lib/model/fleet.ts';
+import { type FleetMember, type FleetRecord, isUnderWay } from '../../../lib/model/fleet.ts';
+import type { Millis } from '../../../lib/model/situation.ts';
 import { type FleetSnapshot, STRAGGLER_MS } from './fleet-order.ts';
 
 /** The returned function says whether there is room for a member, which need not be queued yet. */
 export function createLimitJudge({ members, rules, now }: FleetSnapshot) {
-  const running = members.filter(
-    ({ record }) => record.replacesSince !== null && now < record.replacesSince + STRAGGLER_MS,
-  );
+  const running = members.filter(({ record }) => isCounted(record, now));
   const free = rules.maxConcurrent - running.length;
   const byNamespace = Map.groupBy(running, ({ namespace }) => namespace);
   const bySource = Map.groupBy(running, findSharedSource);
@@ -27,11 +26,16 @@ export function createLimitJudge({ members, rules, now }: FleetSnapshot) {
   const queue = free > 0 ? members.filter(({ record }) => record.waits?.rule === 'Limit') : [];
   const lastAdmitted = queue.toSorted(byPriority)[free - 1];
   return (member: FleetMember): boolean => {
-    if (member.record.replacesSince !== null) return true;
+    if (isCounted(member.record, now)) return true;
     if (free <= 0) return false;
     if (lastAdmitted === undefined || lastAdmitted.uid === member.uid) return true;
     return byPriority(member, lastAdmitted) < 0;
   };
+}
+
+/** Whether the policy's rollout counts against the limit. */
+export function isCounted({ replacesSince }: FleetRecord, now: Millis): boolean {
+  return replacesSince !== null && now < replacesSince + STRAGGLER_MS;
 }
 
 /** Undefined for all edits that are not shared, which thus count as one source. */

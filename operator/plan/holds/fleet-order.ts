@@ -22,6 +22,9 @@ import type { Millis } from '../../../lib/model/situation.ts';
 /** One slow policy delays the others for this long at most, unless they need its result. */
 export const STRAGGLER_MS: Millis = 600_000;
 
+/** A success counts this long after the next change has replaced it. Later the app may differ. */
+const OLD_SUCCESS_MS: Millis = 3_600_000;
+
 export type FleetSnapshot = {
   readonly members: readonly FleetMember[];
   readonly rules: FleetRules;
@@ -58,11 +61,10 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
     if (!isUnderWay(change) && !hasFailed(change)) return { kind: 'go', skippedStage: null };
     const ownStage = stageOf(member);
     const earlierStages = stages.filter((stage) => stage < ownStage);
-    const failed = [...earlierStages, ownStage]
-      .flatMap((stage) => summarize(stage, change).failed)
-      .filter(({ uid }) => uid !== member.uid);
+    const failed = [...earlierStages, ownStage].flatMap((stage) => summarize(stage, change).failed);
     const failures = new Set(failed.map(({ namespace }) => namespace)).size;
-    if (failures > rules.maxFailures) return { kind: 'stopped', failures };
+    // A policy may try again what has failed in it. Otherwise two failures would block each other's fix.
+    if (failures > rules.maxFailures && !hasFailed(change)) return { kind: 'stopped', failures };
 
     const { canProve } = member.record;
     let skippedStage: number | null = null;
@@ -92,7 +94,7 @@ function summarizeStage(
 ): StageSummary {
   const trials = members.flatMap((member): Trial | [] => {
     const change = member.record.changes.findLast((it) => isSameChange(it, wanted));
-    return change === undefined || change.state === 'Unproved' ? [] : { ...member, change };
+    return change === undefined || provesNothing(member, change, now) ? [] : { ...member, change };
   });
   const hasReaders = members.some(
     ({ record }) => record.canProve && wanted.source in record.sources,
@@ -102,6 +104,14 @@ function summarizeStage(
     delay: hasReaders ? findDelay(trials, now) : null,
     turn: findTurn(trials, now),
   };
+}
+
+function provesNothing({ record }: FleetMember, change: SharedChange, now: Millis): boolean {
+  if (change.state !== 'Done') return change.state === 'Unproved';
+  return record.changes
+    .slice(record.changes.indexOf(change) + 1)
+    .filter(({ source, state }) => source === change.source && state === 'Done')
+    .some(({ since }) => now >= since + OLD_SUCCESS_MS);
 }
 
 function findDelay(trials: readonly Trial[], now: Millis): StageSummary['delay'] {

@@ -3,7 +3,7 @@
 export { findTooFastSources, isLongBacklog, trackBacklog } from './backlog.ts';
 export { holdsOnlyTheEdit } from './fault-holds.ts';
 export { awaitsPerson, hasChange, listAnswers, replacesPodsFor } from './fleet-holds.ts';
-export { createLimitJudge } from './fleet-limit.ts';
+export { createLimitJudge, isCounted } from './fleet-limit.ts';
 export { createChangeJudge } from './fleet-order.ts';
 export { currentHold, currentStop, holdBeforeStart } from './holds.ts';
 export { isHeldBy, keepWaiting } from './keep-waiting.ts';

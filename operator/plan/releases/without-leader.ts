@@ -41,12 +41,16 @@ export function startWithoutLeader(
   );
   if (isInRollout && hasBegun && (changesPodSpec || isPacedByArgo)) return 'candidate';
   if (doFirstPodsGetCandidate(progress) && !hasSidecar) return 'candidate';
-  if (isNeverReplaced && !isLiveRefused) return 'live';
+  const hasFailedElsewhere = progress.reasons.some(
+    ({ reason }) => reason === 'RefusedElsewhere' || reason === 'FleetStopped',
+  );
+  if (isLiveRefused || hasFailedElsewhere) return 'stable';
+  if (isNeverReplaced) return 'live';
 
   // If `spec` or `podSpecs` is unknown, the spec does not count as new.
   const isNewSpec = spec !== null && podSpecs?.includes(spec) === false;
   // The pod reads the live sources, because no leader has made an immutable copy of them for it.
-  return isNewSpec && !isLiveRefused ? 'live' : 'stable';
+  return isNewSpec ? 'live' : 'stable';
 }
 
 /** An edit that came at zero replicas is waiting for pods, or is on all pods, and is not held. */

@@ -12,12 +12,19 @@ import {
 import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { findFleetRule, isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Millis, Reason } from '../../../lib/model/situation.ts';
-import { type ActiveView, areAllUnmanaged, hasCandidate, type View } from '../state/index.ts';
+import {
+  type ActiveView,
+  areAllUnmanaged,
+  causeOf,
+  hasCandidate,
+  type View,
+} from '../state/index.ts';
 import { isScaledToZero, isTriedOnFirstPods } from '../releases/index.ts';
 import {
   awaitsPerson,
   currentHold,
   hasChange,
+  isCounted,
   isHeldBy,
   listAnswers,
   replacesPodsFor,
@@ -48,7 +55,7 @@ function followChange(view: View, fleet: FleetSituation, change: SharedChange): 
   const become = (state: ChangeState, revision = change.revision) => {
     return { ...change, state, revision, since: state === change.state ? change.since : now };
   };
-  if (hasChange(fleet, stable, change)) return become(isProved(view, change) ? 'Done' : 'Unproved');
+  if (hasChange(fleet, stable, change)) return become(findStableState(view, fleet, change));
   if (hasCandidate(view) && hasChange(fleet, view.candidate, change))
     return become(findRunningState(view, fleet, change), view.candidate);
 
@@ -59,12 +66,23 @@ function followChange(view: View, fleet: FleetSituation, change: SharedChange): 
   if (failure !== undefined && (hasFailed(change) || !isUnproved(failure.reason)))
     return become('Failed', failure.revision);
   if (fleet.live === null && !isRollingOut(change)) return change;
+  // A tool may apply a refused change again by itself. Only a person ends its failure.
+  if (hasFailed(change) && !hasAcceptedRequest(view)) return become('Failed');
   if (isLive) return become(failure ? 'Suspected' : 'Waiting', fleet.live ?? change.revision);
 
-  // A person has retried a change that the source no longer has. That ends its refusal.
-  if (change.state === 'Failed') return [];
+  // A person has retried a change that the source no longer has.
+  if (hasFailed(change)) return [];
   const isReverted = rollout.noWaves === 'GoingBack';
   return isUnderWay(change) || isReverted ? become('Withdrawn') : change;
+}
+
+/** The change is in stable, but the pods may be on their way back from it. */
+function findStableState(view: View, fleet: FleetSituation, change: SharedChange): ChangeState {
+  const { candidate, rollout } = view;
+  const isLeaving = candidate !== null && !hasChange(fleet, candidate, change);
+  if (isLeaving && causeOf(rollout).bypassesSources) return 'Failed';
+  if (isLeaving && rollout.noWaves === 'GoingBack') return 'Withdrawn';
+  return isProved(view, change) ? 'Done' : 'Unproved';
 }
 
 function isProved({ situation, pods }: View, change: SharedChange): boolean {
@@ -99,6 +117,7 @@ function findReplacesSince(view: View, { record }: FleetSituation): Millis | nul
   if (!hasCandidate(view) || !replacesPodsFor(view, view.candidate)) return null;
   const holds = (currentHold(view)?.reasons ?? []).filter(({ reason }) => reason !== 'NoRoom');
   if (isHeldBy(holds) || awaitsPerson(view)) return null;
+  if (hasJustBegun(view) && !isCounted(record, view.now)) return view.now;
   return record.replacesSince ?? view.now;
 }
 
@@ -111,8 +130,15 @@ function canProve(view: View): boolean {
 
 function findSkippedStage(view: View, fleet: FleetSituation): number | null {
   if (!hasCandidate(view)) return null;
-  const hasJustBegun = view.rollout.number !== view.situation.progress?.rollout;
-  if (!hasJustBegun) return fleet.record.skippedStage;
+  if (!hasJustBegun(view)) return fleet.record.skippedStage;
   const answers = listAnswers(view, fleet, view.candidate);
   return answers.flatMap((it) => (it.kind === 'go' ? (it.skippedStage ?? []) : []))[0] ?? null;
+}
+
+function hasJustBegun({ rollout, situation }: View): boolean {
+  return rollout.number !== situation.progress?.rollout;
+}
+
+function hasAcceptedRequest({ state, situation }: View): boolean {
+  return state.request !== null && state.request !== situation.progress?.request;
 }
