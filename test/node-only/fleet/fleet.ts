@@ -91,6 +91,8 @@ export class Fleet {
   readonly contents = new Map<Revision, Content>();
   private live: Content | null = null;
   private textEditedAt = 0;
+  /** False: a person writes Secret db, and not a machine. */
+  isSecretRenewed = true;
 
   actions: Actions | null = null;
   requests: Situation['requests'] = [];
@@ -359,7 +361,7 @@ export class Fleet {
   /** Puts a renewal before an edit, as the operator does when it reads the sources. */
   private readRenewal(): void {
     const { live, progress, contents, now } = this;
-    if (live?.secret == null || this.source.kind !== 'present') return;
+    if (live?.secret == null || !this.isSecretRenewed || this.source.kind !== 'present') return;
     const stable = contents.get(progress?.stable ?? '');
     const { revision, ...traits } = renewalFirst({
       live,

@@ -1,0 +1,375 @@
+/** The rules of a fleet, and the ways in which they could do harm. docs/guides/fleets.md explains them. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Policy } from '../../../lib/model/situation.ts';
+import { startWithoutLeader } from '../../../operator/plan/releases/index.ts';
+import {
+  ALICE,
+  listReasons,
+  ManyNamespaces,
+  request,
+  type Tenant,
+} from '../fleet/many-namespaces.ts';
+
+const wave = (upTo: 1 | '50%' | '100%', seconds: number, approval = false) => {
+  return { upTo, bakeMs: 1_000 * seconds, approval, spread: null };
+};
+const QUICK = { waves: [wave(1, 10), wave('100%', 10)] };
+const SLOW = { waves: [wave(1, 10), wave('100%', 3_000)] };
+const APPROVED = { waves: [wave(1, 10), wave('50%', 10), wave('100%', 10, true)] };
+
+/** Three namespaces of three pods. `stages` has their labels. */
+async function createShops(
+  rules: ConstructorParameters<typeof ManyNamespaces>[0] = {},
+  stages: readonly string[] = [],
+  policy: Partial<Policy> = QUICK,
+) {
+  const shops = new ManyNamespaces(rules);
+  const add = (i: number) => Object.assign(shops.add(stages[i], policy), { secret: 'password 1' });
+  const [a, b, c] = [add(0), add(1), add(2)];
+  await shops.runs(10);
+  const expect = async (seconds: number, text: string, ...pods: readonly number[]) => {
+    await shops.runs(seconds);
+    assert.deepEqual(shops.count(text), pods, shops.tenants.map((it) => it.message).join('\n'));
+  };
+  return { shops, a, b, c, expect };
+}
+
+function assertSays(tenant: Tenant, reason: string): void {
+  assert.ok(listReasons(tenant).includes(reason), `${reason} is not in: ${tenant.message}`);
+}
+
+test('a change that fails in the first namespace reaches no other (I27)', async () => {
+  const { shops, b, expect } = await createShops();
+  shops.edit('bad 2');
+  await expect(8, 'bad 2', 1, 0, 0);
+  await expect(900, 'bad 2', 0, 0, 0);
+  assert.equal(b.progress?.rollout, 0);
+  assertSays(b, 'FleetStopped');
+});
+
+test('an abort pauses the running rollouts, until its retry has succeeded', async () => {
+  const waves = [wave(1, 30), wave('100%', 60)];
+  const { shops, a, expect } = await createShops({}, [], { waves });
+  shops.edit('good 2');
+  await expect(50, 'good 2', 3, 1, 1);
+  a.say({ abort: ALICE });
+  await expect(4_000, 'good 2', 0, 1, 1);
+  request(a);
+  await expect(60, 'good 2', 3, 1, 1);
+  await expect(200, 'good 2', 3, 3, 3);
+});
+
+test('a fleet of 20 pods waits for the whole watch after a shortened bake', async () => {
+  const waves = [{ ...wave(1, 120), minBakeMs: 30_000 }, wave('100%', 30)];
+  const { shops, c, expect } = await createShops({}, [], { waves });
+  c.workload = { ...c.workload, wanted: 14 };
+  await shops.runs(10);
+  shops.edit('good 2');
+  await expect(140, 'good 2', 3, 0, 0);
+  await expect(150, 'good 2', 3, 3, 14);
+});
+
+test('different content is one change under a new annotation, and not under an old one', async () => {
+  const { shops, b, expect } = await createShops();
+  for (const it of shops.tenants) Object.assign(it, { text: `bad ${it.name}`, annotation: 'c2' });
+  await shops.runs(200);
+  assertSays(b, 'FleetStopped');
+  b.text = 'good 3';
+  await expect(60, 'good 3', 0, 3, 0);
+});
+
+test('deadlock: two refusals do not block their retries', async () => {
+  const { shops, a, b, expect } = await createShops({ maxFailures: 1 });
+  for (const it of [a, b]) it.app.fits = (text) => text !== 'good 2';
+  shops.edit('good 2');
+  await expect(400, 'good 2', 0, 0, 0);
+  for (const it of [a, b]) {
+    it.app.fits = () => true;
+    request(it);
+  }
+  await expect(100, 'good 2', 3, 3, 3);
+});
+
+test('deadlock: a later stage takes no room while it waits for an earlier one', async () => {
+  const { shops, expect } = await createShops({ maxConcurrent: 1 }, ['', '2', '1']);
+  shops.edit('good 2');
+  await expect(8, 'good 2', 0, 0, 1);
+  await expect(25, 'good 2', 0, 1, 3);
+  await expect(70, 'good 2', 3, 3, 3);
+});
+
+test('starvation: an approval frees the room, and the approved rollouts queue again', async () => {
+  const { shops, expect } = await createShops({ maxConcurrent: 1 }, [], APPROVED);
+  shops.edit('good 2');
+  await expect(120, 'good 2', 2, 2, 2);
+  for (const it of shops.tenants) it.say({ approve: { ...ALICE, wave: 3 } });
+  await expect(8, 'good 2', 3, 2, 2);
+  await expect(60, 'good 2', 3, 3, 3);
+});
+
+test('starvation: a rollout keeps its room while the nodes are full', async () => {
+  const { shops, a, b, expect } = await createShops({ maxConcurrent: 1, sources: [] });
+  a.cluster.quota = true;
+  shops.edit('good 2');
+  assert.ok(await shops.runs(400, () => listReasons(a).includes('NoRoom')));
+  await expect(20, 'good 2', 0, 0, 0);
+  assertSays(b, 'AwaitingFleetLimit');
+});
+
+test('a tenant blocks: its room and its stage count for ten minutes', async () => {
+  const { shops, b, expect } = await createShops({ maxConcurrent: 1 }, ['1', '1', '2']);
+  b.policy = { ...b.policy, ...SLOW };
+  shops.edit('good 2');
+  await expect(590, 'good 2', 3, 3, 0);
+  await expect(120, 'good 2', 3, 3, 3);
+});
+
+test('a tenant blocks: a policy that cannot write its status leaves the queue', async () => {
+  const { shops, b, expect } = await createShops({ maxConcurrent: 1, sources: [] });
+  shops.edit('good 2');
+  await shops.runs(8);
+  b.cluster.refused = ['status'];
+  await expect(90, 'good 2', 3, 0, 3);
+});
+
+test('a tenant blocks: a failure in the last stage stops no earlier stage', async () => {
+  const { shops, c, expect } = await createShops({ maxWait: '10s' }, ['1', '1', '']);
+  c.app.fits = (text) => text !== 'good 2';
+  c.text = 'good 2';
+  await shops.runs(200);
+  assert.equal(c.progress?.outcome, 'RolledBack');
+  shops.edit('good 2');
+  await expect(90, 'good 2', 3, 3, 0);
+});
+
+test("a tenant learns: its status has no other tenant's name, error or reason", async () => {
+  const { shops, a, b } = await createShops({}, ['1', '2', '2']);
+  shops.check = () => {
+    assert.doesNotMatch(JSON.stringify([b.progress, b.last?.fleet]), /tenant-[02]|alice|a test/);
+  };
+  shops.edit('good 2');
+  await shops.runs(8);
+  a.say({ abort: ALICE });
+  await shops.runs(30);
+  assert.match(b.message, /failed or was aborted in 1 of the fleet's namespaces/);
+});
+
+test('Helm: a release never queues, and a queued policy is not Healthy', async () => {
+  const { shops, b, c, expect } = await createShops({ maxConcurrent: 1 }, ['1', '2', '2'], SLOW);
+  shops.edit('good 2');
+  await shops.runs(8);
+  b.release('v2');
+  await expect(60, 'good 2', 3, 3, 0);
+  assert.equal(c.progress?.phase, 'Progressing');
+});
+
+test('Helm: a release obeys the stop', async () => {
+  const { shops, a, b, expect } = await createShops();
+  a.text = 'bad 2';
+  await shops.runs(200);
+  b.text = 'bad 2';
+  b.release('v2');
+  await expect(10, 'bad 2', 0, 0, 0);
+  assertSays(b, 'FleetStopped');
+});
+
+const hasPassword = ({ pods, startedWith }: Tenant) =>
+  pods.every(({ uid }) => startedWith.get(uid) === 'password 2');
+
+test('renewals: an unlisted password never waits, and does not bring a stopped edit', async () => {
+  const { shops, expect } = await createShops({ maxConcurrent: 1 }, [], SLOW);
+  shops.edit('bad 2');
+  await shops.runs(200);
+  for (const it of shops.tenants) it.secret = 'password 2';
+  await expect(60, 'bad 2', 0, 0, 0);
+  assert.deepEqual(shops.tenants.map(hasPassword), [true, true, true]);
+});
+
+test('renewals: a listed Secret waits, unless the old value has stopped working', async () => {
+  const { shops, c } = await createShops({ sources: ['Secret/db'] }, ['1', '2', '2'], SLOW);
+  for (const it of shops.tenants) it.secret = 'password 2';
+  await shops.runs(60);
+  assert.deepEqual(shops.tenants.map(hasPassword), [true, false, false]);
+  c.app.fits = (_, secret) => secret === 'password 2';
+  await shops.runs(120);
+  assert.deepEqual(shops.tenants.map(hasPassword), [true, false, true]);
+});
+
+test('operator restart: the limit holds, and nothing is written while policies wait', async () => {
+  const { shops, b, expect } = await createShops({ maxConcurrent: 1 }, [], SLOW);
+  shops.edit('good 2');
+  await shops.runs(60);
+  const { writes } = b;
+  shops.restartLeader();
+  await expect(300, 'good 2', 3, 0, 0);
+  assert.equal(b.writes, writes);
+});
+
+test('production gets it first: it waits for maxWait, and then uses its own canary', async () => {
+  const { shops, b, c, expect } = await createShops({}, ['1', '2', '2']);
+  shops.edit('good 2', [b, c]);
+  await expect(295, 'good 2', 0, 0, 0);
+  assertSays(b, 'AwaitingArrival');
+  await expect(10, 'good 2', 0, 1, 0);
+  assert.equal(b.last?.fleet?.skippedStage, 1);
+});
+
+test('production keeps waiting while staging has the change and is held', async () => {
+  const { shops, a, b, expect } = await createShops({}, ['1', '2', '2']);
+  a.freeze = 'a holiday';
+  shops.edit('good 2');
+  await expect(1_000, 'good 2', 0, 0, 0);
+  assertSays(b, 'StageHeld');
+  request(b, { rollout: 1 });
+  await expect(60, 'good 2', 0, 3, 0);
+});
+
+test('staging is reverted first: its refusal counts until a retry there', async () => {
+  const { shops, a, b, expect } = await createShops({}, ['1', '2', '2']);
+  a.app.fits = (text) => text !== 'good 2';
+  shops.edit('good 2');
+  await shops.runs(200);
+  a.text = 'good 1';
+  shops.restartLeader();
+  await expect(1_000, 'good 2', 0, 0, 0);
+  assertSays(b, 'FleetStopped');
+  request(a);
+  await expect(90, 'good 2', 0, 3, 3);
+});
+
+test('staging is reverted in its bake: production does not start', async () => {
+  const { shops, a, expect } = await createShops({}, ['1', '2', '2'], SLOW);
+  shops.edit('good 2');
+  await shops.runs(400);
+  a.text = 'good 1';
+  await expect(400, 'good 2', 0, 0, 0);
+});
+
+test('missing class: edits are held, and a revert is not', async () => {
+  const { shops, a, b, expect } = await createShops({ maxConcurrent: 1 });
+  shops.edit('good 2');
+  await expect(120, 'good 2', 3, 3, 3);
+  shops.classSpec = undefined;
+  [a.text, b.text] = ['good 3', 'good 1'];
+  await expect(30, 'good 2', 3, 0, 3);
+  assert.match(a.message, /there is no ReloadClass shops: create it with spec.fleet/);
+});
+
+test('a rollback never waits for the order or the limit', async () => {
+  const { shops, expect } = await createShops({ maxConcurrent: 1 }, ['1', '2', '3']);
+  shops.edit('good 2');
+  await expect(120, 'good 2', 3, 3, 3);
+  shops.edit('good 1');
+  await expect(15, 'good 1', 3, 3, 3);
+});
+
+test('a rollout reaches no more pods while its fix waits for an earlier stage', async () => {
+  const { shops, a, b, expect } = await createShops({}, ['1', '2', '3']);
+  shops.edit('good 2');
+  await shops.runs(100, () => b.with('good 2') > 0);
+  a.policy = { ...a.policy, ...SLOW };
+  shops.edit('good 3');
+  await expect(200, 'good 2', 0, 1, 0);
+});
+
+test('a retry with queue starts the change over, in order', async () => {
+  const { shops, expect } = await createShops({}, ['3', '2', '1']);
+  const revision = shops.tenants[0]?.progress?.stable ?? '';
+  shops.edit('good 2');
+  await shops.runs(120);
+  for (const it of shops.tenants) request(it, { kind: 'goTo', revision });
+  await expect(60, 'good 2', 0, 0, 0);
+  for (const it of shops.tenants) request(it, { queue: true });
+  await expect(8, 'good 2', 0, 0, 1);
+  await expect(120, 'good 2', 3, 3, 3);
+});
+
+test('a namespace without pods proves nothing, and its next pods obey the stop', async () => {
+  const { shops, a, expect } = await createShops();
+  a.workload = { ...a.workload, wanted: 0 };
+  await shops.runs(10);
+  a.text = 'bad 2';
+  await shops.runs(10);
+  shops.edit('bad 2');
+  await expect(8, 'bad 2', 0, 1, 0);
+  await shops.runs(200);
+  a.workload = { ...a.workload, wanted: 3 };
+  await expect(5, 'good 1', 3, 3, 3);
+});
+
+test('a change that is applied again in the failed namespace stays stopped in the others', async () => {
+  const { shops, a, b } = await createShops();
+  shops.edit('bad 2');
+  await shops.runs(200);
+  a.text = 'good 1';
+  await shops.runs(10);
+  a.text = 'bad 2';
+  shops.check = () => assertSays(b, 'FleetStopped');
+  await shops.runs(200);
+  assert.equal(a.progress?.rollout, 2);
+});
+
+test("releases that failed on their image do not block each other's fix", async () => {
+  const { shops, expect } = await createShops();
+  shops.edit('good 2');
+  for (const it of shops.tenants) {
+    it.app.newPodsExit = true;
+    it.release('v2');
+  }
+  await expect(300, 'good 2', 0, 0, 0);
+  for (const it of shops.tenants) {
+    it.app.newPodsExit = false;
+    it.release('v3');
+  }
+  await expect(120, 'good 2', 3, 3, 3);
+});
+
+test('an undo stops the later stages as soon as it begins', async () => {
+  const { shops, a, b, expect } = await createShops({}, ['1', '2', '2']);
+  const revision = a.progress?.stable ?? '';
+  a.text = 'good 2';
+  await shops.runs(60);
+  a.app.startsInMs = 50_000;
+  request(a, { kind: 'goTo', revision });
+  b.text = 'good 2';
+  await expect(20, 'good 2', 3, 0, 0);
+});
+
+test('production gets it first: a success that was replaced long ago does not count', async () => {
+  const { shops, b, expect } = await createShops({}, ['1', '2', '2']);
+  for (const text of ['good 2', 'good 3']) {
+    shops.edit(text, shops.tenants.slice(0, 1));
+    await shops.runs(60);
+  }
+  shops.now += 7_200_000;
+  b.text = 'good 2';
+  await expect(60, 'good 2', 0, 0, 0);
+});
+
+test('a new rollout does not inherit room that has expired', async () => {
+  const { shops, a, expect } = await createShops({ maxConcurrent: 1, sources: [] }, [], SLOW);
+  shops.edit('good 2');
+  await expect(660, 'good 2', 3, 3, 0);
+  a.text = 'good 3';
+  await expect(60, 'good 3', 0, 0, 0);
+});
+
+test("a person's edit of another Secret does not bring a stopped change", async () => {
+  const { shops, b, expect } = await createShops();
+  shops.edit('bad 2');
+  await shops.runs(200);
+  b.isSecretRenewed = false;
+  b.secret = 'password 2';
+  await expect(10, 'bad 2', 0, 0, 0);
+  assertSays(b, 'FleetStopped');
+});
+
+test('without a leader, a new pod does not read a stopped change', async () => {
+  const { shops, b } = await createShops();
+  shops.edit('bad 2');
+  await shops.runs(200);
+  const known = { progress: b.progress ?? assert.fail(), isLiveRefused: false, podSpecs: ['v1'] };
+  assert.equal(startWithoutLeader(known, { template: null, spec: 'v2' }), 'stable');
+});
