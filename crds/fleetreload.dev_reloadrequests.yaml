@@ -86,10 +86,10 @@ spec:
                     - RevokeApproval
                     - RevokePromotion
                 rollout:
-                  description: The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy or the fleet holds the edit. Required for every action except Undo.
+                  description: The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy or the fleet holds the edit. It is 0 for an edit that was undone before the first rollout. Required for every action except Undo.
                   type: integer
                   format: int32
-                  minimum: 1
+                  minimum: 0
                   maximum: 999999999
                 wave:
                   description: The wave to approve, or the last wave to promote, starting from 1. Promote defaults to all waves.
@@ -122,6 +122,8 @@ spec:
                   message: spec is immutable
                 - rule: has(self.rollout) == (self.action != 'Undo')
                   message: rollout must be omitted for Undo, and is required for all other actions
+                - rule: "!has(self.rollout) || self.rollout > 0 || self.action == 'Retry'"
+                  message: rollout can only be 0 for Retry
                 - rule: has(self.wave) || !(self.action in ["Approve"])
                   message: wave is required for Approve
                 - rule: '!has(self.wave) || self.action in ["Approve","Promote"]'

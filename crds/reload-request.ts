@@ -25,10 +25,10 @@ const Fields = z.object({
   action: RequestAction.describe(
     'The action to take. Approve allows a wave that requires approval to start. Promote starts waves without waiting for bakes, gates or approvals. Pause holds the rollout until Resume. Abort rolls it back and refuses the edit. Retry tries a refused edit again. Undo rolls out an earlier revision. RevokeApproval and RevokePromotion only affect waves that have not started yet.',
   ),
-  rollout: rolloutNumber({ atLeast: 1 })
+  rollout: rolloutNumber({ atLeast: 0 })
     .optional()
     .describe(
-      'The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy or the fleet holds the edit. Required for every action except Undo.',
+      'The number of the rollout, such as 7 for the Reload web-7. For Retry, this is the rollout that failed, or the next one if another policy or the fleet holds the edit. It is 0 for an edit that was undone before the first rollout. Required for every action except Undo.',
     ),
   wave: waveNumber()
     .optional()
@@ -81,6 +81,11 @@ const ReloadRequestSpec = ruled(
     cel: "has(self.rollout) == (self.action != 'Undo')",
     message: 'rollout must be omitted for Undo, and is required for all other actions',
     holds: ({ rollout, action }) => (rollout === undefined) === (action === 'Undo'),
+  },
+  {
+    cel: "!has(self.rollout) || self.rollout > 0 || self.action == 'Retry'",
+    message: 'rollout can only be 0 for Retry',
+    holds: ({ rollout, action }) => rollout !== 0 || action === 'Retry',
   },
   requiredFor('wave', 'Approve'),
   onlyFor('wave', 'Approve', 'Promote'),

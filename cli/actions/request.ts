@@ -38,7 +38,7 @@ export async function requestAction(
     : refused(`cannot ${action.toLowerCase()} ${reloadName}: ${answer.refused}`);
 }
 
-/** Requests a retry or an undo. */
+/** Requests a retry, an undo, or a step of a shared change. */
 export async function requestRevision(
   cluster: Cluster,
   policy: ReloadPolicy,
@@ -51,7 +51,7 @@ export async function requestRevision(
   return done(`${name} was accepted${rollout}`);
 }
 
-type RequestFields = Omit<ReloadRequestSpec, 'policy' | 'by'>;
+export type RequestFields = Omit<ReloadRequestSpec, 'policy' | 'by'>;
 
 /** Creates a ReloadRequest in the user's name, and waits for the answer. The answer is null after a timeout. */
 async function submitRequest(
@@ -134,7 +134,8 @@ export function describeRemainingHolds({ status }: ReloadPolicy): string | null 
  */
 export type Retryable = {
   readonly revision: string;
-  readonly rollout?: number | undefined;
+  /** 0 if the revision was undone before the first rollout. */
+  readonly rollout: number;
   readonly message: string;
 };
 
@@ -143,7 +144,8 @@ export type Retryable = {
  * quarantine.
  */
 export function retryableRevisions(status: ReloadPolicyStatus = {}): readonly Retryable[] {
-  const { quarantined = [], candidateRevision: revision, rollout } = status;
+  const { candidateRevision: revision, rollout = 0 } = status;
+  const quarantined = (status.quarantined ?? []).map((it) => ({ ...it, rollout: it.rollout ?? 0 }));
   const message = rememberedIn(status).failed?.message;
   return message === undefined || revision === undefined
     ? quarantined

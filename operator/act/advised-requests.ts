@@ -37,7 +37,7 @@ export function acceptsRetry(
   progress: Progress,
   revision: Revision | undefined,
 ): boolean {
-  const failure = progress.quarantined.find((it) => it.revision === revision && it.rollout > 0);
+  const failure = progress.quarantined.find((it) => it.revision === revision);
   if (failure === undefined) return false;
   const request: RevisionRequest = { ...BLANK, kind: 'retry', rollout: failure.rollout };
   return whyRefused(viewOf(situation, progress), request) === null;

@@ -1,6 +1,6 @@
 /** Checks a person's request for a retry or an undo. Each `why…` returns the refusal, or null. */
 
-import { findFleetRule, sayReasons } from '../../../lib/model/reasons.ts';
+import { findFleetRule, isUnproved, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
 import {
   type ActiveView,
@@ -9,7 +9,6 @@ import {
   hasExpiredCertificate,
   hasRevokedSecret,
   liveRevision,
-  NO_ROLLOUT,
   pendingEdit,
   sayRevoked,
   type View,
@@ -52,15 +51,17 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
   if (stable === null)
     return 'the policy needs a stable revision before it can go to another revision';
   if (revision === stable) {
-    const hasSomethingToUndo = isChangingTarget(view) || pendingEdit(view) !== null;
+    const live = liveRevision(view.source);
+    const awaitsSecondTry =
+      live !== stable && quarantined.some((it) => it.revision === live && isUnproved(it.reason));
+    const hasSomethingToUndo =
+      isChangingTarget(view) || pendingEdit(view) !== null || awaitsSecondTry;
     return hasSomethingToUndo ? null : `${revision} is already stable`;
   }
   if (revision === candidate) return `${revision} is already rolling out`;
   const failed = quarantined.find((entry) => entry.revision === revision);
-  if (failed !== undefined) {
-    const advice = failed.rollout === NO_ROLLOUT ? '' : `. Retry rollout ${failed.rollout} instead`;
-    return `${revision} was refused: ${failed.message}${advice}`;
-  }
+  if (failed !== undefined)
+    return `${revision} was refused: ${failed.message}. Retry rollout ${failed.rollout} instead`;
   // An undo to a recent stable target is accepted even if the policy is paused or frozen.
   return wasStable(view, revision) ? null : whyStopped(view);
 }

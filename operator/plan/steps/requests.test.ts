@@ -109,3 +109,34 @@ test('a recorded refusal stands, even if the request could be accepted by now', 
   const { progress, answer } = fleet.reconcile();
   assert.deepEqual([progress.candidate, answer], [null, refused]);
 });
+
+test('a queued retry forgets the undo, so the edit needs no approval', () => {
+  const fleet = aFleet(3);
+  const { progress } = fleet.reconcile();
+  fleet.source = { kind: 'present', revision: 'r2' };
+  fleet.progress = {
+    ...progress,
+    quarantined: [{ revision: 'r2', rollout: 0, at: fleet.now, reason: 'Undone', message: '' }],
+    takenBack: [{ revision: 'r2', base: 'r1' }],
+  };
+  fleet.requests = [{ ...GO_TO_R0, kind: 'retry', rollout: 0, queue: true }];
+  const { quarantined, takenBack, candidate } = fleet.reconcile().progress;
+  assert.deepEqual([quarantined, takenBack, candidate], [[], [], null]);
+});
+
+test('an undo to stable cancels the second try of a suspected edit', () => {
+  const fleet = aFleet(3);
+  const { progress } = fleet.reconcile();
+  fleet.source = { kind: 'present', revision: 'r2' };
+  fleet.progress = {
+    ...progress,
+    quarantined: [{ revision: 'r2', rollout: 0, at: fleet.now, reason: 'Suspected', message: '' }],
+  };
+  fleet.requests = [{ ...GO_TO_R0, revision: 'r1' }];
+  const planned = fleet.reconcile();
+  assert.equal(planned.answer?.refused, null);
+  assert.deepEqual(
+    planned.progress.quarantined.map(({ reason }) => reason),
+    ['Undone'],
+  );
+});

@@ -100,7 +100,14 @@ function retry(view: View, request: RevisionRequest): State {
     return startRollout(view, state, { revision: source.revision, startedBy });
 
   const retried = quarantined.filter((it) => it.rollout === request.rollout);
-  const pardoned = { ...state, quarantined: quarantined.filter((it) => !retried.includes(it)) };
+  // A queued edit starts like a new one, which would need an approval to bring back an undone change.
+  const isQueued = (revision: Revision) =>
+    request.queue && retried.some((it) => it.revision === revision);
+  const pardoned = {
+    ...state,
+    quarantined: quarantined.filter((it) => !retried.includes(it)),
+    takenBack: state.takenBack.filter((it) => !isQueued(it.revision)),
+  };
   // An edit `isSpent` if it has used up its tries, and a Secret was renewed since. Its revision is
   // that of the last try, with the old Secret, so it must not begin. The next reconcile chooses the
   // content again, without the pardoned failure: see choose-content.ts.
