@@ -47,6 +47,8 @@ import {
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Problem } from '../../lib/text/problem.ts';
 import { renderPolicies, renderContexts, renderSummary } from './policy-table.ts';
+import { groupChanges, renderGroups, viewGroups } from '../show/change-groups.ts';
+import { listVisiblePolicies, namesChange, showChange } from './shared-change.ts';
 
 type ListOptions = { readonly allNamespaces?: boolean; readonly output?: Format };
 const LIST_OPTIONS = [new Option('-A, --all-namespaces', 'include all namespaces'), outputOption()];
@@ -63,15 +65,22 @@ function withServiceState<O extends GetOptions>(run: (call: ClusterCall<O>) => P
   };
 }
 
-async function listInCluster({
-  cluster,
-  options: { allNamespaces: everywhere = false, output },
-}: ClusterCall<ListOptions>): Promise<Outcome> {
-  const policies = await listPolicies(cluster, { everywhere });
+async function listInCluster(call: ClusterCall<ListOptions>): Promise<Outcome> {
+  const { cluster } = call;
+  const { allNamespaces: everywhere = false, output } = call.options;
+  const wide = output === 'wide';
+  // A program that reads JSON or YAML would take a partial list for the whole.
+  const showsChanges = everywhere && (output === undefined || wide);
+  const policies = await (showsChanges
+    ? listVisiblePolicies(call)
+    : listPolicies(cluster, { everywhere }));
   const text = renderStructured(asList(policies), output);
   if (text !== null) return done(text);
-  if (policies.length > 0)
-    return done(renderPolicies(policies, { everywhere, wide: output === 'wide', now: Date.now() }));
+  if (policies.length > 0) {
+    const table = renderPolicies(policies, { everywhere, wide, now: Date.now() });
+    const changes = showsChanges ? renderGroups(viewGroups(groupChanges(policies)), wide) : '';
+    return done(changes === '' ? table : `${table}\n${changes}`);
+  }
   return done(
     '',
     everywhere
@@ -255,7 +264,7 @@ export const get = multiClusterCommand<GetOptions>(
     usage: 'get [name]',
     summary: "List rollouts, or show one with the app's error",
     description:
-      "show a policy as a tree: its rollout, its waves, and which pod runs which revision. After a failure, also show the app's log and the next step. Without a name, list the policies",
+      "show a policy as a tree: its rollout, its waves, and which pod runs which revision. After a failure, also show the app's log and the next step. Without a name, list the policies. With -A, also list the shared changes of fleets. change/NAME shows one of them",
     example: 'kubectl reload get web -w',
     options: [
       new Option(
@@ -271,6 +280,12 @@ export const get = multiClusterCommand<GetOptions>(
     const [name] = args;
     if (name === undefined)
       return shouldWatch ? misused('--watch needs a name') : await listInCluster(call);
+    if (namesChange(call))
+      return shouldWatch
+        ? misused(
+            '--watch needs one workload: to follow a shared change, run kubectl reload dashboard -A',
+          )
+        : await showChange(call);
     if (allNamespaces) return misused('a name needs one namespace: use -n in place of -A');
     if (shouldWatch) return await watch(cluster, name, screen);
     const text = output && renderStructured(await getPolicy(cluster, name), output);

@@ -22,6 +22,7 @@ import {
 } from '../cluster/objects.ts';
 import { done, refused, type Outcome } from '../terminal/outcome.ts';
 import { clusterCommand, multiClusterCommand } from './command.ts';
+import { namesChange, steerChange, YES } from './shared-change.ts';
 import { annotateFreeze } from '../cluster/operators.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
@@ -61,9 +62,16 @@ export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
     options: [
       new Option('--wave <number>', 'the wave; defaults to the next one').argParser(parseWave),
       REASON,
+      YES,
     ],
   },
-  async ({ cluster, args: [name = ''], options }) => {
+  async (call) => {
+    if (namesChange(call)) return await steerChange('approve', call);
+    const {
+      cluster,
+      args: [name = ''],
+      options,
+    } = call;
     const policy = await getPolicy(cluster, name);
     const wave = options.wave ?? (policy.status?.wave ?? 0) + 1;
     const outcome = await requestAction(
@@ -159,10 +167,13 @@ export const abort = clusterCommand<WithReason>(
     description:
       'end the rollout: pods with the edit go back to the last good config, and the edit is refused',
     example: "kubectl reload abort web --reason 'wrong cluster'",
-    options: [REASON],
+    options: [REASON, YES],
   },
-  async ({ cluster, args: [name = ''], options }) =>
-    abortRollout(cluster, await getPolicy(cluster, name), options),
+  async (call) => {
+    if (namesChange(call)) return await steerChange('abort', call);
+    const { cluster, args, options } = call;
+    return await abortRollout(cluster, await getPolicy(cluster, args[0] ?? ''), options);
+  },
 );
 
 function abortRollout(
@@ -228,14 +239,14 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
         'roll out this revision, which `history` lists. This also works while an edit is rolling out',
       ),
       REASON,
+      YES,
     ],
   },
-  async ({
-    cluster,
-    args: [typed = ''],
-    options: { to: typedRevision, now: skipWaits, reason = 'no reason given' },
-  }) => {
-    const policy = await getPolicy(cluster, typed);
+  async (call) => {
+    if (namesChange(call)) return await steerChange('undo', call);
+    const { cluster, args, options } = call;
+    const { to: typedRevision, now: skipWaits, reason = 'no reason given' } = options;
+    const policy = await getPolicy(cluster, args[0] ?? '');
     const { name } = policy.metadata;
     const to =
       typedRevision && expandRevision(typedRevision, (await readRevisions(cluster)).keys());
@@ -338,9 +349,16 @@ export const retry = clusterCommand<RetryOptions>(
         '--policy <name>',
         'the policy; needed only if several policies have refused the revision',
       ),
+      YES,
     ],
   },
-  async ({ cluster, args: [typed = ''], options: { reason, policy: typedPolicy } }) => {
+  async (call) => {
+    if (namesChange(call)) return await steerChange('retry', call);
+    const {
+      cluster,
+      args: [typed = ''],
+      options: { reason, policy: typedPolicy },
+    } = call;
     // The argument names a policy or a workload. If neither matches, it is taken as a revision.
     const named = await resolvePolicy(cluster, typed);
     if (

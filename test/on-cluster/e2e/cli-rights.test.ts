@@ -4,17 +4,12 @@
  */
 
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { after } from 'node:test';
-import { parse, stringify } from 'yaml';
 import { type Fleet, makeAnew } from '../../support/fleet.ts';
-import { kubectl } from '../../support/kubectl.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { plugin } from '../../support/plugin.ts';
 import { storiesOf, story } from '../../support/story.ts';
 import { transcript, type Transcript } from '../../support/transcript.ts';
+import { createUser } from '../../support/plugin-user.ts';
 import { until } from '../../support/until.ts';
 
 const GOLDEN = 'test/on-cluster/e2e/cli-rights.golden.txt';
@@ -24,9 +19,6 @@ const WAVES = [
 ];
 
 const withTwoPods = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 2 }));
-
-const FOLDER = mkdtempSync(join(tmpdir(), 'users-'));
-after(() => rmSync(FOLDER, { recursive: true }));
 
 /** Runs `kubectl reload ARGS` as one user, and returns the exit code. */
 type User = (args: string) => Promise<number | null>;
@@ -41,42 +33,7 @@ async function user(
   name: string,
   role?: string,
 ): Promise<User> {
-  await kubectl(['create', 'serviceaccount', name, '-n', namespace]);
-  if (role !== undefined)
-    await kubectl([
-      'create',
-      'rolebinding',
-      name,
-      `--clusterrole=${role}`,
-      `--serviceaccount=${namespace}:${name}`,
-      '-n',
-      namespace,
-    ]);
-  const token = (await kubectl(['create', 'token', name, '-n', namespace])).trim();
-  const { clusters } = parse(await kubectl(['config', 'view', '--raw', '--flatten'])) as {
-    clusters: readonly { name: string }[];
-  };
-  const context = { name, context: { cluster: clusters[0]?.name, user: name, namespace } };
-  const kubeconfig = join(FOLDER, name);
-  const users = [{ name, user: { token } }];
-  writeFileSync(
-    kubeconfig,
-    stringify({
-      apiVersion: 'v1',
-      kind: 'Config',
-      clusters,
-      users,
-      contexts: [context],
-      'current-context': name,
-    }),
-  );
-  // The aggregated roles are put together by a controller.
-  if (role !== undefined)
-    await until(
-      `${name} may look`,
-      async () => (await plugin(['get'], { kubeconfig })).status === 0,
-      30_000,
-    );
+  const kubeconfig = await createUser(namespace, name, role);
   return async (args) => {
     const words = [...args.matchAll(/'([^']*)'|(\S+)/g)].map(
       ([, quoted, word = '']) => quoted ?? word,

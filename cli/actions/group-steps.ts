@@ -1,0 +1,81 @@
+/** Decides which request each policy gets when a user steers a shared change. The functions here are pure. */
+
+import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isUnderWay, type SharedChange } from '../../lib/model/fleet.ts';
+import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
+import type { GroupMember } from '../show/change-groups.ts';
+import { type RequestFields, retryableRevisions } from './request.ts';
+
+export type GroupVerb = 'abort' | 'approve' | 'retry' | 'undo';
+
+/** `skip` leaves a policy alone by design. `blocked` makes the command fail, because it leaves work undone. */
+export type GroupStep =
+  | { readonly kind: 'request'; readonly text: string; readonly request: RequestFields }
+  | { readonly kind: 'skip' | 'blocked'; readonly text: string };
+
+/** Null if the verb does not concern the member. Only `undo` needs the namespace's `reloads`. */
+export function chooseStep(
+  verb: GroupVerb,
+  { policy, change }: GroupMember,
+  reloads: readonly Reload[],
+): GroupStep | null {
+  if (verb === 'approve') return change ? approveWave(policy, change) : null;
+  if (verb === 'retry') return change ? retryFailure(policy, change) : null;
+  if (change === undefined) return skip('the change has not arrived');
+  const isStable = change.state === 'Done' || change.state === 'Unproved';
+  if (!isStable) return stopChange(policy, change);
+  return verb === 'undo' ? goBack(policy, change, reloads) : skip('the change is done: use undo');
+}
+
+function approveWave({ status = {} }: ReloadPolicy, change: SharedChange): GroupStep | null {
+  const wave = status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
+  if (wave === undefined || status.candidateRevision !== change.revision) return null;
+  return ask(`approve wave ${wave}`, { action: 'Approve', rollout: status.rollout, wave });
+}
+
+function retryFailure({ status }: ReloadPolicy, change: SharedChange): GroupStep | null {
+  const failure = retryableRevisions(status).findLast((it) => it.revision === change.revision);
+  if (change.state !== 'Failed' || failure === undefined) return null;
+  // With `onFailure: Pause`, the failed rollout is still open and cannot queue.
+  const isOpen = status?.candidateRevision === change.revision;
+  const text = isOpen ? 'restart the paused rollout now' : 'queue the change again';
+  return ask(text, { action: 'Retry', rollout: failure.rollout, queue: true });
+}
+
+/** The fleet's own stop is not enough: it allows `maxFailures`, and never holds an earlier stage. */
+function stopChange({ status = {} }: ReloadPolicy, change: SharedChange): GroupStep | null {
+  const { candidateRevision, stableRevision, rollout } = status;
+  if (candidateRevision === change.revision)
+    return ask('abort the rollout', { action: 'Abort', rollout });
+  if (!isUnderWay(change)) return null;
+  // An undo would abort that rollout, too.
+  if (candidateRevision !== undefined)
+    return {
+      kind: 'blocked',
+      text: 'another edit is rolling out: run this command again afterwards',
+    };
+  return ask('refuse the waiting change', { action: 'Undo', revision: stableRevision });
+}
+
+function goBack(policy: ReloadPolicy, change: SharedChange, reloads: readonly Reload[]): GroupStep {
+  const { stableRevision, sourceRevision, candidateRevision } = policy.status ?? {};
+  if (stableRevision !== change.revision || sourceRevision !== change.revision)
+    return skip('a later edit has followed');
+  if (candidateRevision !== undefined) return skip('another rollout is under way');
+  if (change.source.startsWith('Secret/'))
+    return { kind: 'blocked', text: 'a Secret never goes back: write a value that works into it' };
+  const revision = previousStable(policy, reloads);
+  const whyNot = whyNothingToUndo(policy, reloads);
+  if (revision === null || whyNot !== null)
+    return { kind: 'blocked', text: whyNot ?? 'the previous revision is not recorded' };
+  return ask('go back to the previous revision', { action: 'Undo', revision });
+}
+
+function ask(text: string, request: RequestFields): GroupStep {
+  return { kind: 'request', text, request };
+}
+
+function skip(text: string): GroupStep {
+  return { kind: 'skip', text };
+}
