@@ -5,6 +5,7 @@ import { InvalidArgumentError, Option } from 'commander';
 import { listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';
 import { observePods } from '../cluster/pods.ts';
 import { multiClusterCommand } from '../commands/command.ts';
+import { groupChanges, viewGroups } from '../show/change-groups.ts';
 import type { Screen } from '../show/screen.ts';
 import { done, type Outcome, toProblem } from '../terminal/outcome.ts';
 import { createDashboard } from './dashboard.ts';
@@ -55,7 +56,8 @@ export const dashboard = multiClusterCommand<Options>(
         ]);
         return policyView({ policy, reloads, pods });
       });
-      return done(JSON.stringify({ policies: await Promise.all(views) }, null, 4));
+      const changes = viewGroups(groupChanges(policies));
+      return done(JSON.stringify({ policies: await Promise.all(views), changes }, null, 4));
     }
     return await untilCtrlC(screen, (signal) =>
       createDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal }),

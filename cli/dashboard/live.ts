@@ -22,6 +22,7 @@ import { readClass } from '../../lib/policy/read-policy.ts';
 import { withEffectiveSpec } from '../cluster/objects.ts';
 import { selectPods, readSidecarReport, withReports } from '../cluster/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
+import { groupChanges, type GroupView, viewGroups } from '../show/change-groups.ts';
 import { withoutRequest } from '../terminal/outcome.ts';
 import { createGateLines } from './gate-lines.ts';
 import { stableIfAllPodsRunIt, type PolicyView, policyView } from './view.ts';
@@ -30,6 +31,7 @@ import { Problem } from '../../lib/text/problem.ts';
 /** `failing` says why the data may be stale, and is null while the watches work. */
 export type LiveView = {
   readonly policies: readonly PolicyView[];
+  readonly changes: readonly GroupView[];
   readonly failing: string | null;
 };
 
@@ -131,6 +133,7 @@ export function watchCluster(
       policies: targets()
         .map(viewOf)
         .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)),
+      changes: viewGroups(groupChanges(policies.list())),
       failing: watchFailure(policies) ?? watchFailure(reloads),
     }),
     policies: effectivePolicies,

@@ -4,6 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { createDashboard } from '../../cli/dashboard/dashboard.ts';
 import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
+import { apiWith } from '../../cli/dashboard/testing/api.ts';
+import { aStoppedFleet } from '../../cli/testing/fleet-members.ts';
 import { openBrowser, openTab } from '../../test/support/browser.ts';
 
 /** `last` selects the element that the page renders last. */
@@ -22,6 +24,12 @@ const PICTURES = [
   },
 ] as const;
 
+/** With 256 colours the file has a third of the size. */
+function savePicture(path: string, input: Buffer): void {
+  writeFileSync(path, execFileSync('pngquant', ['--nofs', '--strip', '-'], { input }));
+  console.log(path);
+}
+
 const browser = await openBrowser();
 const ended = new AbortController();
 try {
@@ -35,16 +43,14 @@ try {
     // Wait for the action buttons (`.deeds`), the diff and the state of every pod.
     for (const part of ['.deeds', '.diff', last]) await page.locator(part).waitFor();
     await page.locator('.legend .unknown').waitFor({ state: 'detached' });
-    // With 256 colours the file has a third of the size.
-    writeFileSync(
-      path,
-      execFileSync('pngquant', ['--nofs', '--strip', '-'], {
-        input: await page.screenshot({ fullPage: true }),
-      }),
-    );
+    savePicture(path, await page.screenshot({ fullPage: true }));
     await page.close();
-    console.log(path);
   }
+  const fleet = apiWith({ reloadpolicies: aStoppedFleet(200), reloads: [], pods: [] });
+  const { url } = await createDashboard(fleet, null, { port: 0, signal: ended.signal });
+  const { page } = await openTab(browser, url, { viewport: { width: 1280, height: 450 } });
+  await page.locator('#shared table').waitFor();
+  savePicture('docs/pictures/dashboard-fleet.png', await page.screenshot());
 } finally {
   ended.abort();
   await browser.close();

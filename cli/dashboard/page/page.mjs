@@ -3,6 +3,7 @@ import { h, show } from './dom.mjs';
 import { cellAfter, podMap } from './pod-map.mjs';
 import { address, ask, listen } from './live.mjs';
 import { diff, gates, history, waves } from './rollout.mjs';
+import { sharedChanges } from './shared-changes.mjs';
 import { clock, count } from './words.mjs';
 
 const at = (id) => document.getElementById(id);
@@ -54,6 +55,7 @@ function draw() {
     h('span.mode', {}, state.seen.canAct ? 'actions are on' : 'read-only'),
   );
   drawConnection(failing);
+  show(at('shared'), sharedChanges(state.seen));
   show(at('policies'), policyList(policies));
   const policy = chosenPolicy();
   if (policy === null) {

@@ -1,0 +1,47 @@
+import { h } from './dom.mjs';
+
+const MAX_GROUPS = 5;
+const MAX_NAMES = 3;
+/** A state has the colour of this phase. */
+const PHASES = { Done: 'Healthy', Running: 'Progressing', Waiting: 'Paused', Failed: 'Degraded' };
+
+/** @param {import('../dashboard.ts').PageUpdate} update */
+export function sharedChanges({ changes, namespace }) {
+  const cards = changes.map((change) => card(change, namespace));
+  return [cards.slice(0, MAX_GROUPS), folded(cards.slice(MAX_GROUPS))];
+}
+
+function card({ address, source, fleet, summary, isFinished, rows }, namespace) {
+  const heads = ['Stage', 'State', 'Namespaces', 'Why'].map((it) => h('th', { scope: 'col' }, it));
+  const command = h('code', {}, `kubectl reload abort ${address}`);
+  const body = [
+    h('table', {}, h('thead', {}, h('tr', {}, heads)), h('tbody', {}, rows.map(row))),
+    h('p.muted', {}, 'To stop it everywhere: ', command, '. Approve, retry and undo work alike.'),
+  ];
+  const scope =
+    namespace === null ? summary : `only ${namespace} is shown. With -A, you see all namespaces`;
+  return h(
+    'section.card',
+    { 'aria-label': address },
+    h('h2', {}, address, h('span.count', {}, `${source} · fleet ${fleet} · ${scope}`)),
+    !isFinished && body,
+  );
+}
+
+function row({ stage, state, namespaces, policy, why }) {
+  const [first, ...others] = namespaces;
+  const link = h('button.link', { type: 'button', 'data-policy': policy }, first);
+  const names = others.map((name) => h('code', {}, ` ${name}`));
+  return h(
+    'tr',
+    {},
+    h('td', {}, stage),
+    h('td', {}, h(`span.pill.${PHASES[state] ?? 'Unseen'}`, {}, state)),
+    h('td', {}, link, names.slice(0, MAX_NAMES - 1), folded(names.slice(MAX_NAMES - 1))),
+    h('td', {}, why),
+  );
+}
+
+function folded(nodes) {
+  return nodes.length > 0 && h('details', {}, h('summary', {}, `${nodes.length} more`), nodes);
+}
