@@ -47,13 +47,25 @@ async function startProxy(signal: AbortSignal): Promise<void> {
   if (!(await until(() => proxy, 30))) throw new Error('kubectl proxy did not start');
 }
 
-/** Runs `kubectl apply`, after it has replaced the images in the files. */
+/** Reads a file, and replaces its images. */
+function readManifests(file: string): string {
+  return readFileSync(file, 'utf8').replaceAll(/(?<=image: )localhost\/\S+/g, replaceImage);
+}
+
 async function applyFiles(...files: readonly string[]): Promise<void> {
-  await applyText(
-    files
-      .map((it) => readFileSync(it, 'utf8').replaceAll(/(?<=image: )localhost\/\S+/g, replaceImage))
-      .join('\n---\n'),
-  );
+  await applyText(files.map(readManifests).join('\n---\n'));
+}
+
+/** Manifests for the namespace `shop`. `policy` includes the ConfigMap. */
+export type ShopManifests = Readonly<Record<'policy' | 'workload' | 'badEdit', string>>;
+
+export function readShopManifests(): ShopManifests {
+  const config = readManifests(`${EXAMPLE}/2-config.yaml`);
+  return {
+    policy: `${config}\n---\n${JSON.stringify(readQuickPolicy())}`,
+    workload: readManifests(`${EXAMPLE}/4-web.yaml`),
+    badEdit: readManifests('hack/demo/edits/2-bad.yaml'),
+  };
 }
 
 async function createLoadPod(): Promise<void> {

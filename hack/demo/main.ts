@@ -15,7 +15,9 @@ import {
   REQUESTS_A_SECOND,
   startLoadInPod,
   podUrls,
+  readShopManifests,
 } from './cluster.ts';
+import { performFleetAct } from './fleet-act.ts';
 import { reportAct, reportEdit, reportTotals } from './report.ts';
 import { live, runAsMain, say, seconds, title } from './screen.ts';
 import { until, apply } from './kubectl.ts';
@@ -57,6 +59,7 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
     if (facts.reload?.status?.outcome === 'Succeeded' && first !== null)
       firstPodTimesMs.push(first);
   }
+  broken.push(...(await performFleetAct(ACTS.length + 2, readShopManifests())));
 
   say();
   await reportPlainPods();

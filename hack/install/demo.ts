@@ -14,7 +14,8 @@ import { describeTarget, registryOf, selectTarget, type Target } from './target.
 import { type Engine, findEngine, OLDEST_HELM, provideTool } from './tools.ts';
 
 const KIND_CLUSTER = 'fleet-reload-demo';
-const NAMESPACES = ['namespace/shop', 'namespace/fleet-reload-system'];
+const NAMES = ['shop', 'shop-staging', 'shop-eu', 'shop-us', 'fleet-reload-system'];
+const NAMESPACES = NAMES.map((name) => `namespace/${name}`);
 const CRD = 'customresourcedefinition/reloadpolicies.fleetreload.dev';
 const LOGS = 'dist/demo-logs';
 const KIND_ADVICE = `Without root, Podman and Docker need cgroup v2 with delegation. See https://kind.sigs.k8s.io/docs/user/rootless/, or try:
@@ -84,7 +85,7 @@ async function playOnCurrentContext(machine: Machine): Promise<void> {
   requireUnusedNames(machine);
   await confirm(
     machine,
-    `${describeTarget(target)}\nThe demo installs the chart, and creates the namespaces fleet-reload-system and shop. It deletes them at the end.`,
+    `${describeTarget(target)}\nThe demo installs the chart, and creates the namespaces ${NAMES.join(', ')}. It deletes them at the end.`,
   );
   sendImages(machine, engine, buildImages(machine, engine, target.architecture), target);
   // Check again, because the confirmation and the builds can take minutes.
@@ -92,7 +93,7 @@ async function playOnCurrentContext(machine: Machine): Promise<void> {
   try {
     machine.run('node', 'hack/demo/main.ts');
   } finally {
-    if (machine.env['KEEP']) machine.say('The namespaces shop and fleet-reload-system are kept.');
+    if (machine.env['KEEP']) machine.say(`The namespaces ${NAMES.join(', ')} are kept.`);
     else removeDemo(machine);
   }
 }

@@ -1,6 +1,8 @@
 /** The demo for Linux without root and without containers. It needs KUBE_BIN and KUBECTL, which `make demo` provides. */
 
+import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
+import { performFleetAct } from '../demo/fleet-act.ts';
 import { reportEdit, reportTotals } from '../demo/report.ts';
 import { runAsMain, say, seconds, title } from '../demo/screen.ts';
 import { LOCAL_ACTS, REQUESTS_A_SECOND, startShop } from './shop.ts';
@@ -35,6 +37,12 @@ async function runDemo(workspace: Workspace): Promise<boolean> {
     title(index + 1, act.title);
     broken.push(...reportEdit(act, await shop.perform(act)));
   }
+  const manifests = {
+    policy: readFileSync('hack/local/policy.yaml', 'utf8'),
+    workload: readFileSync('hack/local/web.yaml', 'utf8'),
+    badEdit: readFileSync('hack/local/edits/2-bad.yaml', 'utf8'),
+  };
+  broken.push(...(await performFleetAct(LOCAL_ACTS.length + 1, manifests)));
   say();
   return reportTotals(await shop.load.report(), broken);
 }
