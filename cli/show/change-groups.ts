@@ -145,7 +145,10 @@ function explainState({ policy: { status = {} }, change }: GroupMember) {
   if (!isOpen) return { reason: '', message: '' };
   const failure = status.quarantined?.find(({ revision }) => revision === change.revision);
   if (change.state === 'Failed' && failure !== undefined) return failure;
-  const reasons = (status.reasons ?? []).flatMap((it) => readReason(it) ?? []);
+  // `RevisionWaits` only names the revision, which differs in each namespace.
+  const reasons = (status.reasons ?? [])
+    .flatMap((it) => readReason(it) ?? [])
+    .filter(({ reason }) => reason !== 'RevisionWaits');
   return { reason: reasons.map(({ reason }) => reason).join(), message: sayReasons(reasons) };
 }
 

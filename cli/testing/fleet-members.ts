@@ -50,7 +50,10 @@ export function aStoppedFleet(size: number): readonly ReloadPolicy[] {
   };
   const stopped: ReloadPolicyStatus = {
     phase: 'Paused',
-    reasons: [{ reason: 'FleetStopped', text: '1' }],
+    reasons: [
+      { reason: 'RevisionWaits', revision: CANDIDATE },
+      { reason: 'FleetStopped', text: '1' },
+    ],
   };
   return [
     aMember('staging', { state: 'Done' }, { stableRevision: CANDIDATE }),
