@@ -150,12 +150,14 @@ async function isReady(port: number): Promise<boolean> {
 
 /** One request of the operator, from the audit log. */
 export type ApiRequest = {
+  readonly at: number;
   readonly verb: string;
   readonly resource: string;
   readonly namespace: string;
 };
 
 type AuditEntry = {
+  readonly stageTimestamp: string;
   readonly stage: string;
   readonly verb: string;
   readonly user: { readonly username: string };
@@ -166,18 +168,19 @@ const AUDIT_LOG = 'dist/bench/audit.log';
 
 const READ_VERBS: ReadonlySet<string> = new Set(['get', 'list']);
 
-export function operatorsWrites(): readonly ApiRequest[] {
-  return operatorsRequests().filter(({ verb }) => !READ_VERBS.has(verb));
+export function operatorsWrites(auditLog = AUDIT_LOG): readonly ApiRequest[] {
+  return operatorsRequests(auditLog).filter(({ verb }) => !READ_VERBS.has(verb));
 }
 
 /** Returns all requests except watches, including rejected ones. The API server logs a request before it responds. */
-export function operatorsRequests(): readonly ApiRequest[] {
-  return readFileSync(AUDIT_LOG, 'utf8')
+export function operatorsRequests(auditLog = AUDIT_LOG): readonly ApiRequest[] {
+  return readFileSync(auditLog, 'utf8')
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line) as AuditEntry)
     .filter(({ stage, user }) => stage === 'ResponseComplete' && user.username === OPERATOR_USER)
-    .map(({ verb, objectRef }) => ({
+    .map(({ verb, objectRef, stageTimestamp }) => ({
+      at: Date.parse(stageTimestamp),
       verb,
       resource: objectRef?.resource ?? '',
       namespace: objectRef?.namespace ?? '',

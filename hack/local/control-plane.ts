@@ -36,7 +36,10 @@ const CONTROLLERS = [
 ];
 
 /** Resolves when pods can be created. From then on, KUBECONFIG of this process names the new cluster. */
-export async function startControlPlane(workspace: Workspace): Promise<ControlPlane> {
+export async function startControlPlane(
+  workspace: Workspace,
+  apiServerFlags: Readonly<Record<string, string>> = {},
+): Promise<ControlPlane> {
   const address = `${workspace.subnet}.1`;
   const port = hostPort(6443);
   const ca = await makeAuthority(Date.now());
@@ -78,6 +81,7 @@ export async function startControlPlane(workspace: Workspace): Promise<ControlPl
     'service-account-key-file': accountKey,
     'service-account-signing-key-file': accountKey,
     'service-account-issuer': 'https://kubernetes.default.svc',
+    ...apiServerFlags,
   });
   // Our client asks first, because each start of kubectl takes CPU time from the API server.
   await workspace.waitFor('the API server', () => kube.get('/api/v1/namespaces/default'));

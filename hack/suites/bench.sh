@@ -10,7 +10,7 @@ picked() {
   local name
   for name; do [[ " ${ONLY:-$name} " != *" $name "* ]] || printf '%s ' "$name"; done
 }
-read -ra in_process <<<"$(picked plan errors sidecar)"
+read -ra in_process <<<"$(picked plan errors sidecar fleet)"
 read -ra on_control_plane <<<"$(picked link writes scale tenants dashboard)"
 read -ra on_cluster <<<"$(picked rollout start releases upgrade failover webhook external shared peers)"
 for name in ${ONLY:-}; do
@@ -27,6 +27,10 @@ if [ -n "${on_control_plane[*]}${on_cluster[*]}" ]; then
 else
   needs packages
   packages
+fi
+if [ -n "$(picked fleet)" ]; then
+  binaries
+  export KUBE_BIN=$BIN KUBECTL=$BIN/kubectl
 fi
 cd "$ROOT"
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
