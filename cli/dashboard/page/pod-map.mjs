@@ -9,9 +9,9 @@ const MAX_NAMES = 5;
 export function podMap(policy, chosen) {
   const { pods } = policy;
   if (typeof pods === 'string')
-    return [h('h2', {}, 'Fleet'), h('p.muted', {}, `Its pods are not known: ${pods}`)];
+    return [h('h2', {}, 'Pods'), h('p.muted', {}, `Its pods are not known: ${pods}`)];
   if (pods.length === 0)
-    return [h('h2', {}, 'Fleet'), h('p.muted', {}, 'The policy selects no pod.')];
+    return [h('h2', {}, 'Pods'), h('p.muted', {}, 'The policy selects no pod.')];
   const groups = groupByRole(policy);
   const selected = pods.find(({ name }) => name === chosen);
   const size = cellSize(pods.length);
@@ -25,7 +25,7 @@ export function podMap(policy, chosen) {
     ? podDetails(selected, policy)
     : h('span.muted', {}, 'Choose a pod to see what it runs.');
   return [
-    h('h2', {}, 'Fleet', h('span.count', {}, count(pods.length, 'pod'))),
+    h('h2', {}, 'Pods', h('span.count', {}, count(pods.length, 'pod'))),
     h('div.shares', { 'aria-hidden': 'true' }, shares),
     h('ul.legend', {}, groups.map(legend)),
     h(
