@@ -145,6 +145,14 @@ const invalidModelFiles: readonly (readonly [text: string, message: string])[] =
     '{"name":"fraud","version":"eu-2"}',
     'model.json: version must begin with a digit, and have only letters, digits, . and _, such as "2" or "v1.4"',
   ],
+  [
+    '{"name":"fraud","version":1.10}',
+    'model.json: version must be an integer, or be in quotes, such as "1.10"',
+  ],
+  [
+    '{"name":"fraud","version":2.0}',
+    'model.json: version must be an integer, or be in quotes, such as "1.10"',
+  ],
 ];
 for (const [text, message] of invalidModelFiles)
   test(`a model.json that says ${text} is refused before the server is asked`, async () => {

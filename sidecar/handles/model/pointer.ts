@@ -41,6 +41,10 @@ export function parseModel(text: string, key: string): Model {
   if (!isObject(json))
     throw new Error(`${key} must be a JSON object such as {"name": "fraud", "version": "2"}`);
   const { name, version, uri = null, files = [], memory = null } = json;
+  // JSON reads 1.10 as 1.1, and 2.0 as 2. Those are the names of other versions.
+  const isInteger = Number.isSafeInteger(version) && !/"version"\s*:\s*\d+[.eE]/.test(text);
+  if (typeof version === 'number' && !isInteger)
+    throw new Error(`${key}: version must be an integer, or be in quotes, such as "1.10"`);
   const versionText = typeof version === 'number' ? String(version) : version;
   if (typeof name !== 'string' || !NAME.test(name))
     throw new Error(`${key}: name must be a model's name, such as "fraud"`);
