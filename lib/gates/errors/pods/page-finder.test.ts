@@ -200,3 +200,21 @@ test('the search follows no redirect', async (t) => {
   const { takeBaseline } = aWorkload({ container: probe({ port: server.port }), ask });
   assert.deepEqual([await takeBaseline(), server.asked.length], [false, 1]);
 });
+
+const answerWith =
+  (status: number): Ask =>
+  async () => ({ kind: 'answer', status, body: '' });
+for (const [ask, isRepeated, what] of [
+  [async () => ({ kind: 'no answer', message: 'timeout', code: null }), true, 'a timeout'],
+  [() => Promise.reject(new Error('aborted')), true, 'an abort'],
+  [answerWith(503), true, 'a 503'],
+  [answerWith(429), true, 'a 429'],
+  [answerWith(404), false, 'a 404'],
+] satisfies [Ask, boolean, string][])
+  test(`the search is ${isRepeated ? '' : 'not '}repeated after ${what}`, async () => {
+    const given: Given = { ask };
+    const { search, takeBaseline } = aWorkload(given);
+    await search();
+    delete given.ask;
+    assert.equal(await takeBaseline(), isRepeated);
+  });

@@ -1,6 +1,7 @@
 /**
  * Finds the metrics page of a workload that names none. It asks the HTTP ports of one pod on
- * stable, once for each pod template. The results are kept in memory, and outlive a rollout.
+ * stable, until it has a definite answer for the pod template. The answers are kept in memory, and
+ * outlive a rollout.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -22,8 +23,16 @@ const MAX_WORKLOADS_OF_POLICY = 20;
 const MAX_WAIT_MS = 400;
 
 type FinderContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf' | 'countersOf'>;
-type Hit = { readonly appPort: AppPort; readonly page: MetricsPage };
-type Search = { readonly template: string; hit?: Hit | undefined };
+/** A port of the app, and the page that it may serve. */
+type Guess = { readonly appPort: AppPort; readonly page: MetricsPage };
+type SearchState =
+  | { readonly kind: 'running' }
+  | ({ readonly kind: 'found' } & Guess)
+  /** Each port has answered, and none with the pod's own page. */
+  | { readonly kind: 'absent' }
+  /** A port or the API server has not answered, so the next baseline searches again. */
+  | { readonly kind: 'unavailable' };
+type Search = { readonly template: string; state: SearchState };
 
 export function createPageFinder(
   contextOf: (namespace: string) => FinderContext,
@@ -39,7 +48,7 @@ export function createPageFinder(
       if (!triesPorts(policy)) return;
       const { promise: waitEnded, resolve: endWait } = Promise.withResolvers<void>();
       const cancelTimer = clock.after(MAX_WAIT_MS, endWait);
-      const ended = Promise.allSettled(uids.map((uid) => searchOnce(policy, uid, signal)));
+      const ended = Promise.all(uids.map((uid) => searchIfNeeded(policy, uid, signal)));
       await Promise.race([ended, waitEnded]);
       cancelTimer();
     },
@@ -56,49 +65,80 @@ export function createPageFinder(
     const context = contextOf(namespace);
     let first: { readonly container: number | undefined; readonly process: number } | undefined;
     return () => {
-      const hit = searches.get(policyUid)?.get(workloadKey(context, uid))?.hit;
+      const state = searches.get(policyUid)?.get(workloadKey(context, uid))?.state;
+      if (state?.kind !== 'found') return null;
+      const { appPort, page } = state;
       // A new template may use the port's number for another protocol.
-      if (!hit || !ports.some((it) => isDeepStrictEqual(it, hit.appPort))) return null;
+      if (!ports.some((it) => isDeepStrictEqual(it, appPort))) return null;
       const isOwn = (body: string) => {
-        const container = containerStart(context, uid, hit.appPort);
+        const container = containerStart(context, uid, appPort);
         const process = findOwnStart(body, container);
         if (process === null) return false;
         // Workers that share a port have separate counters, so only the first one is read.
         if (first === undefined || first.container !== container) first = { container, process };
         return first.process === process;
       };
-      return { ...hit.page, isOwn };
+      return { ...page, isOwn };
     };
   }
 
-  async function searchOnce(policy: ReloadPolicy, uid: string, signal: AbortSignal): Promise<void> {
+  async function searchIfNeeded(
+    policy: ReloadPolicy,
+    uid: string,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { namespace, uid: policyUid } = policy.metadata;
     const context = contextOf(namespace);
     const pod = context.podOf(uid);
     if (!pod?.ip) return;
-    const byWorkload = searches.get(policyUid) ?? new Map<string, Search>();
-    searches.set(policyUid, byWorkload);
     const workload = workloadKey(context, uid);
-    const search: Search = { template: pod.templateHash ?? pod.controllerUid ?? '' };
-    const isSearched = () => byWorkload.get(workload)?.template === search.template;
-    if (isSearched()) return;
+    const template = pod.templateHash ?? pod.controllerUid ?? '';
+    const last = searches.get(policyUid)?.get(workload);
+    if (last?.template === template && last.state.kind !== 'unavailable') return;
 
-    const manifest = await findByName<PodManifest>(context.kube, pathIn(PODS, namespace), pod.name);
-    if (manifest === undefined || isSearched()) return;
-    byWorkload.set(workload, search);
+    const search: Search = { template, state: { kind: 'running' } };
+    remember(policyUid, workload, search);
+    try {
+      search.state = await searchPod(context, policy, { uid, name: pod.name, ip: pod.ip }, signal);
+    } catch {
+      search.state = { kind: 'unavailable' };
+    }
+  }
+
+  function remember(policyUid: string, workload: string, search: Search): void {
+    const byWorkload = searches.get(policyUid) ?? new Map<string, Search>();
+    searches.set(policyUid, byWorkload.set(workload, search));
     const [oldest = ''] = byWorkload.keys();
     if (byWorkload.size > MAX_WORKLOADS_OF_POLICY) byWorkload.delete(oldest);
-    const guesses = await listGuesses(context, policy, uid, manifest);
-    const { ip } = pod;
-    const areOwn = await Promise.all(
-      guesses.map(async ({ appPort, page }) => {
-        const body = await fetchPage(context.ask, ip, page, signal);
-        const startedAt = containerStart(context, uid, appPort);
-        return await context.inTurn(async () => findOwnStart(body ?? '', startedAt) !== null);
-      }),
-    );
-    search.hit = guesses.find((_, i) => areOwn[i]);
   }
+}
+
+/** Asks the pod's ports side by side. The first port with the pod's own page wins. */
+async function searchPod(
+  context: FinderContext,
+  policy: ReloadPolicy,
+  { uid, name, ip }: Readonly<Record<'uid' | 'name' | 'ip', string>>,
+  signal: AbortSignal,
+): Promise<SearchState> {
+  const { kube, ask, inTurn } = context;
+  const manifest = await findByName<PodManifest>(
+    kube,
+    pathIn(PODS, policy.metadata.namespace),
+    name,
+  );
+  if (manifest === undefined) return { kind: 'unavailable' };
+
+  const tryGuess = async (guess: Guess): Promise<SearchState> => {
+    const answer = await fetchPage(ask, ip, guess.page, signal);
+    if (answer.kind !== 'page') return answer;
+    const startedAt = containerStart(context, uid, guess.appPort);
+    const isOwn = await inTurn(async () => findOwnStart(answer.body, startedAt) !== null);
+    return isOwn ? { kind: 'found', ...guess } : { kind: 'absent' };
+  };
+  const guesses = await listGuesses(context, policy, uid, manifest);
+  const results = await Promise.all(guesses.map(tryGuess));
+  const findFirst = (wanted: SearchState['kind']) => results.find(({ kind }) => kind === wanted);
+  return findFirst('found') ?? findFirst('unavailable') ?? { kind: 'absent' };
 }
 
 /** The pages that are safe to ask for. There are none if the pod's page is known already. */
@@ -107,7 +147,7 @@ async function listGuesses(
   policy: ReloadPolicy,
   uid: string,
   manifest: PodManifest,
-): Promise<readonly Hit[]> {
+): Promise<readonly Guess[]> {
   const counter = policy.spec.gates.errors?.counter;
   const profile = countersOf?.(policy, uid);
   const path = metricsPathIn(manifest, counter, profile);

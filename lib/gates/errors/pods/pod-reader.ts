@@ -144,7 +144,8 @@ export function createPodReader(
     const found = pod.page === null ? pod.foundPage?.() : null;
     const page = pod.page ?? found;
     if (!page) return [];
-    const body = await fetchPage(ask, ip, page, signal);
+    const answer = await fetchPage(ask, ip, page, signal);
+    const body = answer.kind === 'page' ? answer.body : null;
     const isForeign = found && !(await inTurn(async () => found.isOwn(body ?? '')));
     if (body === null || isForeign) {
       pod.pageFailures += 1;

@@ -81,15 +81,24 @@ export function metricsPathIn(
   return VALID_PATH.test(path) ? path : null;
 }
 
-/** Null unless the pod answers 200. As in a kubelet's probe, the certificate is not checked. */
+/** `unavailable` may pass, as a timeout does. `absent` is a definite answer, such as 404. */
+type PageAnswer =
+  | { readonly kind: 'page'; readonly body: string }
+  | { readonly kind: 'absent' | 'unavailable' };
+
+/** As in a kubelet's probe, the certificate is not checked. */
 export async function fetchPage(
   ask: Ask,
   ip: string,
   { scheme, port, path }: MetricsPage,
   signal: AbortSignal,
-): Promise<string | null> {
+): Promise<PageAnswer> {
   const origin = originAt(scheme, ip, port);
   const tls = { rejectUnauthorized: false };
   const answer = await ask({ origin, path, method: 'GET', tls, ...PAGE_LIMITS }, signal);
-  return answer.kind === 'answer' && answer.status === 200 ? answer.body : null;
+  if (answer.kind === 'no answer') return { kind: 'unavailable' };
+  if (answer.kind !== 'answer') return { kind: 'absent' };
+  const { status, body } = answer;
+  if (status === 200) return { kind: 'page', body };
+  return { kind: status >= 500 || status === 408 || status === 429 ? 'unavailable' : 'absent' };
 }
