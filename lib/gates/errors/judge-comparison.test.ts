@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addRound, AFTER_WARM_UP, NEW_COMPARISON } from './comparison.ts';
 import { sampleLog } from './samples/sample-log.ts';
-import { sampleCounts } from './samples/sample-page.ts';
-import { NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
+import { sampleCounts, samplePage } from './samples/sample-page.ts';
+import { increase, NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
 import { type Circumstances, judgeComparison } from './judge-comparison.ts';
 
 const SIDES = { canary: ['web-7'], stable: ['web-1', 'web-2', 'web-3', 'web-4'] };
@@ -339,3 +339,25 @@ for (const [rejected, state, why] of [
     const intervals = [...times(7, [10, 40, 3, 160]), ...times(3, [rejected, 40, 3, 160])];
     assert.equal(judge(REJECTIONS, intervals, { stable: 'before' }).state, state);
   });
+
+const DEFAULT_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, Infinity];
+/** A histogram with Prometheus's default buckets. The "errors" take `slow` seconds. */
+const histogramOf =
+  (usual: number, slow: number): Source =>
+  (errors, requests, seconds) => {
+    const buckets = DEFAULT_BUCKETS.map((bound) => {
+      const count = (slow <= bound ? errors : 0) + (usual <= bound ? requests - errors : 0);
+      return `http_request_duration_seconds_bucket{le="${bound === Infinity ? '+Inf' : bound}"} ${count}`;
+    });
+    const page = [...buckets, `http_requests_total{code="200"} ${requests}`].join('\n');
+    return increase(NO_SAMPLE, samplePage(page), seconds);
+  };
+
+for (const [usual, slow, state] of [
+  [0.6, 4, 'suspect'],
+  [0.9, 1.1, 'alike'],
+  [0.6, 1.7, 'alike'],
+  [20, 20, 'alike'],
+] as const)
+  test(`${state}: the median goes from ${usual} s to ${slow} s in the default buckets`, () =>
+    assert.equal(judge(histogramOf(usual, slow), times(4, [40, 40, 0, 160])).state, state));

@@ -21,7 +21,7 @@ export const slowAnswers: Signal = {
   count: ({ timed }, stable) => {
     const limit = Math.max(
       SLOW.minSeconds,
-      SLOW.timesMedian * quantile(stable.timed, 0.5),
+      SLOW.timesMedian * estimateMedian(stable.timed),
       quantile(stable.timed, SLOW.quantile),
     );
     // The bucket that contains the limit counts as quick.
@@ -30,6 +30,23 @@ export const slowAnswers: Signal = {
     return countIn(timed, total - (timed.durations.get(bound) ?? total), total);
   },
 };
+
+/** The bounds in seconds between which the median lies. */
+export function findMedianBucket(tally: Tally): { readonly from: number; readonly to: number } {
+  const to = quantile(tally, 0.5);
+  return { from: Math.max(0, ...tally.durations.keys().filter((bound) => bound < to)), to };
+}
+
+/**
+ * Interpolates within the bucket, as Prometheus does. The limit is rounded up later. Rounding the
+ * median up as well would turn 600 ms into a limit of 5 s.
+ */
+function estimateMedian(tally: Tally): number {
+  const { from, to } = findMedianBucket(tally);
+  const below = tally.durations.get(from) ?? 0;
+  const within = (tally.durations.get(to) ?? 0) - below;
+  return within > 0 ? from + ((to - from) * (countTimed(tally) / 2 - below)) / within : to;
+}
 
 function quantile(tally: Tally, share: number): number {
   return lowestBound(tally, (_seconds, count) => count >= share * countTimed(tally));
