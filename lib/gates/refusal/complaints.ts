@@ -3,6 +3,7 @@
  * Logs are untrusted input, so each regular expression must run in linear time.
  */
 
+import { NEGATION } from '../errors/samples/failure-words.ts';
 import { levelOf } from '../errors/samples/log-levels.ts';
 import { saysFailure } from '../errors/samples/log-shapes.ts';
 
@@ -17,7 +18,7 @@ const CONFIG_FILE = String.raw`\w\.(?:conf|cfg|cnf|ini|ya?ml|toml|hcl|properties
 
 /** Such as "failed to reload" or "config is invalid". A word in a path or a field's name does not count. */
 const SENTENCE = new RegExp(
-  String.raw`(?<![\w./-])(?<!no |0 |without )(?:${FAILURE}${FEW_WORDS}${SUBJECT}|${SUBJECT}${FEW_WORDS}(?<!no |without )${FAILURE})(?![\w/=-]|\.\w)`,
+  String.raw`(?<![\w./-])(?<!${NEGATION})(?:${FAILURE}${FEW_WORDS}${SUBJECT}|${SUBJECT}${FEW_WORDS}(?<!${NEGATION})${FAILURE})(?![\w/=-]|\.\w)`,
 );
 /** Such as "nginx.conf:12". */
 const POSITION = new RegExp(String.raw`${CONFIG_FILE}(?=["']?(?::|[:,]? line )\d)`);

@@ -12,12 +12,14 @@ const GAUGE_TYPE = /^# TYPE ([\w:]{1,200}) gauge/gm;
 /** These count time or size, and not events. */
 const AMOUNT = /(?:seconds|_ms|bytes|_time)(?:_total)?$/;
 /** An edit may add a filter, which drops data on purpose. */
-const ON_PURPOSE = /filter|relabel|sampl(?:ing|er)|intentional="true"/;
+const ON_PURPOSE = /filter|relabel|sampl(?:ing|er)/;
+/** These labels name the step of a pipeline. Others may name an app that is called `spam-filter`. */
+const STEP_LABEL = /processor|plugin|stage|transform|component_/;
 const LABEL = /[{,](\w{1,40})="([^"]{1,80})"/g;
 /** Other labels name a handler, a queue or a table, which may well be called `errors`. */
 const OUTCOME_LABEL =
-  /code|status|result|outcome|reason|state|type|class|level|err|exception|event/i;
-const STATUS_LABEL = /code|status/i;
+  /code(?![cr])|status|result|outcome|reason|state(?!ful)|type|class|level|err|exception|event/i;
+const STATUS_LABEL = /code(?![cr])|status/i;
 const FAILED_FLAG = /^(?:(?:success(?:ful)?|ok)="(?:false|0)"|(?:error|failed)="(?:true|1)")$/;
 
 /**
@@ -37,12 +39,20 @@ export function sumFailureSeries(page: string, series: readonly Series[]): Failu
     if (value === 0 || !countsEvents(name)) continue;
     const label = findFailureLabel(labels);
     if (label === undefined && !hasFailureWord(name)) continue;
-    if (PROBE.test(labels) || ON_PURPOSE.test(name + labels)) continue;
+    if (PROBE.test(labels) || isOnPurpose(name, labels)) continue;
     // The key is copied, because a substring would keep the whole page in memory.
     const key = Buffer.from(label === undefined ? name : `${name}{${label}}`).toString();
     if (counts.has(key) || counts.size < MAX_COUNTERS) addTo(counts, key, value);
   }
   return { counts, others: 0, seconds: 0 };
+}
+
+function isOnPurpose(name: string, labels: string): boolean {
+  if (ON_PURPOSE.test(name) || labels.includes('intentional="true"')) return true;
+  return labels
+    .matchAll(LABEL)
+    .filter(([, key = '']) => OUTCOME_LABEL.test(key) || STEP_LABEL.test(key))
+    .some(([label]) => ON_PURPOSE.test(label));
 }
 
 function findFailureLabel(labels: string): string | undefined {

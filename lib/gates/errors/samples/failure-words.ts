@@ -14,9 +14,18 @@ const DOUBT = anyOf(
   'not (?:found|exist|available|supported)|no such|unknown|missing|unsupported|unexpected',
   'bad|wrong|mismatch|blocked|throttled|overflow|retry(?:ing)?|nxdomain|dropp(?:ed|ing)',
 );
-/** A count of zero, or the setting of a timeout. */
-const NO_FAILURE =
-  /\b(?:no|0|zero|without) (?:errors?|fail(?:ed|ures?)|dropped|timeouts?)\b|\b(?:errors?|fail(?:ed|ures?)|dropped|timeouts?):? (?:0|<?nil>?|null|none)(?![\w.:])|\btimeout:? \d{1,9}m?s?\b(?![.:])/g;
+/** A word such as "no" or "0". The end of `postgres-0`, `10:00:00,0` or `kyverno` is not one. */
+export const NEGATION = String.raw`(?<![\w.:/+=#-]|\d,)(?:no|0|zero|without) `;
+const COUNTED = '(?:errors?|fail(?:ed|ures?)|dropped|timeouts?)';
+/** A count of zero, or the setting of a timeout. The start of a date or an address is neither. */
+const NO_FAILURE = new RegExp(
+  [
+    String.raw`${NEGATION}${COUNTED}\b`,
+    String.raw`\b${COUNTED}:? (?:0|<?nil>?|null|none)(?![\w.:])`,
+    String.raw`\btimeout:? \d{1,9}m?s?\b(?![.:/-])`,
+  ].join('|'),
+  'g',
+);
 
 /** `AccessDenied` and `ACCESS_DENIED` both count. `0 errors` does not. */
 export function hasFailureWord(text: string): boolean {
@@ -30,7 +39,7 @@ export function hasDoubtfulWord(text: string): boolean {
 
 function normalizeWords(text: string): string {
   return text
-    .replaceAll(/_|(?<=[a-z])(?=[A-Z])/g, ' ')
+    .replaceAll(/_(?!0\b)|(?<=[a-z])(?=[A-Z])/g, ' ')
     .toLowerCase()
     .replaceAll(NO_FAILURE, '');
 }

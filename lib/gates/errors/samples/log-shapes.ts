@@ -17,6 +17,8 @@ const MASK = '<_>';
 const TOKEN = /[^\s"'=,;()[\]{}<>]+/g;
 /** Numbers, times, addresses, paths and most identifiers. */
 const VARIABLE_TOKEN = /[\d/@]/;
+/** A pod's name ends in an ordinal, or in five random characters without vowels. */
+const POD_NAME = /^[a-z][a-z\d-]{0,62}-(?:\d{1,5}|[b-df-hj-np-tv-xz24-9]{5})[:.]?$/;
 /** A name in quotes, unless it is part of JSON. */
 const QUOTED_NAME = /(?<=[\w:] |=)(["'])[^\s"']{1,80}\1/g;
 
@@ -37,7 +39,9 @@ export function shapeOf(line: string): string {
   const tokens = line
     .slice(0, MAX_LINE_LENGTH)
     .replaceAll(QUOTED_NAME, MASK)
-    .replaceAll(TOKEN, (token) => (VARIABLE_TOKEN.test(token) ? MASK : token))
+    .replaceAll(TOKEN, (token) =>
+      VARIABLE_TOKEN.test(token) || POD_NAME.test(token) ? MASK : token,
+    )
     .split(/\s+/);
   return tokens
     .filter((token, i) => token !== MASK || tokens[i - 1] !== MASK)
@@ -58,5 +62,5 @@ export function saysFailure(wholeLine: string, level = levelOf(wholeLine)): bool
 }
 
 function isName(token: string): boolean {
-  return NAME_TOKEN.test(token) && !EXCEPTION_NAME.test(token);
+  return (NAME_TOKEN.test(token) || POD_NAME.test(token)) && !EXCEPTION_NAME.test(token);
 }

@@ -5,6 +5,7 @@
  */
 
 import { type Series, sumFailureSeries } from './failure-series.ts';
+import { firstMatch } from './log-levels.ts';
 import { addTo, NO_SAMPLE, NO_TALLY, type Sample, type Tally } from './sample.ts';
 import { GOOD, groupStatus, PROBE, SERVER_ERROR } from './statuses.ts';
 import { ACCESS_LOG_RANK } from './sample-log.ts';
@@ -106,8 +107,14 @@ const MAX_BUCKETS = 100;
 /** A page with more series is ignored, because it would cost too much CPU. */
 const MAX_SERIES = 50_000;
 
-/** The label with the answer: `500`, `5xx`, `5`, or a code of gRPC or DNS. */
-const STATUS_LABEL = /[{,](?:\w{0,20}_)?(?:r?code|status|statusCode|code_class)="(\w{1,20})"/;
+/**
+ * The label with the answer: `500`, `5xx`, `5`, or a code of gRPC or DNS. The usual names come
+ * first, so that a label such as `cache_status` does not hide them.
+ */
+const STATUS_LABELS = [
+  /[{,](?:(?:http|grpc|response|status)_){0,3}(?:r?code|status|statusCode|code_class)="(\w{1,20})"/,
+  /[{,]\w{0,20}_(?:r?code|status|statusCode|code_class)="(\w{1,20})"/,
+];
 /** A mesh sees a failed call of gRPC as an answer 200. Another label says that it failed. */
 const FAILED_IN_MESH = /grpc_response_status="(2|4|12|13|14|15)"|classification="failure"/;
 const BOUND_LABEL = /[{,]le="([\w.+-]{1,30})"/;
@@ -142,7 +149,7 @@ export function samplePage(page: string): Sample {
 function readAnswers(series: readonly Series[]): Pick<Tally, 'answers'> {
   const answers = new Map<string, number>();
   for (const { labels, value } of series) {
-    const status = FAILED_IN_MESH.test(labels) ? '500' : STATUS_LABEL.exec(labels)?.[1];
+    const status = FAILED_IN_MESH.test(labels) ? '500' : firstMatch(STATUS_LABELS, labels);
     if (status !== undefined) addTo(answers, groupStatus(status), value);
   }
   return { answers };
