@@ -53,3 +53,25 @@ test('the log of a failed canary is encrypted, even if its pod uses no Secret', 
   assert.equal(kept?.log.encrypted.keyName, 'key');
   assert.doesNotMatch(JSON.stringify(kept), /hunter2/);
 });
+
+for (const running of [{ revision: 'r2' }, null])
+  test(`a refused template keeps its own pod's log, ${running ? 'with' : 'without'} sources`, async () => {
+    const pods = ['old', 'new'].map((name) => {
+      const state = { template: name, ready: true, refused: null, running };
+      return { uid: name, name, namespace: 'shop', containers: [{ name: 'app' }], ...state };
+    });
+    const progress = { ...ROLLING, stable: 'r2', releases: [{ template: 'new', rollout: 2 }] };
+    const observed = {
+      ...aRefusal({}),
+      pods: new Map(pods.map((pod) => [pod.uid, pod])),
+      situation: { pods, progress, measured: null },
+    } as unknown as Observed;
+    const context = {
+      kube: { watch: async (path: string) => Readable.from([path]) },
+      cache: createLeaderCache(Date.now),
+    } as unknown as Context;
+
+    const failed = { reason: 'GateFailed', message: '' } as const;
+    await keepFailedLog(observed, { ...ROLLING, failed }, context);
+    assert.match(context.cache.logsToEncrypt.get('p')?.log.lines[0] ?? '', /pods\/new\/log/);
+  });

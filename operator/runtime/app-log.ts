@@ -41,13 +41,8 @@ export async function keepFailedLog(
   { kube, cache }: Pick<Context, 'kube' | 'cache'>,
 ): Promise<void> {
   const { rollout } = progress;
-  const candidate = findNewFailure(situation.progress, progress)?.candidate;
-  if (candidate === undefined) return;
-  const isOnCandidate = ({ pin, running, refused }: TargetPod) =>
-    pin?.on?.includes(candidate) === true ||
-    running?.revision === candidate ||
-    refused?.revision === candidate;
-  const canaries = situation.pods.filter(isOnCandidate);
+  if (situation.progress === null || findNewFailure(situation.progress, progress) === null) return;
+  const canaries = listCanaries(situation.pods, situation.progress);
   const failing = canaries.find(({ ready, refused }) => !ready || refused !== null);
   const chosen = failing ?? canaries[0];
   const pod = chosen && pods.get(chosen.uid);
@@ -55,6 +50,19 @@ export async function keepFailedLog(
   if (!log || log.lines.length === 0) return;
   const lines = [...quoteShapes(situation.measured), ...log.lines];
   cache.logsToEncrypt.set(policy.metadata.uid, { rollout, log: { ...log, lines } });
+}
+
+/** If only a template changes, all pods have the candidate's revision. */
+function listCanaries(
+  pods: readonly TargetPod[],
+  { candidate, stable, releases, rollout }: Progress,
+): readonly TargetPod[] {
+  const templates = releases.filter((it) => it.rollout === rollout).map((it) => it.template);
+  if (candidate === stable && templates.length > 0)
+    return pods.filter(({ template }) => templates.includes(template ?? ''));
+  return pods.filter(({ pin, running, refused }) =>
+    [...(pin?.on ?? []), running?.revision, refused?.revision].includes(candidate),
+  );
 }
 
 /** The log lines that a gate has found too often. Its verdict may not quote them. */
