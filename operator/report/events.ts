@@ -21,6 +21,10 @@ import type { ReportContext } from './report-context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { sourcePath } from '../../lib/sources/source-kinds.ts';
 import { editedSources } from '../observe/edits.ts';
+import { WORKLOADS } from '../../lib/kube/workloads.ts';
+
+/** A selector may match any number of workloads. */
+const MAX_WARNED_WORKLOADS = 10;
 
 /**
  * The most important change of one reconcile, as a list of at most one Event. A normal rollout has
@@ -73,6 +77,25 @@ export async function emitOnEditedSources(
   }
 }
 
+/** Repeats a warning on the workloads. After a refusal, Helm and kubectl only say that they are not updated. */
+export async function emitOnWorkloads(
+  { policy, situation, workloadOf }: Observed,
+  event: Event,
+  { kube, now, lead }: Pick<ReportContext, 'kube' | 'now' | 'lead'>,
+): Promise<void> {
+  if (event.type !== 'Warning') return;
+  const { namespace, name: policyName } = policy.metadata;
+  const message = `ReloadPolicy ${policyName}: ${event.message}`;
+  const workloads = situation.workloads.flatMap(({ name }) => workloadOf(name) ?? []);
+  for (const { owner, uid } of workloads.slice(0, MAX_WARNED_WORKLOADS)) {
+    const { kind, name } = owner;
+    const apiVersion = WORKLOADS.find((it) => it.kind === kind)?.apiVersion;
+    if (apiVersion === undefined || uid === undefined) continue;
+    const involved = { apiVersion, kind, metadata: { namespace, name, uid } };
+    await emitEvent(kube, involved, { ...event, message }, now(), `epoch-${lead.transitions()}`);
+  }
+}
+
 /** The Event for pods that have begun to fail outside of a rollout, or for a renewal that has begun to wait for approval. */
 export function alarmEvents(
   before: ReloadPolicyStatus | undefined,
@@ -111,8 +134,10 @@ function rolloutEvent(before: Progress, after: Progress, changedBy: string | nul
 /** For example: `rollout 7: r2 is new (stable is r1); edited by helm`. */
 function describeStart(before: Progress, after: Progress, changedBy: string | null): string {
   const changesContent = after.candidate !== after.stable;
+  const superseded =
+    before.candidate === after.candidate ? `rollout ${before.rollout}` : before.candidate;
   let message = `rollout ${after.rollout}: ${describeCause(after)}`;
-  if (before.candidate !== null) message += `, and supersedes ${before.candidate}`;
+  if (before.candidate !== null) message += `, and supersedes ${superseded}`;
   if (changesContent && changedBy !== null) message += `; edited by ${oneLine(changedBy)}`;
   if (after.phase === 'Paused') message += `; ${sayReasons(after.reasons)}`;
   return message;

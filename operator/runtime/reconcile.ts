@@ -16,6 +16,7 @@ import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import {
   emitLeftOut,
   emitOnEditedSources,
+  emitOnWorkloads,
   alarmEvents,
   madeLiveEvents,
   mistakeEvents,
@@ -304,5 +305,6 @@ async function reportChange(
     log.info({ ...fields, event: event.reason }, event.message);
     await emitEvent(kube, policy, event, now(), `epoch-${lead.transitions()}`);
     await emitOnEditedSources(observed, rollout, event, context);
+    await emitOnWorkloads(observed, event, context);
   }
 }
