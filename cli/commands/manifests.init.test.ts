@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
+import { ReloadClassSpec, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { BINDING_CLASS_LABEL, CLASS_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import type { RawWorkload } from '../../lib/kube/workloads.ts';
@@ -93,4 +94,32 @@ test('an app whose pods the webhook would refuse is restarted, and the user lear
     stderr,
     /^the policy restarts pods, because the sidecar cannot be added: .*runAsUser/,
   );
+});
+
+test('--http-gate adds a gate, and keeps the class, its gates and the delivery of the label', () => {
+  const http = [{ name: 'health', port: 80, path: '/health' }];
+  const classOf = () => ReloadClassSpec.parse({ gates: { http } });
+  const volumeMounts = [{ name: 'config', mountPath: '/etc/nginx/conf.d' }];
+  const pod = {
+    securityContext: { runAsUser: 101 },
+    containers: [{ name: 'app', image: 'nginx', volumeMounts }],
+    volumes: [{ name: 'config', configMap: { name: 'web' } }],
+  };
+  const raw = { metadata: { name: 'web' }, spec: { template: { spec: pod } } };
+  const init = (bindingClass: string | null) =>
+    proposePolicy(
+      'Deployment',
+      raw as unknown as RawWorkload,
+      { ...NO_SURROUNDINGS, classOf, bindingClass },
+      { port: 8080, path: '/orders' },
+    );
+
+  const spec = ReloadPolicySpec.parse((parse(init(null).stdout) as { spec: unknown }).spec);
+  assert.deepEqual(
+    spec.gates.http?.map(({ path }) => path),
+    ['/health', '/orders'],
+  );
+  assert.equal(spec.className, 'default');
+  assert.ok(spec.handle.restart);
+  assert.match(init('strict').stderr.join(), /kubectl edit reloadclass strict/);
 });

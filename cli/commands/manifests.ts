@@ -1,6 +1,7 @@
 /** The commands that check or print manifests: `lint`, `inject` and `init`. */
 
-import { Option } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
+import type { DeliveryFields } from '../../lib/delivery/delivery-fields.ts';
 import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
 import { isObject } from '../../lib/text/json.ts';
@@ -62,7 +63,12 @@ export const inject = offlineCommand<InjectFlags>(
     injectInto(readFiles(filename), readFiles(policy), { image, operator }),
 );
 
-type InitOptions = { readonly migrate?: true; readonly filename?: readonly string[] };
+type HttpGate = { readonly port: number; readonly path: string };
+type InitOptions = {
+  readonly httpGate?: HttpGate;
+  readonly migrate?: true;
+  readonly filename?: readonly string[];
+};
 
 export const init = filesOrClusterCommand<InitOptions>(
   {
@@ -72,6 +78,12 @@ export const init = filesOrClusterCommand<InitOptions>(
       'print a policy for a workload. For a well-known image such as nginx, the policy reloads the app and restarts no pod',
     example: 'kubectl reload init deployment/web -n shop > policy.yaml',
     options: [
+      new Option(
+        '--http-gate <port/path>',
+        'add a gate that requests this path from each updated pod, such as 8080/orders. Edits then arrive as they do with the label',
+      )
+        .argParser(parseHttpGate)
+        .conflicts('migrate'),
       new Option(
         '--migrate',
         'print policies for all workloads that have annotations of Stakater Reloader, wave-k8s or the Spring Cloud configuration watcher. stderr lists annotations that have no equivalent',
@@ -93,7 +105,7 @@ export const init = filesOrClusterCommand<InitOptions>(
         .map(({ value }) => value as AnnotatedObject),
     );
   },
-  async ({ cluster, args: [typed] }) => {
+  async ({ cluster, args: [typed], options }) => {
     if (typed === undefined) return migrateObjects(await readNamespace(cluster));
     const { namespace } = cluster;
     const workload = await findWorkload(cluster, typed);
@@ -101,26 +113,49 @@ export const init = filesOrClusterCommand<InitOptions>(
       const names = parseWorkload(typed).map(({ kind, name }) => `${kind} ${name}`);
       return refused(`there is no ${names.join(' or ')} in the namespace ${namespace}`);
     }
-    return proposePolicy(workload.kind, workload, await readSurroundings(cluster, namespace));
+    const surroundings = await readSurroundings(cluster, namespace);
+    return proposePolicy(workload.kind, workload, surroundings, options.httpGate);
   },
 );
+
+function parseHttpGate(text: string): HttpGate {
+  const [, digits, path] = /^(\d+)(\/[!-~]*)$/.exec(text) ?? [];
+  const port = Number(digits);
+  if (path !== undefined && port >= 1 && port <= 65_535) return { port, path };
+  throw new InvalidArgumentError(
+    'Write a port and a path that needs the config, as in 8080/orders.',
+  );
+}
 
 const MAX_NAME_LENGTH = 63;
 
 /**
  * Prints the policy that the operator would generate in a namespace with the label
- * `fleetreload.dev/protect=true`, but prefers reloading the app to restarting it.
+ * `fleetreload.dev/protect=true`. Without `httpGate`, it prefers reloading the app to restarting it.
  */
 export function proposePolicy(
   kind: WorkloadKind,
   raw: RawWorkload,
   surroundings: Surroundings,
+  httpGate?: HttpGate,
 ): Outcome {
+  const { bindingClass } = surroundings;
+  if (httpGate && bindingClass)
+    return refused(
+      `ReloadClass ${bindingClass} is binding here, so a policy cannot add a gate. An admin can add it with kubectl edit reloadclass ${bindingClass}`,
+    );
   const { name, namespace } = raw.metadata;
   const byLabel = previewLabel(kind, raw, surroundings);
-  const print = (fields: object, ...notes: readonly string[]): Outcome => {
+  // The policy's list of HTTP gates takes the place of its class's list.
+  const http = [...(byLabel.policy?.spec.gates.http ?? []), { name: 'requests', ...httpGate }];
+  const print = (fields: DeliveryFields, ...notes: readonly string[]): Outcome => {
     const metadata = { name: name.slice(0, MAX_NAME_LENGTH).replace(/[-.]+$/, ''), namespace };
-    const spec = { targets: { workload: { kind, name } }, className: byLabel.className, ...fields };
+    const spec = {
+      targets: { workload: { kind, name } },
+      className: byLabel.className,
+      ...fields,
+      ...(httpGate && { gates: { ...fields.gates, http } }),
+    };
     return {
       ...done(stringify({ apiVersion: API_VERSION, kind: 'ReloadPolicy', metadata, spec })),
       stderr: notes,
@@ -137,7 +172,7 @@ export function proposePolicy(
   const rereadsByItself = byLabel.deliveries.sources.some(
     ({ reason }) => reason === 'ProgramWatches' || reason === 'ReloaderContainer',
   );
-  const shouldReload = !rereadsByItself && reloading.deliveries.reloaded !== null;
+  const shouldReload = !httpGate && !rereadsByItself && reloading.deliveries.reloaded !== null;
   const { deliveries, fields, sidecarRefusal } = shouldReload ? reloading : byLabel;
 
   if (fields.handle !== undefined && sidecarRefusal === null)

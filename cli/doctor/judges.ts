@@ -2,6 +2,8 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { mapGates } from '../../lib/gates/table.ts';
+import { isGenerated } from '../../lib/inject/claim.ts';
+import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
 import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import type { SeenSignals } from '../../lib/model/progress.ts';
@@ -53,7 +55,18 @@ export function findBlindness(policy: ReloadPolicy): readonly string[] {
   const hasHadRollout = (policy.status?.rollout ?? 0) > 0;
   if (!hasHadRollout || (seen !== null && !isBlind(seen))) return [];
   const remedy = findRemedy(policy, seen);
-  return remedy === null ? [] : [`blind to failed requests: ${remedy}`];
+  return remedy === null ? [] : [`blind to failed requests: ${remedy}: ${sayGateCommand(policy)}`];
+}
+
+/** A printed policy would lose the fields of a policy that a person has written. */
+function sayGateCommand(policy: ReloadPolicy): string {
+  const { name, namespace } = policy.metadata;
+  const { workload } = policy.spec.targets;
+  if (!isGenerated(policy) || workload === undefined)
+    return `kubectl edit rp ${name} -n ${namespace}`;
+  if (isOtherOwner(workload)) return `kubectl edit reloadclass ${policy.spec.className}`;
+  const target = `${workload.kind.toLowerCase()}/${workload.name}`;
+  return `kubectl reload init ${target} --http-gate PORT/PATH -n ${namespace}`;
 }
 
 /** Null if the gates may see requests once they are tried. */
