@@ -237,7 +237,7 @@ export const ReloadPolicyStatus = z.object({
     .max(GATES_MAX)
     .optional()
     .describe(
-      'The results of the measured gates in this bake. Updated only when the rollout changes its state.',
+      'The results of the measured gates in this bake. A change of their figures alone may not be written.',
     ),
   revisions: z
     .array(Revision)

@@ -325,8 +325,11 @@ function findCommandArguments(
 }
 
 /** The fields whose changes are written at most once in COUNTS_INTERVAL_MS. */
-function throttledFields({ pods, failedPods, conditions, memory }: ReloadPolicyStatus = {}) {
-  return [pods, failedPods, conditions, memory?.progress?.['edits']];
+function throttledFields(status: ReloadPolicyStatus = {}) {
+  const { pods, failedPods, conditions, memory, gates = [] } = status;
+  // New figures alone cause no write, because a bake may last for days.
+  const gateResults = gates.map((it) => [it.verdict, it.message.replaceAll(/[\d.]+/g, '')]);
+  return [pods, failedPods, conditions, gateResults, memory?.progress?.['edits']];
 }
 
 /** The status without the fields that cause no write by themselves: counts, measurements, the epoch, and the time of the last progress. */
