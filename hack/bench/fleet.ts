@@ -1,6 +1,7 @@
 /** Benchmarks one good edit to many namespaces, with and without a fleet. Each side gets a new cluster. */
 
 import { loadavg } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { FLEET_LABEL, STAGE_LABEL } from '../../crds/fleet.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { POLICIES } from '../../lib/kube/client.ts';
@@ -30,8 +31,8 @@ type Step = {
 type Side = Awaited<ReturnType<typeof measure>>;
 
 export async function fleetBench(): Promise<Findings> {
-  const fleet = await measureOnNewCluster(true);
-  const plain = await measureOnNewCluster(false);
+  const fleet = await measureOnNewCluster(true, 0);
+  const plain = await measureOnNewCluster(false, fleet.seconds);
   const both = (what: string, key: keyof Side) => [what, '', round(plain[key]), round(fleet[key])];
   const one = (what: string, target: number | '', value: number) => [
     what,
@@ -52,6 +53,8 @@ export async function fleetBench(): Promise<Findings> {
       both(`most rollouts at once (the limit is ${LIMIT})`, 'mostAtOnce'),
       both('CPU, s', 'cpuSeconds'),
       one('CPU against no fleet', 1.2, fleet.cpuSeconds / plain.cpuSeconds),
+      both("CPU in the fleet's time, s", 'windowCpuSeconds'),
+      one('that CPU against no fleet', 1.2, fleet.windowCpuSeconds / plain.windowCpuSeconds),
       both('highest RSS, MB', 'peakMb'),
       one('RSS against no fleet', 1.2, fleet.peakMb / plain.peakMb),
       both('writes for each namespace', 'writesEach'),
@@ -64,16 +67,17 @@ export async function fleetBench(): Promise<Findings> {
   return { tables: [table], broken };
 }
 
-async function measureOnNewCluster(hasFleet: boolean): Promise<Side> {
+/** The operator also works between rollouts. So a quicker side is watched for `windowSeconds`, too. */
+async function measureOnNewCluster(hasFleet: boolean, windowSeconds: number): Promise<Side> {
   const workspace = createWorkspace();
   try {
-    return await measure(await startFleetCluster(workspace), hasFleet);
+    return await measure(await startFleetCluster(workspace), hasFleet, windowSeconds);
   } finally {
     await workspace.close();
   }
 }
 
-async function measure(cluster: FleetCluster, hasFleet: boolean) {
+async function measure(cluster: FleetCluster, hasFleet: boolean, windowSeconds: number) {
   const { operatorPid } = cluster;
   const policies = followPolicies(cluster);
   const untilStable = (value: string, apps: number) =>
@@ -108,10 +112,13 @@ async function measure(cluster: FleetCluster, hasFleet: boolean) {
     return `shop-${i}`;
   });
   const { editedAt, ...costs } = await edit(names, 'shared');
+  const cpuMsAtEnd = cpuMsOf(operatorPid);
+  await sleep(Math.max(0, editedAt + 1000 * windowSeconds - Date.now()));
   const histories = names.map(policies.listSteps);
   const writes = cluster.listWrites().filter((it) => it.at >= editedAt && it.resource !== 'leases');
   return {
     ...costs,
+    windowCpuSeconds: costs.cpuSeconds + (cpuMsOf(operatorPid) - cpuMsAtEnd) / 1000,
     loneSeconds: lone.whole,
     medianSeconds: median(histories.map((steps) => timeRollout(steps, editedAt).whole)),
     demandedSeconds: findDemandedSeconds(lone),
