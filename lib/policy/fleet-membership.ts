@@ -12,7 +12,10 @@ export type FleetLabels = { readonly name: string; readonly stage: string };
 export type Membership = {
   readonly name: string;
   readonly stage: number | null;
-  readonly rules: FleetRules | Problem;
+  /** Null if the class cannot be used. */
+  readonly rules: FleetRules | null;
+  /** What is wrong with the class or the stage, and what to write. */
+  readonly fault: string | null;
 };
 
 export function readFleetLabels(labels: Readonly<Record<string, string>> = {}): FleetLabels {
@@ -21,28 +24,26 @@ export function readFleetLabels(labels: Readonly<Record<string, string>> = {}): 
 
 /** Null if the namespace is in no fleet. */
 export function readMembership(labels: FleetLabels, classOf: ClassLookup): Membership | null {
-  if (labels.name === '') return null;
-  return { name: labels.name, stage: parseStage(labels), rules: readRules(labels, classOf) };
+  const { name, stage: label } = labels;
+  if (name === '') return null;
+  const isStageValid = /^\d{0,6}$/.test(label);
+  const writtenStage = label === '' ? null : Number(label);
+  // A namespace with an invalid stage may be meant to go first, so all others wait for it.
+  const stage = isStageValid ? writtenStage : 0;
+  const rules = readRules(name, classOf);
+  if (rules instanceof Problem) return { name, stage, rules: null, fault: rules.message };
+  const stageFault = `the namespace's label ${STAGE_LABEL} is "${label}": write a whole number, such as 1 for the first stage`;
+  return { name, stage, rules, fault: isStageValid ? null : stageFault };
 }
 
 /** Says what is wrong with the labels or the class, and what to write. Null if nothing is. */
 export function findFleetMistake(labels: FleetLabels, classOf: ClassLookup): string | null {
   if (labels.name === '' && labels.stage !== '')
     return `the namespace's label ${STAGE_LABEL} has no effect: add the label ${FLEET_LABEL} with the name of a ReloadClass`;
-  const rules = readMembership(labels, classOf)?.rules;
-  return rules instanceof Problem ? rules.message : null;
+  return readMembership(labels, classOf)?.fault ?? null;
 }
 
-function parseStage({ stage }: FleetLabels): number | null {
-  return /^\d{1,6}$/.test(stage) ? Number(stage) : null;
-}
-
-function readRules(labels: FleetLabels, classOf: ClassLookup): FleetRules | Problem {
-  const { name, stage } = labels;
-  if (stage !== '' && parseStage(labels) === null)
-    return new Problem(
-      `the namespace's label ${STAGE_LABEL} is "${stage}": write a whole number, such as 1 for the first stage`,
-    );
+function readRules(name: string, classOf: ClassLookup): FleetRules | Problem {
   const found = classOf(name);
   if (found === undefined)
     return new Problem(

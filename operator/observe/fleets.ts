@@ -12,7 +12,6 @@ import type { FleetMember, FleetRecord } from '../../lib/model/fleet.ts';
 import type { Millis, Plan, Situation } from '../../lib/model/situation.ts';
 import { type FleetLabels, readMembership } from '../../lib/policy/fleet-membership.ts';
 import type { ClassLookup } from '../../lib/policy/read-policy.ts';
-import { Problem } from '../../lib/text/problem.ts';
 import { createChangeJudge, createLimitJudge } from '../plan/holds/index.ts';
 
 export type Fleets = ReturnType<typeof createFleets>;
@@ -81,7 +80,7 @@ function createJudge(
   context: FleetsContext,
 ) {
   const rules = readMembership({ name, stage: '' }, context.classOf)?.rules;
-  if (rules === undefined || rules instanceof Problem) return null;
+  if (!rules) return null;
   const members = context.listPolicies().flatMap((policy) => {
     const { uid, namespace } = policy.metadata;
     const claim = claims.get(uid);

@@ -12,7 +12,6 @@ import type { Membership } from '../../lib/policy/fleet-membership.ts';
 import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
-import { Problem } from '../../lib/text/problem.ts';
 
 type Arrivals = {
   readonly membership: Membership;
@@ -41,7 +40,7 @@ const EMPTY_RECORD = {
 /** The policy's own part of the planner's input. fleets.ts adds the answers of the other policies. */
 export function observeSharedChanges(arrivals: Arrivals): FleetSituation {
   const { membership, stored, live, revisions, progress } = arrivals;
-  const { name, stage, rules } = membership;
+  const { name, stage, rules, fault } = membership;
   const before = { ...(stored?.name === name ? stored : EMPTY_RECORD), name, stage };
   const digests = new Map(
     [...revisions, ...(live ? [live] : [])].map(({ name: revision, sources }) => [
@@ -51,8 +50,8 @@ export function observeSharedChanges(arrivals: Arrivals): FleetSituation {
   );
   const stable = digests.get(progress?.stable ?? '');
   return {
-    record: rules instanceof Problem ? before : addChanges(before, rules.sources, stable, arrivals),
-    fault: rules instanceof Problem ? rules.message : null,
+    record: rules === null ? before : addChanges(before, rules.sources, stable, arrivals),
+    fault,
     live: live?.name ?? null,
     digests,
     answers: [],

@@ -373,3 +373,11 @@ test('without a leader, a new pod does not read a stopped change', async () => {
   const known = { progress: b.progress ?? assert.fail(), isLiveRefused: false, podSpecs: ['v1'] };
   assert.equal(startWithoutLeader(known, { template: null, spec: 'v2' }), 'stable');
 });
+
+test("a mistake in staging's label does not let production go first", async () => {
+  const { shops, a, b, expect } = await createShops({}, ['first', '', '']);
+  shops.edit('good 2');
+  await expect(400, 'good 2', 0, 0, 0);
+  assert.match(a.message, /is "first": write a whole number/);
+  assertSays(b, 'StageHeld');
+});
