@@ -31,9 +31,11 @@ export function readMembership(labels: FleetLabels, classOf: ClassLookup): Membe
   // A namespace with an invalid stage may be meant to go first, so all others wait for it.
   const stage = isStageValid ? writtenStage : 0;
   const rules = readRules(name, classOf);
-  if (rules instanceof Problem) return { name, stage, rules: null, fault: rules.message };
-  const stageFault = `the namespace's label ${STAGE_LABEL} is "${label}": write a whole number, such as 1 for the first stage`;
-  return { name, stage, rules, fault: isStageValid ? null : stageFault };
+  const fault = isStageValid
+    ? null
+    : `the namespace's label ${STAGE_LABEL} is "${label}": write a whole number, such as 1 for the first stage`;
+  if (rules instanceof Problem) return { name, stage, rules: null, fault: fault ?? rules.message };
+  return { name, stage, rules, fault };
 }
 
 /** Says what is wrong with the labels or the class, and what to write. Null if nothing is. */
