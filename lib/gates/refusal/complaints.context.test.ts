@@ -12,7 +12,7 @@ const RUNS = { numRuns: 300, seed: 1 };
 
 const joined = (...parts: fc.Arbitrary<string | number>[]) =>
   fc.tuple(...parts).map((all) => all.join(''));
-const oneOf = fc.constantFrom<string>;
+const oneOf = (...values: string[]) => fc.constantFrom(...values);
 
 const timestamp = joined(
   oneOf('2027-01-02T10:00:', '2027/01/02 10:00:', 'Jan  2 10:00:', '17987967'),
