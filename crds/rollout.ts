@@ -88,10 +88,14 @@ const WaveRecord = z.object({
     .max(180)
     .optional()
     .describe('What the gates measured during the bake, or why they could not evaluate it.'),
+  finding: z
+    .enum(['MoreErrors', 'HigherLatency', 'NewLogLine'])
+    .optional()
+    .describe('The most serious difference from stable with which the wave passed.'),
   shortened: z
     .object({
       reason: z
-        .enum(['GatesPassed', 'NothingToRead', 'ReleaseBudget'])
+        .enum(['GatesPassed', 'NothingToRead', 'NothingToJudge', 'ReleaseBudget'])
         .describe('Why the bake ended early.'),
       seconds: z
         .int()

@@ -155,3 +155,16 @@ test('a policy without sources uses the discovered ones, so an unobserved edit d
     [['ConfigMap/web-config', '7']],
   );
 });
+
+for (const [outcome, findings] of [
+  ['Succeeded', ['wave 1 passed with higher latency']],
+  ['RolledBack', []],
+] as const)
+  test(`a success has ${findings.length} findings if the last rollout is ${outcome}`, () => {
+    const waves = [
+      { upTo: '1', pods: 1, openTime: '2026-11-02T10:42:00Z', finding: 'HigherLatency' },
+    ];
+    const policy = policyWith({ conditions: [condition('Ready')], outcome, waves });
+    const progress = judgeProgress(policy, LIVE_VERSIONS);
+    assert.deepEqual(progress.kind === 'succeeded' && progress.findings, findings);
+  });

@@ -10,6 +10,7 @@ import { sourcesOf } from '../../crds/source.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/client.ts';
+import { sayFindings } from '../../lib/model/findings.ts';
 import { isAcceptedGap } from '../../lib/policy/protection.ts';
 import { objectFor } from '../../lib/sources/names.ts';
 import type { Cluster } from './cluster.ts';
@@ -20,7 +21,13 @@ export type SourceVersions = ReadonlyMap<string, string>;
 
 export type Progress =
   /** `unproved` is a warning if nothing checked that the apps loaded the edit. */
-  | { readonly kind: 'succeeded'; readonly message: string; readonly unproved: string | null }
+  | {
+      readonly kind: 'succeeded';
+      readonly message: string;
+      readonly unproved: string | null;
+      /** The differences from stable with which the last rollout passed. */
+      readonly findings?: readonly string[];
+    }
   /**
    * - unseen: the operator has not seen the latest sources or spec, so the status is out of date.
    * - waits: there is no result yet.
@@ -51,8 +58,17 @@ export function judgeProgress(
     protection?.status === 'False' && !isAcceptedGap(protection.reason, { hasWorkload });
   if (hasSettled && hasGap) return { kind: 'unprotected', message: protection.message };
   return ready?.status === 'True'
-    ? { kind: 'succeeded', message, unproved: describeUnproved(policy) }
+    ? {
+        kind: 'succeeded',
+        message,
+        unproved: describeUnproved(policy),
+        findings: listFindings(policy),
+      }
     : { kind: 'waits', message };
+}
+
+function listFindings({ status }: ReloadPolicy): readonly string[] {
+  return status?.outcome === 'Succeeded' ? sayFindings(status.waves ?? []) : [];
 }
 
 /** What the status does not describe yet, as the end of a sentence. Null if it is up to date. */

@@ -233,15 +233,15 @@ function toOutcome(
   failure: AbortController,
 ): Outcome {
   switch (progress.kind) {
-    case 'succeeded':
-      if (progress.unproved === null) return done(`${name} is up to date: ${progress.message}`);
+    case 'succeeded': {
+      const { message, unproved, findings = [] } = progress;
+      const warnings = findings.map((finding) => `${name}: ${finding}`);
+      if (unproved === null) return done(`${name} is up to date: ${message}`, ...warnings);
       return {
-        ...done(
-          `${name} has up-to-date files: ${progress.message}`,
-          `${name}: ${progress.unproved}`,
-        ),
+        ...done(`${name} has up-to-date files: ${message}`, `${name}: ${unproved}`, ...warnings),
         exitCode: UNVERIFIED,
       };
+    }
     case 'failed':
       return refused(`${name} failed: ${progress.message}`);
     case 'unprotected':

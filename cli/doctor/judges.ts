@@ -55,7 +55,9 @@ export function findBlindness(policy: ReloadPolicy): readonly string[] {
   const hasHadRollout = (policy.status?.rollout ?? 0) > 0;
   if (!hasHadRollout || (seen !== null && !isBlind(seen))) return [];
   const remedy = findRemedy(policy, seen);
-  return remedy === null ? [] : [`blind to failed requests: ${remedy}: ${sayGateCommand(policy)}`];
+  if (remedy === null) return [];
+  const exception = seen?.sources.length ? ', unless the app reports them as failures' : '';
+  return [`blind to failed requests${exception}: ${remedy}: ${sayGateCommand(policy)}`];
 }
 
 /** A printed policy would lose the fields of a policy that a person has written. */
@@ -84,8 +86,10 @@ function findRemedy(policy: ReloadPolicy, seen: SeenSignals | null): string | nu
   const orGate = 'or add an http gate, which needs no traffic';
   if (counter !== undefined || pattern !== undefined)
     return `check gates.errors.${counter === undefined ? 'pattern' : 'counter'}, ${orGate}`;
-  return seen.sources.includes('FailureCounters')
-    ? `name a request counter in gates.errors.counter, ${orGate}`
+  if (seen.sources.includes('FailureCounters'))
+    return `name a request counter in gates.errors.counter, ${orGate}`;
+  return seen.sources.includes('LogLines')
+    ? `its log had too few requests in a known format, so set gates.errors.pattern, ${orGate}`
     : `if the app had traffic, turn on an access log or request metrics, ${orGate}`;
 }
 

@@ -180,9 +180,10 @@ for (const [spec, seen, judges, remedy, why] of [
     {},
     { sources: ['LogLines'] },
     'errors (log lines)',
-    /^blind .* access log/,
-    'no request was seen',
+    /^blind to failed requests, unless the app reports them as failures: (?!.*turn on).*errors.pattern/,
+    'the log has an unknown format',
   ],
+  [{}, { sources: [] }, '', /^blind to failed requests: .* access log/, 'the log is silent'],
   [
     {},
     { sources: ['FailureCounters'] },

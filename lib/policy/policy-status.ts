@@ -274,11 +274,12 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     startedAt: parseTime(status.startTime),
     bakeStartedAt: parseTime(status.bakeStartTime),
     waves: (status.waves ?? []).map(
-      ({ upTo, pods, openTime, passTime, approvedBy, gates, shortened }) => ({
+      ({ upTo, pods, openTime, passTime, approvedBy, gates, finding, shortened }) => ({
         upTo: shareOf(upTo),
         pods,
         openedAt: Date.parse(openTime),
         passedAt: parseTime(passTime),
+        ...(finding && { finding }),
         ...(shortened && { shortened }),
         approvedBy: approvedBy ?? null,
         ...(gates !== undefined && { gates }),
@@ -362,11 +363,12 @@ export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['wa
   // Repeated edits of a policy can open more waves than the CRD allows.
   return waves
     .slice(-WAVES_MAX)
-    .map(({ upTo, pods, openedAt, passedAt, approvedBy, gates, shortened }) => ({
+    .map(({ upTo, pods, openedAt, passedAt, approvedBy, gates, finding, shortened }) => ({
       upTo: String(upTo),
       pods,
       openTime: timeOf(openedAt),
       ...(passedAt !== null && { passTime: timeOf(passedAt) }),
+      ...(finding && { finding }),
       ...(shortened && { shortened }),
       ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
       ...(gates !== undefined && { gates }),

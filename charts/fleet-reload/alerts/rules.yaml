@@ -65,6 +65,14 @@ groups:
           summary: 'pods of {{ $labels.policy }} in {{ $labels.namespace }} failed on an edit, which will be tried again'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadinconclusive
 
+      # No gate measures after a rollout, so the alert ends after an hour. A new log line is often harmless.
+      - alert: FleetReloadWorseAfterReload
+        expr: time() - max by (namespace, policy, finding) (fleetreload_finding_timestamp_seconds{job="fleet-reload-metrics", finding=~"MoreErrors|HigherLatency"}) < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: 'a change of {{ $labels.policy }} in {{ $labels.namespace }} has passed its gates, but with {{ $labels.finding }}'
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadworseafterreload
+
       - alert: FleetReloadRefusedEditLive
         expr: max by (namespace, policy) (fleetreload_refused_edit_live{job="fleet-reload-metrics"}) == 1
         for: 1m

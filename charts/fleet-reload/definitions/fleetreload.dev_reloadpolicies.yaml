@@ -2354,6 +2354,13 @@ spec:
                         description: What the gates measured during the bake, or why they could not evaluate it.
                         type: string
                         maxLength: 180
+                      finding:
+                        description: The most serious difference from stable with which the wave passed.
+                        type: string
+                        enum:
+                          - MoreErrors
+                          - HigherLatency
+                          - NewLogLine
                       shortened:
                         description: Present if the bake ended early.
                         type: object
@@ -2367,6 +2374,7 @@ spec:
                             enum:
                               - GatesPassed
                               - NothingToRead
+                              - NothingToJudge
                               - ReleaseBudget
                           seconds:
                             description: The time saved, which is added to the last bake.

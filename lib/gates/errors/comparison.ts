@@ -5,6 +5,7 @@
  * result.
  */
 
+import { addNotes, NO_NOTES, type Notes } from './differences.ts';
 import { addSeen, NOTHING_SEEN, type Seen, type SignalCounts } from './early-pass.ts';
 import { extendStreak, type Streak } from './gross-faults.ts';
 import {
@@ -37,6 +38,7 @@ export type Comparison = {
   readonly streaks: readonly Streak[];
   /** The evidence for an early pass. */
   readonly seen: Seen;
+  readonly notes: Notes;
 };
 
 /**
@@ -50,6 +52,7 @@ export const NEW_COMPARISON: Comparison = {
   tests: [],
   streaks: [],
   seen: NOTHING_SEEN,
+  notes: NO_NOTES,
 };
 
 /** A hostile page can name new counters in each round. All statuses together need about 120. */
@@ -71,9 +74,10 @@ export function addRound(before: Comparison, round: Round): Comparison {
   // Failure counters have a `key`, and are left out. Their own tests delay an early pass.
   const regular = signals.filter(({ key }) => key === undefined);
   const seen = addSeen(before.seen, countSignals([...known, ...regular], sides));
+  const notes = addNotes(before.notes, sides.canary, sides.stable, intervals === 0);
   if (intervals === 0) {
     const empty = signals.map((signal) => ({ signal, total: sumCounts([]), intervals: 0 }));
-    return { intervals: 1, tests, streaks: extendStreaks(empty, sides), seen };
+    return { intervals: 1, tests, streaks: extendStreaks(empty, sides), seen, notes };
   }
   const untested = signals.filter((it) => !tests.some(({ signal }) => isSameSignal(signal, it)));
   return {
@@ -85,6 +89,7 @@ export function addRound(before: Comparison, round: Round): Comparison {
     }),
     streaks: extendStreaks(streaks, sides),
     seen,
+    notes,
   };
 }
 
@@ -133,6 +138,7 @@ function chooseSources({ canary, stable, fresh = NO_SAMPLE }: Round): Sides {
     work: findTally(sample, work),
     lines: sample.lines,
     shapes: sample.shapes,
+    otherShapes: sample.otherShapes,
     counters: sample.counters,
   });
   return { canary: sideOf(canary), stable: sideOf(stable), fresh: sideOf(fresh) };

@@ -168,7 +168,10 @@ test('errors that a pod counted before its reload are ignored', async (t) => {
     counters((pod) => (pod === 'web-7' ? 5000 : 0)),
   );
   const { message } = await measure(5, { port });
-  assert.equal(message, '400 requests; errors like stable, by http_requests_total');
+  assert.equal(
+    message,
+    '400 requests; errors like stable, by http_requests_total; latency not judged',
+  );
 });
 
 test('a counter that was reset loses one interval', async (t) => {
@@ -418,4 +421,13 @@ test('a signal is named only if each workload shows it', async () => {
   const log = (pod: string) => (pod.startsWith('web') ? 'GET /a 200 \n' : 'done\n').repeat(20);
   const pods = { canary: ['web-7', 'worker-7'], control: ['web-1', 'worker-1'] };
   assert.deepEqual((await measure(2, { ...pods, log })).signals, ['LogLines']);
+});
+
+test("a healthy workload does not hide another workload's finding", async () => {
+  const log = (pod: string) =>
+    ({ 'worker-7': REFUSED.repeat(3), 'worker-1': '' })[pod] ?? 'INFO done\n';
+  const pods = { canary: ['web-7', 'worker-7'], control: ['web-1', 'worker-1'] };
+  const { finding, message } = await measure(6, { ...pods, log });
+  assert.equal(finding, 'MoreErrors');
+  assert.match(message, /^tolerated: worker-7 logged/);
 });

@@ -10,6 +10,7 @@
 
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
+import { rankByFinding } from '../../model/findings.ts';
 import type { Measure, SignalSource, Comparison as Verdict } from '../../model/situation.ts';
 import { type Gate, type GateRunner, notJudged, type PodOf } from '../gate.ts';
 import { type Baselines, createBaselines } from './baselines.ts';
@@ -72,7 +73,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       );
       podsOfLastRound = chosen;
 
-      const { hasSeenEnough: _, ...worst } = findWorst(verdicts) ?? NOTHING_TO_COMPARE;
+      const { hasSeenEnough: _, ...worst } = combineVerdicts(verdicts);
       const lacksLogs = worst.state === 'not judged' && reader.isLogForbidden();
       // A round without pods, as while one is briefly unready, does not outweigh earlier rounds.
       const hasReadNothing = comparisons.values().every(({ seen }) => seen.intervals === 0);
@@ -83,7 +84,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       const [first, ...others] = sourcesByOwner.values();
       const signals = first?.filter((source) => others.every((it) => it.includes(source)));
       return {
-        ...(lacksLogs ? LOGS_FORBIDDEN : worst),
+        ...(lacksLogs && !worst.finding ? LOGS_FORBIDDEN : worst),
         ...(hasSeenEnough && { hasSeenEnough }),
         ...(signals && { signals }),
       };
@@ -128,8 +129,9 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     // edit. In a last try, no later check could show that the restart alone caused the fault.
     const isReportOnly = measure.isReportOnly || measure.alsoOn !== undefined || measure.isLastTry;
     if (!isReportOnly) return findWorst([withAdvice(shared), verdict]) ?? verdict;
-    const hasOwnFault = verdict.state !== 'alike' && verdict.state !== 'not judged';
-    return hasOwnFault ? verdict : { ...verdict, message: `tolerated: ${shared.message}` };
+    return hasFault(verdict)
+      ? verdict
+      : { ...verdict, finding: 'MoreErrors', message: `tolerated: ${shared.message}` };
   }
 
   /** Returns the fault that both sides have, and remembers it for the check after the rollback. */
@@ -217,6 +219,18 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
 
 const LOGS_FORBIDDEN = notJudged('the operator may not read logs: set the Helm value podLogs');
 const NOTHING_TO_COMPARE = notJudged('no Ready pod is on stable, and there is no baseline');
+
+/** The worst verdict of all workloads. Without a fault, it reports the most serious finding. */
+function combineVerdicts(verdicts: readonly Verdict[]): Verdict {
+  const worst = findWorst(verdicts) ?? NOTHING_TO_COMPARE;
+  const [reported] = rankByFinding(verdicts);
+  if (hasFault(worst) || reported?.finding === undefined) return worst;
+  return { ...worst, finding: reported.finding, message: reported.message };
+}
+
+function hasFault({ state }: Verdict): boolean {
+  return state !== 'alike' && state !== 'not judged';
+}
 
 function namesOf(pods: readonly ChosenPod[]): readonly string[] {
   return pods.map(({ name }) => name);

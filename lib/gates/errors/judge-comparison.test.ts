@@ -242,6 +242,7 @@ test('the verdict has the numbers that a person can check, and the rates of each
   assert.deepEqual(judge(COUNTER, [...times(3, [53, 160, 0, 645]), [53, 160, 1, 645]]), {
     kind: 'compared',
     state: 'suspect',
+    finding: 'MoreErrors',
     message:
       'web-7 failed 212 of 640 requests (33 %); 4 pods on stable failed 1 of 2,580, by http_requests_total',
     rates: { unit: 'Percent', canary: [33, 33, 33, 33], stable: [0, 0, 0, 0.16] },
@@ -252,12 +253,12 @@ for (const [source, intervals, message] of [
   [
     ACCESS_LOG,
     times(4, [0, 160, 0, 640]),
-    '640 requests; errors and latency like stable, by the access log',
+    '640 requests; errors like stable, by the access log; median latency up to 100 ms (stable: up to 100 ms)',
   ],
   [
     COUNTER,
     times(4, [160, 160, 640, 640]),
-    '640 requests, 640 failed; errors like stable, by http_requests_total',
+    '640 requests, 640 failed; errors like stable, by http_requests_total; latency not judged',
   ],
   [
     REJECTIONS,
@@ -361,3 +362,99 @@ for (const [usual, slow, state] of [
 ] as const)
   test(`${state}: the median goes from ${usual} s to ${slow} s in the default buckets`, () =>
     assert.equal(judge(histogramOf(usual, slow), times(4, [40, 40, 0, 160])).state, state));
+
+const UNKNOWN_LOG = logOf('http <-- 404, error: no such package available', 'info <-- requested');
+const NEW_LINE = logOf('Request was not matched', 'heartbeat');
+const FAILURE_COUNTER: Source = (errors, _requests, seconds) =>
+  increase(NO_SAMPLE, samplePage(`put_errors_total ${errors}`), seconds);
+
+for (const [why, source, intervals, finding, message] of [
+  [
+    '412 ms against 26 ms',
+    histogramOf(0.026, 0.412),
+    times(2, [40, 40, 0, 160]),
+    'HigherLatency',
+    /median latency 250 to 500 ms \(stable: 25 to 50 ms\)/,
+  ],
+  [
+    '412 ms in an access log',
+    logOf('GET /a 200 412 ms'),
+    times(2, [40, 40, 0, 160]),
+    'HigherLatency',
+    /250 to 500 ms \(stable: up to 100 ms\)/,
+  ],
+  [
+    'a median in the next bucket',
+    histogramOf(0.24, 0.26),
+    times(2, [40, 40, 0, 160]),
+    undefined,
+    /250 to 500 ms \(stable: 100 to 250 ms\)/,
+  ],
+  [
+    '30 ms against 3 ms',
+    histogramOf(0.003, 0.03),
+    times(2, [40, 40, 0, 160]),
+    undefined,
+    /25 to 50 ms/,
+  ],
+  [
+    '12 failures a minute in an unknown log',
+    UNKNOWN_LOG,
+    times(11, [2, 6, 0, 24]),
+    'MoreErrors',
+    /^tolerated: web-7 logged 22 errors/,
+  ],
+  [
+    '12 failures a minute in an unknown counter',
+    FAILURE_COUNTER,
+    times(11, [2, 0, 0, 0]),
+    'MoreErrors',
+    /^tolerated: web-7 counted 22 errors/,
+  ],
+  [
+    'half a percent of failed requests',
+    COUNTER,
+    times(3, [50, 10_000, 0, 40_000]),
+    'MoreErrors',
+    /^tolerated: web-7 failed 150 of/,
+  ],
+  [
+    'a canary that logs only the usual failures',
+    ACCESS_LOG,
+    times(4, [5, 5, 20, 400]),
+    undefined,
+    /20 failed/,
+  ],
+  [
+    'the usual failures in an unknown log',
+    UNKNOWN_LOG,
+    times(11, [2, 6, 8, 24]),
+    undefined,
+    /66 log lines, but too few in a known format/,
+  ],
+  [
+    'a new, frequent line',
+    NEW_LINE,
+    times(2, [10, 10, 0, 0]),
+    'NewLogLine',
+    /^tolerated: web-7 logged a new line 20 times; not judged/,
+  ],
+  ['a line that stable logs, too', NEW_LINE, times(2, [10, 10, 1, 1]), undefined, /20 log lines/],
+  [
+    'a burst of a new line',
+    NEW_LINE,
+    [
+      [0, 0, 0, 0],
+      [90, 90, 0, 0],
+    ],
+    undefined,
+    /90 log lines/,
+  ],
+  ['a silent log', NEW_LINE, times(2, [0, 0, 0, 0]), undefined, /too few requests or log lines/],
+] satisfies [string, Source, Interval[], string | undefined, RegExp][])
+  test(`the gate passes with ${finding ?? 'no finding'} after ${why}`, () => {
+    const verdict = judge(source, intervals);
+    assert.match(verdict.state, /^(alike|not judged)$/);
+    assert.match(verdict.message, message);
+    assert.equal(verdict.finding, finding);
+  });

@@ -10,9 +10,11 @@
  * This file is pure. docs/concepts/errors.md explains the rules, and how often they are right.
  */
 
+import type { FindingCode } from '../../model/findings.ts';
 import type { Comparison as Verdict } from '../../model/situation.ts';
 import { notJudged } from '../gate.ts';
 import type { Comparison } from './comparison.ts';
+import { countNewLine, hasHigherMedian, isVisiblyWorse } from './differences.ts';
 import { hasSeenEnough } from './early-pass.ts';
 import { isGross, judgeStart, type Streak } from './gross-faults.ts';
 import { NO_SAMPLE, type Sample } from './samples/sample.ts';
@@ -28,7 +30,15 @@ import {
   weighEvidence,
 } from './sequential-test.ts';
 import { isSameSignal, rateOf, type Signal } from './signals/signal-kind.ts';
-import { chartRates, type PodNames, sayAlike, sayFault, sayNoData } from './verdict-words.ts';
+import {
+  chartRates,
+  type PodNames,
+  sayAlike,
+  sayFault,
+  sayLatency,
+  sayNewLine,
+  sayNoData,
+} from './verdict-words.ts';
 
 export type Circumstances = PodNames & {
   /** What a pod on stable showed at its own start. */
@@ -67,7 +77,11 @@ const CURE = { stableErrors: 10, canarySuccesses: 3, factor: 10 };
 export function judgeComparison(comparison: Comparison, circumstances: Circumstances): Verdict {
   const fault = findFault(comparison, circumstances);
   if (fault !== undefined) return describeFault(comparison, fault, circumstances);
-  const verdict = judgeWithoutFault(comparison, circumstances);
+  const verdict = addFinding(
+    judgeWithoutFault(comparison, circumstances),
+    comparison,
+    circumstances,
+  );
   return hasSeenEnough(comparison.seen) ? { ...verdict, hasSeenEnough: true } : verdict;
 }
 
@@ -96,10 +110,31 @@ function judgeWithoutFault(comparison: Comparison, circumstances: Circumstances)
   return {
     kind: 'compared',
     state: 'alike',
-    message: sayAlike(main, decidingTests, circumstances),
+    message: sayAlike(main, comparison.notes, circumstances),
     rates: chartRates(main),
     ...(isCure && { failsOnlyOnStable: true }),
   };
+}
+
+/** Reports the most serious difference that is too small or too brief to refuse the edit. */
+function addFinding(verdict: Verdict, { tests, notes }: Comparison, names: PodNames): Verdict {
+  const tolerate = (finding: FindingCode, words: string) => ({
+    ...verdict,
+    finding,
+    message: `tolerated: ${words}`,
+  });
+  const worse = tests.filter(hasEnoughData).filter(isVisiblyWorse);
+  const worst = worse.find(({ signal }) => signal.isFailure) ?? worse[0];
+  if (worst !== undefined) return tolerate(findingOf(worst.signal), sayFault(worst, names));
+  if (hasHigherMedian(notes)) return tolerate('HigherLatency', sayLatency(notes, names));
+  const newLines = countNewLine(notes);
+  if (newLines === 0) return verdict;
+  // A new line may be harmless, so it does not replace other news, such as an idle canary.
+  return tolerate('NewLogLine', `${sayNewLine(newLines, names)}; ${verdict.message}`);
+}
+
+function findingOf({ isFailure }: Signal): FindingCode {
+  return isFailure ? 'MoreErrors' : 'HigherLatency';
 }
 
 /** Returns the fault with the strongest evidence, or undefined if there is none. */
@@ -191,12 +226,15 @@ function isHarmlessIdling({ signal, total }: Finding, { mustWork }: Circumstance
 }
 
 export function describeFault({ tests }: Comparison, fault: Finding, names: PodNames): Verdict {
-  const { shape } = fault.total.canary;
+  const { shape, errors } = fault.total.canary;
+  // The wave may still pass: in a dry run, or if the evidence stays too weak.
+  const isReported = fault.signal.topic !== 'work' && errors >= MIN_ERRORS;
   const test = tests.find(({ signal }) => isSameSignal(signal, fault.signal));
   return {
     kind: 'compared',
     state: fault.state,
     message: sayFault(fault, names),
+    ...(isReported && { finding: findingOf(fault.signal) }),
     ...(shape !== undefined && { shape }),
     ...(test && { rates: chartRates(test) }),
     ...(names.stable === 'before' && { isAgainstBefore: true }),

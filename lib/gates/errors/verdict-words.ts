@@ -3,8 +3,11 @@
 import { RATE_UNITS } from '../../model/words.ts';
 import type { Comparison as Verdict } from '../../model/situation.ts';
 import type { Comparison } from './comparison.ts';
-import { hasLead, type Test } from './sequential-test.ts';
+import { hasLatency, type Notes, VISIBLE } from './differences.ts';
+import type { Tally } from './samples/sample.ts';
+import { MIN_REQUESTS, type Test } from './sequential-test.ts';
 import { type Count, rateOf, type Signal } from './signals/signal-kind.ts';
+import { findMedianBucket } from './signals/slow-answers.ts';
 
 /** The pods that were compared. `before`: no pod is left on stable, so a baseline stands in. */
 export type PodNames = {
@@ -18,8 +21,7 @@ export function sayFault(
   names: PodNames,
 ): string {
   const { canary, stable } = total;
-  const subject =
-    names.canary.length === 1 ? names.canary[0] : pluralize(names.canary.length, 'pod');
+  const subject = nameCanary(names);
   const by = `by ${canary.source}`;
   if (signal.topic === 'work') {
     const usually = names.stable === 'before' ? 'before the change' : 'on stable';
@@ -41,31 +43,44 @@ export function sayFault(
   return `${subject} ${signal.verb} ${amount(canary)} ${noun} (${rate(canary)}); ${others}, ${by}`;
 }
 
-/** `640 requests, 3 failed; errors and latency like stable, by the access log`. */
-export function sayAlike(main: Test, judging: readonly Test[], names: PodNames): string {
-  // Mention a difference even if it is too small or too brief to refuse the edit.
-  const differing = judging.find(isVisiblyWorse);
-  if (differing !== undefined) return `tolerated: ${sayFault(differing, names)}`;
-  const topics = [...new Set(judging.map(({ signal }) => signal.topic))].join(' and ');
+/** `640 requests, 3 failed; errors like stable, by the access log; latency not judged`. */
+export function sayAlike(main: Test, notes: Notes, names: PodNames): string {
   const { canary, stable } = main.total;
   const isBetter =
     stable.errors >= VISIBLE.errors &&
     rateOf(main.signal, stable) > VISIBLE.factor * rateOf(main.signal, canary);
-  const other = names.stable === 'before' ? 'before' : 'stable';
-  return `${sayAmount(main)}; ${topics} ${isBetter ? 'no worse than' : 'like'} ${other}, by ${canary.source}`;
+  const errors =
+    main.signal.topic === 'errors'
+      ? `errors ${isBetter ? 'no worse than' : 'like'} ${nameOtherSide(names)}, by ${canary.source}`
+      : 'errors not judged';
+  return `${sayAmount(main)}; ${errors}; ${sayLatency(notes, names)}`;
 }
 
-/**
- * A difference is worth mentioning from this many errors, and above this ratio of the rates. `lead`
- * caps the difference of the rates that a signal requires.
- */
-const VISIBLE = { errors: 10, factor: 3, lead: 0.1 };
+/** `median latency 250 to 500 ms (stable: 25 to 50 ms)`. Buckets give no exact figure. */
+export function sayLatency(notes: Notes, names: PodNames): string {
+  if (!hasLatency(notes)) return 'latency not judged';
+  const { canary, stable } = notes.timed;
+  return `median latency ${sayMedian(canary)} (${nameOtherSide(names)}: ${sayMedian(stable)})`;
+}
 
-function isVisiblyWorse({ signal, total }: Test): boolean {
-  const { canary, stable } = total;
-  const isMultiple = rateOf(signal, canary) > VISIBLE.factor * rateOf(signal, stable);
-  const minLead = Math.min(signal.minLead, VISIBLE.lead);
-  return canary.errors >= VISIBLE.errors && isMultiple && hasLead({ ...signal, minLead }, total);
+function sayMedian(tally: Tally): string {
+  const { from, to } = findMedianBucket(tally);
+  const inMs = (seconds: number) => Number((1000 * seconds).toPrecision(3));
+  if (to === Infinity) return `over ${inMs(from)} ms`;
+  return `${from === 0 ? 'up' : inMs(from)} to ${inMs(to)} ms`;
+}
+
+/** The line may hold a secret, so it is not quoted. */
+export function sayNewLine(count: number, names: PodNames): string {
+  return `${nameCanary(names)} logged a new line ${formatCount(count)} times`;
+}
+
+function nameCanary({ canary }: PodNames): string {
+  return canary.length === 1 ? canary.join() : pluralize(canary.length, 'pod');
+}
+
+function nameOtherSide({ stable }: PodNames): string {
+  return stable === 'before' ? 'before' : 'stable';
 }
 
 function sayAmount({ signal, total: { canary } }: Test): string {
@@ -78,12 +93,13 @@ function sayAmount({ signal, total: { canary } }: Test): string {
   return `${pluralize(requests, 'request')}${failed}`;
 }
 
-export function sayNoData({ intervals, tests }: Comparison): string {
+export function sayNoData({ intervals, tests, notes }: Comparison): string {
   if (intervals < 2) return 'the pods are warming up';
   const requests = tests[0]?.total.canary.requests ?? 0;
-  return requests === 0
+  if (requests > 0) return `only ${pluralize(requests, 'request')} to compare`;
+  return notes.logLines < MIN_REQUESTS
     ? 'too few requests or log lines to compare'
-    : `only ${pluralize(requests, 'request')} to compare`;
+    : `${pluralize(notes.logLines, 'log line')}, but too few in a known format to compare`;
 }
 
 export function chartRates({ signal, intervals }: Test): NonNullable<Verdict['rates']> {

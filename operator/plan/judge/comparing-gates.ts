@@ -73,7 +73,15 @@ function judgeLastComparison(
     return unjudged(gate, `not judged: ${why ?? 'no pods were compared yet'}`);
   }
   // `details` is the part that the verdict repeats, such as the message and the error rates.
-  const { kind: _kind, at: _at, hasSeenEnough: _seen, shape: _shape, state, ...details } = last;
+  const {
+    kind: _kind,
+    at: _at,
+    hasSeenEnough: _seen,
+    shape: _shape,
+    finding: _finding,
+    state,
+    ...details
+  } = last;
   if (state === 'not judged') return judgeWithoutData(view, gate, last.message);
 
   const until = gathersEvidenceUntil(view, gate, last);

@@ -7,7 +7,7 @@ export { mayEndWatch, maySucceedEarly } from './early-success.ts';
 export { evictedCanaries } from './evicted.ts';
 export { stableRecoveredAt, weighFailures } from './evidence.ts';
 export { faultIn } from './gate-faults.ts';
-export { sayGates } from './gate-summary.ts';
+export { findWaveFinding, sayGates } from './gate-summary.ts';
 export { judgeWave, type WaveVerdict } from './judge.ts';
 export { judgeGates } from './measured-gates.ts';
 export { MIN_JUDGED_BAKE_MS } from './measurements.ts';

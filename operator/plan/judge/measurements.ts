@@ -28,6 +28,11 @@ export function lastComparison(measurements: readonly Measurement[]) {
   return measurements.findLast((it) => it.kind === 'compared');
 }
 
+/** The last comparison of each gate that has one. */
+export function lastComparisons(view: View) {
+  return view.policy.gates.flatMap(({ name }) => lastComparison(measurementsOf(view, name)) ?? []);
+}
+
 export function hasNoValues(measurement: Measurement): boolean {
   return measurement.kind === 'values' && measurement.values.length === 0;
 }

@@ -152,3 +152,42 @@ test('a rejected reload ends the bake too early to show blindness', async () => 
   const reject = () => recordMeasurement(fleet, 'errors', { ...rejection, at: fleet.now });
   assert.equal(await rollOut(fleet, [], 'not judged', reject), undefined);
 });
+
+const UNJUDGED = { kind: 'compared', state: 'not judged', message: 'tolerated' } as const;
+
+test('a finding is stored with its wave, and is named until the next rollout', async () => {
+  const fleet = await createFleet();
+  await rollOut(fleet, [], 'not judged', () => {
+    if (fleet.progress?.wave === 0)
+      recordMeasurement(fleet, 'errors', { ...UNJUDGED, finding: 'MoreErrors', at: fleet.now });
+  });
+  assert.match(fleet.message, /is stable: .*wave 1 passed with more errors/);
+  assert.doesNotMatch(fleet.message, BLIND);
+  fleet.takeOver();
+  await fleet.runs(60);
+  assert.deepEqual(
+    fleet.progress?.waves.map(({ finding }) => finding),
+    ['MoreErrors', undefined],
+  );
+  await rollOut(fleet, []);
+  assert.doesNotMatch(fleet.message, /passed with/);
+});
+
+for (const [signals, reason] of [
+  [[], 'NothingToRead'],
+  [['LogLines'], 'NothingToJudge'],
+] as const)
+  test(`a bake that has read ${signals.join() || 'nothing'} ends early with ${reason}`, async () => {
+    const fleet = await createFleet();
+    const waves = fleet.policy.waves.map((it) => ({ ...it, bakeMs: 120_000, minBakeMs: 30_000 }));
+    fleet.policy = { ...fleet.policy, waves };
+    await rollOut(fleet, [], 'not judged', () =>
+      recordMeasurement(fleet, 'errors', {
+        ...UNJUDGED,
+        signals,
+        hasSeenEnough: true,
+        at: fleet.now,
+      }),
+    );
+    assert.equal(fleet.progress?.waves[0]?.shortened?.reason, reason);
+  });

@@ -13,7 +13,7 @@ import { startedPods } from '../pods/index.ts';
 import { ALL_AT_ONCE, findOpenWave, openBakeMs, reachesFurther } from '../waves/index.ts';
 import { faultIn } from './gate-faults.ts';
 import { isDryRun, judgeGates } from './measured-gates.ts';
-import { controlPods, measurementsOf } from './measurements.ts';
+import { controlPods, lastComparisons, measurementsOf } from './measurements.ts';
 
 /** How long the bake that began at `since` has to last. Infinity unless it may end early. */
 export function sufficientBakeMs(view: ActiveView, since: Millis): Millis {
@@ -33,7 +33,9 @@ export function describeShortening(view: ActiveView): WaveRecord['shortened'] {
   if (seconds <= 0) return undefined;
   if (now < since + sufficientBakeMs(view, since)) return { reason: 'ReleaseBudget', seconds };
   const isJudged = judgeGates(view).some(({ isUnjudged }) => !isUnjudged);
-  return { reason: isJudged ? 'GatesPassed' : 'NothingToRead', seconds };
+  if (isJudged) return { reason: 'GatesPassed', seconds };
+  const hasRead = lastComparisons(view).some(({ signals = [] }) => signals.length > 0);
+  return { reason: hasRead ? 'NothingToJudge' : 'NothingToRead', seconds };
 }
 
 function needsWholeBake(view: ActiveView): boolean {

@@ -1,5 +1,6 @@
 /** Gives the message of a rollout that has succeeded. */
 
+import { rankByFinding, sayFindings } from '../../../lib/model/findings.ts';
 import type { WaveRecord } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { type ActiveView, bakingSince, findPromoter } from '../state/index.ts';
@@ -10,8 +11,13 @@ import { probesAnswerAt } from './await-probes.ts';
 import { judgeGates } from './measured-gates.ts';
 import { wasRolloutBlind } from './seen-signals.ts';
 
-/** Says what was checked or skipped, for example "3 pods stayed Ready for 30s". */
+/** Findings come first, because a long message is cut. */
 export function sayChecked(view: ActiveView): string {
+  return [...sayFindings(view.rollout.waves), sayChecks(view)].join('; ');
+}
+
+/** Says what was checked or skipped, for example "3 pods stayed Ready for 30s". */
+function sayChecks(view: ActiveView): string {
   const { rollout, answers, now } = view;
   const applied = answers.filter(({ answer }) => answer.kind === 'applied').length;
   const count = applied + countPodsThatLeftWave(view);
@@ -36,9 +42,10 @@ export function sayChecked(view: ActiveView): string {
   const wholeMsUntil = (at: number) => 1000 * Math.floor((at - since) / 1000);
   const bakeMs = Math.max(openBakeMs(view), wholeMsUntil(probesAnswerAt(view)));
   const baked = formatDuration(Math.min(bakeMs, wholeMsUntil(now)));
+  const hasSeenErrors = rollout.waves.some(({ finding }) => finding === 'MoreErrors');
   return [
     `${pods} stayed Ready for ${baked}`,
-    ...(wasRolloutBlind(view) ? ['no gate could see whether requests fail'] : []),
+    ...(wasRolloutBlind(view) && !hasSeenErrors ? ['no gate could see whether requests fail'] : []),
     ...sayGatesOfWaves(rollout.waves),
     ...sayUnfinishedGates(view),
   ].join('; ');
@@ -66,13 +73,16 @@ function countPodsThatLeftWave(view: ActiveView): number {
 
 /**
  * A wave's `gates` is the text about the gates that it passed. Two waves are reported at most: the
- * first has the longest bake, and the last has all pods.
+ * first has the longest bake, and the last has all pods. A wave with a finding replaces the first.
  */
 function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
-  const summaries = waves.flatMap(({ gates }, i) =>
-    gates === undefined ? [] : { gates, wave: i + 1 },
+  const summaries = waves.flatMap(({ gates, finding }, i) =>
+    gates === undefined ? [] : { gates, finding, wave: i + 1 },
   );
-  const [first, last] = [summaries[0], summaries.at(-1)];
+  const [first, last] = [
+    rankByFinding(summaries.slice(0, -1))[0] ?? summaries[0],
+    summaries.at(-1),
+  ];
   if (first === undefined || last === undefined) return [];
   if (first.gates === last.gates) return [first.gates];
   return [first, last].map(({ gates, wave }) => `in wave ${wave}, ${gates}`);

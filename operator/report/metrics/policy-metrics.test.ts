@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change } from '../../../test/node-only/fleet/index.ts';
 import type { TargetPod, Progress } from '../../../lib/model/situation.ts';
-import { lastStepOf, skewOf } from './policy-metrics.ts';
+import { lastStepOf, skewOf, takeSnapshot } from './policy-metrics.ts';
 
 /** The revision that a pod runs, and since when. */
 type Running = { readonly revision: string | null; readonly at: number };
@@ -82,6 +82,18 @@ test('between rollouts, the last step is the latest pod update, or null without 
   const resting: Progress = { ...progress, candidate: null, stableSince: 1000 };
   assert.equal(lastStepOf({ ...fleet.situation(), now: 5_000_000 }, resting), 4_000_000);
   assert.equal(lastStepOf({ ...fleet.situation(), pods: [] }, resting), null);
+});
+
+test('a finding has a series, unless its change has failed', () => {
+  const fleet = aFleet(2, aPolicy({}));
+  const plan = fleet.reconcile();
+  const wave = { upTo: 1, pods: 1, openedAt: 1, approvedBy: null, finding: 'MoreErrors' } as const;
+  const waves = [2000, 5000].map((passedAt) => ({ ...wave, passedAt }));
+  const findingsAfter = (outcome: Progress['outcome']) =>
+    takeSnapshot(fleet.situation(), { ...plan, progress: { ...plan.progress, waves, outcome } }, {})
+      .findings;
+  assert.deepEqual(findingsAfter('Succeeded'), { MoreErrors: 5000 });
+  assert.deepEqual(findingsAfter('RolledBack'), {});
 });
 
 function pod(overrides: Partial<TargetPod>): TargetPod {

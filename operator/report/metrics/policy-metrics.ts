@@ -36,6 +36,7 @@ export const SWITCHED_OFF: PolicySnapshot = {
   pods: {},
   gates: [],
   edits: [],
+  findings: {},
   isRefusalLive: false,
   fleet: undefined,
 };
@@ -62,10 +63,19 @@ export function takeSnapshot(
     gates,
     /** The edits that the policy saw with `mode: Observe`. */
     edits: progress.edits.filter(({ isFirst }) => !isFirst) as Progress['edits'],
+    findings: findingTimes(progress),
     /** New pods would start on an edit that was refused. */
     isRefusalLive: reasons.some((it) => it.reason === 'RefusedEditLive'),
     fleet,
   };
+}
+
+/** By finding: when a wave last passed with it. A change that has failed has its own alerts. */
+function findingTimes({ waves, candidate, outcome }: Progress): Readonly<Record<string, Millis>> {
+  if (candidate === null && outcome !== 'Succeeded') return {};
+  return Object.fromEntries(
+    waves.flatMap(({ finding, passedAt }) => (finding && passedAt ? [[finding, passedAt]] : [])),
+  );
 }
 
 /**
@@ -233,6 +243,12 @@ function policyGauges(
       const { rule, since } = fleet.waits;
       return [[Math.max(0, now() - since) / 1000, { fleet: fleet.name, rule }]];
     },
+  );
+  register(
+    'fleetreload_finding_timestamp_seconds',
+    ['finding'],
+    'When a wave of the last rollout passed with MoreErrors, HigherLatency or a NewLogLine. Absent after a rollback.',
+    ({ findings }) => Object.entries(findings).map(([finding, at]) => [at / 1000, { finding }]),
   );
   register(
     'fleetreload_refused_edit_live',

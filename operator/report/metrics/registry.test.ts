@@ -204,6 +204,7 @@ function aSnapshot(overrides: Partial<PolicySnapshot> = {}): PolicySnapshot {
     skewedSince: null,
     lastStepAt: 1000,
     edits: [],
+    findings: {},
     isRefusalLive: false,
     fleet: undefined,
   } as const;

@@ -153,12 +153,25 @@ suite('signals and baselines', { concurrency: true }, () => {
     assert.match(await refusal(fleet, { delayMs: 900 }), /answered slowly to/);
   });
 
+  twoWaveStory('a slower edit passes, with a finding in its Reload and in wait', async (fleet) => {
+    using _ = sendOrders(fleet);
+    const { status } = await fleet.rollOut(appConfig('v2', { delayMs: 300 }));
+    assert.deepEqual(
+      [status?.outcome, status?.waves?.[0]?.finding],
+      ['Succeeded', 'HigherLatency'],
+    );
+    assert.match(status?.message ?? '', /wave 1 passed with higher latency.*250 to 500 ms/);
+    const { stdout, stderr } = await plugin(['wait', 'web', '-n', fleet.namespace]);
+    assert.match(stdout, /250 to 500 ms/);
+    assert.match(stderr, /web: wave 1 passed with higher latency/);
+  });
+
   twoWaveStory('a good edit says what each wave saw', async (fleet) => {
     using _ = sendOrders(fleet);
     await fleet.edit(appConfig('v2'));
     await waitForMessage(
       fleet,
-      /wave 1, .* requests; errors and latency like stable.*wave 2, .* like before/,
+      /wave 1, .* requests; errors like stable.*median latency.*wave 2, .* like before/,
     );
   });
 

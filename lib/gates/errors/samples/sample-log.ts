@@ -6,7 +6,7 @@
 
 import { firstMatch, levelOf, type LineLevel } from './log-levels.ts';
 import { saysFailure, shapeOf } from './log-shapes.ts';
-import { addTo, type Failures, NO_SAMPLE, type Lines, type Sample, type Tally } from './sample.ts';
+import { addTo, NO_SAMPLE, type Lines, type Sample, type Tally } from './sample.ts';
 import { GOOD, groupStatus, PROBE } from './statuses.ts';
 
 /** Formats of access logs. The group is the answer's status. The first row that matches counts. */
@@ -50,7 +50,7 @@ const MAX_LINE_LENGTH = 4096;
 const CONTINUATION = /^(\s(?!\s{0,8}\[?\d{4}[-/]\d\d)|$|Caused by: )/;
 /** Further shapes of one read are counted as one, so a hostile log cannot fill the memory. */
 const MAX_SHAPES = 50;
-const FURTHER_SHAPES = '(many different lines)';
+export const FURTHER_SHAPES = '(many different lines)';
 
 export const ACCESS_LOG = 'the access log';
 /**
@@ -80,12 +80,16 @@ export function sampleLog(rawLines: readonly string[], seconds: number): Sample 
     ...NO_SAMPLE,
     tallies: [tallyAnswers(entries, seconds)],
     lines: countLevels(entries, seconds),
-    shapes: countShapes(entries, seconds),
+    ...countShapes(entries, seconds),
   };
 }
 
-function countShapes(entries: readonly Entry[], seconds: number): Failures {
+function countShapes(
+  entries: readonly Entry[],
+  seconds: number,
+): Pick<Sample, 'shapes' | 'otherShapes'> {
   const counts = new Map<string, number>();
+  const otherShapes = new Map<string, number>();
   let others = 0;
   let isFailure = false;
   for (const { line, level, status } of entries) {
@@ -93,12 +97,18 @@ function countShapes(entries: readonly Entry[], seconds: number): Failures {
     const isTraceOfFailure: boolean = isFailure && TRACE_START.test(line);
     if (isTraceOfFailure) continue;
     isFailure = status === undefined ? saysFailure(line, level) : groupStatus(status) !== GOOD;
-    if (isFailure) {
-      const shape = shapeOf(line);
-      addTo(counts, counts.has(shape) || counts.size < MAX_SHAPES ? shape : FURTHER_SHAPES, 1);
-    } else others += 1;
+    if (isFailure) addShape(counts, line);
+    else {
+      others += 1;
+      if (status === undefined && level !== 'debug') addShape(otherShapes, line);
+    }
   }
-  return { counts, others, seconds };
+  return { shapes: { counts, others, seconds }, otherShapes };
+}
+
+function addShape(counts: Map<string, number>, line: string): void {
+  const shape = shapeOf(line);
+  addTo(counts, counts.has(shape) || counts.size < MAX_SHAPES ? shape : FURTHER_SHAPES, 1);
 }
 
 function tallyAnswers(entries: readonly Entry[], seconds: number): Tally {

@@ -1,6 +1,6 @@
 /**
  * A sample has the counts of responses ("answers"), durations and error lines of one or more pods
- * over a period. Only `shapes` holds text of a log. This file adds and subtracts samples.
+ * over a period. Only the shapes hold text of a log. This file adds and subtracts samples.
  */
 
 import { GOOD } from './statuses.ts';
@@ -10,6 +10,8 @@ export type Sample = {
   readonly lines: Lines;
   /** The log lines that say failure, by their shape: see log-shapes.ts. */
   readonly shapes: Failures;
+  /** The other log lines by their shape, except for requests and debug lines. */
+  readonly otherShapes: ReadonlyMap<string, number>;
   /** The counters that say failure, by their name and the labels that say so. */
   readonly counters: Failures;
 };
@@ -60,6 +62,7 @@ export const NO_SAMPLE: Sample = {
   tallies: [],
   lines: { errors: 0, calm: 0, seconds: 0 },
   shapes: NO_FAILURES,
+  otherShapes: new Map(),
   counters: NO_FAILURES,
 };
 
@@ -94,19 +97,23 @@ export function sumSamples(samples: readonly Sample[]): Sample {
     tallies: [...bySource.values()].map((same) => same.reduce((a, b) => combine(a, b, 1))),
     lines: samples.map(({ lines }) => lines).reduce(addLines, NO_SAMPLE.lines),
     shapes: samples.map(({ shapes }) => shapes).reduce(addFailures, NO_FAILURES),
+    otherShapes: samples
+      .map(({ otherShapes }) => otherShapes)
+      .reduce(addMaps, NO_SAMPLE.otherShapes),
     counters: samples.map(({ counters }) => counters).reduce(addFailures, NO_FAILURES),
   };
 }
 
 /** The logs of one pod's containers cover the same time, so that time counts once. */
 export function sumContainers(logs: readonly Sample[]): Sample {
-  const { tallies, lines, shapes } = sumSamples(logs);
+  const { tallies, lines, shapes, otherShapes } = sumSamples(logs);
   const seconds = lines.seconds / Math.max(1, logs.filter((it) => it !== NO_SAMPLE).length);
   return {
     ...NO_SAMPLE,
     tallies: tallies.map((tally) => ({ ...tally, seconds })),
     lines: { ...lines, seconds },
     shapes: shapes.seconds === 0 ? shapes : { ...shapes, seconds },
+    otherShapes,
   };
 }
 
@@ -145,7 +152,7 @@ function hasFallen(rise: Tally): boolean {
 }
 
 /** Adds the counts of `b` to those of `a`, or subtracts them if `sign` is -1. */
-function combine(a: Tally, b: Tally, sign: 1 | -1): Tally {
+export function combine(a: Tally, b: Tally, sign: 1 | -1): Tally {
   const answers = new Map(a.answers);
   const durations = new Map(a.durations);
   for (const [status, count] of b.answers) addTo(answers, status, sign * count);
@@ -166,7 +173,13 @@ function addLines(a: Lines, b: Lines): Lines {
 
 function addFailures(a: Failures, b: Failures): Failures {
   if (a === NO_FAILURES) return b;
-  const counts = new Map(a.counts);
-  for (const [name, count] of b.counts) addTo(counts, name, count);
+  const counts = addMaps(a.counts, b.counts);
   return { counts, others: a.others + b.others, seconds: a.seconds + b.seconds };
+}
+
+function addMaps(a: Failures['counts'], b: Failures['counts']): Failures['counts'] {
+  if (a.size === 0) return b;
+  const counts = new Map(a);
+  for (const [name, count] of b) addTo(counts, name, count);
+  return counts;
 }

@@ -9,11 +9,13 @@ import { countIn, type Side, type Signal } from './signal-kind.ts';
 const MAX_SIGNALS_OF_ROUND = 3;
 /** A counter gets a test once it rises this many times as fast as on stable. */
 const MIN_FACTOR = 4;
+/** Six failures a minute are reported. A refusal needs the lead of GENERAL_SIGNAL. */
+const MIN_REPORTED_LEAD = 0.1;
 
 export function failureCounters(canary: Side, stable: Side): readonly Signal[] {
   const leadOf = (key: string) => perSecond(key, canary) - MIN_FACTOR * perSecond(key, stable);
   return [...canary.counters.counts.keys()]
-    .filter((key) => leadOf(key) >= GENERAL_SIGNAL.minLead)
+    .filter((key) => leadOf(key) >= MIN_REPORTED_LEAD)
     .toSorted((a, b) => leadOf(b) - leadOf(a))
     .slice(0, MAX_SIGNALS_OF_ROUND)
     .map(failureCounter);

@@ -46,7 +46,26 @@ const FAILING_PODS = [
   ['Left', 3, 0, 3, false, 'the policy has left its pods'],
 ] as const;
 
+const FINDINGS = [
+  ['MoreErrors', '2m', true, 'a wave has passed with more errors'],
+  ['HigherLatency', '2m', true, 'a wave has passed with higher latency'],
+  ['NewLogLine', '2m', false, 'the app only logs a new line'],
+  ['MoreErrors', '61m', false, 'the finding is an hour old'],
+] as const;
+
 export const CASES: readonly Case[] = [
+  ...FINDINGS.map(([finding, at, fires, when]) => ({
+    alert: 'FleetReloadWorseAfterReload',
+    when,
+    series: { [`fleetreload_finding_timestamp_seconds${web(`finding="${finding}"`)}`]: '0x70' },
+    at,
+    fires: fires
+      ? {
+          labels: { ...WEB, finding },
+          says: `a change of web in shop has passed its gates, but with ${finding}`,
+        }
+      : null,
+  })),
   ...FAILING_PODS.map(([code, failing, ready, total, fires, when]) => ({
     alert: 'FleetReloadPodsFailing',
     when,
