@@ -13,9 +13,30 @@ export type MountedKey = { readonly source: SourcePath; readonly key: string };
 export type Access = {
   readonly scheme: 'HTTP' | 'HTTPS';
   readonly ca: MountedKey | null;
-  readonly auth: { readonly type: 'Basic' | 'Bearer'; readonly secret: string } | null;
+  readonly auth: Login | null;
   readonly expect: Expect;
 };
+
+/**
+ * An older sidecar drops its stream if it does not know `type`. So OAuth2 and Certificate travel as
+ * Bearer, with one more field. That sidecar then finds no token, and asks for a restart of its pod.
+ */
+export type Login = {
+  readonly type: (typeof FIXED_LOGINS)[number];
+  readonly secret: string;
+  readonly oauth2?: OAuth2;
+  readonly isCertificate?: true;
+};
+
+export type OAuth2 = {
+  readonly scopes: readonly string[];
+  readonly endpointParams: Readonly<Record<string, string>>;
+  readonly ca: MountedKey | null;
+};
+
+/** `unavailable`: there was no login to send, as when the token server is down. `rejected`: the app did not accept it. */
+export const LOGIN_FAULTS = ['unavailable', 'rejected'] as const;
+export type LoginFault = (typeof LOGIN_FAULTS)[number];
 
 /** Describes a good response. A null `status` accepts any 2xx. A null `jsonPath` selects the whole body. A null `matches` accepts any value. */
 export type Expect = {
@@ -27,8 +48,14 @@ export type Expect = {
 
 export const SCHEMES = ['HTTP', 'HTTPS'] as const;
 /** The keys that a Secret must have for each type of login. */
-const LOGIN_KEYS = { Basic: ['username', 'password'], Bearer: ['token'] } as const;
-export const LOGINS = ['Basic', 'Bearer'] as const;
+const LOGIN_KEYS = {
+  Basic: ['username', 'password'],
+  Bearer: ['token'],
+  OAuth2: ['clientId', 'clientSecret', 'tokenUrl'],
+  Certificate: ['tls.crt', 'tls.key'],
+} as const;
+export const FIXED_LOGINS = ['Basic', 'Bearer'] as const;
+export const LOGINS = [...FIXED_LOGINS, 'OAuth2', 'Certificate'] as const;
 
 type KeyRef = { readonly name: string; readonly key: string };
 /** The same fields as users write them in a policy. */
@@ -37,10 +64,22 @@ export type AccessSpec = {
   readonly ca?:
     | { readonly configMap?: KeyRef | undefined; readonly secret?: KeyRef | undefined }
     | undefined;
-  readonly auth?:
-    | { readonly type: (typeof LOGINS)[number]; readonly secret: { readonly name: string } }
-    | undefined;
+  readonly auth?: LoginSpec | undefined;
   readonly expect?: { readonly [Field in keyof Expect]?: Expect[Field] | undefined } | undefined;
+};
+
+type LoginSpec = {
+  readonly type: (typeof LOGINS)[number];
+  readonly secret: { readonly name: string };
+  readonly oauth2?:
+    | {
+        readonly scopes?: OAuth2['scopes'] | undefined;
+        readonly endpointParams?:
+          | readonly { readonly name: string; readonly value: string }[]
+          | undefined;
+        readonly ca?: AccessSpec['ca'];
+      }
+    | undefined;
 };
 
 /** Converts the policy's fields into the form that the operator sends to a sidecar. An absent field becomes null. */
@@ -48,9 +87,17 @@ export function accessToWire({ scheme, ca, auth, expect }: AccessSpec): Access {
   return {
     scheme,
     ca: caOf(ca),
-    auth: auth === undefined ? null : { type: auth.type, secret: auth.secret.name },
+    auth: auth === undefined ? null : loginToWire(auth),
     expect: expectToWire(expect),
   };
+}
+
+export function loginToWire({ type, secret: { name: secret }, oauth2 = {} }: LoginSpec): Login {
+  if (type === 'Certificate') return { type: 'Bearer', secret, isCertificate: true };
+  if (type !== 'OAuth2') return { type, secret };
+  const { scopes = [], endpointParams: params = [], ca } = oauth2;
+  const endpointParams = Object.fromEntries(params.map(({ name, value }) => [name, value]));
+  return { type: 'Bearer', secret, oauth2: { scopes, endpointParams, ca: caOf(ca) } };
 }
 
 export function expectToWire({
@@ -64,11 +111,16 @@ export function expectToWire({
 /** Returns the keys that must be mounted for this request: its CA and its login. */
 export function keysOf(spec: AccessSpec): readonly MountedKey[] {
   const { ca, auth } = accessToWire(spec);
-  return [...(ca === null ? [] : [ca]), ...(auth === null ? [] : loginKeys(auth))];
+  const cas = [ca, auth?.oauth2?.ca ?? null].filter((key) => key !== null);
+  return [...cas, ...(auth === null ? [] : loginKeys(auth))];
 }
 
-export function loginKeys({ type, secret }: NonNullable<Access['auth']>): readonly MountedKey[] {
-  return LOGIN_KEYS[type].map((key) => ({ source: `secrets/${secret}`, key }));
+export function loginKeys({ type, secret, oauth2, isCertificate }: Login): readonly MountedKey[] {
+  const headerType = oauth2 === undefined ? type : 'OAuth2';
+  return LOGIN_KEYS[isCertificate ? 'Certificate' : headerType].map((key) => ({
+    source: `secrets/${secret}`,
+    key,
+  }));
 }
 
 function caOf(ca: AccessSpec['ca']): MountedKey | null {

@@ -89,20 +89,22 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: file must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         auth:
-                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
+                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com. For OAuth2, add the token server's origin after a comma.
                           type: object
                           required:
                             - type
                             - secret
                           properties:
                             type:
-                              description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
+                              description: The type of login. Basic sends a username and password, and Bearer sends a token. OAuth2 gets a token with client credentials. Certificate presents a TLS client certificate.
                               type: string
                               enum:
                                 - Basic
                                 - Bearer
+                                - OAuth2
+                                - Certificate
                             secret:
-                              description: A Secret in the ExternalConfig's namespace. It must contain the keys username and password for Basic, or token for Bearer.
+                              description: A Secret in the ExternalConfig's namespace. Its keys are username and password for Basic; token for Bearer; clientId, clientSecret and tokenUrl for OAuth2; tls.crt and tls.key for Certificate.
                               type: object
                               required:
                                 - name
@@ -115,6 +117,97 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                            oauth2:
+                              description: Options for the type OAuth2.
+                              type: object
+                              properties:
+                                scopes:
+                                  description: The scopes to request.
+                                  type: array
+                                  maxItems: 16
+                                  items:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 256
+                                  x-kubernetes-list-type: set
+                                endpointParams:
+                                  description: Additional parameters of the token request, such as audience.
+                                  type: array
+                                  maxItems: 8
+                                  items:
+                                    type: object
+                                    required:
+                                      - name
+                                      - value
+                                    properties:
+                                      name:
+                                        description: The parameter's name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 64
+                                      value:
+                                        description: The parameter's value. Do not use this for secrets.
+                                        type: string
+                                        maxLength: 512
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - name
+                                ca:
+                                  description: PEM-encoded CA certificates for the token server. Defaults to the publicly trusted CAs.
+                                  type: object
+                                  properties:
+                                    configMap:
+                                      description: A ConfigMap in the ExternalConfig's namespace.
+                                      type: object
+                                      required:
+                                        - name
+                                      properties:
+                                        name:
+                                          description: The ConfigMap's name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                        key:
+                                          description: The key to select.
+                                          type: string
+                                          default: ca.crt
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                    secret:
+                                      description: A Secret in the ExternalConfig's namespace.
+                                      type: object
+                                      required:
+                                        - name
+                                      properties:
+                                        name:
+                                          description: The Secret's name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                        key:
+                                          description: The key to select.
+                                          type: string
+                                          default: ca.crt
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                  x-kubernetes-validations:
+                                    - rule: has(self.configMap) != has(self.secret)
+                                      message: ca must specify exactly one of configMap or secret
+                          x-kubernetes-validations:
+                            - rule: "!has(self.oauth2) || self.type == 'OAuth2'"
+                              message: auth.oauth2 can only be set when auth.type is OAuth2
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -577,20 +670,22 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: file must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         auth:
-                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
+                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com. For OAuth2, add the token server's origin after a comma.
                           type: object
                           required:
                             - type
                             - secret
                           properties:
                             type:
-                              description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
+                              description: The type of login. Basic sends a username and password, and Bearer sends a token. OAuth2 gets a token with client credentials. Certificate presents a TLS client certificate.
                               type: string
                               enum:
                                 - Basic
                                 - Bearer
+                                - OAuth2
+                                - Certificate
                             secret:
-                              description: A Secret in the ExternalConfig's namespace. It must contain the keys username and password for Basic, or token for Bearer.
+                              description: A Secret in the ExternalConfig's namespace. Its keys are username and password for Basic; token for Bearer; clientId, clientSecret and tokenUrl for OAuth2; tls.crt and tls.key for Certificate.
                               type: object
                               required:
                                 - name
@@ -603,6 +698,97 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                            oauth2:
+                              description: Options for the type OAuth2.
+                              type: object
+                              properties:
+                                scopes:
+                                  description: The scopes to request.
+                                  type: array
+                                  maxItems: 16
+                                  items:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 256
+                                  x-kubernetes-list-type: set
+                                endpointParams:
+                                  description: Additional parameters of the token request, such as audience.
+                                  type: array
+                                  maxItems: 8
+                                  items:
+                                    type: object
+                                    required:
+                                      - name
+                                      - value
+                                    properties:
+                                      name:
+                                        description: The parameter's name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 64
+                                      value:
+                                        description: The parameter's value. Do not use this for secrets.
+                                        type: string
+                                        maxLength: 512
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - name
+                                ca:
+                                  description: PEM-encoded CA certificates for the token server. Defaults to the publicly trusted CAs.
+                                  type: object
+                                  properties:
+                                    configMap:
+                                      description: A ConfigMap in the ExternalConfig's namespace.
+                                      type: object
+                                      required:
+                                        - name
+                                      properties:
+                                        name:
+                                          description: The ConfigMap's name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                        key:
+                                          description: The key to select.
+                                          type: string
+                                          default: ca.crt
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                    secret:
+                                      description: A Secret in the ExternalConfig's namespace.
+                                      type: object
+                                      required:
+                                        - name
+                                      properties:
+                                        name:
+                                          description: The Secret's name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                        key:
+                                          description: The key to select.
+                                          type: string
+                                          default: ca.crt
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                  x-kubernetes-validations:
+                                    - rule: has(self.configMap) != has(self.secret)
+                                      message: ca must specify exactly one of configMap or secret
+                          x-kubernetes-validations:
+                            - rule: "!has(self.oauth2) || self.type == 'OAuth2'"
+                              message: auth.oauth2 can only be set when auth.type is OAuth2
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -1105,20 +1291,22 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: file must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         auth:
-                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
+                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com. For OAuth2, add the token server's origin after a comma.
                           type: object
                           required:
                             - type
                             - secret
                           properties:
                             type:
-                              description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
+                              description: The type of login. Basic sends a username and password, and Bearer sends a token. OAuth2 gets a token with client credentials. Certificate presents a TLS client certificate.
                               type: string
                               enum:
                                 - Basic
                                 - Bearer
+                                - OAuth2
+                                - Certificate
                             secret:
-                              description: A Secret in the ExternalConfig's namespace. It must contain the keys username and password for Basic, or token for Bearer.
+                              description: A Secret in the ExternalConfig's namespace. Its keys are username and password for Basic; token for Bearer; clientId, clientSecret and tokenUrl for OAuth2; tls.crt and tls.key for Certificate.
                               type: object
                               required:
                                 - name
@@ -1131,6 +1319,97 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                            oauth2:
+                              description: Options for the type OAuth2.
+                              type: object
+                              properties:
+                                scopes:
+                                  description: The scopes to request.
+                                  type: array
+                                  maxItems: 16
+                                  items:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 256
+                                  x-kubernetes-list-type: set
+                                endpointParams:
+                                  description: Additional parameters of the token request, such as audience.
+                                  type: array
+                                  maxItems: 8
+                                  items:
+                                    type: object
+                                    required:
+                                      - name
+                                      - value
+                                    properties:
+                                      name:
+                                        description: The parameter's name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 64
+                                      value:
+                                        description: The parameter's value. Do not use this for secrets.
+                                        type: string
+                                        maxLength: 512
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - name
+                                ca:
+                                  description: PEM-encoded CA certificates for the token server. Defaults to the publicly trusted CAs.
+                                  type: object
+                                  properties:
+                                    configMap:
+                                      description: A ConfigMap in the ExternalConfig's namespace.
+                                      type: object
+                                      required:
+                                        - name
+                                      properties:
+                                        name:
+                                          description: The ConfigMap's name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                        key:
+                                          description: The key to select.
+                                          type: string
+                                          default: ca.crt
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                    secret:
+                                      description: A Secret in the ExternalConfig's namespace.
+                                      type: object
+                                      required:
+                                        - name
+                                      properties:
+                                        name:
+                                          description: The Secret's name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                        key:
+                                          description: The key to select.
+                                          type: string
+                                          default: ca.crt
+                                          minLength: 1
+                                          maxLength: 253
+                                          x-kubernetes-validations:
+                                            - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                  x-kubernetes-validations:
+                                    - rule: has(self.configMap) != has(self.secret)
+                                      message: ca must specify exactly one of configMap or secret
+                          x-kubernetes-validations:
+                            - rule: "!has(self.oauth2) || self.type == 'OAuth2'"
+                              message: auth.oauth2 can only be set when auth.type is OAuth2
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object

@@ -1,10 +1,10 @@
 /** Schemas for the fields of an HTTP request, which handles, gates and ExternalConfigs share. */
 
 import { z } from 'zod';
-import { LOGINS, SCHEMES } from './access.ts';
+import { type AccessSpec, FIXED_LOGINS, LOGINS, SCHEMES } from './access.ts';
 import { dataKey, objectRef } from './names.ts';
 import { expression } from './re2.ts';
-import { matches, type Rule, ruled, setOf, exactlyOneOf } from './rule.ts';
+import { mapOf, matches, type Rule, ruled, setOf, exactlyOneOf } from './rule.ts';
 
 /** The subset of JSONPath that the sidecar and the operator support: `$.a.b[0]['c d']`. */
 const JSON_PATH = /^\$(\.[A-Za-z_][-A-Za-z0-9_]*|\[[0-9]{1,9}\]|\['[^']+'\])*$/;
@@ -58,16 +58,55 @@ export function caIn(namespaceOwner: string) {
   );
 }
 
-export function authIn(namespaceOwner: string) {
+/** A login that is one fixed header. */
+export function fixedAuthIn(namespaceOwner: string) {
   return z.object({
     type: z
-      .enum(LOGINS)
+      .enum(FIXED_LOGINS)
       .describe(
         'The authentication scheme. Basic sends a username and password, and Bearer sends a token.',
       ),
     secret: objectRef('Secret').describe(
       `A Secret in ${namespaceOwner} namespace. It must contain the keys username and password for Basic, or token for Bearer.`,
     ),
+  });
+}
+
+const EndpointParam = z.object({
+  name: z.string().min(1).max(64).describe("The parameter's name."),
+  value: z.string().max(512).describe("The parameter's value. Do not use this for secrets."),
+});
+
+/** The login of a handle, a gate or an ExternalConfig. */
+export function authIn(namespaceOwner: string) {
+  const oauth2 = z.object({
+    scopes: setOf(z.array(z.string().min(1).max(256)).max(16))
+      .optional()
+      .describe('The scopes to request.'),
+    endpointParams: mapOf('name', z.array(EndpointParam).max(8))
+      .optional()
+      .describe('Additional parameters of the token request, such as audience.'),
+    ca: caIn(namespaceOwner)
+      .optional()
+      .describe(
+        'PEM-encoded CA certificates for the token server. Defaults to the publicly trusted CAs.',
+      ),
+  });
+  const fields = z.object({
+    type: z
+      .enum(LOGINS)
+      .describe(
+        'The type of login. Basic sends a username and password, and Bearer sends a token. OAuth2 gets a token with client credentials. Certificate presents a TLS client certificate.',
+      ),
+    secret: objectRef('Secret').describe(
+      `A Secret in ${namespaceOwner} namespace. Its keys are username and password for Basic; token for Bearer; clientId, clientSecret and tokenUrl for OAuth2; tls.crt and tls.key for Certificate.`,
+    ),
+    oauth2: oauth2.optional().describe('Options for the type OAuth2.'),
+  });
+  return ruled(fields, {
+    cel: "!has(self.oauth2) || self.type == 'OAuth2'",
+    message: 'auth.oauth2 can only be set when auth.type is OAuth2',
+    holds: (auth) => auth.oauth2 === undefined || auth.type === 'OAuth2',
   });
 }
 
@@ -116,4 +155,10 @@ export const caNeedsHttps: Rule<{ readonly scheme: string; readonly ca?: unknown
   cel: "!has(self.ca) || self.scheme == 'HTTPS'",
   message: 'ca can only be set when scheme is HTTPS',
   holds: ({ scheme, ca }) => ca === undefined || scheme === 'HTTPS',
+};
+
+export const certificateNeedsHttps: Rule<Pick<AccessSpec, 'scheme' | 'auth'>> = {
+  cel: "!has(self.auth) || self.auth.type != 'Certificate' || self.scheme == 'HTTPS'",
+  message: 'auth.type can only be Certificate when scheme is HTTPS',
+  holds: ({ scheme, auth }) => auth?.type !== 'Certificate' || scheme === 'HTTPS',
 };

@@ -9,6 +9,7 @@ import { createAsk } from '../lib/http/ask.ts';
 import { type Kube, pathIn, type KubeObject } from '../lib/kube/client.ts';
 import { type Log, machineClock } from '../lib/process/process.ts';
 import { createReflectors } from '../lib/kube/reflector-group.ts';
+import { createTokenCache } from '../lib/http/oauth2.ts';
 import { createAssumeRole } from './client/aws-roles.ts';
 import { MAX_CONCURRENT_POLLS, type Poller, createPoller } from './copy/copying.ts';
 import { createBrokerListeners } from './events/listening.ts';
@@ -42,6 +43,7 @@ export function createExternal({
     log,
     ask,
     locate,
+    tokens: createTokenCache(),
     assumeRole: createAssumeRole({ kube, ask, locate }),
   };
   const poller: Poller = createPoller({ ...dependencies, configs: (key) => store.get(key) });

@@ -16,6 +16,7 @@ import {
   deleteReplacedFiles,
   readText,
 } from './files/volume-folders.ts';
+import { createTokenCache } from '../lib/http/oauth2.ts';
 import { askApp } from './handles/loopback.ts';
 import { createLiveFollower, readLiveVersion } from './runtime/follow-live.ts';
 import { createHandleChecker } from './runtime/handle-checker.ts';
@@ -83,6 +84,7 @@ function main(): void {
     known: () => storedRevisions(driver.state().journal),
     read: (onDisk, source, key) => readText(folders, onDisk, source, key),
     logins: options.logins,
+    tokens: createTokenCache(),
     models: options.models,
   };
   const freeMemory = freeMemoryWhenIdle();
@@ -154,9 +156,7 @@ function main(): void {
         });
         return onAssign(fileListReceiver.complete(frame));
       case 'question':
-        return void answerGateQuestion(frame, options.logins).then((answer) =>
-          stream?.send(answer),
-        );
+        return void answerGateQuestion(frame, context).then((answer) => stream?.send(answer));
       case 'check':
         return void checker.start(frame);
       case 'ca':
@@ -281,16 +281,17 @@ function serveProbes({ options, folders, driver, log }: Sidecar, explainWait: ()
  */
 async function answerGateQuestion(
   { id, port, path: urlPath, access, timeoutMs }: GateQuestion,
-  logins: string,
+  context: PodContext,
 ): Promise<GateAnswer> {
   const request = { port, path: urlPath, method: 'GET', headers: [], access };
   const answer = await askApp(request, {
+    ...context,
     timeoutMs,
     signal: new AbortController().signal,
     quote: () => null,
-    logins,
   });
-  return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.message : null };
+  if (answer.kind === 'answer') return { type: 'answer', id, wrong: null };
+  return { type: 'answer', id, wrong: answer.message, login: answer.login };
 }
 
 /** `kubectl reload get` reads these lines. An ack is the result of an assignment. */

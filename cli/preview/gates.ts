@@ -73,6 +73,7 @@ async function measureHttp(
   const gate = httpGate(spec, {
     kube,
     ask,
+    askServer: createServiceProxy(kube),
     podOf: createPodLookup(pods),
     inTurn: pLimit(1),
     askPod,
@@ -93,8 +94,8 @@ async function measureMetrics(
 ): Promise<string> {
   if (spec.prometheus?.query === undefined)
     return describeOperatorOnly(policy, spec.name, 'it needs a bake');
-  const { address, query, token, basicAuth, headers } = spec.prometheus;
-  if (basicAuth ?? headers)
+  const { address, query, token, auth, basicAuth, headers } = spec.prometheus;
+  if (auth ?? basicAuth ?? headers)
     return describeOperatorOnly(policy, spec.name, 'it has a login or headers');
   if (token !== undefined)
     return describeOperatorOnly(

@@ -29,9 +29,11 @@ const ca = caIn(NAMESPACE_OWNER)
     'PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.',
   );
 
-export const auth = authIn(NAMESPACE_OWNER)
+const auth = authIn(NAMESPACE_OWNER)
   .optional()
-  .describe(`The credentials to send. ${SEND_TO_NOTE}`);
+  .describe(
+    `The credentials to send. ${SEND_TO_NOTE} For OAuth2, add the token server's origin after a comma.`,
+  );
 
 const token = z
   .object({ secret: secretKeyRef.describe(`A Secret in ${NAMESPACE_OWNER} namespace.`) })

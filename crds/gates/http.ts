@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { keysOf } from '../access.ts';
 import { durationField } from '../duration.ts';
-import { access, caNeedsHttps, httpPath, port } from '../http.ts';
+import { access, caNeedsHttps, certificateNeedsHttps, httpPath, port } from '../http.ts';
 import { ruled } from '../rule.ts';
 import { gateName, severalOf } from './gate-kind.ts';
 
@@ -25,6 +25,7 @@ const HttpGate = ruled(
       .describe('The number of consecutive failed rounds of probes after which the rollout fails.'),
   }),
   caNeedsHttps,
+  certificateNeedsHttps,
 );
 
 export const http = severalOf(HttpGate, {

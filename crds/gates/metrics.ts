@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { durationField } from '../duration.ts';
-import { address, jsonPath } from '../http.ts';
+import { address, authIn, jsonPath } from '../http.ts';
 import { objectRef, secretKeyRef } from '../names.ts';
 import { exactlyOneOf, mapOf, matches, type Rule, ruled } from '../rule.ts';
 import { gateName, severalOf } from './gate-kind.ts';
@@ -47,6 +47,11 @@ const ServerAccess = z.object({
     .optional()
     .describe(
       'Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.',
+    ),
+  auth: authIn("the policy's")
+    .optional()
+    .describe(
+      "A login, such as OAuth2 or a client certificate. Its header replaces that of token or basicAuth. The Secret requires the same annotation. For OAuth2, add the token server's origin after a comma.",
     ),
   headers: mapOf('name', z.array(Header).max(4))
     .optional()

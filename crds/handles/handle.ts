@@ -8,7 +8,7 @@ import { type HandleKind, type Target, handleKind } from './handle-kind.ts';
 import { http } from './http.ts';
 import { model } from './model.ts';
 import { signal } from './signal.ts';
-import { access, caNeedsHttps, httpPath, jsonPath, port } from '../http.ts';
+import { access, caNeedsHttps, certificateNeedsHttps, httpPath, jsonPath, port } from '../http.ts';
 import { dataKey, objectName } from '../names.ts';
 
 const Equals = ruled(
@@ -52,7 +52,7 @@ const VerifyHttpFields = z.object({
   ...access,
 });
 
-const VerifyHttp = ruled(VerifyHttpFields, caNeedsHttps, {
+const VerifyHttp = ruled(VerifyHttpFields, caNeedsHttps, certificateNeedsHttps, {
   cel: 'has(self.equals) || has(self.expect)',
   message: 'verify.http must specify equals or expect',
   holds: ({ equals, expect }) => equals !== undefined || expect !== undefined,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { keysOf, accessToWire, METHODS } from '../access.ts';
-import { access, caNeedsHttps, httpPath, port } from '../http.ts';
+import { access, caNeedsHttps, certificateNeedsHttps, httpPath, port } from '../http.ts';
 import { dataKey } from '../names.ts';
 import { mapOf, matches, ruled } from '../rule.ts';
 import { handleKind } from './handle-kind.ts';
@@ -39,7 +39,7 @@ const fields = z.object({
 });
 
 export const http = handleKind({
-  schema: ruled(fields, caNeedsHttps, {
+  schema: ruled(fields, caNeedsHttps, certificateNeedsHttps, {
     cel: "!has(self.body) || self.method != 'GET'",
     message: 'handle.http.body can only be set when method is POST or PUT',
     holds: ({ body, method }) => body === undefined || method !== 'GET',

@@ -3,13 +3,14 @@
 import { z } from 'zod';
 import { keysOf, signingKeys, accessToWire, SERVER_NAMES } from '../access.ts';
 import { durationField, millis } from '../duration.ts';
-import { access, httpPath, port } from '../http.ts';
+import { access, fixedAuthIn, httpPath, port } from '../http.ts';
 import { dataKey, objectRef } from '../names.ts';
 import { matches, ruled, setOf } from '../rule.ts';
 import { handleKind } from './handle-kind.ts';
 import { decimalField, readDecimal } from '../decimal.ts';
 
-const { ca, auth } = access;
+const { ca } = access;
+const auth = fixedAuthIn("the policy's").optional();
 
 const hostName = ruled(
   z.string().min(1).max(253),

@@ -16,7 +16,9 @@ import { readKeys, readSecretFor } from '../../lib/kube/secret-keys.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { keysOf } from '../../crds/access.ts';
 import type { AssumeRole } from './aws-roles.ts';
-import { type Locate, ServiceDown } from '../../lib/http/egress.ts';
+import { type Locate, restrictAsk, ServiceDown } from '../../lib/http/egress.ts';
+import type { TokenCache } from '../../lib/http/oauth2.ts';
+import { readLogin } from '../../lib/http/read-login.ts';
 import { withConnection } from './connection.ts';
 import {
   originOf,
@@ -35,6 +37,7 @@ export type ReadDependencies = {
   readonly ask: Ask;
   readonly locate: Locate;
   readonly assumeRole: AssumeRole;
+  readonly tokens?: TokenCache;
   /** Reserves memory for an answer of this many bytes. Returns false if the budget is used up. */
   readonly fits?: Reservation['fits'];
 };
@@ -115,6 +118,10 @@ export async function readServer(
     );
   }
 
+  const { kube, ask, locate, tokens } = dependencies;
+  const askServer = restrictAsk(ask, locate, namespace);
+  const login = await readLogin(server.auth, originOf(url), { kube, namespace, askServer, tokens });
+  if (login instanceof Problem) return refused('LoginMissing', login.message);
   const presetRequest = await server.request(since, credentials.login);
   const {
     path,
@@ -131,9 +138,9 @@ export async function readServer(
     ...destination,
     path: `${url.pathname.replace(/\/+$/, '')}${path}`,
     method,
-    headers: { 'accept-encoding': 'identity', ...headers, ...located.headers },
+    headers: { 'accept-encoding': 'identity', ...headers, ...login.headers, ...located.headers },
     ...(body !== undefined && { body }),
-    tls: { ...credentials.tls, ...(servername !== '' && { servername }) },
+    tls: { ...credentials.tls, ...login.tls, ...(servername !== '' && { servername }) },
     timeoutMs: TIMEOUT_MS + waitMs,
     maxBytes: MAX_ANSWER_BYTES,
     onHeaders: (received) => (responseHeaders = keepFirstValues(received)),
@@ -141,8 +148,12 @@ export async function readServer(
     ...(isEnough !== undefined && { isEnough }),
     ...(dependencies.fits !== undefined && { fits: dependencies.fits }),
   };
-  const answer = await dependencies.ask(request, signal);
-  const refusal = refuseAnswer(answer, url, responseHeaders);
+  const answer = await ask(request, signal);
+  const refusal = refuseLogin(
+    refuseAnswer(answer, url, responseHeaders),
+    login.noteRejection(answer),
+    url,
+  );
   if (refusal !== null) return refusal;
   // 304 is valid only as the answer to a conditional request.
   if (answer.kind !== 'answer' || answer.status === 304)
@@ -200,6 +211,12 @@ async function readCredentials(
   const [cert = '', key = ''] = values;
   const tls = { ...(ca !== undefined && { ca }), ...(secret !== undefined && { cert, key }) };
   return { login: values.slice(certificateKeys.length), tls };
+}
+
+/** A rejected certificate looks like a bad request, or like a broken connection. */
+function refuseLogin(refusal: Refused | null, rejection: string | null, { host }: URL) {
+  if (rejection === null || refusal?.reason === 'LoginRefused') return refusal;
+  return refused('LoginRefused', `${host} ${rejection}`);
 }
 
 /** Returns null if the answer has content, or reports no change. */

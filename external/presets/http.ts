@@ -4,9 +4,7 @@
  */
 
 import { z } from 'zod';
-import type { auth, ResponseField, SERVERS } from '../../crds/external/servers.ts';
-import { loginKeys } from '../../crds/access.ts';
-import { authorization } from '../../lib/http/auth-headers.ts';
+import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
 import {
   type ServerAnswer,
   type Preset,
@@ -19,13 +17,10 @@ import { atPath, parseJson } from '../../lib/text/json.ts';
 /** Reads one file from a web server. `since` is the ETag of the last answer. */
 export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
   address: new URL(spec.address).origin,
-  login: authKeys(spec.auth),
-  request: (since, login) => {
+  auth: spec.auth,
+  request: (since) => {
     const { pathname, search } = new URL(spec.address);
-    const headers = {
-      ...authHeaders(spec.auth, login),
-      ...(since !== null && { 'if-none-match': since }),
-    };
+    const headers = since === null ? {} : { 'if-none-match': since };
     return { path: `${pathname}${search}`, headers };
   },
   read: (answer) => {
@@ -53,21 +48,6 @@ export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
   },
 });
 
-type Auth = z.output<typeof auth>;
-
-/** Lists the Secret's keys that a login needs. */
-function authKeys(authSpec: Auth) {
-  if (authSpec === undefined) return [];
-  const { name } = authSpec.secret;
-  return loginKeys({ type: authSpec.type, secret: name }).map(({ key }) => ({
-    secret: { name, key },
-  }));
-}
-
-function authHeaders(authSpec: Auth, login: readonly string[]): Readonly<Record<string, string>> {
-  return authSpec === undefined ? {} : { authorization: authorization(authSpec.type, login) };
-}
-
 /** The memory limit for the parsed JSON. It is higher than the default, because no schema checks the values of the user's own document. */
 const MAX_PARSED_BYTES = 12 << 20;
 
@@ -92,10 +72,10 @@ const ModelVersion = z.object({
 
 /** Asks MLflow's model registry which version an alias points at. The result is the file that `handle.model` of a ReloadPolicy reads. */
 export const mlflow: Preset<typeof SERVERS.mlflow.schema> = (spec) => ({
-  login: authKeys(spec.auth),
-  request: (_since, login) => ({
+  auth: spec.auth,
+  request: () => ({
     path: `/api/2.0/mlflow/registered-models/alias?${new URLSearchParams({ name: spec.model, alias: spec.alias }).toString()}`,
-    headers: authHeaders(spec.auth, login),
+    headers: {},
   }),
   read: ({ body }) => {
     const answer = parseAnswer(ModelVersion, body);
@@ -113,8 +93,8 @@ export const mlflow: Preset<typeof SERVERS.mlflow.schema> = (spec) => ({
 
 /** Reads from a Spring Cloud Config Server, and merges its property sources into one .properties file. */
 export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> = (spec) => ({
-  login: authKeys(spec.auth),
-  request: (_since, login) => {
+  auth: spec.auth,
+  request: () => {
     // The server reads (_) as the / of a branch such as release/1.
     const parts = [
       spec.application,
@@ -124,7 +104,7 @@ export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> 
     const path = parts.map((text) => encodeURIComponent(text.replaceAll('/', '(_)'))).join('/');
     return {
       path: `/${path}`,
-      headers: { accept: 'application/json', ...authHeaders(spec.auth, login) },
+      headers: { accept: 'application/json' },
     };
   },
   read: ({ body }) => {

@@ -8,7 +8,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { z } from 'zod';
 import type { password, Tree } from '../../crds/external/servers.ts';
-import type { caIn } from '../../crds/http.ts';
+import type { authIn, caIn } from '../../crds/http.ts';
 import { sizeOfJson } from '../../lib/limits/limiters.ts';
 
 /** A kind of server that config is copied from. Each kind has an entry in table.ts, which adds `address`, `ca` and `certificate` of the spec. */
@@ -31,6 +31,8 @@ export type ServerAccess = {
   readonly ca?: z.output<ReturnType<typeof caIn>> | undefined;
   /** The Secret with the client certificate: tls.crt and tls.key. */
   readonly certificate?: { readonly secret: { readonly name: string } } | undefined;
+  /** The login of a plain HTTP server. `readServer` adds it to the request. */
+  readonly auth?: z.output<ReturnType<typeof authIn>> | undefined;
   /** Keys of Secrets that are sent to the server, in the order in which `request` gets them. */
   readonly login: readonly SecretKeyRef[];
   /** In place of `login`: `request` gets the credentials of this role. */

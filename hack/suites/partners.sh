@@ -5,5 +5,5 @@
 needs packages
 packages
 cd "$ROOT"
-for server in consul etcd kafka ministack rabbitmq spring-config zookeeper; do progress "$server" test/third-party/partners/install.sh $server; done
+for server in consul etcd kafka keycloak ministack nginx rabbitmq spring-config zookeeper; do progress "$server" test/third-party/partners/install.sh $server; done
 node --test --test-concurrency=1 test/third-party/partners/*.test.ts

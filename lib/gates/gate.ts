@@ -4,7 +4,7 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { GateQuestion } from '../protocol/protocol.ts';
+import type { GateFault, GateQuestion } from '../protocol/protocol.ts';
 import type { Profile } from '../../crds/profile.ts';
 import type {
   Comparison,
@@ -95,7 +95,10 @@ export type FoundPage = {
   readonly isOwn: (body: string) => boolean;
 };
 
-type AskPod = (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) => Promise<string | null>;
+type AskPod = (
+  uid: string,
+  question: Omit<GateQuestion, 'type' | 'id'>,
+) => Promise<GateFault | null>;
 
 export type PodOf = (
   uid: string,

@@ -11,6 +11,7 @@ import type { Clock } from '../process/process.ts';
 import { reasonOf } from '../text/one-line.ts';
 import { Problem } from '../text/problem.ts';
 import { connectThrough, type EgressProxy } from './egress-proxy.ts';
+import type { ClientCertificate } from './login.ts';
 
 export type HttpRequest = {
   /** Such as `http://[fd00::1]:8080`. */
@@ -199,6 +200,8 @@ function limitBytesRead(
         if (socket.bytesRead > maxBytes)
           socket.destroy(new Error('it sends far more bytes than its body has'));
       });
+      // A TLS alert leaves the socket open, and undici would report only "other side closed".
+      socket?.once('error', (error) => socket.destroy(error));
       done(...connected);
     });
 }
@@ -317,10 +320,11 @@ const MAX_CA_KIB = 256;
 export async function loadCa(
   certificates: string,
   inTurn: InTurn,
+  client: ClientCertificate = {},
 ): Promise<SecureContext | Problem> {
   const fault = caFault(certificates);
   if (fault !== null) return new Problem(fault);
-  return await inTurn(async () => createSecureContext({ ca: certificates }));
+  return await inTurn(async () => createSecureContext({ ca: certificates, ...client }));
 }
 
 /** Why CA certificates are too large to read; null if they are not. */

@@ -14,8 +14,6 @@ export type Answered = { readonly status: number; readonly body: string };
 export type JudgeOptions = {
   /** Returns the app's text if it may be quoted, else null. */
   readonly quote: (text: string) => string | null;
-  /** The Secret whose login was sent. */
-  readonly login: string | null;
   readonly match: (value: string) => Promise<MatchResult>;
 };
 
@@ -49,11 +47,7 @@ export async function checkAnswer(
   }
 }
 
-function describeWrongStatus({ status, body }: Answered, { quote, login }: JudgeOptions): string {
-  if (status === 401 && login !== null)
-    return `answered 401 to the login in Secret ${login}: correct the Secret`;
-  if (status === 403 && login !== null)
-    return `answered 403 to the login in Secret ${login}: correct the Secret, or give its user permission to do this`;
+function describeWrongStatus({ status, body }: Answered, { quote }: JudgeOptions): string {
   if (status === 401) return 'answered 401, which asks for a login: name its Secret in auth';
   if (status >= 300 && status < 400) return `answered ${status}: redirects are not followed`;
   const quoted = summaryLine(quote(body) ?? '');

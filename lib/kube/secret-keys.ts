@@ -8,8 +8,9 @@ import { isKube } from './errors.ts';
 import { SECRETS_ADVICE } from './pod-marks.ts';
 import { Problem } from '../text/problem.ts';
 
-/** This annotation of a Secret or ServiceAccount names the origin that its credentials may be sent to. Without it, a policy's author could read any Secret. */
+/** This annotation of a Secret or ServiceAccount names the origins, with commas between them, that its credentials may be sent to. Without it, a policy's author could read any Secret. */
 export const SEND_TO = 'fleetreload.dev/send-to';
+const MAX_ORIGINS = 32;
 
 type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
 export type Secret = ApiFields<V1Secret, 'data'> & { readonly metadata: Metadata };
@@ -21,13 +22,14 @@ export async function readKeys(
   kube: Pick<Kube, 'get'>,
   namespace: string,
   keys: readonly MountedKey[],
+  checkAllowed?: (secret: Secret) => string | null,
 ): Promise<{ readonly values: readonly string[] } | Problem> {
   const values: string[] = [];
   for (const { source, key } of keys) {
     const [kind, name = ''] = source.split('/');
     const found =
       kind === 'secrets'
-        ? await readSecret(kube, namespace, { secret: { name, key } })
+        ? await readSecret(kube, namespace, { secret: { name, key } }, checkAllowed)
         : await readConfigMap(kube, namespace, name, key);
     if (found instanceof Problem) return found;
     values.push(found.value);
@@ -58,10 +60,20 @@ export function readSecretFor(
   namespace: string,
   ref: SecretKeyRef,
 ): Promise<ValueOrProblem> {
-  return readSecret(kube, namespace, ref, ({ metadata }) => {
-    if (originOf(metadata.annotations?.[SEND_TO] ?? '') === origin) return null;
-    return `Secret ${ref.secret.name} does not let its content be sent to ${origin}: annotate it with ${SEND_TO}=${origin}`;
-  });
+  return readSecret(kube, namespace, ref, (secret) =>
+    refuseOrigin(secret, ref.secret.name, origin),
+  );
+}
+
+/** Says why the Secret may not be sent to `origin`, or returns null. */
+export function refuseOrigin(secret: Secret, name: string, origin: string): string | null {
+  if (allowsOrigin(secret, origin)) return null;
+  return `Secret ${name} does not let its content be sent to ${origin}: annotate it with ${SEND_TO}=${origin}`;
+}
+
+export function allowsOrigin({ metadata }: Secret, origin: string): boolean {
+  const listed = (metadata.annotations?.[SEND_TO] ?? '').split(',', MAX_ORIGINS);
+  return listed.some((text) => originOf(text) === origin);
 }
 
 /**

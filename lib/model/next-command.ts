@@ -65,6 +65,7 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   NoRoom: sayList('events'),
   PodsWait: sayList('events'),
   SourceMissing: sayList('configmaps,secrets'),
+  LoginFailed: sayList('secrets'),
   PolicyConflict: sayList('rp'),
   RevisionsTooLarge: sayList('rp'),
   PreflightFailed: sayReload('to check the edit', 'plan'),

@@ -189,4 +189,6 @@ export type Refused = {
   readonly message: string;
   /** The attempt ended before the app had accepted a signal or request. Absent if unknown. */
   readonly isUnfired?: true;
+  /** The sidecar could not log in to the app. That says nothing about the revision. */
+  readonly isLoginFailure?: true;
 };

@@ -6,7 +6,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { Access, SourcePath } from '../../crds/access.ts';
+import type { Access, LoginFault, SourcePath } from '../../crds/access.ts';
 
 export type { Access, MountedKey, SourcePath } from '../../crds/access.ts';
 
@@ -172,6 +172,8 @@ export type Outcome =
       readonly agoMs: number;
       /** Set if the pod has seen this epoch from a newer leader. The assignment was then not tried. */
       readonly seen?: Epoch | undefined;
+      /** A login failed, so the refusal says nothing about the revision. */
+      readonly isLoginFailure?: true | undefined;
     };
 
 /** The sidecar's answer to an `Assign`. */
@@ -211,7 +213,13 @@ export type Hello = {
     readonly agoMs: number;
   } | null;
   /** The last attempt, if it was refused. It comes from the journal. */
-  readonly refused: (Try & { readonly message: string; readonly agoMs: number }) | null;
+  readonly refused:
+    | (Try & {
+        readonly message: string;
+        readonly agoMs: number;
+        readonly isLoginFailure?: true | undefined;
+      })
+    | null;
   /** The attempt that is under way. Its ack will follow, so a new leader must not treat the pod as unassigned. */
   readonly trying: Try | null;
   /** The app's container may run: the startup probe has passed once. */
@@ -238,7 +246,11 @@ export type GateAnswer = {
   readonly type: 'answer';
   readonly id: number;
   readonly wrong: string | null;
+  readonly login?: LoginFault | undefined;
 };
+
+/** What a `GateAnswer` found: a wrong answer of the app, or a failed login. */
+export type GateFault = string | { readonly message: string; readonly login: LoginFault };
 
 /**
  * Asks whether the handle could be fired, without firing it. An older sidecar ignores this frame.

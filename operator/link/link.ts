@@ -15,7 +15,12 @@ import { createAssignmentEncoder } from './encode-assignments.ts';
 import { createFileLists, createTransferTurns } from './send-files.ts';
 import { createRoster, type RosterOptions, type Roster } from './roster.ts';
 import { createSession, GOODBYE_MS, MAX_WAITING_BYTES } from './pod-stream.ts';
-import { type GateQuestion, type GateAnswer, PING_MS } from '../../lib/protocol/protocol.ts';
+import {
+  type GateQuestion,
+  type GateAnswer,
+  type GateFault,
+  PING_MS,
+} from '../../lib/protocol/protocol.ts';
 
 export type Link = Awaited<ReturnType<typeof createLink>>;
 
@@ -139,30 +144,31 @@ const ANSWER_GRACE_MS = 1_000;
 function createQuestions(send: Roster['ask'], clock: Pick<Clock, 'after'>) {
   const pending = new Map<
     number,
-    { readonly uid: string; readonly settle: (errorMessage: string | null) => void }
+    { readonly uid: string; readonly settle: (fault: GateFault | null) => void }
   >();
   let lastId = 0;
   return {
     /** Makes the pod's sidecar send a gate's request to its app. Resolves to an error message, or null on success. */
     ask: (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) =>
-      new Promise<string | null>((resolve) => {
+      new Promise<GateFault | null>((resolve) => {
         const id = ++lastId;
         if (!send(uid, { type: 'question', id, ...question }))
           return resolve('its sidecar is not connected');
         const onTimeout = () =>
           settle(`its sidecar does not answer within ${question.timeoutMs / 1000}s`);
         const cancel = clock.after(question.timeoutMs + ANSWER_GRACE_MS, onTimeout);
-        const settle = (errorMessage: string | null) => {
+        const settle = (fault: GateFault | null) => {
           cancel();
           pending.delete(id);
-          resolve(errorMessage);
+          resolve(fault);
         };
         pending.set(id, { uid, settle });
       }),
-    receive: (uid: string, { id, wrong: errorMessage }: GateAnswer): void => {
+    receive: (uid: string, { id, wrong: message, login }: GateAnswer): void => {
       const request = pending.get(id);
       // A pod cannot answer for another pod.
-      if (request?.uid === uid) request.settle(errorMessage);
+      if (request?.uid === uid)
+        request.settle(message !== null && login ? { message, login } : message);
     },
   };
 }

@@ -25,7 +25,12 @@ export type Report = {
   readonly asked: (Try & { readonly at: number }) | null;
   /** The last refusal, until another attempt succeeds. */
   readonly refused:
-    | (Try & { readonly at: number; readonly message: string; readonly isUnfired?: true })
+    | (Try & {
+        readonly at: number;
+        readonly message: string;
+        readonly isUnfired?: true;
+        readonly isLoginFailure?: true;
+      })
     | null;
 };
 
@@ -51,6 +56,7 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
       ...(before?.refused && isSameTry(before.refused, refused) && before.refused),
       ...tryOf(refused),
       message: refused.message,
+      ...(refused.isLoginFailure && { isLoginFailure: true }),
       at: now - refused.agoMs,
     },
   };
@@ -113,6 +119,7 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
               ...tryOf(ack),
               at,
               message: outcome.message,
+              ...(outcome.isLoginFailure && { isLoginFailure: true as const }),
               ...(ack.firedAt === null && { isUnfired: true as const }),
             };
       return {

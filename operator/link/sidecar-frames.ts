@@ -1,6 +1,7 @@
 /** Validates the JSON frames that sidecars send. lib/protocol/protocol.ts explains each field. */
 
 import { z } from 'zod';
+import { LOGIN_FAULTS } from '../../crds/access.ts';
 import {
   type Ack,
   type Checked,
@@ -49,6 +50,7 @@ const MAX_MESSAGE_LENGTH = 1024;
 const nonNegativeInt = z.int().min(0);
 const safeText = z.string().transform((text) => escapedStart(text, MAX_MESSAGE_LENGTH));
 const agoMs = z.number().min(0);
+const isLoginFailure = z.literal(true).optional();
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const revision = z.string().regex(/^[-.a-z0-9]{1,253}$/);
 const attempt = z.string().regex(/^[-.a-zA-Z0-9]{1,63}$/);
@@ -68,7 +70,9 @@ const helloSchema = z.object({
   sidecar: z.string().max(64).transform(escaped),
   epoch: epoch.nullable(),
   running: z.object({ content: sha256, revision: revision.nullable(), proof, agoMs }).nullable(),
-  refused: z.object({ content: sha256, revision, attempt, message: safeText, agoMs }).nullable(),
+  refused: z
+    .object({ content: sha256, revision, attempt, message: safeText, agoMs, isLoginFailure })
+    .nullable(),
   trying: z.object({ content: sha256, revision, attempt }).nullable(),
   booted: z.boolean(),
   trusts: sha256.nullable(),
@@ -92,7 +96,13 @@ const ackSchema = z.object({
   attempt,
   outcome: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('applied'), proof, agoMs }),
-    z.object({ kind: z.literal('refused'), message: safeText, agoMs, seen: epoch.optional() }),
+    z.object({
+      kind: z.literal('refused'),
+      message: safeText,
+      agoMs,
+      seen: epoch.optional(),
+      isLoginFailure,
+    }),
   ]),
   running: sha256.nullable(),
   firedAt: z.number().nullable(),
@@ -108,6 +118,7 @@ const gateAnswerSchema = z.object({
   type: z.literal('answer'),
   id: nonNegativeInt,
   wrong: safeText.nullable(),
+  login: z.enum(LOGIN_FAULTS).optional(),
 }) satisfies z.ZodType<GateAnswer>;
 
 const checkedSchema = z.object({

@@ -153,7 +153,7 @@ function afterFailure(
   // The sidecar has not found the app, and the operator agrees that its container is not running.
   const isAppDown = failure.absent && !currentTry.assign.appRuns;
   const continued = isAppDown ? continueWithoutApp(state, currentTry, now) : null;
-  return continued ?? failTry(state, currentTry, failure.message, failure.appReached, now);
+  return continued ?? failTry(state, currentTry, failure, now);
 }
 
 /** An app that is down needs no reload: it will start with the new files. Returns null if the try must fail anyway. */

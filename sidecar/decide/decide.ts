@@ -148,13 +148,8 @@ function onUnwritable(
   if (lostEvent.kind !== 'done' || lostEvent.ticket !== state.ticket || currentTry === null)
     return stay(state);
   const { result } = lostEvent;
-  return failTry(
-    state,
-    currentTry,
-    message,
-    result.kind === 'fired' || (result.kind === 'failed' && result.appReached),
-    now,
-  );
+  const appReached = result.kind === 'fired' || (result.kind === 'failed' && result.appReached);
+  return failTry(state, currentTry, { message, appReached }, now);
 }
 
 /** Continues the try that was running when the sidecar stopped, without reloading the app twice. */

@@ -8,13 +8,14 @@
  */
 
 import {
+  type FailedTry,
   type Journal,
   type AppProcesses,
   type Try,
   type TryAt,
   type StagedTry,
 } from '../state/journal.ts';
-import { type Decision, type SidecarState, withEffects } from '../state/work.ts';
+import { type Decision, type Failure, type SidecarState, withEffects } from '../state/work.ts';
 import { enterStep, isReloadedBySwap } from './enter-step.ts';
 import { markDraining } from './draining.ts';
 import { endAsRefused, forgetTry, markUnsure, startNext } from './tries.ts';
@@ -23,30 +24,30 @@ import { endAsRefused, forgetTry, markUnsure, startNext } from './tries.ts';
 export function failTry(
   state: SidecarState,
   currentTry: Try,
-  message: string,
-  appReached: boolean,
+  { message, appReached, login }: Omit<Failure, 'kind'>,
   now: number,
 ): Decision {
   const { assign } = currentTry;
   const swapReloads = isReloadedBySwap(state.journal, assign);
+  const cause = { message, ...(login && { isLoginFailure: true as const }) };
   const refuse = () =>
-    endAsRefused(state, { assign, message, firedAt: null }, null, state.journal.unsure, now);
+    endAsRefused(state, { assign, ...cause, firedAt: null }, null, state.journal.unsure, now);
   switch (currentTry.step) {
     case 'stage':
     case 'receive':
       return refuse();
     case 'precheck':
       return currentTry.swapped
-        ? goBack(state, currentTry, { message, firedAt: null, fired: swapReloads }, now)
+        ? goBack(state, currentTry, { ...cause, firedAt: null, fired: swapReloads }, now)
         : refuse();
     case 'swap':
       // With several volumes, the first ones may already be swapped.
-      return goBack(state, currentTry, { message, firedAt: null, fired: swapReloads }, now);
+      return goBack(state, currentTry, { ...cause, firedAt: null, fired: swapReloads }, now);
     case 'fire':
       return goBack(
         state,
         currentTry,
-        { message, firedAt: null, fired: appReached || swapReloads },
+        { ...cause, firedAt: null, fired: appReached || swapReloads },
         now,
       );
     case 'verify': {
@@ -57,7 +58,7 @@ export function failTry(
       return goBack(
         state,
         currentTry,
-        { message: explained, firedAt: currentTry.firedAt, fired: true },
+        { ...cause, message: explained, firedAt: currentTry.firedAt, fired: true },
         now,
       );
     }
@@ -77,11 +78,7 @@ export function failTry(
   }
 }
 
-type Refusal = {
-  readonly message: string;
-  readonly firedAt: number | null;
-  readonly fired: boolean;
-};
+type Refusal = Omit<FailedTry, 'assign'> & { readonly fired: boolean };
 
 /** Starts to restore the last good files. `refusal.fired`: the app may have loaded the refused files. */
 function goBack(

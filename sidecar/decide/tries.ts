@@ -23,7 +23,12 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
   const { journal } = state;
   const { good: lastGood, refused, unsure } = journal;
   if (refused !== null && isSameTry(refused, assign)) {
-    const outcome = { kind: 'refused', message: refused.message, agoMs: now - refused.at } as const;
+    const outcome = {
+      kind: 'refused',
+      message: refused.message,
+      agoMs: now - refused.at,
+      ...loginMark(refused),
+    } as const;
     return { state, effects: [ack(journal, assign, outcome, refused.firedAt)] };
   }
   if (lastGood !== null && lastGood.content === assign.content && !unsure)
@@ -114,13 +119,17 @@ export function endAsRefused(
     ...state.journal,
     try: null,
     unsure,
-    refused: { content, revision, attempt, message, at: now, firedAt },
+    refused: { content, revision, attempt, message, at: now, firedAt, ...loginMark(currentTry) },
   };
   return endTry(
     { ...state, journal },
-    ack(journal, assign, { kind: 'refused', message, agoMs: 0 }, firedAt),
+    ack(journal, assign, { kind: 'refused', message, agoMs: 0, ...loginMark(currentTry) }, firedAt),
     now,
   );
+}
+
+function loginMark({ isLoginFailure }: Pick<FailedTry, 'isLoginFailure'>) {
+  return isLoginFailure && { isLoginFailure };
 }
 
 /** The effect that sends the result of an assignment to the operator. */

@@ -6,7 +6,7 @@
 import type { SourcePath, Access, MountedKey } from '../../lib/protocol/protocol.ts';
 import { isObject } from '../../lib/text/json.ts';
 import { ANY_2XX } from '../../lib/http/expect.ts';
-import { SCHEMES, LOGINS, type Expect } from '../../crds/access.ts';
+import { SCHEMES, FIXED_LOGINS, type Expect, type OAuth2 } from '../../crds/access.ts';
 import { isSourcePath } from '../files/read-volumes.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -87,8 +87,25 @@ export function readKeyReference(value: unknown, name: string): MountedKey | nul
 /** Parses the reference to a login, such as `{ type: 'Bearer', secret: 'reload-token' }`. */
 export function readAuth(value: unknown): Access['auth'] {
   if (value === null) return null;
-  const { type, secret } = object(value, 'auth');
-  return { type: oneOf(type, 'type', LOGINS), secret: string(secret, 'secret', 253) };
+  const { type, secret, oauth2, isCertificate } = object(value, 'auth');
+  return {
+    type: oneOf(type, 'type', FIXED_LOGINS),
+    secret: string(secret, 'secret', 253),
+    ...(oauth2 !== undefined && { oauth2: readOAuth2(oauth2) }),
+    ...(isCertificate === true && { isCertificate }),
+  };
+}
+
+function readOAuth2(value: unknown): OAuth2 {
+  const { scopes, endpointParams, ca } = object(value, 'oauth2');
+  const params = Object.entries(object(endpointParams, 'endpointParams'));
+  return {
+    scopes: list(scopes, 'scopes', 64).map((scope) => string(scope, 'scope', 1024)),
+    endpointParams: Object.fromEntries(
+      params.map(([name, text]) => [name, string(text, 'endpointParams', 2048)]),
+    ),
+    ca: readKeyReference(ca, 'ca'),
+  };
 }
 
 function readExpect(value: unknown): Expect {

@@ -6,6 +6,7 @@
 import type { Fields } from './frame-fields.ts';
 import type { DiskRevision, AppProcesses } from '../state/journal.ts';
 import type { SourcePath, Verify } from '../../lib/protocol/protocol.ts';
+import type { TokenCache } from '../../lib/http/oauth2.ts';
 import type { Quote } from '../log/json-log.ts';
 import type { WorkResult } from '../state/work.ts';
 
@@ -32,6 +33,7 @@ export type HandleContext = {
   readonly quote: Quote;
   /** The folder where logins and certificates are mounted. */
   readonly logins: string;
+  readonly tokens?: TokenCache;
   /** The folder where the volume for downloaded models is mounted. */
   readonly models: string;
   /** The time for this step, and the signal that cancels it. */

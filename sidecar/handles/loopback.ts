@@ -1,16 +1,16 @@
 /** The sidecar's HTTP client for the app in the same pod. */
 
-import path from 'node:path';
 import http from 'node:http';
 import https from 'node:https';
-import { isCode, readOrEmpty } from '../files/folder.ts';
-import type { Access, MountedKey } from '../../lib/protocol/protocol.ts';
+import { isCode } from '../files/folder.ts';
+import type { Access } from '../../lib/protocol/protocol.ts';
 import type { Quote } from '../log/json-log.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
-import { loginKeys } from '../../crds/access.ts';
-import { authorization, tlsFor } from '../../lib/http/auth-headers.ts';
+import type { PreparedLogin } from '../../lib/http/login.ts';
+import { tlsFor } from '../../lib/http/auth-headers.ts';
 import { type JudgeOptions, matchExpression, checkAnswer } from '../../lib/http/expect.ts';
-import { type Failure, failed } from '../state/work.ts';
+import { type Failure, failed, failedLogin } from '../state/work.ts';
+import { readMountedKeys, readMountedLogin } from './mounted-login.ts';
 import { PLAIN_HTTP } from './frame-fields.ts';
 import type { HandleContext } from './kind.ts';
 import { Problem } from '../../lib/text/problem.ts';
@@ -27,7 +27,10 @@ export type AppRequest = {
   readonly access?: Access | undefined;
 };
 /** What a request needs from the pod. */
-export type AskContext = Pick<HandleContext, 'quote' | 'logins' | 'timeoutMs' | 'signal'>;
+export type AskContext = Pick<
+  HandleContext,
+  'quote' | 'logins' | 'tokens' | 'timeoutMs' | 'signal'
+>;
 export type AppAnswer =
   /** `asked` describes the request, such as `GET 127.0.0.1:8080/version`. */
   | {
@@ -44,13 +47,14 @@ export type AppAnswer =
  * An unexpected answer is returned as a failure. The message includes the app's text only if `quote` allows it.
  */
 export async function askApp(request: AppRequest, context: AskContext): Promise<AppAnswer> {
-  const startedAt = performance.now();
   const { access = PLAIN_HTTP } = request;
-  const connectOptions = readConnectOptions(access, context.logins);
+  const connectOptions = await readConnectOptions(access, context);
   if (connectOptions instanceof Problem)
-    return failed(
+    return failedLogin(
+      'unavailable',
       `${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions.message}`,
     );
+  const startedAt = performance.now();
   const answer = await askAt('127.0.0.1', request, connectOptions, context);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
   // `absent` means that the connection was refused, so it is safe to send the request again. The
@@ -65,27 +69,24 @@ export function quotingFor({ auth }: Access = PLAIN_HTTP, quote: Quote): Quote {
   return auth === null ? quote : () => null;
 }
 
-/** The TLS options (null for HTTP), and the name and value of the Authorization header. */
+/** The TLS options (null for HTTP), and the login. */
 type ConnectOptions = {
   readonly tls: https.RequestOptions | null;
-  readonly login: readonly string[];
+  readonly login: PreparedLogin;
 };
 
 /** Returns a Problem if the login or the CA certificate is missing. */
-function readConnectOptions(
+async function readConnectOptions(
   { scheme, ca, auth }: Access,
-  logins: string,
-): ConnectOptions | Problem {
-  const certificates = ca === null ? null : readMountedKeys(logins, [ca]);
+  context: AskContext,
+): Promise<ConnectOptions | Problem> {
+  const certificates = ca === null ? null : readMountedKeys(context.logins, [ca]);
   if (certificates instanceof Problem) return certificates;
-  const login = auth === null ? null : readMountedKeys(logins, loginKeys(auth));
+  const login = await readMountedLogin(auth, context);
   if (login instanceof Problem) return login;
   return {
-    tls: scheme === 'HTTP' ? null : tlsFor(certificates?.values[0]),
-    login:
-      auth === null || login === null
-        ? []
-        : ['Authorization', authorization(auth.type, login.values)],
+    tls: scheme === 'HTTP' ? null : { ...tlsFor(certificates?.values[0]), ...login.tls },
+    login,
   };
 }
 
@@ -113,7 +114,6 @@ function askAt(
   const description = describeRequest(host, request);
   const judgeOptions: JudgeOptions = {
     quote: quotingFor(access, quote),
-    login: access.auth?.secret ?? null,
     // RE2 needs much memory, so it is loaded only if the policy has a regular expression.
     match: async (value) =>
       matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),
@@ -122,10 +122,11 @@ function askAt(
     const fail = (what: string, flags: { appReached: boolean; absent?: boolean }) =>
       end(failed(`${description} ${what}`, flags));
     const failAfterConnect = (what: string) => fail(what, { appReached: true });
+    const reject = (what: string) => end(failedLogin('rejected', `${description} ${what}`));
     const hasOwnHost = headers.some(({ name }) => name.toLowerCase() === 'host');
     const allHeaders = [
       ...headers.flatMap((each) => [each.name, each.value]),
-      ...login,
+      ...(login.headers.authorization ? ['Authorization', login.headers.authorization] : []),
       ...(hasOwnHost ? [] : ['Host', hostAndPort(host, port)]),
       ...standardHeaders(method, body),
     ];
@@ -147,6 +148,8 @@ function askAt(
       resolve(answer);
     };
     let clientRequest: http.ClientRequest | undefined;
+    // The step may have been abandoned while it waited for a token.
+    if (signal.aborted) return abort();
     try {
       clientRequest = tls === null ? http.request(options) : https.request({ ...options, ...tls });
     } catch (error) {
@@ -157,14 +160,15 @@ function askAt(
     clientRequest.on('socket', (socket) =>
       socket.on(tls === null ? 'connect' : 'secureConnect', () => (connected = true)),
     );
-    clientRequest.on('error', (error) =>
-      connected
-        ? failAfterConnect(explainResponseError(error))
-        : fail(`could not connect: ${explainConnectError(error)}`, {
-            appReached: false,
-            absent: isCode(error, 'ECONNREFUSED'),
-          }),
-    );
+    clientRequest.on('error', (error) => {
+      const rejection = login.noteRejection(error);
+      if (rejection !== null) return reject(rejection);
+      if (connected) return failAfterConnect(explainResponseError(error));
+      fail(`could not connect: ${explainConnectError(error)}`, {
+        appReached: false,
+        absent: isCode(error, 'ECONNREFUSED'),
+      });
+    });
     clientRequest.on('upgrade', (_, socket) => {
       socket.destroy();
       failAfterConnect('answered 101: that is another protocol');
@@ -186,6 +190,8 @@ function askAt(
         const answered = { status: response.statusCode ?? 0, body: body.toString('utf8') };
         checkAnswer(answered, access.expect, judgeOptions).then(
           (mismatch) => {
+            const rejection = mismatch === null ? null : login.noteRejection(answered);
+            if (rejection !== null) return reject(rejection);
             if (mismatch !== null) return failAfterConnect(mismatch);
             end({
               kind: 'answer',
@@ -231,28 +237,4 @@ function explainResponseError(error: Error): string {
   return isParsing
     ? `did not answer with HTTP: ${errorSummary(error)}`
     : `broke off: ${errorSummary(error)}`;
-}
-
-/**
- * Reads the values of `keys` from their files, such as `<root>/secrets/reload-token/token`. Returns a Problem if one is missing or empty.
- * Nothing is cached, so the next request uses a rotated Secret.
- */
-export function readMountedKeys(
-  root: string,
-  keys: readonly MountedKey[],
-): { readonly values: readonly string[] } | Problem {
-  const values: string[] = [];
-  for (const mountedKey of keys) {
-    const value = readOrEmpty(path.join(root, mountedKey.source, mountedKey.key)).trim();
-    if (value === '') return new Problem(describeMissingKey(mountedKey, keys));
-    values.push(value);
-  }
-  return { values };
-}
-
-function describeMissingKey({ source, key }: MountedKey, required: readonly MountedKey[]): string {
-  const [resource, name] = source.split('/');
-  const kind = resource === 'secrets' ? 'Secret' : 'ConfigMap';
-  const keyNames = required.map((each) => each.key).join(' and ');
-  return `${kind} ${name} gives this pod no ${key}: create it with ${keyNames}. If it has them, restart the pod: it started before the policy named the ${kind}`;
 }

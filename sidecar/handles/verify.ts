@@ -55,10 +55,13 @@ export async function verify(work: VerifyWork, context: HandleContext): Promise<
     const previousAnswer: NotYet | null = previous?.absent ? null : previous;
     const bestResult: NotYet = wasCutShort ? (previousAnswer ?? check) : check;
     if (signal.aborted || tookMs >= work.timeoutMs)
-      return failed(summaryLine(bestResult.message, 400), {
-        appReached: true,
-        absent: bestResult.absent ?? false,
-      });
+      return {
+        ...failed(summaryLine(bestResult.message, 400), {
+          appReached: true,
+          absent: bestResult.absent ?? false,
+        }),
+        ...(bestResult.hasNoLogin && { login: 'unavailable' }),
+      };
     previous = bestResult;
   }
 }
@@ -107,6 +110,7 @@ export type Check =
       readonly message: string;
       readonly absent?: boolean;
       readonly late?: boolean;
+      readonly hasNoLogin?: true;
     }
   | { readonly kind: 'never'; readonly message: string };
 
@@ -209,6 +213,8 @@ export async function checkOverHttp(
       message: answer.message,
       absent: answer.absent === true,
       late: answer.late === true,
+      // An app that rejects a login only after its reload has been broken by the edit.
+      ...(answer.login === 'unavailable' && { hasNoLogin: true }),
     };
   if (expected === null) return { kind: 'proved' };
   const reported = valueIn(answer, jsonPath, quotingFor(access, context.quote));

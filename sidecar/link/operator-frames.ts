@@ -289,7 +289,12 @@ export function buildHello(journal: Journal, now: number, storedCaDigest: string
       proof: running.proof,
       agoMs: msSince(running.at),
     },
-    refused: refused && { ...idOf(refused), message: refused.message, agoMs: msSince(refused.at) },
+    refused: refused && {
+      ...idOf(refused),
+      message: refused.message,
+      agoMs: msSince(refused.at),
+      ...(refused.isLoginFailure && { isLoginFailure: true }),
+    },
     // The step `leave` undoes a try that a newer assignment has replaced. Such a try is not reported.
     trying: currentTry === null || currentTry.step === 'leave' ? null : idOf(currentTry.assign),
     booted,

@@ -11,6 +11,7 @@ import {
   deleteReplacedFiles,
 } from '../files/volume-folders.ts';
 import { runnerFor } from '../handles/index.ts';
+import { checkLogins } from '../handles/check-logins.ts';
 import { verify } from '../handles/verify.ts';
 import type { DiskRevision, StagedTry } from '../state/journal.ts';
 import {
@@ -132,11 +133,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
         return null;
       }
       case 'precheck':
-        return runnerFor(work.assign.handle).precheck(
-          work.assign.handle,
-          work.assign.containerId,
-          contextFor(work),
-        );
+        return precheck(work.assign, contextFor(work));
       case 'swap': {
         // A try's own files were checked when they were staged. Older ones are checked again.
         const damage = work.checked ? null : findDamage(folders, work.to);
@@ -211,6 +208,13 @@ export function createEffectRunner(dependencies: EffectDependencies) {
       }
     },
   };
+}
+
+async function precheck({ handle, containerId, appRuns }: Assign, context: HandleContext) {
+  // A rollback is always tried. An app that is down needs no login: it starts on the new files.
+  const failure = appRuns && !context.isRollback ? await checkLogins(handle, context) : null;
+  if (context.signal.aborted) return failed('the try was abandoned');
+  return failure ?? (await runnerFor(handle).precheck(handle, containerId, context));
 }
 
 /** Names the missing files. If the list of files was too long for one frame, it uses their indexes, which are shorter. */

@@ -67,7 +67,7 @@ export type LastGood = DiskRevision & {
 };
 
 type Refused = Pick<Assign, 'content' | 'revision' | 'attempt'> &
-  Pick<FailedTry, 'message' | 'firedAt'> & { readonly at: number };
+  Pick<FailedTry, 'message' | 'firedAt' | 'isLoginFailure'> & { readonly at: number };
 
 /** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =
@@ -111,6 +111,7 @@ export type FailedTry = {
   readonly assign: Assign;
   readonly message: string;
   readonly firedAt: number | null;
+  readonly isLoginFailure?: true;
 };
 
 /** The process that gets a signal, and its children before the signal. Pids are reused, so each has its start time too. */

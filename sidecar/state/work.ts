@@ -7,6 +7,7 @@
  * An assignment (`Assign`) names the revision that the operator wants this pod to run. An `Ack` is the answer.
  */
 
+import type { LoginFault } from '../../crds/access.ts';
 import type { AppProcesses, DiskRevision, Journal } from './journal.ts';
 import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 
@@ -114,7 +115,13 @@ export type Failure = {
   readonly appReached: boolean;
   /** The app's process or port was not found. */
   readonly absent?: boolean;
+  readonly login?: LoginFault;
 };
+
+/** An app does not act on a request without a valid login. */
+export function failedLogin(login: LoginFault, message: string): Failure {
+  return { ...failed(message), login };
+}
 
 export function failed(message: string, { appReached = false, absent = false } = {}): Failure {
   return { kind: 'failed', message, appReached, ...(absent && { absent }) };

@@ -14,6 +14,7 @@ export type TestCa = {
   /** Issues a server certificate for these DNS names or IPv4 addresses. */
   readonly issue: (
     names: readonly string[],
+    namedCurve?: string,
   ) => Promise<{ readonly cert: string; readonly key: string }>;
 };
 
@@ -30,8 +31,11 @@ export async function testCa(): Promise<TestCa> {
     { name, keys, ...validity, signingAlgorithm: ALGORITHM, extensions },
     webcrypto,
   );
-  const issue = async (names: readonly string[]) => {
-    const leafKeys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+  const issue = async (names: readonly string[], namedCurve: string = ALGORITHM.namedCurve) => {
+    const leafKeys = await webcrypto.subtle.generateKey({ ...ALGORITHM, namedCurve }, true, [
+      'sign',
+      'verify',
+    ]);
     const altNames = new SubjectAlternativeNameExtension(
       names.map((value) => ({ type: /^[\d.]+$/.test(value) ? 'ip' : 'dns', value })),
     );

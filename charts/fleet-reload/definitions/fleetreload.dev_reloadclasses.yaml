@@ -354,13 +354,15 @@ spec:
                               - secret
                             properties:
                               type:
-                                description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
+                                description: The type of login. Basic sends a username and password, and Bearer sends a token. OAuth2 gets a token with client credentials. Certificate presents a TLS client certificate.
                                 type: string
                                 enum:
                                   - Basic
                                   - Bearer
+                                  - OAuth2
+                                  - Certificate
                               secret:
-                                description: A Secret in the policy's namespace. It must contain the keys username and password for Basic, or token for Bearer.
+                                description: A Secret in the policy's namespace. Its keys are username and password for Basic; token for Bearer; clientId, clientSecret and tokenUrl for OAuth2; tls.crt and tls.key for Certificate.
                                 type: object
                                 required:
                                   - name
@@ -373,6 +375,97 @@ spec:
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                              oauth2:
+                                description: Options for the type OAuth2.
+                                type: object
+                                properties:
+                                  scopes:
+                                    description: The scopes to request.
+                                    type: array
+                                    maxItems: 16
+                                    items:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 256
+                                    x-kubernetes-list-type: set
+                                  endpointParams:
+                                    description: Additional parameters of the token request, such as audience.
+                                    type: array
+                                    maxItems: 8
+                                    items:
+                                      type: object
+                                      required:
+                                        - name
+                                        - value
+                                      properties:
+                                        name:
+                                          description: The parameter's name.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 64
+                                        value:
+                                          description: The parameter's value. Do not use this for secrets.
+                                          type: string
+                                          maxLength: 512
+                                    x-kubernetes-list-type: map
+                                    x-kubernetes-list-map-keys:
+                                      - name
+                                  ca:
+                                    description: PEM-encoded CA certificates for the token server. Defaults to the publicly trusted CAs.
+                                    type: object
+                                    properties:
+                                      configMap:
+                                        description: A ConfigMap in the policy's namespace.
+                                        type: object
+                                        required:
+                                          - name
+                                        properties:
+                                          name:
+                                            description: The ConfigMap's name.
+                                            type: string
+                                            minLength: 1
+                                            maxLength: 253
+                                            x-kubernetes-validations:
+                                              - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                                message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                          key:
+                                            description: The key to select.
+                                            type: string
+                                            default: ca.crt
+                                            minLength: 1
+                                            maxLength: 253
+                                            x-kubernetes-validations:
+                                              - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                                message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                      secret:
+                                        description: A Secret in the policy's namespace.
+                                        type: object
+                                        required:
+                                          - name
+                                        properties:
+                                          name:
+                                            description: The Secret's name.
+                                            type: string
+                                            minLength: 1
+                                            maxLength: 253
+                                            x-kubernetes-validations:
+                                              - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                                message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                          key:
+                                            description: The key to select.
+                                            type: string
+                                            default: ca.crt
+                                            minLength: 1
+                                            maxLength: 253
+                                            x-kubernetes-validations:
+                                              - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                                message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                    x-kubernetes-validations:
+                                      - rule: has(self.configMap) != has(self.secret)
+                                        message: ca must specify exactly one of configMap or secret
+                            x-kubernetes-validations:
+                              - rule: "!has(self.oauth2) || self.type == 'OAuth2'"
+                                message: auth.oauth2 can only be set when auth.type is OAuth2
                           expect:
                             description: The criteria for a successful response. Defaults to any 2xx status.
                             type: object
@@ -421,6 +514,8 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!has(self.ca) || self.scheme == 'HTTPS'"
                             message: ca can only be set when scheme is HTTPS
+                          - rule: "!has(self.auth) || self.auth.type != 'Certificate' || self.scheme == 'HTTPS'"
+                            message: auth.type can only be Certificate when scheme is HTTPS
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -520,6 +615,126 @@ spec:
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                              auth:
+                                description: A login, such as OAuth2 or a client certificate. Its header replaces that of token or basicAuth. The Secret requires the same annotation. For OAuth2, add the token server's origin after a comma.
+                                type: object
+                                required:
+                                  - type
+                                  - secret
+                                properties:
+                                  type:
+                                    description: The type of login. Basic sends a username and password, and Bearer sends a token. OAuth2 gets a token with client credentials. Certificate presents a TLS client certificate.
+                                    type: string
+                                    enum:
+                                      - Basic
+                                      - Bearer
+                                      - OAuth2
+                                      - Certificate
+                                  secret:
+                                    description: A Secret in the policy's namespace. Its keys are username and password for Basic; token for Bearer; clientId, clientSecret and tokenUrl for OAuth2; tls.crt and tls.key for Certificate.
+                                    type: object
+                                    required:
+                                      - name
+                                    properties:
+                                      name:
+                                        description: The Secret's name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                  oauth2:
+                                    description: Options for the type OAuth2.
+                                    type: object
+                                    properties:
+                                      scopes:
+                                        description: The scopes to request.
+                                        type: array
+                                        maxItems: 16
+                                        items:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 256
+                                        x-kubernetes-list-type: set
+                                      endpointParams:
+                                        description: Additional parameters of the token request, such as audience.
+                                        type: array
+                                        maxItems: 8
+                                        items:
+                                          type: object
+                                          required:
+                                            - name
+                                            - value
+                                          properties:
+                                            name:
+                                              description: The parameter's name.
+                                              type: string
+                                              minLength: 1
+                                              maxLength: 64
+                                            value:
+                                              description: The parameter's value. Do not use this for secrets.
+                                              type: string
+                                              maxLength: 512
+                                        x-kubernetes-list-type: map
+                                        x-kubernetes-list-map-keys:
+                                          - name
+                                      ca:
+                                        description: PEM-encoded CA certificates for the token server. Defaults to the publicly trusted CAs.
+                                        type: object
+                                        properties:
+                                          configMap:
+                                            description: A ConfigMap in the policy's namespace.
+                                            type: object
+                                            required:
+                                              - name
+                                            properties:
+                                              name:
+                                                description: The ConfigMap's name.
+                                                type: string
+                                                minLength: 1
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                                    message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                              key:
+                                                description: The key to select.
+                                                type: string
+                                                default: ca.crt
+                                                minLength: 1
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                                    message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                          secret:
+                                            description: A Secret in the policy's namespace.
+                                            type: object
+                                            required:
+                                              - name
+                                            properties:
+                                              name:
+                                                description: The Secret's name.
+                                                type: string
+                                                minLength: 1
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                                    message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                              key:
+                                                description: The key to select.
+                                                type: string
+                                                default: ca.crt
+                                                minLength: 1
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                                    message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                        x-kubernetes-validations:
+                                          - rule: has(self.configMap) != has(self.secret)
+                                            message: ca must specify exactly one of configMap or secret
+                                x-kubernetes-validations:
+                                  - rule: "!has(self.oauth2) || self.type == 'OAuth2'"
+                                    message: auth.oauth2 can only be set when auth.type is OAuth2
                               headers:
                                 description: Additional request headers, such as a tenant ID.
                                 type: array
@@ -676,6 +891,126 @@ spec:
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                              auth:
+                                description: A login, such as OAuth2 or a client certificate. Its header replaces that of token or basicAuth. The Secret requires the same annotation. For OAuth2, add the token server's origin after a comma.
+                                type: object
+                                required:
+                                  - type
+                                  - secret
+                                properties:
+                                  type:
+                                    description: The type of login. Basic sends a username and password, and Bearer sends a token. OAuth2 gets a token with client credentials. Certificate presents a TLS client certificate.
+                                    type: string
+                                    enum:
+                                      - Basic
+                                      - Bearer
+                                      - OAuth2
+                                      - Certificate
+                                  secret:
+                                    description: A Secret in the policy's namespace. Its keys are username and password for Basic; token for Bearer; clientId, clientSecret and tokenUrl for OAuth2; tls.crt and tls.key for Certificate.
+                                    type: object
+                                    required:
+                                      - name
+                                    properties:
+                                      name:
+                                        description: The Secret's name.
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 253
+                                        x-kubernetes-validations:
+                                          - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                  oauth2:
+                                    description: Options for the type OAuth2.
+                                    type: object
+                                    properties:
+                                      scopes:
+                                        description: The scopes to request.
+                                        type: array
+                                        maxItems: 16
+                                        items:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 256
+                                        x-kubernetes-list-type: set
+                                      endpointParams:
+                                        description: Additional parameters of the token request, such as audience.
+                                        type: array
+                                        maxItems: 8
+                                        items:
+                                          type: object
+                                          required:
+                                            - name
+                                            - value
+                                          properties:
+                                            name:
+                                              description: The parameter's name.
+                                              type: string
+                                              minLength: 1
+                                              maxLength: 64
+                                            value:
+                                              description: The parameter's value. Do not use this for secrets.
+                                              type: string
+                                              maxLength: 512
+                                        x-kubernetes-list-type: map
+                                        x-kubernetes-list-map-keys:
+                                          - name
+                                      ca:
+                                        description: PEM-encoded CA certificates for the token server. Defaults to the publicly trusted CAs.
+                                        type: object
+                                        properties:
+                                          configMap:
+                                            description: A ConfigMap in the policy's namespace.
+                                            type: object
+                                            required:
+                                              - name
+                                            properties:
+                                              name:
+                                                description: The ConfigMap's name.
+                                                type: string
+                                                minLength: 1
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                                    message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                              key:
+                                                description: The key to select.
+                                                type: string
+                                                default: ca.crt
+                                                minLength: 1
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                                    message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                          secret:
+                                            description: A Secret in the policy's namespace.
+                                            type: object
+                                            required:
+                                              - name
+                                            properties:
+                                              name:
+                                                description: The Secret's name.
+                                                type: string
+                                                minLength: 1
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                                    message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                                              key:
+                                                description: The key to select.
+                                                type: string
+                                                default: ca.crt
+                                                minLength: 1
+                                                maxLength: 253
+                                                x-kubernetes-validations:
+                                                  - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
+                                                    message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
+                                        x-kubernetes-validations:
+                                          - rule: has(self.configMap) != has(self.secret)
+                                            message: ca must specify exactly one of configMap or secret
+                                x-kubernetes-validations:
+                                  - rule: "!has(self.oauth2) || self.type == 'OAuth2'"
+                                    message: auth.oauth2 can only be set when auth.type is OAuth2
                               headers:
                                 description: Additional request headers, such as a tenant ID.
                                 type: array

@@ -235,6 +235,25 @@ test('with a login, each sidecar sends the probe, and the operator reads no Secr
   assert.deepEqual(asked[0], { port: 9090, path: '/health', access, timeoutMs: 5000 });
 });
 
+for (const [login, failing, control, isHeld, title] of [
+  ['unavailable', ['uid-1'], ['uid-3'], true, 'a canary that gets no token holds the rollout'],
+  ['rejected', ['uid-1', 'uid-3'], ['uid-3'], true, 'a login that stable rejects too is no outage'],
+  ['rejected', ['uid-1'], [], true, 'a rejected login holds the last wave'],
+  ['rejected', ['uid-1'], ['uid-3'], false, 'an edit that breaks the login fails the gate'],
+] as const)
+  test(title, async () => {
+    const askPod = async (uid: string) =>
+      failing.some((it) => it === uid) ? { login, message: 'no' } : null;
+    const gate = gateOn(9090, { auth: AUTH }, { askPod });
+    const outcome = await gate.measure(aBake({ measure: { control } }), neverAborted);
+    if (isHeld)
+      assert.deepEqual(
+        { ...outcome, message: '' },
+        { kind: 'unknown', mistake: true, message: '' },
+      );
+    else assert.deepEqual(failureMessages(outcome), ['web-1: no']);
+  });
+
 test('for pods without a sidecar, the operator reads the login and the CA, and does not quote the response', async (t) => {
   const authority = await makeAuthority(Date.now());
   const tls = await issue(authority, ['web.shop.svc'], Date.now());
@@ -423,7 +442,15 @@ function gateOn(
   const podOf = podsAt('127.0.0.1');
   const ask = createAsk(turnedClock(), () => true);
   const askPod = async () => 'answered 500';
-  return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: pLimit(1), askPod, ...overrides });
+  return httpGate(parsed, {
+    kube: aKube({}),
+    ask,
+    askServer: ask,
+    podOf,
+    inTurn: pLimit(1),
+    askPod,
+    ...overrides,
+  });
 }
 
 /** The failure messages, with the random port replaced by 8080. */

@@ -10,11 +10,13 @@ import { isSlowToCompile } from '../../../crds/re2.ts';
 import {
   type Expect,
   keysOf,
-  loginKeys,
+  type LoginFault,
   accessToWire,
   expectToWire,
 } from '../../../crds/access.ts';
-import { authorization, tlsFor } from '../../http/auth-headers.ts';
+import { tlsFor } from '../../http/auth-headers.ts';
+import { createTokenCache, type TokenCache } from '../../http/oauth2.ts';
+import { readLogin } from '../../http/read-login.ts';
 import {
   type JudgeOptions,
   type MatchResult,
@@ -29,6 +31,7 @@ import {
   type Gate,
   type GateRunner,
   mistake,
+  type Outcome,
   reachable,
   unknown,
   type ReachablePod,
@@ -47,6 +50,8 @@ const MAX_BODY_BYTES = 64 * 1024;
 /** The most requests of one gate at once, so that other gates get their turn. */
 const MAX_CONCURRENT_REQUESTS = 16;
 const MAX_MESSAGE_LENGTH = 160;
+/** The message of a failed login ends with advice. */
+const MAX_LOGIN_MESSAGE_LENGTH = 300;
 const MAX_ENDPOINT_LENGTH = 40;
 
 export const http: GateRunner<HttpSpec> = {
@@ -54,11 +59,18 @@ export const http: GateRunner<HttpSpec> = {
   measure: httpGate,
 };
 
-type HttpGateContext = Pick<GateContext, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askPod'>;
+type HttpGateContext = Pick<
+  GateContext,
+  'kube' | 'ask' | 'askServer' | 'podOf' | 'inTurn' | 'askPod'
+>;
 /** Sends the request to one pod. Resolves to what is wrong with the answer, or null. */
 type Probe = (pod: ReachablePod, signal: AbortSignal) => Promise<Fault | null>;
 /** `isBlocked`: the request timed out or was reset, as behind a NetworkPolicy or a strict mesh. */
-type Fault = { readonly message: string; readonly isBlocked?: boolean };
+type Fault = {
+  readonly message: string;
+  readonly isBlocked?: boolean;
+  readonly login?: LoginFault;
+};
 
 const BLOCKED_CODES = /TOO_SLOW|TIMEOUT|TIMEDOUT|RESET|SOCKET|UNREACH|EPIPE/;
 /** How many pods on stable are probed when the canary fails. */
@@ -68,6 +80,7 @@ const MAX_CONTROL_PODS = 3;
 export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
   const expect = expectToWire(spec.expect);
   const expression = expect.matches === null ? null : expressionOf(expect.matches, context.inTurn);
+  const tokens = createTokenCache();
   return {
     name: spec.name,
     spec,
@@ -81,13 +94,15 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       const sidecarHasCredentials = hasSidecars && keysOf(spec).length > 0;
       const probe = sidecarHasCredentials
         ? throughSidecar
-        : await probeDirectly(spec, { policy, expect, expression }, context);
+        : await probeDirectly(spec, { policy, expect, expression, tokens }, context);
       if (probe instanceof Problem) return mistake(probe.message);
       const fallback = hasSidecars && !sidecarHasCredentials ? throughSidecar : null;
 
       const pods = reachable(measure, context.podOf);
-      const faults = await probeAll(pods, probe, fallback, signal);
-      const isBlocked = faults.length === pods.length && faults.every((it) => it.isBlocked);
+      const allFaults = await probeAll(pods, probe, fallback, signal);
+      // A pod that has no login to send says nothing about the edit.
+      const faults = allFaults.filter(({ login }) => login !== 'unavailable');
+      if (faults.length === 0 && allFaults[0]) return mistake(allFaults[0].message);
 
       // If the canary has failed, probe pods on stable too. `reachable` reads only `canary`.
       const onStable =
@@ -96,17 +111,12 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
           : reachable({ ...measure, canary: measure.control }, context.podOf);
       const control = onStable.slice(0, MAX_CONTROL_PODS);
       const controlFaults = await probeAll(control, probe, fallback, signal);
-      const [example] = controlFaults;
-      const stableFailsToo = example !== undefined && controlFaults.length === control.length;
-      if (stableFailsToo) {
-        const summary = isBlocked ? 'the pods cannot be reached' : 'the gate proves nothing';
-        const message = `${summary}: pods on stable fail it, too: ${example.message}`;
-        return { kind: 'unknown', message, mistake: true, ...(!isBlocked && { isOutage: true }) };
-      }
-      // Only a pod on stable or an earlier wave can show that the operator is able to reach pods.
-      const hasNeverReachedPods = isBlocked && control.length === 0 && measure.wave === 0;
-      if (hasNeverReachedPods && faults[0])
-        return mistake(`the pods cannot be reached: ${faults[0].message}`);
+      const doubt = findDoubt(
+        { pods, faults },
+        { pods: control, faults: controlFaults },
+        measure.wave,
+      );
+      if (doubt !== null) return doubt;
       return {
         kind: 'answers',
         asked: pods.map(({ uid }) => uid),
@@ -114,6 +124,28 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       };
     },
   };
+}
+
+type Probed = { readonly pods: readonly ReachablePod[]; readonly faults: readonly Fault[] };
+
+/** Returns an outcome that holds the rollout if the canary's faults prove nothing against the edit. */
+function findDoubt(canary: Probed, control: Probed, wave: number): Outcome | null {
+  const { pods, faults } = canary;
+  const isBlocked = faults.length === pods.length && faults.every((it) => it.isBlocked);
+  const [example] = control.faults;
+  const stableFailsToo = example !== undefined && control.faults.length === control.pods.length;
+  if (stableFailsToo) {
+    if (example.login) return mistake(example.message);
+    const summary = isBlocked ? 'the pods cannot be reached' : 'the gate proves nothing';
+    const message = `${summary}: pods on stable fail it, too: ${example.message}`;
+    return { kind: 'unknown', message, mistake: true, ...(!isBlocked && { isOutage: true }) };
+  }
+  const [first] = faults;
+  if (first === undefined || control.pods.length > 0) return null;
+  // Only a pod on stable that accepts the login can show that the edit has broken it.
+  if (faults.every(({ login }) => login)) return mistake(first.message);
+  // Only a pod on stable or an earlier wave can show that the operator is able to reach pods.
+  return isBlocked && wave === 0 ? mistake(`the pods cannot be reached: ${first.message}`) : null;
 }
 
 /**
@@ -134,7 +166,8 @@ async function probeAll(
       if (inside === null || fault.isBlocked) fault = inside;
     }
     if (fault === null) return [];
-    const message = cut(`${pod.name}${fault.message}`, MAX_MESSAGE_LENGTH);
+    const maxLength = fault.login ? MAX_LOGIN_MESSAGE_LENGTH : MAX_MESSAGE_LENGTH;
+    const message = cut(`${pod.name}${fault.message}`, maxLength);
     return [{ ...fault, pod: pod.name, message }];
   });
   return faults.flat();
@@ -149,8 +182,9 @@ function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: HttpGat
     timeoutMs: TIMEOUT_MS,
   };
   return async ({ uid }) => {
-    const message = await askPod(uid, question);
-    return message === null ? null : { message: `: ${message}` };
+    const fault = await askPod(uid, question);
+    if (typeof fault === 'string') return { message: `: ${fault}` };
+    return fault && { ...fault, message: `: ${fault.message}` };
   };
 }
 
@@ -158,37 +192,33 @@ type Expectation = {
   readonly policy: ReloadPolicy;
   readonly expect: Expect;
   readonly expression: Expression | null;
+  readonly tokens: TokenCache;
 };
 
 /** Sends the requests from the operator. Returns a Problem if the login or the CA cannot be read. */
 async function probeDirectly(
   spec: HttpSpec,
-  { policy, expect, expression }: Expectation,
-  { kube, ask, podOf, inTurn }: HttpGateContext,
+  { policy, expect, expression, tokens }: Expectation,
+  { kube, ask, askServer, podOf, inTurn }: HttpGateContext,
 ): Promise<Probe | Problem> {
   const { namespace } = policy.metadata;
-  const { ca, auth } = accessToWire(spec);
+  const login = await readLogin(spec.auth, null, { kube, namespace, askServer, tokens });
+  if (login instanceof Problem) return login;
+  const { ca } = accessToWire(spec);
   const certificates = ca === null ? null : await readKeys(kube, namespace, [ca]);
   if (certificates instanceof Problem) return certificates;
   const secureContext =
-    certificates === null ? null : await loadCa(certificates.values.join('\n'), inTurn);
+    certificates === null ? null : await loadCa(certificates.values.join('\n'), inTurn, login.tls);
   if (secureContext instanceof Problem) return secureContext;
-  const login = auth === null ? null : await readKeys(kube, namespace, loginKeys(auth));
-  if (login instanceof Problem) return login;
   // The name in the certificate is not checked: the pod is asked by its address.
   const tls =
     secureContext === null
-      ? tlsFor(undefined)
+      ? { ...tlsFor(undefined), ...login.tls }
       : { secureContext, checkServerIdentity: () => undefined };
-  const headers =
-    auth === null || login === null
-      ? {}
-      : { authorization: authorization(auth.type, login.values) };
   // An app may repeat the login that it was sent.
   const mayQuoteAnswers = spec.auth === undefined && mayQuote(policy);
   const judgeOptionsFor = (uid: string): JudgeOptions => ({
     quote: (text) => (mayQuoteAnswers && !hasSecret(podOf(uid) ?? {}) ? text : null),
-    login: spec.auth?.secret.name ?? null,
     match: async (value) => (await expression?.probe(value)) ?? 'matches',
   });
   // Messages name the port and path, because an app may have several endpoints.
@@ -201,7 +231,7 @@ async function probeDirectly(
         path,
         method: 'GET',
         tls,
-        headers,
+        headers: login.headers,
         timeoutMs: TIMEOUT_MS,
         maxBytes: MAX_BODY_BYTES,
       },
@@ -212,6 +242,8 @@ async function probeDirectly(
         ? await checkAnswer(answer, expect, judgeOptionsFor(uid))
         : answer.message;
     if (message === null) return null;
+    const rejection = login.noteRejection(answer);
+    if (rejection !== null) return { message: `${endpoint} ${rejection}`, login: 'rejected' };
     const isBlocked = answer.kind === 'no answer' && BLOCKED_CODES.test(answer.code ?? '');
     return { message: `${endpoint} ${message}`, isBlocked };
   };

@@ -1,9 +1,12 @@
 /** Sends the requests of a metrics gate to its server, with the headers, token and CA that the gate names. */
 
 import type { ServerAccess } from '../../../crds/gates/metrics.ts';
-import type { GateContext, Outcome } from '../gate.ts';
+import { type GateContext, mistake, type Outcome } from '../gate.ts';
 import { type HttpAnswer, loadCa } from '../../http/ask.ts';
 import { authorization } from '../../http/auth-headers.ts';
+import { describeRejection } from '../../http/login.ts';
+import type { TokenCache } from '../../http/oauth2.ts';
+import { readLogin } from '../../http/read-login.ts';
 import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
 import { Problem } from '../../text/problem.ts';
 
@@ -17,6 +20,7 @@ export type MetricsServer = Exclude<Awaited<ReturnType<typeof connectToServer>>,
 type ServerContext = Pick<GateContext, 'kube' | 'askServer' | 'inTurn'> & {
   readonly namespace: string;
   readonly signal: AbortSignal;
+  readonly tokens: TokenCache;
 };
 
 /** Reads the Secrets for one round. Returns a Problem if one cannot be read, or may not be sent to this server. */
@@ -27,17 +31,20 @@ export async function connectToServer(
 ) {
   const { kube, askServer, inTurn, namespace, signal } = context;
   const url = new URL(address);
-  const headers = await readHeaders(access, (secret) =>
+  const ownHeaders = await readHeaders(access, (secret) =>
     readSecretFor(url.origin, kube, namespace, { secret }),
   );
-  if (headers instanceof Problem) return headers;
+  if (ownHeaders instanceof Problem) return ownHeaders;
+  const login = await readLogin(access.auth, url.origin, context);
+  if (login instanceof Problem) return login;
+  const headers = { ...ownHeaders, ...login.headers };
   const certificates = access.ca && (await readSecret(kube, namespace, access.ca));
   if (certificates instanceof Problem) return certificates;
-  const secureContext = certificates && (await loadCa(certificates.value, inTurn));
+  const secureContext = certificates && (await loadCa(certificates.value, inTurn, login.tls));
   if (secureContext instanceof Problem) return secureContext;
   const common = {
     origin: url.origin,
-    tls: secureContext ? { secureContext } : {},
+    tls: secureContext ? { secureContext } : login.tls,
     timeoutMs: TIMEOUT_MS,
     maxBytes: MAX_BODY_BYTES,
   };
@@ -56,13 +63,22 @@ export async function connectToServer(
         ? ({ method: 'POST', headers: formHeaders, body: form.toString() } as const)
         : ({ method: 'GET', headers } as const);
       const answer = await askServer({ ...common, ...request, path }, signal);
+      const rejection = login.noteRejection(answer) ?? describeFixedRejection(access, answer);
+      if (rejection !== null) return mistake(`the server ${rejection}`);
       return await inTurn(async () => read(answer));
     },
   };
 }
 
-export function sendsSecret({ token, basicAuth, headers = [] }: ServerAccess): boolean {
+/** A rejected `token` or `basicAuth` holds the rollout, as a rejected `auth` does. */
+function describeFixedRejection({ token, basicAuth }: ServerAccess, answer: HttpAnswer) {
+  const secret = (basicAuth ?? token)?.secret;
+  return secret && answer.kind === 'answer' ? describeRejection(answer.status, secret.name) : null;
+}
+
+export function sendsSecret({ auth, token, basicAuth, headers = [] }: ServerAccess): boolean {
   return (
+    auth !== undefined ||
     token !== undefined ||
     basicAuth !== undefined ||
     headers.some(({ secret }) => secret !== undefined)

@@ -16,6 +16,7 @@ import {
   type PodOf,
   unknown,
 } from '../gate.ts';
+import { createTokenCache } from '../../http/oauth2.ts';
 import { cut } from '../../text/cut.ts';
 import { atPath, parseJson } from '../../text/json.ts';
 import { Problem } from '../../text/problem.ts';
@@ -76,6 +77,7 @@ export function metricsGate(
   const { prometheus, json } = spec;
   const { podOf } = context;
   const address = serverAddress(spec);
+  const tokens = createTokenCache();
   const read = chooseReader(spec, podOf);
   return {
     name: spec.name,
@@ -87,7 +89,7 @@ export function metricsGate(
       const server = await connectToServer(
         address,
         { ...prometheus, ...json },
-        { ...context, namespace, signal },
+        { ...context, namespace, signal, tokens },
       );
       return server instanceof Problem ? mistake(server.message) : await read(server, measure);
     },

@@ -12,7 +12,7 @@ import {
   holdUntil,
   type Snapshot,
 } from '../state/index.ts';
-import { isNextStart, isSince, runsCandidate, unpinnedSince } from '../pods/index.ts';
+import { awaitsLogin, isNextStart, isSince, runsCandidate, unpinnedSince } from '../pods/index.ts';
 import { waitingReleases } from '../releases/index.ts';
 import { currentNoRoom } from './no-room.ts';
 
@@ -112,4 +112,17 @@ export function holdStartByUnpinnedPods(snapshot: Snapshot): Hold | null {
   const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
   if (hasNewTemplate || snapshot.harm !== undefined) return null;
   return holdByUnpinnedPods(snapshot);
+}
+
+/** A sidecar cannot log in to its app. Its pod tries again, and no other pod gets the candidate. */
+export function holdByLogin(snapshot: Snapshot): Hold | null {
+  const [text] = snapshot.pods
+    .filter((pod) => awaitsLogin(snapshot, pod) && isRetried(pod))
+    .map(({ name, refused }) => `${name}: ${refused?.message}`)
+    .toSorted();
+  return text === undefined ? null : holdIndefinitely({ reason: 'LoginFailed', text });
+}
+
+function isRetried({ link, role, isLost }: TargetPod): boolean {
+  return link.kind === 'connected' && role !== 'stable' && role !== 'ignored' && !isLost;
 }

@@ -36,6 +36,7 @@ import {
 import {
   holdByBlockedWebhook,
   holdByConflict,
+  holdByLogin,
   holdByNoRoom,
   holdBySources,
   holdByUnpinnedPods,
@@ -57,6 +58,11 @@ import { holdStartByArgo } from './argo-holds.ts';
 
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
+  return holdOfRetries(snapshot) ?? holdByLogin(snapshot);
+}
+
+/** The holds that also stop the retry of a failed login. */
+export function holdOfRetries(snapshot: Snapshot): Hold | null {
   const { rollout } = snapshot;
   if (isActive(rollout) && rollout.noWaves === 'GoingBack') return holdWhileGoingBack(snapshot);
   return (

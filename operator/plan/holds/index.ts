@@ -5,7 +5,7 @@ export { holdsOnlyTheEdit } from './fault-holds.ts';
 export { awaitsPerson, hasChange, listAnswers, replacesPodsFor } from './fleet-holds.ts';
 export { createLimitJudge, isCounted } from './fleet-limit.ts';
 export { createChangeJudge } from './fleet-order.ts';
-export { currentHold, currentStop, holdBeforeStart } from './holds.ts';
+export { currentHold, holdOfRetries, currentStop, holdBeforeStart } from './holds.ts';
 export { isHeldBy, keepWaiting } from './keep-waiting.ts';
 export { mayLeaveNow } from './leaving.ts';
 export { finishesFirst } from './next-revision.ts';

@@ -11,6 +11,7 @@ import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Attempt, Revision, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import type { View } from '../state/index.ts';
 import {
+  awaitsLogin,
   createAssignment,
   hasRefused,
   isExhausted,
@@ -20,7 +21,7 @@ import {
   nextAttempt,
   returnsAtOnce,
 } from '../pods/index.ts';
-import { currentHold, currentStop } from '../holds/index.ts';
+import { currentHold, currentStop, holdOfRetries } from '../holds/index.ts';
 import { hasSlot } from '../waves/index.ts';
 import { createBudget, type ReloadBudget } from './reload-budget.ts';
 import { podsThatSkipStable } from './skip-stable.ts';
@@ -54,11 +55,15 @@ export function admitPods(
   for (const pod of reached) returningOutsideWave.delete(pod);
   const returning = [...returningOutsideWave];
   const budget = createBudget(view, { isHeld: currentHold(view) !== null, returning });
+  // A failed login holds the rollout, and only a retry can end that hold.
+  const loginBudget = reached.some((pod) => awaitsLogin(view, pod) && pod.link.kind === 'connected')
+    ? createBudget(view, { isHeld: holdOfRetries(view) !== null, returning })
+    : budget;
   const admitted = new Map<Uid, Attempt>();
   const waiting = new Set<Uid>();
   const turnedAway: TargetPod[] = [];
   for (const pod of reached) {
-    const attempt = tryToAdmit(view, pod, candidate, budget);
+    const attempt = tryToAdmit(view, pod, candidate, awaitsLogin(view, pod) ? loginBudget : budget);
     if (attempt !== null) admitted.set(pod.uid, attempt);
     else if (mayStayOnSuperseded(view, pod) && budget.isFreedSoon()) waiting.add(pod.uid);
     else turnedAway.push(pod);

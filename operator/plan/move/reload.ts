@@ -63,9 +63,11 @@ function sidecarTimes(view: View, assignments: readonly Assignment[]): readonly 
   ];
 }
 
-/** A pod that has refused a rollback is asked again after a pause. */
+/** A pod that has refused a rollback, or could not log in, is asked again after a pause. */
 function retryTimes(view: View): readonly Millis[] {
-  const refusing = view.pods.filter(({ refused }) => refused?.revision === view.stable);
+  const refusing = view.pods.filter(
+    ({ refused }) => refused?.isLoginFailure || refused?.revision === view.stable,
+  );
   return refusing.flatMap((pod) => retryWaitsUntil(view, pod) ?? []);
 }
 

@@ -30,6 +30,9 @@ const ROLLBACK_RETRIES = 2;
  */
 const ROLLBACK_RETRY_MS: Millis = 3_000;
 
+/** A failed login is retried at this interval, without a limit. */
+const LOGIN_RETRY_MS: Millis = 15_000;
+
 export function createAssignment(view: View, pod: TargetPod, revision: Revision): Assignment {
   return { uid: pod.uid, pod: pod.name, revision, attempt: nextAttempt(view, pod, revision) };
 }
@@ -42,7 +45,7 @@ export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revisi
   const newAttempt = `${attemptSeries(snapshot, pod)}${refusals + 1}`;
   const isFirstTry = refused === null || refusals <= 0;
   if (isFirstTry) return newAttempt;
-  const hasRetriesLeft = refusals <= allowedRetries(snapshot);
+  const hasRetriesLeft = refused.isLoginFailure || refusals <= allowedRetries(snapshot);
   const mayRetry = hasRetriesLeft && retryWaitsUntil(snapshot, pod) === null;
   return mayRetry ? newAttempt : refused.attempt;
 }
@@ -52,15 +55,23 @@ export function hasRefused(pod: TargetPod, revision: Revision, snapshot: Snapsho
   return countRefusedTries(snapshot, pod, revision) > 0;
 }
 
+/** The pod's last try at the candidate ended with a failed login. */
+export function awaitsLogin(snapshot: Snapshot, pod: TargetPod): boolean {
+  const { candidate } = snapshot;
+  if (!pod.refused?.isLoginFailure || candidate === null) return false;
+  return hasRefused(pod, candidate, snapshot);
+}
+
 /** The pod refused the revision in this rollout, and has no retries left. */
 export function isExhausted(snapshot: Snapshot, pod: TargetPod, revision: Revision): boolean {
+  if (awaitsLogin(snapshot, pod)) return false;
   return countRefusedTries(snapshot, pod, revision) > allowedRetries(snapshot);
 }
 
-/** When a pod that refused a rollback may be asked again. Null if it need not wait. */
+/** When a pod that refused a rollback, or could not log in, may be asked again. Null if it need not wait. */
 export function retryWaitsUntil({ rollout, now }: Snapshot, { refused }: TargetPod): Millis | null {
-  if (refused === null || !wasGivenUp(rollout)) return null;
-  const until = refused.at + ROLLBACK_RETRY_MS;
+  if (refused === null || !(refused.isLoginFailure || wasGivenUp(rollout))) return null;
+  const until = refused.at + (refused.isLoginFailure ? LOGIN_RETRY_MS : ROLLBACK_RETRY_MS);
   return now < until ? until : null;
 }
 

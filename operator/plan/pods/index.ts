@@ -1,6 +1,7 @@
 /** What does each pod run, and is it healthy? */
 
 export {
+  awaitsLogin,
   createAssignment,
   hasRefused,
   isExhausted,

@@ -42,7 +42,10 @@ export const http = handleRunner({
     const body = readBody(handle.bodyKey, context);
     if (typeof body !== 'string') return body;
     const answer = await askApp({ ...handle, body }, context);
-    return answer.kind === 'answer' ? { kind: 'fired', at: firedAt } : answer;
+    if (answer.kind === 'answer') return { kind: 'fired', at: firedAt };
+    if (answer.login !== 'unavailable') return answer;
+    // A fix must reach a crashed app even while the token server is down.
+    return { ...answer, absent: (await checkPort(handle.port, context.proc)) !== null };
   },
 });
 

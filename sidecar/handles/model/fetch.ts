@@ -24,7 +24,7 @@ import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { loginKeys, signingKeys } from '../../../crds/access.ts';
 import { authorization, signS3Request } from '../../../lib/http/auth-headers.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
-import { readMountedKeys } from '../loopback.ts';
+import { readMountedKeys } from '../mounted-login.ts';
 import {
   type Fields,
   integer,

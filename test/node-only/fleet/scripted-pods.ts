@@ -92,7 +92,7 @@ export function refuse(
   fleet: Fleet,
   { name, asked }: TargetPod,
   message: string,
-  isUnfired = false,
+  marks: { readonly isUnfired?: true; readonly isLoginFailure?: true } = {},
 ): void {
   if (asked)
     change(fleet, name, {
@@ -102,7 +102,7 @@ export function refuse(
         attempt: asked.attempt,
         at: fleet.now,
         message,
-        ...(isUnfired && { isUnfired }),
+        ...marks,
       },
     });
 }

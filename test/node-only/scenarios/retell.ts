@@ -116,7 +116,11 @@ export function retell(script: string): string {
       case 'refuse':
       case 'misfire':
         for (const pod of askedPods(fleet))
-          refuse(fleet, pod, args.join(' '), action === 'misfire');
+          refuse(fleet, pod, args.join(' '), action === 'misfire' ? { isUnfired: true } : {});
+        return [];
+      case 'nologin':
+        for (const pod of askedPods(fleet))
+          refuse(fleet, pod, args.join(' '), { isLoginFailure: true });
         return [];
       case 'unready':
         for (const it of args)

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Problem } from '../text/problem.ts';
+import { createTokenCache, NO_TOKEN, type TokenPost } from './oauth2.ts';
+
+const CLIENT = {
+  namespace: 'shop',
+  tokenUrl: 'https://login/token',
+  clientId: 'id',
+  clientSecret: 'hunter2',
+  scopes: ['a', 'b'],
+  endpointParams: { audience: 'web' },
+  ca: undefined,
+};
+
+/** Tokens last 100 s, and are numbered by their request. */
+function aCache() {
+  const server = { nowMs: 0, isUp: true, wantsForm: false, posts: [] as TokenPost[] };
+  const tokens = createTokenCache(() => server.nowMs);
+  const post = async (request: TokenPost) => {
+    const count = server.posts.push(request);
+    if (server.wantsForm && 'authorization' in request.headers) return { status: 401, body: '' };
+    return server.isUp
+      ? { status: 200, body: `{"access_token":"t${count}","expires_in":100}` }
+      : NO_TOKEN;
+  };
+  const tokenAt = async (second: number, changes = {}, isRejected = false) => {
+    server.nowMs = second * 1000;
+    const token = await tokens({ ...CLIENT, ...changes }, post);
+    if (token instanceof Problem) return 'none';
+    if (isRejected) token.onRejected();
+    return token.value;
+  };
+  return { server, tokenAt };
+}
+
+test('callers share a token, which is renewed after half of its lifetime', async () => {
+  const { tokenAt } = aCache();
+  assert.deepEqual(await Promise.all([tokenAt(0), tokenAt(0)]), ['t1', 't1']);
+  assert.deepEqual([await tokenAt(49), await tokenAt(50)], ['t1', 't2']);
+});
+
+test('a rotated Secret and another namespace get their own tokens', async () => {
+  const { tokenAt } = aCache();
+  await tokenAt(0);
+  assert.equal(await tokenAt(0, { clientSecret: 'new' }), 't2');
+  assert.equal(await tokenAt(0, { namespace: 'blog' }), 't3');
+});
+
+test('in an outage a token is used until it expires, and the server is not flooded', async () => {
+  const { server, tokenAt } = aCache();
+  await tokenAt(0);
+  server.isUp = false;
+  assert.deepEqual(
+    [await tokenAt(90), await tokenAt(100), await tokenAt(101)],
+    ['t1', 'none', 'none'],
+  );
+  server.isUp = true;
+  assert.equal(await tokenAt(105), 't4');
+});
+
+test('a rejected token is renewed, but not for each request', async () => {
+  const { tokenAt } = aCache();
+  await tokenAt(0, {}, true);
+  assert.deepEqual([await tokenAt(1), await tokenAt(5)], ['t1', 't2']);
+});
+
+test('a server that refuses the header gets the secret in the form', async () => {
+  const { server, tokenAt } = aCache();
+  server.wantsForm = true;
+  assert.equal(await tokenAt(0), 't2');
+  const form = 'audience=web&scope=a+b&grant_type=client_credentials';
+  assert.deepEqual(
+    server.posts.map(({ body }) => body),
+    [form, `${form}&client_id=id&client_secret=hunter2`],
+  );
+});
