@@ -28,6 +28,7 @@ export async function writePrograms(workspace: Workspace): Promise<void> {
 export async function installOnNewNode(
   workspace: Workspace,
   controlPlane: ControlPlane,
+  operatorEnv: Readonly<Record<string, string>> = {},
 ): Promise<readonly LocalPod[]> {
   const webhookAddress = `${workspace.subnet}.3`;
   const hosts = {
@@ -52,6 +53,11 @@ export async function installOnNewNode(
     .replace(/--renew-deadline=\w+/, '--renew-deadline=100s');
   const objects = parseAllDocuments(manifests);
   for (const object of objects) adaptToNode(object, webhookAddress);
+  const operator = objects.find(
+    (it) => it.get('kind') === 'Deployment' && it.getIn(['metadata', 'name']) === 'fleet-reload',
+  );
+  for (const [name, value] of Object.entries(operatorEnv))
+    operator?.addIn(['spec', 'template', 'spec', 'containers', 0, 'env'], { name, value });
   await applyText(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));
   await workspace.waitFor(
     'the operator and the webhook',

@@ -26,6 +26,7 @@ export type LocalShop = { readonly load: Load; readonly perform: (act: Act) => P
 export async function startShop(
   workspace: Workspace,
   onStep: (text: string) => void = () => {},
+  operatorEnv: Readonly<Record<string, string>> = {},
 ): Promise<LocalShop> {
   onStep('Starting etcd, the API server and the controller manager');
   const [controlPlane] = await Promise.all([
@@ -33,7 +34,7 @@ export async function startShop(
     writePrograms(workspace),
   ]);
   onStep('Installing the operator and the webhook');
-  const pods = await installOnNewNode(workspace, controlPlane);
+  const pods = await installOnNewNode(workspace, controlPlane, operatorEnv);
 
   onStep('Starting ten pods with the sidecar');
   await kubectl('apply', '-f', 'examples/nginx/1-namespace.yaml', '-f', 'hack/local/policy.yaml');
