@@ -447,3 +447,21 @@ function assignWithVerifyResult(
   fleet.finish(verifyResult);
   fleet.settle();
 }
+
+for (const [revision, isResumed, outcome, running, title] of [
+  ['r1', false, /^r1 applied Delivered/, 'r1', 'a rollback stays'],
+  ['r3', false, /^r3 refused/, 'r2', 'a new edit is taken back'],
+  ['r1', true, /^r1 refused unknown/, 'r2', 'a rollback that may not have fired is refused'],
+] as const)
+  test(`if verify gets no token, ${title}`, () => {
+    const fleet = aRunningPod();
+    fleet.post(assigned('r2', '2.1'));
+    fleet.settle();
+    fleet.post(assigned(revision, revision === 'r1' ? '2.r1' : '3.1'));
+    finishUntil(fleet, isResumed ? 'fire' : 'verify');
+    if (isResumed) fleet.crash();
+    fleet.finish({ kind: 'failed', message: 'no token', appReached: true, login: 'unavailable' });
+    fleet.settle();
+    assert.match(outcomes(fleet).at(-1) ?? '', outcome);
+    assert.equal(fleet.running(), running);
+  });

@@ -80,6 +80,11 @@ export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boole
   return booted && runnerFor(handle).reloadsOnSwap === true;
 }
 
+/** True if the app ran these files before its current ones. The sidecar treats that as a rollback. */
+export function isPrevious({ previous }: Journal, { content }: DiskRevision): boolean {
+  return content === previous?.content;
+}
+
 function workForStep(currentTry: Try, journal: Journal, now: number): Work {
   const { assign } = currentTry;
   const { timeoutMs } = assign;
@@ -90,7 +95,7 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       return { kind: 'receive', assign, missingFiles: currentTry.missingFiles };
     case 'precheck': {
       const { onDisk } = currentTry;
-      const isRollback = onDisk.content === journal.previous?.content;
+      const isRollback = isPrevious(journal, onDisk);
       return { kind: 'precheck', assign, onDisk, isRollback, timeoutMs };
     }
     case 'swap':

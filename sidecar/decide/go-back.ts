@@ -16,9 +16,9 @@ import {
   type StagedTry,
 } from '../state/journal.ts';
 import { type Decision, type Failure, type SidecarState, withEffects } from '../state/work.ts';
-import { enterStep, isReloadedBySwap } from './enter-step.ts';
+import { enterStep, isPrevious, isReloadedBySwap } from './enter-step.ts';
 import { markDraining } from './draining.ts';
-import { endAsRefused, forgetTry, markUnsure, startNext } from './tries.ts';
+import { endAsApplied, endAsRefused, forgetTry, markUnsure, startNext } from './tries.ts';
 
 /** Handles a failed step. Before the swap it only refuses the assignment. After the swap it also restores the last good files. */
 export function failTry(
@@ -52,6 +52,12 @@ export function failTry(
       );
     case 'verify': {
       const isUnknown = currentTry.resumed && !swapReloads;
+      // A rollback stays even without a login to verify it: going back would load the refused edit.
+      if (login === 'unavailable' && !isUnknown && isPrevious(state.journal, currentTry.onDisk))
+        return endAsApplied(state, currentTry, 'Delivered', now, {
+          firedAt: currentTry.firedAt,
+          tookMs: null,
+        });
       const explained = isUnknown
         ? `unknown: the sidecar was restarted while it told the app, and ${message}`
         : message;
