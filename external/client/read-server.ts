@@ -12,7 +12,7 @@ import {
   TOO_SLOW,
   type Unanswered,
 } from '../../lib/http/ask.ts';
-import { readKeys, readSecretFor } from '../../lib/kube/secret-keys.ts';
+import { readKeys, readSecret, readSecretFor, refuseOrigin } from '../../lib/kube/secret-keys.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { keysOf } from '../../crds/access.ts';
 import type { AssumeRole } from './aws-roles.ts';
@@ -194,7 +194,10 @@ async function readCredentials(
       : ['tls.crt', 'tls.key'].map((key) => ({ secret: { ...secret, key } }));
   const values: string[] = [];
   for (const key of [...certificateKeys, ...server.login]) {
-    const read = await readSecretFor(origin, kube, namespace, key);
+    // The private key only signs the TLS handshake, and is not sent.
+    const read = certificateKeys.includes(key)
+      ? await readSecret(kube, namespace, key, (it) => refuseOrigin(it, key.secret.name, origin))
+      : await readSecretFor(origin, kube, namespace, key);
     if (read instanceof Problem) return refused('LoginMissing', read.message);
     if (!certificateKeys.includes(key) && !/^[\x20-\x7e]+$/.test(read.value))
       return refused(

@@ -60,9 +60,23 @@ export function readSecretFor(
   namespace: string,
   ref: SecretKeyRef,
 ): Promise<ValueOrProblem> {
-  return readSecret(kube, namespace, ref, (secret) =>
-    refuseOrigin(secret, ref.secret.name, origin),
+  return readSecret(
+    kube,
+    namespace,
+    ref,
+    (secret) => refuseOrigin(secret, ref.secret.name, origin) ?? refusePrivateKey(secret, ref),
   );
+}
+
+/** The annotation lets a server see a token or a certificate, but not the secret behind it. */
+function refusePrivateKey(
+  { data }: Secret,
+  { secret: { name, key } }: SecretKeyRef,
+): string | null {
+  const isClientSecret = key === 'clientSecret' && data?.['tokenUrl'] !== undefined;
+  if (!isClientSecret && key !== 'tls.key') return null;
+  const type = isClientSecret ? 'OAuth2' : 'Certificate';
+  return `the key ${key} of Secret ${name} may not be sent as a token, password or header: use auth with the type ${type}`;
 }
 
 /** Says why the Secret may not be sent to `origin`, or returns null. */
