@@ -254,6 +254,16 @@ for (const [login, failing, control, isHeld, title] of [
     else assert.deepEqual(failureMessages(outcome), ['web-1: no']);
   });
 
+test("a pod on stable that gets no token does not hide the canary's errors", async () => {
+  const askPod = async (uid: string) => {
+    if (uid === 'uid-3') return { login: 'unavailable', message: 'no token' } as const;
+    return uid === 'uid-1' ? 'answered 500' : null;
+  };
+  const gate = gateOn(9090, { auth: AUTH }, { askPod });
+  const outcome = await gate.measure(aBake({ measure: { control: ['uid-3'] } }), neverAborted);
+  assert.deepEqual(failureMessages(outcome), ['web-1: answered 500']);
+});
+
 test('for pods without a sidecar, the operator reads the login and the CA, and does not quote the response', async (t) => {
   const authority = await makeAuthority(Date.now());
   const tls = await issue(authority, ['web.shop.svc'], Date.now());

@@ -113,7 +113,7 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       const controlFaults = await probeAll(control, probe, fallback, signal);
       const doubt = findDoubt(
         { pods, faults },
-        { pods: control, faults: controlFaults },
+        dropPodsWithoutLogin(control, controlFaults),
         measure.wave,
       );
       if (doubt !== null) return doubt;
@@ -127,6 +127,20 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
 }
 
 type Probed = { readonly pods: readonly ReachablePod[]; readonly faults: readonly Fault[] };
+
+/** A pod that has no login to send was not asked, so it has neither passed nor failed. */
+function dropPodsWithoutLogin(
+  pods: readonly ReachablePod[],
+  faults: readonly (Fault & { readonly pod: string })[],
+): Probed {
+  const dropped = new Set(
+    faults.filter(({ login }) => login === 'unavailable').map(({ pod }) => pod),
+  );
+  return {
+    pods: pods.filter(({ name }) => !dropped.has(name)),
+    faults: faults.filter(({ pod }) => !dropped.has(pod)),
+  };
+}
 
 /** Returns an outcome that holds the rollout if the canary's faults prove nothing against the edit. */
 function findDoubt(canary: Probed, control: Probed, wave: number): Outcome | null {
