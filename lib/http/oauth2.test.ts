@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { Problem } from '../text/problem.ts';
 import { createTokenCache, NO_TOKEN, type TokenPost } from './oauth2.ts';
 
@@ -15,10 +16,11 @@ const CLIENT = {
 
 /** Tokens last 100 s, and are numbered by their request. */
 function aCache() {
-  const server = { nowMs: 0, isUp: true, wantsForm: false, posts: [] as TokenPost[] };
+  const server = { nowMs: 0, isUp: true, hangs: false, wantsForm: false, posts: [] as TokenPost[] };
   const tokens = createTokenCache(() => server.nowMs);
   const post = async (request: TokenPost) => {
     const count = server.posts.push(request);
+    if (server.hangs) await Promise.withResolvers().promise;
     if (server.wantsForm && 'authorization' in request.headers) return { status: 401, body: '' };
     return server.isUp
       ? { status: 200, body: `{"access_token":"t${count}","expires_in":100}` }
@@ -27,6 +29,8 @@ function aCache() {
   const tokenAt = async (second: number, changes = {}, isRejected = false) => {
     server.nowMs = second * 1000;
     const token = await tokens({ ...CLIENT, ...changes }, post);
+    // A renewal in the background ends before the clock moves.
+    await setImmediate();
     if (token instanceof Problem) return 'none';
     if (isRejected) token.onRejected();
     return token.value;
@@ -37,7 +41,7 @@ function aCache() {
 test('callers share a token, which is renewed after half of its lifetime', async () => {
   const { tokenAt } = aCache();
   assert.deepEqual(await Promise.all([tokenAt(0), tokenAt(0)]), ['t1', 't1']);
-  assert.deepEqual([await tokenAt(49), await tokenAt(50)], ['t1', 't2']);
+  assert.deepEqual([await tokenAt(49), await tokenAt(50), await tokenAt(50)], ['t1', 't1', 't2']);
 });
 
 test('a rotated Secret and another namespace get their own tokens', async () => {
@@ -74,4 +78,18 @@ test('a server that refuses the header gets the secret in the form', async () =>
     server.posts.map(({ body }) => body),
     [form, `${form}&client_id=id&client_secret=hunter2`],
   );
+});
+
+test('a token server that hangs does not delay a valid token', async () => {
+  const { server, tokenAt } = aCache();
+  await tokenAt(0);
+  server.hangs = true;
+  const waited = setImmediate().then(() => setImmediate('waited'));
+  assert.equal(await Promise.race([tokenAt(50), waited]), 't1');
+  assert.equal(server.posts.length, 2);
+});
+
+test('a token that could expire on its way is renewed first', async () => {
+  const { tokenAt } = aCache();
+  assert.deepEqual([await tokenAt(0), await tokenAt(99)], ['t1', 't2']);
 });

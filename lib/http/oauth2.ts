@@ -15,6 +15,8 @@ export const MAX_TOKEN_ANSWER_BYTES = 64 * 1024;
 const RETRY_MS = 5_000;
 /** The lifetime of a token without `expires_in`. */
 const DEFAULT_LIFETIME_MS = 5 * 60_000;
+/** A token with less time left could expire on its way to the server. */
+const EXPIRY_MARGIN_MS = 5_000;
 const MAX_CACHED_CLIENTS = 1_000;
 const VALID_TOKEN = /^[!-~]{1,16384}$/;
 /** Only these words of a token server are quoted. Any other text could repeat the client's secret. */
@@ -53,12 +55,14 @@ type Entry = {
   askedAt: number;
   renewAt: number;
   expiresAt: number;
+  /** The last token that a server has rejected. */
+  rejected?: string;
   renewal: Promise<void> | null;
 };
 
 export type TokenCache = ReturnType<typeof createTokenCache>;
 
-/** A token is renewed after half of its lifetime. If that fails, it is used until it expires. */
+/** A token is renewed in the background after half of its lifetime. If that fails, it is used until it expires. */
 export function createTokenCache(now: () => number = () => performance.now()) {
   const entries = new Map<string, Entry>();
   const findEntry = (client: OAuth2Client): Entry => {
@@ -93,13 +97,19 @@ export function createTokenCache(now: () => number = () => performance.now()) {
     const entry = findEntry(client);
     if (now() >= entry.renewAt) {
       entry.renewal ??= renew(entry, client, post).finally(() => (entry.renewal = null));
-      await entry.renewal;
+      const isUsable =
+        entry.result !== entry.rejected && now() + EXPIRY_MARGIN_MS < entry.expiresAt;
+      // An error that lasts reaches the first caller that has to wait.
+      if (isUsable) entry.renewal.catch(() => {});
+      else await entry.renewal;
     }
     if (entry.result instanceof Problem) return entry.result;
+    const value = entry.result;
     const onRejected = () => {
+      entry.rejected = value;
       entry.renewAt = Math.min(entry.renewAt, entry.askedAt + RETRY_MS);
     };
-    return { value: entry.result, onRejected };
+    return { value, onRejected };
   };
 }
 
