@@ -9,7 +9,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
+import {
+  aFleet as aScriptedFleet,
+  askedPods,
+  refuse,
+  createRestartingFleet,
+  type Fleet,
+} from '../../../test/node-only/fleet/index.ts';
 import { replacesNow } from './choose-driver.ts';
 
 const startupKeysByRevision = new Map([
@@ -127,4 +133,32 @@ test('a new leader does not replace pods just because their sidecars have not co
   fleet.takeOver(true);
   assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.logEntries));
   assert.deepEqual(podActions(fleet), Array(4).fill('detach'));
+});
+
+// docs/guides/logins.md advises this for an app that rejects each reload.
+test('restartOn also replaces pods that are older than the setting, and have no pin', async () => {
+  const fleet = createRestartingFleet(4, 'good 1, port 80', 'Deployment', { waves });
+  Object.assign(fleet, { hasRestartOn: true, onlyReloads: true });
+  fleet.reconcile();
+  await fleet.runs(30);
+  fleet.onlyReloads = false;
+  fleet.text = 'good 2, port 81';
+  assert.ok(await fleet.runs(300, isDone(fleet)), fleet.message);
+  assert.deepEqual(podActions(fleet), Array(4).fill('detach'));
+});
+
+test('restartOn ends the hold of a failed login', () => {
+  const fleet = aScriptedFleet(4);
+  fleet.reconcile();
+  fleet.source = { kind: 'present', revision: 'r2' };
+  fleet.reconcile();
+  for (const pod of askedPods(fleet)) refuse(fleet, pod, '401', { isLoginFailure: true });
+  const isHeld = () => {
+    fleet.reconcile();
+    return fleet.progress?.reasons.some(({ reason }) => reason === 'LoginFailed');
+  };
+  assert.equal(isHeld(), true);
+  fleet.hasRestartOn = true;
+  assert.equal(isHeld(), false);
+  assert.equal(fleet.progress?.phase, 'Progressing');
 });

@@ -3,6 +3,7 @@
  * repeating an attempt is harmless, and a retry needs a new one. An attempt is a series and a
  * count:
  * - `7.1`, `7.2`: the first and the second try in rollout 7.
+ * - `7.1-2`: the second repeat of `7.1` after failed logins. Repeats do not use up `retries`.
  * - `7.r1`: the first try in its rollback.
  * - `7.u1`: the first try after the candidate has failed to cure the pod (see still-failing.ts).
  *
@@ -45,9 +46,10 @@ export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revisi
   const newAttempt = `${attemptSeries(snapshot, pod)}${refusals + 1}`;
   const isFirstTry = refused === null || refusals <= 0;
   if (isFirstTry) return newAttempt;
-  const hasRetriesLeft = refused.isLoginFailure || refusals <= allowedRetries(snapshot);
-  const mayRetry = hasRetriesLeft && retryWaitsUntil(snapshot, pod) === null;
-  return mayRetry ? newAttempt : refused.attempt;
+  if (retryWaitsUntil(snapshot, pod) !== null) return refused.attempt;
+  if (refused.isLoginFailure)
+    return `${attemptSeries(snapshot, pod)}${refusals}-${countLoginRepeats(pod) + 1}`;
+  return refusals <= allowedRetries(snapshot) ? newAttempt : refused.attempt;
 }
 
 /** The pod refused the revision in this rollout. Refusals of earlier rollouts do not count. */
@@ -65,7 +67,14 @@ export function awaitsLogin(snapshot: Snapshot, pod: TargetPod): boolean {
 /** The pod refused the revision in this rollout, and has no retries left. */
 export function isExhausted(snapshot: Snapshot, pod: TargetPod, revision: Revision): boolean {
   if (awaitsLogin(snapshot, pod)) return false;
-  return countRefusedTries(snapshot, pod, revision) > allowedRetries(snapshot);
+  const refusals = countRefusedTries(snapshot, pod, revision);
+  // A rollback that still cannot log in is reported as failed, although its pod keeps trying.
+  return refusals > 0 && refusals + countLoginRepeats(pod) > allowedRetries(snapshot);
+}
+
+/** 2 if the login of `7.1-2` has failed. 0 after any other kind of refusal. */
+function countLoginRepeats({ refused }: TargetPod): number {
+  return refused?.isLoginFailure ? Number(/-(\d{1,9})$/.exec(refused.attempt)?.[1] ?? 0) : 0;
 }
 
 /** When a pod that refused a rollback, or could not log in, may be asked again. Null if it need not wait. */
@@ -109,6 +118,6 @@ function countRefusedTries(snapshot: Snapshot, pod: TargetPod, revision: Revisio
   const series = attemptSeries(snapshot, pod);
   if (!refused.attempt.startsWith(series)) return 0;
   // `7.r1` starts with `7.` too, but the rest is not a number.
-  const tries = Number(refused.attempt.slice(series.length));
+  const tries = Number(refused.attempt.slice(series.length).split('-')[0]);
   return Number.isInteger(tries) ? tries : 0;
 }

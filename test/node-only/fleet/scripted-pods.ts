@@ -159,7 +159,13 @@ function asPinned(pod: TargetPod): TargetPod {
   const on = running?.revision == null ? null : [running.revision];
   const times = { begunAt: bornAt, startupMs: 0, firstReadyAt: readyAt, readyAt };
   const faults = { unpinnable: null, blocked: null, trouble: null, unreplaced: null };
-  return { ...pod, startedAt: [], running: null, pin: { isPinned: true, on, ...times, ...faults } };
+  return {
+    ...pod,
+    startedAt: [],
+    running: null,
+    refused: null,
+    pin: { isPinned: true, on, ...times, ...faults },
+  };
 }
 
 function anOwner(wanted: number): Owner {
