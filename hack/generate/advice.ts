@@ -79,7 +79,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   NoRoom:
     'The nodes or a quota have no room for an extra pod, and the Deployment is not allowed to lose one. The old pods keep serving. Add a node, raise the quota, or set `maxUnavailable: 1` in its strategy. For a single replica under a generated policy, then run `kubectl rollout restart`. See [nodes](../operations/nodes.md).',
   LoginFailed:
-    'A sidecar cannot log in to its app. Correct the Secret, or repair the token server. The pod tries again every 15 s, and the edit is not refused. See [Logins](../guides/logins.md#if-a-login-fails).',
+    'A sidecar cannot log in to its app. Correct the Secret, or repair the token server. The pod tries again every 15 s, and the edit is not refused. If the Secret is correct, an earlier edit may have broken the login: set `handle.restartOn.keys` to `["*"]`, so that the fix replaces the pods. See [Logins](../guides/logins.md#if-a-login-fails).',
   PodsWait:
     'A pod cannot be created, started or replaced. Run `kubectl describe` on the pod or workload in the message. Common causes are a quota, a missing image, a dead node, and the strategy `OnDelete`.',
   SecretRevoked:
