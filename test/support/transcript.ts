@@ -76,7 +76,7 @@ function masking(namespace: string): (text: string) => string {
       .replaceAll(/\bweb-(?:undo|retry)-[0-9a-z]{5}\b/g, masked('request'))
       .replaceAll(/\b(master|workers?) [0-9]+(, [0-9]+)*/g, '$1 <pid>')
       // A gate goes on measuring while its wave waits for an approval.
-      .replaceAll(/(?<=│ {2}not judged: ).*/g, '<why>')
+      .replaceAll(/(?<=│ +not judged: ).*/g, '<why>')
       .replaceAll(/\b[0-9]+[smh]\b/g, '<time>')
       // Each new default changes the size of a policy.
       .replaceAll(/(?<=ReloadPolicy \S+, spec: changed, )[0-9]+ → [0-9]+ bytes/g, '<size>')
