@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ALL_RIGHTS } from './observe/rights.ts';
+import { ALL_RIGHTS } from './observe/installation/rights.ts';
 import { isUsage } from '../lib/process/process.ts';
 import { parseOptions, parseWebhookOptions } from './options.ts';
 

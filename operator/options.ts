@@ -18,7 +18,7 @@ import { EGRESS_FLAGS } from '../lib/http/egress.ts';
 import { type EgressProxy, readEgressProxy } from '../lib/http/egress-proxy.ts';
 import { parseMessages } from './report/messages/message.ts';
 import type { BoundRole } from '../lib/kube/role-bindings.ts';
-import { boundRoles, type Rights } from './observe/rights.ts';
+import { boundRoles, type Rights } from './observe/installation/rights.ts';
 import { GROUPS } from '../lib/protocol/protocol.ts';
 
 const FLAGS = {

@@ -12,7 +12,7 @@ import { isRenewed, type SourceData } from '../sources/source-kinds.ts';
  * - `renewed`: a controller, such as cert-manager, rewrites the object.
  * - `bundle`: a CA bundle from trust-manager. It is rolled out only if the user asks for that.
  * - `ignored`: one of CREDENTIAL_TYPES, a leader lock, or one of our copies.
- *   operator/observe/discover.ts also ignores objects of the pods' own controller.
+ *   operator/observe/sources/discover.ts also ignores objects of the pods' own controller.
  */
 export type Category = 'config' | 'certificate' | 'renewed' | 'bundle' | 'ignored';
 

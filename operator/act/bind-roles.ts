@@ -17,7 +17,7 @@ import { findStillLeaving, planRoleBinding } from '../../lib/policy/plan-role-bi
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { addedLabels } from '../../lib/sources/source-kinds.ts';
 import type { ObserveContext } from '../observe/observe-context.ts';
-import { boundRoles } from '../observe/rights.ts';
+import { boundRoles } from '../observe/installation/rights.ts';
 import { deleteLeftoverSecrets } from '../report/history/forget-kept.ts';
 import type { ReportContext } from '../report/report-context.ts';
 

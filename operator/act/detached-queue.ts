@@ -12,8 +12,8 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
-import { templateOfPod } from '../observe/observe-workloads.ts';
-import { isTargetPod, isAlive } from '../observe/selected-pods.ts';
+import { templateOfPod } from '../observe/workloads/observe-workloads.ts';
+import { isTargetPod, isAlive } from '../observe/pods/selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { fateOfDetached } from '../plan/move/index.ts';
 import {

@@ -19,7 +19,7 @@ import {
   canProtect,
   observeProtection,
   type ProtectionContext,
-} from '../observe/observe-protection.ts';
+} from '../observe/workloads/observe-protection.ts';
 import type { ActContext } from './act-context.ts';
 
 type GeneratorContext = ProtectionContext & Pick<ActContext, 'kube' | 'isOff' | 'lead' | 'log'>;

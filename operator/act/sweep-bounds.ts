@@ -11,7 +11,7 @@ import { removeBound } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/templates.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { findStoredHold } from '../../lib/policy/stored-holds.ts';
-import { isWebhookAway } from '../observe/observe-webhook.ts';
+import { isWebhookAway } from '../observe/installation/observe-webhook.ts';
 import type { ActContext } from './act-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { writeShield } from './shield-pods.ts';

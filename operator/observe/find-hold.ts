@@ -6,12 +6,12 @@ import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { ObserveContext } from './observe-context.ts';
 import type { Millis } from '../../lib/model/situation.ts';
-import { missingOptIn } from './rights.ts';
-import { OVER_BUDGET } from './contents.ts';
-import { heldBy, heldByPreflight } from './edits.ts';
-import type { Workloads } from './observe-workloads.ts';
-import type { Listed, LiveContent } from './observe-sources.ts';
-import type { StoredRevisions } from './observe-revisions.ts';
+import { missingOptIn } from './installation/rights.ts';
+import { OVER_BUDGET } from './revisions/contents.ts';
+import { heldBy, heldByPreflight } from './sources/edits.ts';
+import type { Workloads } from './workloads/observe-workloads.ts';
+import type { Listed, LiveContent } from './sources/observe-sources.ts';
+import type { StoredRevisions } from './revisions/observe-revisions.ts';
 
 /** What a reconcile has read, and the time after the last read. */
 export type Readings = {

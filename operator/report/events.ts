@@ -9,18 +9,18 @@ import { emitEvent, type Event } from '../../lib/kube/kube-events.ts';
 import type { Acknowledged, Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import { sayAction, sayStart } from '../../lib/model/words.ts';
-import { sayRequest } from '../observe/actions-and-requests.ts';
+import { sayRequest } from '../observe/policies/actions-and-requests.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutHash } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { isTargetPod, whyWithoutSidecar } from '../observe/selected-pods.ts';
+import { isTargetPod, whyWithoutSidecar } from '../observe/pods/selected-pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { ReportContext } from './report-context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { sourcePath } from '../../lib/sources/source-kinds.ts';
-import { editedSources } from '../observe/edits.ts';
+import { editedSources } from '../observe/sources/edits.ts';
 import { WORKLOADS } from '../../lib/kube/workloads.ts';
 
 /** A selector may match any number of workloads. */

@@ -16,8 +16,8 @@ import { firstLine } from '../../lib/text/one-line.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { stripWorkload } from '../../lib/kube/workloads.ts';
 import type { Selector } from '../../lib/kube/selector.ts';
-import { budgetsOver } from '../observe/selected-pods.ts';
-import { findConflict } from '../observe/other-policies.ts';
+import { budgetsOver } from '../observe/pods/selected-pods.ts';
+import { findConflict } from '../observe/policies/other-policies.ts';
 import {
   MAX_CONDITIONS,
   MAX_SPEC_BYTES,

@@ -7,7 +7,7 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import { Handle } from '../../crds/handles/handle.ts';
 import type { StableOwner } from '../../lib/sources/stable.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
-import { SecretsUnknownError, SEES_ALL } from '../observe/rights.ts';
+import { SecretsUnknownError, SEES_ALL } from '../observe/installation/rights.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';

@@ -42,7 +42,7 @@ import {
 } from './keep-revisions.ts';
 import { writeStableCopies } from './stable-copies.ts';
 import { withoutStaleRequests } from './stale-requests.ts';
-import { SecretsUnknownError } from '../observe/rights.ts';
+import { SecretsUnknownError } from '../observe/installation/rights.ts';
 import { awaitSecrets, holdUnreadable, stayOff } from './unreadable-state.ts';
 import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';

@@ -8,7 +8,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadRequest } from '../../crds/reload-request.ts';
 import { findByName, pathIn, POLICIES, requestsAt } from '../../lib/kube/client.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import { isOpen, readActions, requestName } from '../observe/actions-and-requests.ts';
+import { isOpen, readActions, requestName } from '../observe/policies/actions-and-requests.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from './context.ts';
 

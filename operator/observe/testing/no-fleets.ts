@@ -1,5 +1,5 @@
 import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
-import type { Fleets } from '../fleets.ts';
+import type { Fleets } from '../policies/fleets.ts';
 
 /** The part of a reconcile's context for a cluster in which no namespace is in a fleet. */
 export const WITHOUT_FLEETS = {

@@ -2,7 +2,7 @@
  * Decides when a policy with `mode: Leave` begins to replace its pods. Their successors read the
  * live objects, so they get whatever the sources contain. Leaving therefore waits if the sources
  * have an edit that was refused, or one that can still be tested in a rollout of its own.
- * operator/observe/observe-pods.ts calls this before the plan is made.
+ * operator/observe/pods/observe-pods.ts calls this before the plan is made.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';

@@ -6,7 +6,7 @@
  * A policy whose workload has a new template does not wait for its turn. A policy without pods
  * goes last.
  *
- * operator/observe/other-policies.ts calls this before the plan is made, and holds/pacing.ts turns
+ * operator/observe/policies/other-policies.ts calls this before the plan is made, and holds/pacing.ts turns
  * the result into a hold.
  */
 

@@ -6,7 +6,7 @@
  * 2. A1 with P1 follows. This is the `live` content. It is tried even if step 1 failed, because the
  *    password may belong to a new user in A1.
  *
- * operator/observe/renewal-first.ts calls this before the plan is made, so the rest of the planner
+ * operator/observe/revisions/renewal-first.ts calls this before the plan is made, so the rest of the planner
  * sees only the chosen content.
  */
 

@@ -14,7 +14,7 @@ import {
   requestId,
   requestName,
   requestsOf,
-} from '../../observe/actions-and-requests.ts';
+} from '../../observe/policies/actions-and-requests.ts';
 import type { Observed } from '../../observe/observe.ts';
 import type { ReportContext } from '../report-context.ts';
 import { shortenDigests } from '../../../lib/text/cut.ts';

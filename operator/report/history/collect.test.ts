@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../observe/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
 import { ADMISSION_MS, type Collecting, collectRevisions, createCollector } from './collect.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';

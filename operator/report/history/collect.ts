@@ -8,7 +8,7 @@ import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
 import { listInPages, pathIn } from '../../../lib/kube/client.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { watchedNamespaces } from '../../observe/rights.ts';
+import { watchedNamespaces } from '../../observe/installation/rights.ts';
 import type { SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
 import {

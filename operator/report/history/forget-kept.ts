@@ -18,7 +18,7 @@ import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
-import { isOpen } from '../../observe/actions-and-requests.ts';
+import { isOpen } from '../../observe/policies/actions-and-requests.ts';
 import { writeAnswer } from './answer-requests.ts';
 import {
   COPIES_PER_PAGE,

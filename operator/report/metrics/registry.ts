@@ -3,7 +3,7 @@
 import { policyMetrics } from './policy-metrics.ts';
 import { X509Certificate } from 'node:crypto';
 import { type Counters, type Refusal, REFUSALS } from '../../link/counters.ts';
-import type { WebhookState } from '../../observe/observe-webhook.ts';
+import type { WebhookState } from '../../observe/installation/observe-webhook.ts';
 import type { ReviewResult } from '../../webhook/webhook.ts';
 import { createRegistry, type Metered, watchMetrics } from '../../../lib/http/endpoints.ts';
 

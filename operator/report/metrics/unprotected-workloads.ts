@@ -2,7 +2,7 @@
 
 import { countUnprotected } from '../../../lib/policy/protection.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
-import { canProtect, type ProtectionContext } from '../../observe/observe-protection.ts';
+import { canProtect, type ProtectionContext } from '../../observe/workloads/observe-protection.ts';
 
 export function countUnprotectedByNamespace(context: ProtectionContext) {
   const isCounted = (namespace: string) =>

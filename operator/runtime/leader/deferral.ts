@@ -10,7 +10,7 @@ import {
   canProtect,
   isObserving,
   type ProtectionContext,
-} from '../../observe/observe-protection.ts';
+} from '../../observe/workloads/observe-protection.ts';
 
 /** The pods of a workload wait for its policy only until the workload is this old. */
 const MAX_DEFER_MS: Millis = 20_000;

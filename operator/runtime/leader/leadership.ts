@@ -18,12 +18,12 @@ import { machineClock } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 import { createMessenger } from '../../report/messages/messenger.ts';
 import { follows, type Messages, readAddress } from '../../report/messages/message.ts';
-import { sidecarsIn } from '../../observe/selected-pods.ts';
+import { sidecarsIn } from '../../observe/pods/selected-pods.ts';
 import { type Context, createLeaderCache } from '../context.ts';
 import { createChecks } from '../../../lib/preflight/preflight.ts';
 import { createCollector } from '../../report/history/collect.ts';
-import { createDiscovery } from '../../observe/discover.ts';
-import { createFleets } from '../../observe/fleets.ts';
+import { createDiscovery } from '../../observe/sources/discover.ts';
+import { createFleets } from '../../observe/policies/fleets.ts';
 import { createSlots } from '../../webhook/slots/slots.ts';
 import { createRoleBinder, listBoundWithoutLabel } from '../../act/bind-roles.ts';
 import { createPolicyGenerator } from '../../act/generate-policies.ts';
@@ -43,7 +43,7 @@ import { createEpoch } from '../../link/epochs.ts';
 import { createChangedPods, createLoop } from './loop.ts';
 import { isRoutine } from './report-bursts.ts';
 import { createWebhookHealth } from './webhook-health.ts';
-import { findCounters } from '../../observe/observe-deliveries.ts';
+import { findCounters } from '../../observe/workloads/observe-deliveries.ts';
 
 export type LeadershipOptions = Pick<
   Context,

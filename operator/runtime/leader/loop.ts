@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { isKube, KubeError } from '../../../lib/kube/errors.ts';
 import { createQueue, type Queue } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
-import { SecretsUnknownError } from '../../observe/rights.ts';
+import { SecretsUnknownError } from '../../observe/installation/rights.ts';
 import { reconcile } from '../reconcile.ts';
 import type { Context } from '../context.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';

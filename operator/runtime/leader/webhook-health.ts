@@ -5,7 +5,7 @@ import type { RawPod } from '../../../lib/kube/pods.ts';
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { probeWebhook } from '../../../lib/kube/webhook-probe.ts';
 import type { Log } from '../../../lib/process/process.ts';
-import type { WebhookState } from '../../observe/observe-webhook.ts';
+import type { WebhookState } from '../../observe/installation/observe-webhook.ts';
 
 type WebhookHealthOptions = {
   readonly kube: Pick<Kube, 'list' | 'create'>;

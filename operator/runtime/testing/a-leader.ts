@@ -7,7 +7,7 @@ import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import { createLeaderCache, type Context } from '../context.ts';
 import { reconcile } from '../reconcile.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../observe/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { contentOf } from '../../../lib/sources/testing/a-store.ts';
 import { Problem } from '../../../lib/text/problem.ts';

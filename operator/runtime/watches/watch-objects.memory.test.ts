@@ -11,7 +11,7 @@ import { type Pod, stripPod } from '../../../lib/kube/pods.ts';
 import { stripWorkload } from '../../../lib/kube/workloads.ts';
 import { stripTemplate } from '../../../lib/kube/templates.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
-import { stripRequest } from '../../observe/actions-and-requests.ts';
+import { stripRequest } from '../../observe/policies/actions-and-requests.ts';
 
 const OBJECTS = 20;
 /** A character that takes two bytes. */

@@ -45,7 +45,7 @@ import {
 } from '../../../lib/policy/protection.ts';
 import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
 import { freezeIn } from '../../../lib/policy/planned-policy.ts';
-import { stripRequest } from '../../observe/actions-and-requests.ts';
+import { stripRequest } from '../../observe/policies/actions-and-requests.ts';
 import { COPY_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import { type AnalysedKind, createAnalysisScope } from './analysis-scope.ts';
@@ -64,7 +64,7 @@ import {
   type WatchCache,
   createReflectors,
 } from '../../../lib/kube/reflector-group.ts';
-import { boundRoles, watchedNamespaces, type Rights } from '../../observe/rights.ts';
+import { boundRoles, watchedNamespaces, type Rights } from '../../observe/installation/rights.ts';
 import { watchRoleBindings } from './watch-role-bindings.ts';
 import { createSecretWatches } from './watch-secrets.ts';
 import { type Node, stripNode } from '../../../lib/kube/nodes.ts';

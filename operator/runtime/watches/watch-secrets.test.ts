@@ -3,7 +3,7 @@ import { addAbortSignal, PassThrough } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import { createLog } from '../../../lib/process/process.ts';
-import { SecretsUnknownError } from '../../observe/rights.ts';
+import { SecretsUnknownError } from '../../observe/installation/rights.ts';
 import { createSecretWatches } from './watch-secrets.ts';
 
 test('Secrets are unknown from the label until their first list, also if the authorizer lags', async (t) => {

@@ -8,7 +8,7 @@ import { namespaceOf } from '../../../lib/kube/cache.ts';
 import { type KubeObject, pathIn, SECRETS } from '../../../lib/kube/client.ts';
 import { reflect, type ReflectOptions, type Store } from '../../../lib/kube/reflector.ts';
 import { joinCaches } from '../../../lib/kube/reflector-group.ts';
-import { SecretsUnknownError } from '../../observe/rights.ts';
+import { SecretsUnknownError } from '../../observe/installation/rights.ts';
 
 type SecretWatchOptions = Pick<
   ReflectOptions<KubeObject, string>,

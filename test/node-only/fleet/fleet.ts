@@ -1,7 +1,7 @@
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { Template } from '../../../lib/kube/templates.ts';
-import { type Burst, burstOf } from '../../../operator/observe/edit-times.ts';
+import { type Burst, burstOf } from '../../../operator/observe/sources/edit-times.ts';
 import { plan } from '../../../operator/plan/steps/index.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type {
@@ -26,10 +26,10 @@ import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
 import type { AppReload, PodFiles } from './sidecars.ts';
 import { isSameData } from './same-data.ts';
 import type { RevokedSecret } from '../../../crds/memory.ts';
-import { describeNamespacePods } from '../../../operator/observe/namespace-pods.ts';
-import { describeRevoked } from '../../../operator/observe/old-secrets.ts';
-import { findStableWithNewSecrets } from '../../../operator/observe/old-secrets.ts';
-import { renewalFirst } from '../../../operator/observe/renewal-first.ts';
+import { describeNamespacePods } from '../../../operator/observe/pods/namespace-pods.ts';
+import { describeRevoked } from '../../../operator/observe/revisions/old-secrets.ts';
+import { findStableWithNewSecrets } from '../../../operator/observe/revisions/old-secrets.ts';
+import { renewalFirst } from '../../../operator/observe/revisions/renewal-first.ts';
 
 /** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
 export type Driver = {

@@ -1,6 +1,6 @@
 /**
  * A fleet of namespaces in memory, with one policy each. The policies coordinate through the real
- * operator/observe/fleets.ts, and only its `takeOutdated` wakes one that waits for another.
+ * operator/observe/policies/fleets.ts, and only its `takeOutdated` wakes one that waits for another.
  */
 
 import type { z } from 'zod';
@@ -8,8 +8,8 @@ import type { FleetSpec } from '../../../crds/fleet.ts';
 import { ReloadClassSpec, type ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Policy, RevisionRequest } from '../../../lib/model/situation.ts';
 import { readMembership } from '../../../lib/policy/fleet-membership.ts';
-import { createFleets, type Fleets } from '../../../operator/observe/fleets.ts';
-import { observeSharedChanges } from '../../../operator/observe/shared-changes.ts';
+import { createFleets, type Fleets } from '../../../operator/observe/policies/fleets.ts';
+import { observeSharedChanges } from '../../../operator/observe/policies/shared-changes.ts';
 import type { Fleet } from './fleet.ts';
 import { createRestartingFleet } from './replaced-pods.ts';
 import { isSameData } from './same-data.ts';

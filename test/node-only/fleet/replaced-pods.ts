@@ -10,8 +10,15 @@
 import { isRevoked } from '../../../lib/sources/revisions.ts';
 import assert from 'node:assert/strict';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { observeOwners, templateOfPod } from '../../../operator/observe/observe-workloads.ts';
-import { budgetsOver, isTargetPod, sidecarPod } from '../../../operator/observe/selected-pods.ts';
+import {
+  observeOwners,
+  templateOfPod,
+} from '../../../operator/observe/workloads/observe-workloads.ts';
+import {
+  budgetsOver,
+  isTargetPod,
+  sidecarPod,
+} from '../../../operator/observe/pods/selected-pods.ts';
 import type {
   Assignment,
   TargetPod,
@@ -28,8 +35,8 @@ import {
   reloadedPod,
   restartingPod,
   withOwner,
-} from '../../../operator/observe/restarting-pods.ts';
-import { isReplacedNow } from '../../../operator/observe/startup-keys.ts';
+} from '../../../operator/observe/pods/restarting-pods.ts';
+import { isReplacedNow } from '../../../operator/observe/pods/startup-keys.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
@@ -39,7 +46,7 @@ import { isReleased } from '../../../operator/plan/releases/index.ts';
 import { TAKE_OVER_MS } from '../../../operator/act/detached-queue.ts';
 import { plan } from '../../../operator/plan/steps/index.ts';
 import { fateOfDetached } from '../../../operator/plan/move/index.ts';
-import { findUnwantedPods } from '../../../operator/observe/unwanted-pods.ts';
+import { findUnwantedPods } from '../../../operator/observe/pods/unwanted-pods.ts';
 
 const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
 /** How long sidecars take to report to a new leader. */

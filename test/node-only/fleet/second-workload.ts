@@ -5,7 +5,7 @@
 
 import type { Revision, Situation } from '../../../lib/model/situation.ts';
 import { workloadId } from '../../../lib/kube/workload-id.ts';
-import { describeDependency } from '../../../operator/observe/observe-dependencies.ts';
+import { describeDependency } from '../../../operator/observe/policies/observe-dependencies.ts';
 import { type OtherPolicy, stopsOthers, whoseTurn } from '../../../operator/plan/holds/index.ts';
 import { Fleet } from './fleet.ts';
 import { runControllers, runKubelet } from './kubernetes.ts';

@@ -22,7 +22,7 @@ import { withOtherOwner } from '../../../lib/policy/other-owners.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
 import { readProtectable } from '../../../lib/policy/protection.ts';
 import { CLASS_WATCH, readPolicy } from '../../../lib/policy/read-policy.ts';
-import { stripRequest } from '../../../operator/observe/actions-and-requests.ts';
+import { stripRequest } from '../../../operator/observe/policies/actions-and-requests.ts';
 import { countWork } from './count-work.ts';
 import {
   anObject,

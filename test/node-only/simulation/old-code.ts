@@ -4,7 +4,7 @@
  */
 
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
+import { templateOfPod } from '../../../operator/observe/workloads/observe-workloads.ts';
 import type { Plan, Situation } from '../../../lib/model/situation.ts';
 import { viewOf } from '../../../operator/plan/steps/index.ts';
 import { judgeGates } from '../../../operator/plan/judge/index.ts';

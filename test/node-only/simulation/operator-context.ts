@@ -9,7 +9,7 @@ import {
   type Context as OperatorContext,
 } from '../../../operator/runtime/context.ts';
 import { createSlots } from '../../../operator/webhook/slots/slots.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/installation/rights.ts';
 import { sourceReader, type SourceReader } from '../../../lib/sources/read.ts';
 import { createRevisions } from '../../../lib/sources/revisions.ts';
 import { createStables } from '../../../lib/sources/stable.ts';

@@ -11,7 +11,7 @@ import type { Fleet } from '../fleet/index.ts';
 import { isPromoted, isStableBroken, trackEditAtZero } from './broken-stable.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { armed, ENOUGH_SERVE, ONE_POD, WITHIN_WAVE } from './release-floors.ts';
-import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
+import { templateOfPod } from '../../../operator/observe/workloads/observe-workloads.ts';
 import { allowedUnavailable, countReached } from '../../../operator/plan/pods/index.ts';
 
 /**

@@ -17,7 +17,7 @@ import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { createArmedChecks } from '../../support/armed-checks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { isTargetPod } from '../../../operator/observe/selected-pods.ts';
+import { isTargetPod } from '../../../operator/observe/pods/selected-pods.ts';
 import type { Progress, Situation } from '../../../lib/model/situation.ts';
 import { allowedUnavailable, countReached, timeoutMs } from '../../../operator/plan/pods/index.ts';
 import { judgeStatus } from '../../../operator/plan/status/index.ts';

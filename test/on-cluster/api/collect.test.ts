@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { createLeaderCache } from '../../../operator/runtime/context.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/installation/rights.ts';
 import { digestOf } from '../../../lib/sources/content.ts';
 import { keptName, createRevisions } from '../../../lib/sources/revisions.ts';
 import {

@@ -1,4 +1,4 @@
-import { requestName } from '../../../../operator/observe/actions-and-requests.ts';
+import { requestName } from '../../../../operator/observe/policies/actions-and-requests.ts';
 import { frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';

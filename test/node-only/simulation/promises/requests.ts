@@ -1,4 +1,4 @@
-import { requestName, isOpen } from '../../../../operator/observe/actions-and-requests.ts';
+import { requestName, isOpen } from '../../../../operator/observe/policies/actions-and-requests.ts';
 import { policyIn, sourceText } from '../api.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';

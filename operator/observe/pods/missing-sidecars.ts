@@ -1,0 +1,51 @@
+/**
+ * A pod that is older than its policy has no sidecar, and only its successor can get one. This file
+ * finds such pods. The status names them, and `mode: Pin` replaces them.
+ */
+
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { harmOfReplacing } from '../../../lib/delivery/choose-deliveries.ts';
+import { alwaysReplacesPods, sidecarOf } from '../../../lib/inject/claim.ts';
+import { hasOptedIn } from '../../../lib/kube/pod-marks.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Harm } from '../../../lib/model/delivery.ts';
+import type { Uid } from '../../../lib/model/situation.ts';
+import { templateOfPod } from '../workloads/observe-workloads.ts';
+import type { PodInput } from './restarting-pods.ts';
+import { whyWithoutSidecar } from './selected-pods.ts';
+
+/** Pods without the policy's sidecar, whose successors will have it. */
+export type MissingSidecars = {
+  /** We may replace these. */
+  readonly awaitingSidecar: ReadonlySet<Uid>;
+  /** Only a person may replace these. */
+  readonly unsafeToRestart: ReadonlyMap<Uid, Harm>;
+};
+
+export function findPodsWithoutSidecar(
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  { harm, isLabelled, workloadOf }: Pick<PodInput, 'harm' | 'isLabelled' | 'workloadOf'>,
+): MissingSidecars {
+  const findSidecar = sidecarOf(policy);
+  const withoutSidecar = alwaysReplacesPods(policy)
+    ? []
+    : pods.filter((pod) => findSidecar(pod) === null);
+  // If the webhook has left one pod out, it will leave out the next pod of that template, too.
+  const leftOutTemplates = new Set(
+    withoutSidecar.filter((pod) => whyWithoutSidecar(policy, pod) !== null).map(templateOfPod),
+  );
+  const awaitingSidecar = new Set<Uid>();
+  const unsafeToRestart = new Map<Uid, Harm>();
+  for (const pod of withoutSidecar) {
+    const workload = pod.owner === null ? undefined : workloadOf(pod.owner.key);
+    const isInjected =
+      hasOptedIn(pod.labels, isLabelled) && !leftOutTemplates.has(templateOfPod(pod));
+    if (workload === undefined || !isInjected || pod.lostAt !== undefined) continue;
+    // Only a generated policy has `harm`. For a written policy, the workload says whether a restart is safe.
+    const podHarm = harm ?? harmOfReplacing(workload);
+    if (podHarm === null) awaitingSidecar.add(pod.uid);
+    else unsafeToRestart.set(pod.uid, podHarm);
+  }
+  return { awaitingSidecar, unsafeToRestart };
+}

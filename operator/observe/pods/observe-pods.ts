@@ -1,0 +1,278 @@
+/** Converts the selected pods for the planner, and decides whether they reload or are replaced. */
+
+import { signalTarget } from '../../../crds/handles/handle.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { parseSourceKey } from '../../../crds/source.ts';
+import { isGenerated, ownedBy } from '../../../lib/inject/claim.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import {
+  findSource,
+  type RevisionContent,
+  type SourceContent,
+} from '../../../lib/sources/content.ts';
+import type { Reading } from '../../../lib/sources/read.ts';
+import { withMissingKeys } from './missing-keys.ts';
+import { findPodsWithoutSidecar, type MissingSidecars } from './missing-sidecars.ts';
+import { isOnlyPinned } from '../workloads/observe-deliveries.ts';
+import { newestTemplates, templateOfPod, type Workloads } from '../workloads/observe-workloads.ts';
+import {
+  removedPods,
+  leavingPod,
+  type PodInput,
+  podOfRelease,
+  reloadedPod,
+  restartingPod,
+  systemPod,
+  withOwner,
+} from './restarting-pods.ts';
+import {
+  addressesIn,
+  budgetsOver,
+  isTargetPod,
+  type Naming,
+  sidecarPod,
+  topologyOf,
+} from './selected-pods.ts';
+import type {
+  Millis,
+  Progress,
+  Revision,
+  Situation,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import { addsSidecarsNow } from '../../plan/move/index.ts';
+import { mayLeaveNow } from '../../plan/holds/index.ts';
+import { isReleased } from '../../plan/releases/index.ts';
+import { isReplacedNow } from './startup-keys.ts';
+
+type ReconcileInput = {
+  readonly policy: ReloadPolicy;
+  readonly progress: Progress | null;
+  readonly workloads: Workloads;
+  readonly reading: Reading;
+  readonly contents: readonly RevisionContent[];
+  /** An older policy manages the same pods. */
+  readonly hasConflict: boolean;
+  readonly isHeldByPreflight: boolean;
+  readonly hasRevoked: boolean;
+  readonly now: Millis;
+};
+
+/** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
+export function observePods(reconcileInput: ReconcileInput, context: ObserveContext) {
+  const { policy, progress, workloads, contents, hasConflict } = reconcileInput;
+  const { namespace } = policy.metadata;
+  const { restart } = policy.spec.handle;
+  const { selected } = workloads;
+  const pods = hasConflict ? [] : withMissingKeys(selected.filter(isTargetPod), contents);
+  const addresses = addressesIn(pods, policy);
+  const revisionNameOf = createNaming(reconcileInput);
+  const runningOf = (pod: Pod) => {
+    const running = context.link.report(addresses.get(pod.uid) ?? '')?.running;
+    return running ? (revisionNameOf(running) ?? 'other') : undefined;
+  };
+
+  const isOurs = ownedBy(policy);
+  const isLeaving = isLeavingNow(reconcileInput, pods, context);
+  const { isReplacing, isReplacingNext } = judgeRestartOn(reconcileInput, pods, runningOf);
+  const isObserving = policy.spec.mode === 'Observe';
+
+  const input = buildPodInput(reconcileInput, context);
+  const signalledContainer = signalTarget(policy.spec.handle)?.container;
+  const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
+  const missing = findPodsWithoutSidecar(policy, isSystemNamespace ? [] : pods, input);
+  const hasAnySidecar = addresses.size > 0;
+  const { isAddingSidecars, situation: ofPinMode } = judgePinMode(reconcileInput, missing, {
+    isReplacing,
+    hasAnySidecar,
+  });
+  const replacesForContent = restart !== undefined || isReplacing;
+  const usesReplacement = isObserving || isLeaving || replacesForContent || isAddingSidecars;
+  /** The first case that fits decides: observed, in a system namespace, leaving, getting its sidecar, replaced, part of a release, or else reloaded. */
+  const convertPod = (pod: Pod): TargetPod => {
+    // Pods need no label to be observed.
+    if (isObserving) return { ...restartingPod(pod, input), managed: true };
+    if (usesReplacement && isSystemNamespace) return systemPod(pod, input);
+    if (isLeaving) return leavingPod(pod, isOurs(pod), input);
+    if (hasOldPin(policy, pod)) return restartingPod(pod, input);
+    const address = addresses.get(pod.uid);
+    const hasSidecar = address !== undefined;
+    const reloaded = () => ({
+      hasSidecar,
+      running: runningOf(pod),
+      startedAt: progress?.startedAt ?? null,
+    });
+    if (isAddingSidecars)
+      return {
+        ...podOfRelease(pod, reloaded(), input),
+        managed: hasSidecar || missing.awaitingSidecar.has(pod.uid),
+      };
+    if (isReplacing) return reloadedPod(pod, reloaded(), input);
+    if (usesReplacement) return restartingPod(pod, input);
+    if (isReleased(progress, templateOfPod(pod))) return podOfRelease(pod, reloaded(), input);
+    return sidecarPod(
+      pod,
+      hasSidecar,
+      context.link.report(address ?? ''),
+      input.topologyOf(pod),
+      revisionNameOf,
+      signalledContainer,
+    );
+  };
+  return {
+    /** The link address of the policy's sidecar, by pod uid. */
+    addresses,
+    /** The policy has `restartOn`, and this rollout replaces its pods. */
+    isReplacing,
+    ...missing,
+    isAddingSidecars,
+    situation: {
+      pods: pods.map((pod) => {
+        const converted = withOwner(convertPod(pod), pod);
+        // While sidecars are added, a pod without one is judged like a pod without a pin.
+        const followsKubelet = readsLive(policy, pod) && !(isAddingSidecars && converted.managed);
+        return followsKubelet ? { ...converted, readsLive: true } : converted;
+      }),
+      removed: hasConflict ? [] : removedPods(selected, runningOf, input),
+      budgets: usesReplacement ? budgetsOver(pods, context.budgets.list(namespace)) : [],
+      driver: usesReplacement ? 'replace' : 'reload',
+      workloads: hasConflict ? [] : workloads.owners,
+      ...(isReplacingNext && { isReplacingNext }),
+      ...(isLeaving && { isLeaving }),
+      ...ofPinMode,
+      ...describeGeneratedPolicy(input),
+      ...(isObserving && { isObserving }),
+    } satisfies Partial<Situation>,
+  };
+}
+
+/** Returns a function that finds our name for the revision that a sidecar reports. */
+function createNaming({ progress, contents }: ReconcileInput): Naming {
+  // A new leader does not read failed revisions. It knows their pods by the name that the sidecar was told.
+  const failed = progress?.quarantined
+    .map(({ revision }) => revision)
+    .filter((name) => !contents.some((it) => it.name === name));
+  return ({ content, revision }) =>
+    contents.find((it) => it.content === content)?.name ??
+    failed?.find((name) => name === revision);
+}
+
+/**
+ * With `restartOn`, pods reload for most edits, and are replaced only if a key that the app reads at startup differs.
+ * `isReplacingNext`: they reload now, but the present content of the sources will replace them.
+ */
+function judgeRestartOn(
+  { policy, progress, workloads, reading, contents }: ReconcileInput,
+  pods: readonly Pod[],
+  runningOf: (pod: Pod) => Revision | undefined,
+) {
+  const { restartOn } = policy.spec.handle;
+  if (restartOn === undefined) return { isReplacing: false, isReplacingNext: false };
+
+  const input = {
+    contents: isGenerated(policy) ? withCommonSources(contents) : contents,
+    progress,
+    selected: workloads.selected,
+  };
+  const running = [...new Set(pods.map(runningOf))].filter((it) => it !== undefined);
+  const hasOldPins = pods.some((pod) => hasOldPin(policy, pod));
+  const isReplacing = hasOldPins || isReplacedNow(restartOn, { ...input, running });
+  if (isReplacing || reading.kind !== 'present') return { isReplacing, isReplacingNext: false };
+
+  const withNextRevision = { ...input, running: [...running, reading.revision.name] };
+  return { isReplacing, isReplacingNext: isReplacedNow(restartOn, withNextRevision) };
+}
+
+/** Applies `mode: Pin`. `isAddingSidecars`: pods are replaced now, so that their successors get the sidecar. */
+function judgePinMode(
+  { policy: { spec }, progress }: ReconcileInput,
+  { awaitingSidecar }: MissingSidecars,
+  pods: { readonly isReplacing: boolean; readonly hasAnySidecar: boolean },
+) {
+  const isPinMode = spec.mode === 'Pin';
+  const usesPins = spec.handle.restart !== undefined;
+  const wantsSidecars = isPinMode && awaitingSidecar.size > 0;
+  const isAddingSidecars =
+    !usesPins && addsSidecarsNow({ ...pods, progress, isWanted: wantsSidecars });
+  const isPinning = isPinMode && (usesPins || isAddingSidecars);
+  return {
+    isAddingSidecars,
+    situation: { ...(isPinning && { isPinning }), ...(wantsSidecars && { wantsSidecars }) },
+  };
+}
+
+/** The policy reloads its pods by now, but this pod is pinned and has no sidecar. */
+function hasOldPin(policy: ReloadPolicy, pod: Pod): boolean {
+  return isGenerated(policy) && policy.spec.handle.restartOn !== undefined && isOnlyPinned(pod);
+}
+
+/** The pod should reload, but has neither a sidecar nor a pin. So it reads the sources directly. */
+function readsLive(policy: ReloadPolicy, pod: Pod): boolean {
+  const shouldReload = isGenerated(policy) && policy.spec.handle.restart === undefined;
+  return shouldReload && !pod.managed && pod.slot === undefined;
+}
+
+/** Whether the time has come to act on `mode: Leave`, which takes our pins and sidecars out of the pods. */
+function isLeavingNow(
+  { policy, reading, progress, isHeldByPreflight }: ReconcileInput,
+  pods: readonly Pod[],
+  context: Pick<ObserveContext, 'isLabelled'>,
+): boolean {
+  if (policy.spec.mode !== 'Leave') return false;
+  return mayLeaveNow({
+    progress,
+    live: reading.kind === 'present' ? reading.revision.name : null,
+    isHeldByPreflight,
+    hasManagedPods: pods.some(ownedBy(policy)),
+    isLabelled: context.isLabelled(policy.metadata.namespace),
+  });
+}
+
+function describeGeneratedPolicy(input: PodInput): Pick<Situation, 'isGenerated' | 'harm'> {
+  return {
+    ...(input.isGenerated && { isGenerated: true }),
+    ...(input.harm && { harm: input.harm }),
+  };
+}
+
+/** Collects what the conversion of every pod needs. */
+function buildPodInput(
+  { policy, progress, workloads, reading, contents, now, hasRevoked }: ReconcileInput,
+  context: ObserveContext,
+): PodInput {
+  const { uid, namespace } = policy.metadata;
+  const { templates, workloadOf } = workloads;
+  const spreadKeys = [...new Set(policy.spec.waves.flatMap(({ spread }) => spread ?? []))];
+  const newest = newestTemplates(templates);
+  const isLiveStable = progress?.candidate == null && reading.kind === 'present';
+  const madeLive = (workloads.deliveries?.sources ?? [])
+    .filter(({ reason }) => reason === 'KeepsChanging')
+    .map(({ source }) => parseSourceKey(source))
+    // While stable still has the source, a pod's successor would get a copy again.
+    .filter(
+      (source) =>
+        !findSource(contents.find(({ name }) => name === progress?.stable)?.sources, source),
+    );
+  return {
+    contents,
+    isLabelled: context.isLabelled(namespace),
+    stable: progress?.stable ?? (isLiveStable ? reading.revision.name : null),
+    editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
+    workloadOf,
+    newestTemplateOf: (owner) => newest.get(owner)?.name,
+    topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),
+    harm: workloads.deliveries?.harm ?? null,
+    isGenerated: isGenerated(policy),
+    madeLive,
+    hasRevoked,
+    unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
+    now,
+  };
+}
+
+/** A source that joins or leaves a generated policy is not an edit, and must replace no pod. */
+function withCommonSources(contents: readonly RevisionContent[]): readonly RevisionContent[] {
+  const isInAll = (source: SourceContent) => contents.every((it) => findSource(it.sources, source));
+  return contents.map((it) => ({ ...it, sources: it.sources.filter(isInAll) }));
+}

@@ -1,0 +1,356 @@
+/**
+ * Converts pods and workloads for the planner, where pods get new config by being replaced. The webhook "pins" such a pod: it points the pod at
+ * immutable copies of its sources, and records a `slot` on it. A pod without a slot reads the live objects.
+ */
+
+import type { Container } from '../../../lib/kube/containers.ts';
+import { MESSAGE_MAX } from '../../../crds/kind.ts';
+import { type Harm, HARMS } from '../../../lib/model/delivery.ts';
+import { firstLine } from '../../../lib/text/one-line.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { hasSecret } from '../../../lib/kube/pod-spec.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
+import { templateName } from '../../../lib/kube/templates.ts';
+import { isSince } from '../../plan/pods/index.ts';
+import type { RemovedPod, TargetPod, Millis, Revision } from '../../../lib/model/situation.ts';
+import { templateOfPod } from '../workloads/observe-workloads.ts';
+import type { RevisionContent } from '../../../lib/sources/content.ts';
+import { indexReferences, pinnedName, type SourceRef } from '../../../lib/sources/revisions.ts';
+import { hasOptedIn } from '../../../lib/kube/pod-marks.ts';
+
+export type PodInput = {
+  readonly contents: readonly RevisionContent[];
+  /** The stable revision, or the sources' revision while there is no stable. */
+  readonly stable: Revision | null;
+  /** The time of each source's last edit, keyed like `ConfigMap/web`. */
+  readonly editedAt: ReadonlyMap<string, Millis>;
+  /** The namespace has the inject label, so its pods take part by default. */
+  readonly isLabelled: boolean;
+  readonly workloadOf: (key: string) => Workload | undefined;
+  /** The name of the workload's newest template, such as `web-5d9c7b`. */
+  readonly newestTemplateOf: (key: string) => string | undefined;
+  readonly topologyOf: (pod: Pod) => TargetPod['topology'];
+  /** Why no pod is replaced for an edit. */
+  readonly harm?: Harm | null;
+  readonly isGenerated?: boolean;
+  /** The sources that have become Live because they keep changing. */
+  readonly madeLive?: readonly Pick<SourceRef, 'kind' | 'name'>[];
+  /** New pods get a live Secret in place of a revoked value. */
+  readonly hasRevoked?: boolean;
+  /** Why the API server refused to replace a pod, by pod uid. */
+  readonly unreplaced: ReadonlyMap<string, string>;
+  readonly now: Millis;
+};
+
+/** Converts a pod that gets a new revision by being replaced. */
+export function restartingPod(pod: Pod, input: PodInput): TargetPod {
+  const {
+    owner,
+    slot,
+    unpinnable,
+    readySince,
+    trouble,
+    begunAt,
+    startupMs = 0,
+    firstReadyAt = null,
+  } = pod;
+  const workload = owner === null ? undefined : input.workloadOf(owner.key);
+  const readyAt = readySince === undefined ? null : readySince + (workload?.minReadyMs ?? 0);
+  const exits = pod.containers.reduce((most, it) => Math.max(most, countExits(it)), 0);
+  return {
+    uid: pod.uid,
+    name: pod.name,
+    bornAt: pod.bornAt,
+    managed: workload !== undefined && isPinnedOrPinnable(pod, input),
+    // Such a pod has its revision from its creation on, so it is never `booting`.
+    phase: 'running',
+    ready: readyAt !== null && readyAt <= input.now,
+    unreadySince: pod.unreadySince,
+    startedAt: listRestarts(pod),
+    endedAt: [],
+    ...(pod.probes && { probes: pod.probes }),
+    topology: input.topologyOf(pod),
+    link: { kind: 'connected' },
+    running: null,
+    asked: null,
+    refused: null,
+    pin: {
+      isPinned: slot !== undefined || readsNoSource(pod, input),
+      ...(hasLeftoverPin(pod, input) && { isLeftover: true }),
+      ...(needsUnpin(pod, input) && { needsUnpin: true }),
+      unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
+      on: podRevisions(pod, input),
+      ...(isOlderThanEdit(pod, input) && { mayBeOlder: true }),
+      // The clock of its node may be behind: no container starts before its pod is made.
+      begunAt: begunAt === undefined ? null : Math.max(begunAt, pod.bornAt),
+      ...(exits > 0 && { exits }),
+      startupMs,
+      firstReadyAt,
+      readyAt,
+      blocked: workload === undefined ? null : whyBlocked(pod, workload, input),
+      unreplaced: input.unreplaced.get(pod.uid) ?? null,
+      trouble:
+        trouble === undefined
+          ? null
+          : {
+              cause: trouble.cause,
+              message: sayTrouble(trouble, pod),
+              isUnschedulable: trouble.isUnschedulable === true,
+            },
+    },
+  };
+}
+
+function isPinnedOrPinnable({ slot, unpinnable, labels }: Pod, { isLabelled }: PodInput): boolean {
+  if (slot !== undefined) return true;
+  return unpinnable === undefined && hasOptedIn(labels, isLabelled);
+}
+
+function countExits({ starts, endedAt, lastRunMs }: Container): number {
+  // `starts` misses a start in the same second as another. `lastRunMs` proves two restarts.
+  const restarts = Math.max(starts.length - 1, lastRunMs === undefined ? 0 : 2);
+  return restarts + (endedAt === null ? 0 : 1);
+}
+
+/** Until the pod is first Ready, the init containers that it waits for count like the app's. */
+function listRestarts({
+  containers,
+  initializing,
+  nativeSidecars = [],
+  addedContainers = [],
+  firstReadyAt,
+}: Pod): readonly Millis[] {
+  const awaited = initializing ? [initializing] : nativeSidecars.filter(({ ready }) => !ready);
+  const counted = firstReadyAt === undefined ? [...awaited, ...containers] : containers;
+  return counted
+    .filter(({ name }) => !addedContainers.includes(name))
+    .flatMap(({ starts }) => starts.slice(1));
+}
+
+/** `running`: the revision that the pod's sidecar reported, or undefined. `startedAt`: the start of the rollout. */
+type Reloaded = {
+  readonly hasSidecar: boolean;
+  readonly running: Revision | undefined;
+  readonly startedAt: Millis | null;
+};
+
+/** Converts a pod of a policy with `handle.restartOn`, while the policy replaces its pods. */
+export function reloadedPod(
+  pod: Pod,
+  { hasSidecar, running, startedAt }: Reloaded,
+  input: PodInput,
+): TargetPod {
+  const converted = restartingPod(pod, input);
+  const { pin } = converted;
+  if (pin === undefined) return converted;
+  // A new pod without a sidecar missed the webhook, and stays managed. An older pod, or one that the webhook left out, is unmanaged.
+  const isLeftOut =
+    pod.leftOut !== undefined || startedAt === null || !isSince(pod.bornAt, startedAt);
+  if (!hasSidecar) return { ...converted, managed: converted.managed && !isLeftOut };
+  const isStarting = pod.phase !== 'Running';
+  const pinnedRevisions = pod.slot === undefined ? null : pin.on;
+  // A running pod that has not reported to this leader may have reloaded since its creation. An unknown revision is no reason to replace it.
+  const assumedRevisions = isStarting || pinnedRevisions?.length ? pinnedRevisions : null;
+  const isManaged = pod.owner !== null && input.workloadOf(pod.owner.key) !== undefined;
+  return {
+    ...converted,
+    managed: isManaged,
+    pin: {
+      ...pin,
+      sidecar: isStarting ? 'starting' : 'running',
+      on: running === undefined ? assumedRevisions : [running],
+    },
+  };
+}
+
+/** The timeout of a handle is for a reload. A pod of a release has to start, and gets as long as a pod that is replaced. */
+const RELEASE_STARTUP_MS: Millis = 300_000;
+
+/**
+ * Converts a pod of a release (a new pod template) under a policy that reloads. The pod starts with
+ * the candidate instead of reloading it, and counts as pinned if it has the sidecar. The same holds
+ * while `mode: Pin` adds the sidecars.
+ */
+export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): TargetPod {
+  const { pin, ...converted } = reloadedPod(pod, reloaded, input);
+  const startupMs = Math.max(pin?.startupMs ?? 0, RELEASE_STARTUP_MS);
+  return {
+    ...converted,
+    ...(pin && { pin: { ...pin, isPinned: reloaded.hasSidecar, mayBeOlder: false, startupMs } }),
+  };
+}
+
+/** Converts a pod of a policy that leaves. The pod is `managed` while it has the policy's sidecar or pin. */
+export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
+  const converted = restartingPod(pod, input);
+  const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner.key);
+  const sidecarInTemplate = workload?.hasSidecar
+    ? `${workload.owner.key} has the sidecar in its own template: remove it there`
+    : null;
+  const whyCannotLeave =
+    workload === undefined
+      ? 'no controller recreates it: delete the pod yourself'
+      : sidecarInTemplate;
+  // Whatever such a pod reads equals stable, and no webhook is expected to pin its successor.
+  const pin = converted.pin && {
+    ...converted.pin,
+    on: null,
+    isPinned: true,
+    unpinnable: null,
+    blocked: whyCannotLeave ?? converted.pin.blocked,
+  };
+  return { ...converted, managed, ...(pin && { pin }) };
+}
+
+/** Adds the pod's workload, its template, its number in a StatefulSet, and whether it is lost. */
+export function withOwner(converted: TargetPod, pod: Pod): TargetPod {
+  const ordinal =
+    pod.owner?.kind === 'StatefulSet' ? (ordinalIn(pod.name) ?? undefined) : undefined;
+  return {
+    ...converted,
+    owner: pod.owner?.key,
+    template: templateOfPod(pod),
+    ordinal,
+    ...(pod.lostAt !== undefined && { isLost: true }),
+  };
+}
+
+/** The pods that are not targets any more, and still matter. `runningOf`: the revision that a pod's sidecar reported. */
+export function removedPods(
+  selected: readonly Pod[],
+  runningOf: (pod: Pod) => Revision | undefined,
+  input: PodInput,
+): readonly RemovedPod[] {
+  return selected.flatMap((pod): readonly RemovedPod[] => {
+    const { uid, name, bornAt, slot } = pod;
+    const state = removalState(pod);
+    if (state === null) return [];
+    const running = runningOf(pod);
+    const on = running === undefined ? revisionsAtCreation(pod, input) : [running];
+    const unreplaced = input.unreplaced.get(uid);
+    return [
+      {
+        uid,
+        name,
+        bornAt,
+        template: templateOfPod(pod),
+        state,
+        on,
+        ...(unreplaced !== undefined && { unreplaced }),
+        ...(slot === undefined && !pod.managed && { isUnpinned: true as const }),
+      },
+    ];
+  });
+}
+
+/** The revisions that fit the pod's pins. A pod without pins counts as stable. */
+function revisionsAtCreation(pod: Pod, input: PodInput): readonly Revision[] {
+  const pinned = pod.slot === undefined ? null : podRevisions(pod, input);
+  return pinned ?? [input.stable ?? ''];
+}
+
+function removalState(pod: Pod): RemovedPod['state'] | null {
+  const { phase, terminating, isDetached, isEvicted, readySince } = pod;
+  if (isEvicted) return 'evicted';
+  const isLeaving = terminating || isDetached;
+  if (phase === 'ended' || !isLeaving) return null;
+  if (readySince !== undefined) return 'serving';
+  return terminating ? null : 'unready';
+}
+
+/** Converts a pod in kube-system or in the operator's namespace. The webhook is not called there, and the operator may not replace pods there. */
+export function systemPod(pod: Pod, input: PodInput): TargetPod {
+  const unpinnable = `pods of namespace ${pod.namespace} are never replaced: use a handle that reloads, or mode: Observe`;
+  return { ...restartingPod({ ...pod, unpinnable }, input), managed: false };
+}
+
+/** The webhook has nothing to pin in such a pod, as after a release that removed the last source. */
+function readsNoSource({ refersTo = [] }: Pod, { contents }: PodInput): boolean {
+  const { isLive } = indexReferences(refersTo);
+  return contents.length > 0 && !contents.some(({ sources }) => sources.some(isLive));
+}
+
+/** An app's last output may quote its Secrets, so it is left out for a pod with Secrets. With the cause `outside`, the text is not from the app. */
+function sayTrouble({ cause, message, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
+  return words === null || (cause !== 'outside' && hasSecret(pod))
+    ? message
+    : `${message}: ${words}`;
+}
+
+/** The revisions whose objects the pod refers to. A source that the pod reads live counts with its content in stable. Null if the pod has no pin and stable is unknown. */
+function podRevisions(
+  { refersTo = [], slot, hasLiveSecret }: Pod,
+  { contents, stable, hasRevoked }: PodInput,
+): readonly Revision[] | null {
+  // We do not know which value this pod has read. It is replaced once its successor can get a copy.
+  if (hasLiveSecret && !hasRevoked) return [];
+  const stableSources = contents.find(({ name }) => name === stable)?.sources ?? [];
+  if (slot === undefined && stableSources.length === 0) return null;
+  const { isLive, pinsOf } = indexReferences(refersTo);
+  const matchesPod = (source: SourceRef) => {
+    const { kind, name, digest } = source;
+    // If stable does not have this source, the live object counts for every revision.
+    const inStable = isLive(source)
+      ? stableSources.find((it) => it.kind === kind && it.name === name)
+      : undefined;
+    return (
+      (inStable === undefined || inStable.digest === digest) &&
+      pinsOf(source).every((ref) => ref === `${kind}/${pinnedName(name, digest)}`)
+    );
+  };
+  return contents.filter(({ sources }) => sources.every(matchesPod)).map(({ name }) => name);
+}
+
+/** The pod reads a live object that was edited after the pod started. A pinned pod can do so if the object was added to the policy later. */
+function isOlderThanEdit({ refersTo = [], begunAt }: Pod, { editedAt }: PodInput): boolean {
+  return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0));
+}
+
+/** The pod got its pin or its sidecar before its workload began to read all sources live. */
+function hasLeftoverPin(
+  { slot, managed }: Pod,
+  { isGenerated, contents, stable }: PodInput,
+): boolean {
+  const isOurs = slot !== undefined || managed;
+  if (!isGenerated || !isOurs) return false;
+  return contents.find(({ name }) => name === stable)?.sources.length === 0;
+}
+
+function needsUnpin({ refersTo = [] }: Pod, { madeLive = [], harm }: PodInput): boolean {
+  return harm == null && madeLive.some((it) => indexReferences(refersTo).pinsOf(it).length > 0);
+}
+
+/** Why the operator must not replace the pod, or null if it may. */
+function whyBlocked(pod: Pod, workload: Workload, input: PodInput): string | null {
+  const { harm, newestTemplateOf } = input;
+  if (harm == null) return sayPendingRelease(pod, workload, newestTemplateOf);
+  // A new template is the owner's own request for a restart, and a crashing pod is down already.
+  const hasNewTemplate = templateOfPod(pod) !== newestTemplateOf(workload.owner.key);
+  const isCrashing =
+    pod.readySince === undefined && pod.trouble !== undefined && pod.lostAt === undefined;
+  const mayStop = isCrashing || (hasNewTemplate && harm !== 'OnDelete');
+  if (mayStop) return sayPendingRelease(pod, workload, newestTemplateOf);
+  return `that could harm ${workload.owner.key}: ${HARMS[harm]}. Delete the pod when it is safe`;
+}
+
+/** Says that the pod's successor would have another template, or returns null. This applies only if the controller does not update old pods by itself. */
+function sayPendingRelease(
+  { name, owner, templateHash }: Pod,
+  { keepsPods }: Workload,
+  newestTemplateOf: PodInput['newestTemplateOf'],
+): string | null {
+  if (keepsPods === undefined || owner === null || templateHash === null) return null;
+  const { updateRevision, currentRevision, partition } = keepsPods;
+  const isBelowPartition = (ordinalIn(name) ?? 0) < partition;
+  const next = isBelowPartition
+    ? currentRevision
+    : (updateRevision ?? newestTemplateOf(owner.key) ?? null);
+  return next === null || next === templateName(owner, templateHash)
+    ? null
+    : `it would come back on ${next}: ${owner.key} has a release that is yet to be rolled out`;
+}
+
+function ordinalIn(name: string): number | null {
+  const ordinal = /-([0-9]{1,8})$/.exec(name)?.[1];
+  return ordinal === undefined ? null : Number(ordinal);
+}

@@ -1,0 +1,155 @@
+/**
+ * Tests what the planner learns about a policy's pods: their containers' state, their topology and
+ * their PodDisruptionBudgets.
+ */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Container } from '../../../lib/kube/containers.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import {
+  budgetsOver,
+  isTargetPod,
+  countJobPods,
+  sidecarPod,
+  topologyOf,
+  whyLeftOut,
+} from './selected-pods.ts';
+
+const runningContainer = (name: string, ...starts: number[]): Container => ({
+  name,
+  ready: true,
+  id: `${name}-id`,
+  starts,
+  endedAt: null,
+});
+const app = runningContainer('app', 10);
+const crashedProxy: Container = {
+  name: 'proxy',
+  ready: false,
+  id: null,
+  starts: [5, 20],
+  endedAt: 30,
+};
+
+/** The state of a pod whose policy signals the container `signalled`. */
+const targetPodIn = (nativeSidecars: readonly Container[], signalled?: string) => {
+  const pod = {
+    uid: 'u',
+    name: 'web-1',
+    phase: 'Running',
+    containers: [app],
+    nativeSidecars,
+  } as unknown as Pod;
+  const { ready, startedAt, endedAt } = sidecarPod(
+    pod,
+    true,
+    undefined,
+    {},
+    () => undefined,
+    signalled,
+  );
+  return { ready, startedAt, endedAt };
+};
+const appAlone = { ready: true, startedAt: [10], endedAt: [] };
+
+for (const [nativeSidecars, signalled, expected, why] of [
+  [
+    [crashedProxy],
+    'proxy',
+    { ready: false, startedAt: [10, 5, 20], endedAt: [30] },
+    'a signalled native sidecar counts as part of the app',
+  ],
+  [[crashedProxy], 'app', appAlone, 'other native sidecars are ignored'],
+  [[crashedProxy], undefined, appAlone, 'all native sidecars are ignored'],
+  [
+    [runningContainer('proxy', 5)],
+    'proxy',
+    { ready: true, startedAt: [10, 5], endedAt: [] },
+    'a running native sidecar leaves the pod Ready',
+  ],
+] as const)
+  test(`${signalled ?? 'no container'} is signalled: ${why}`, () =>
+    assert.deepEqual(targetPodIn(nativeSidecars, signalled), expected));
+
+const aPod = (spec: RawPod['spec'], annotations: Record<string, string> = {}): Pod =>
+  stripPod({
+    metadata: { name: 'web-1', uid: 'u', resourceVersion: '1', annotations },
+    ...(spec && { spec }),
+    status: { phase: 'Running' },
+  });
+
+for (const [restartPolicy, isTarget, why] of [
+  ['Always', true, 'it keeps running and can reload'],
+  ['OnFailure', false, 'it runs to completion'],
+  ['Never', false, 'it runs to completion'],
+] as const)
+  test(`a pod with restartPolicy ${restartPolicy} is ${isTarget ? 'a target' : 'not a target'}: ${why}`, () => {
+    const pod = aPod({ restartPolicy });
+    assert.equal(isTargetPod(pod), isTarget);
+    assert.equal(countJobPods([pod]), isTarget ? 0 : 1);
+  });
+
+// If the webhook cannot add the sidecar, it annotates the pod with `<policy>: <reason>`.
+for (const [annotation, expected, why] of [
+  ['web: it has hostPID', 'it has hostPID', 'the reason from the webhook is returned'],
+  ['old: it has hostPID', null, 'a reason for another policy is ignored'],
+  [
+    'web: \u001b[31mred',
+    '\\u{1b}[31mred',
+    'the text is escaped, because any pod author can set it',
+  ],
+] as const)
+  test(`left-out annotation ${JSON.stringify(annotation)}: ${why}`, () => {
+    const pods = new Map([['u', aPod({}, { 'fleetreload.dev/left-out': annotation })]]);
+    const policy = { metadata: { name: 'web' } } as ReloadPolicy;
+    assert.equal(whyLeftOut({ uid: 'u' } as TargetPod, { policy, pods }), expected);
+  });
+
+const ZONE = 'topology.kubernetes.io/zone';
+const HOST = 'kubernetes.io/hostname';
+const labelsOf = (node: string) => ({ 'node-1': { [ZONE]: 'eu-1', [HOST]: 'other' } })[node];
+
+const cases: [node: string | null, topology: Record<string, string>, why: string][] = [
+  [
+    'node-1',
+    { [ZONE]: 'eu-1', [HOST]: 'node-1' },
+    'the host is the node name, regardless of the label',
+  ],
+  [
+    'node-2',
+    { [ZONE]: '', [HOST]: 'node-2' },
+    'an unknown node or a missing label gives an empty value',
+  ],
+  [null, { [ZONE]: '', [HOST]: '' }, 'an unscheduled pod has empty values'],
+];
+for (const [node, topology, why] of cases) {
+  test(`topology of a pod on ${node}: ${why}`, () =>
+    assert.deepEqual(topologyOf({ node } as Pod, [ZONE, HOST], labelsOf), topology));
+}
+
+test('the topology is empty if no wave is spread', () =>
+  assert.deepEqual(topologyOf({ node: 'node-1' } as Pod, [], labelsOf), {}));
+
+const pod = (uid: string, app: string) => ({ uid, labels: { app } }) as unknown as Pod;
+const budget = (name: string, app: string, left: number) => ({
+  name,
+  namespace: 'shop',
+  selector: { matchLabels: { app } },
+  left,
+});
+
+test('a budget lists the pods that it covers, and is dropped if it covers none', () => {
+  const fleet = [pod('a', 'web'), pod('b', 'web'), pod('c', 'db')];
+  assert.deepEqual(budgetsOver(fleet, [budget('web', 'web', 1), budget('other', 'api', 0)]), [
+    { name: 'web', left: 1, uids: new Set(['a', 'b']) },
+  ]);
+});
+
+test('each container that has run has one first start', () => {
+  const containers = [app, crashedProxy, { ...crashedProxy, starts: [] }];
+  const pod = { uid: 'u', name: 'web-1', phase: 'Running', containers } as unknown as Pod;
+  assert.equal(sidecarPod(pod, true, undefined, {}, () => undefined, undefined).firstStarts, 2);
+});

@@ -1,0 +1,97 @@
+/**
+ * `handle.restartOn` names the startup keys: the keys that an app reads only as it starts.
+ * An edit of a startup key replaces the pods. Any other edit reloads them.
+ */
+
+import type { RestartOn } from '../../../crds/handles/handle.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import {
+  pathOfSource,
+  type RevisionContent,
+  type SourceContent,
+} from '../../../lib/sources/content.ts';
+import { isPin, pinnedName, withoutDigest } from '../../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import { isAlive } from './selected-pods.ts';
+import type { Progress, Revision } from '../../../lib/model/situation.ts';
+import { replacesNow } from '../../plan/move/index.ts';
+
+type RestartInput = {
+  readonly contents: readonly RevisionContent[];
+  readonly progress: Progress | null;
+  readonly selected: readonly Pod[];
+  /** The revisions that pods run. */
+  readonly running: readonly Revision[];
+};
+
+/** For `handle.restartOn`: true if pods are replaced now, false if they reload. */
+export function isReplacedNow(
+  restartOn: RestartOn,
+  { contents, progress, selected, running }: RestartInput,
+): boolean {
+  const startupKeysOf = startReader(restartOn, selected);
+  return replacesNow({
+    startOf: (revision) => {
+      const content = contents.find(({ name }) => name === revision);
+      return content && startupKeysOf(content);
+    },
+    progress,
+    running,
+    hasDetached: selected.some((pod) => pod.isDetached && isAlive(pod)),
+  });
+}
+
+/** Returns a function that reduces a revision's startup keys to one comparable value. The value has digests of Secrets, so it must never be shown. */
+export function startReader(
+  { keys = [], variables, sources: wholeSources = [] }: RestartOn,
+  pods: readonly Pod[],
+): (content: RevisionContent) => string {
+  const patterns = keys.map(compilePattern);
+  const variablesOf = createVariableTest(variables ? pods : []);
+  return ({ sources, files }) => {
+    const filesOf = Map.groupBy(files, ({ source }) => source);
+    const startupFiles = sources.flatMap((source) => {
+      const isVariable = variablesOf(source);
+      const sourceFiles = filesOf.get(pathOfSource(source)) ?? [];
+      if (wholeSources.includes(keyOfSource(source))) return sourceFiles;
+      return sourceFiles.filter(
+        ({ key }) => patterns.some((matchesKey) => matchesKey(key)) || isVariable(key),
+      );
+    });
+    return startupFiles
+      .map(({ source, key, sha256 }) => `${source}/${key} ${sha256}`)
+      .toSorted()
+      .join('\n');
+  };
+}
+
+type KeyTest = (key: string) => boolean;
+
+/** Returns a test for the keys of a source that pods use as environment variables. It uses sets, because there may be thousands of variables and keys. */
+function createVariableTest(pods: readonly Pod[]): (source: SourceContent) => KeyTest {
+  const keysOf = new Map<string, Set<string>>();
+  const add = (object: string, key: string) =>
+    keysOf.set(object, (keysOf.get(object) ?? new Set()).add(key));
+  // Pods of one workload share one list.
+  const lists = new Set(pods.map((pod) => pod.variables ?? []));
+  for (const variable of new Set([...lists].flat())) {
+    const [kind = '', object = '', key = ''] = variable.split('/');
+    add(`${kind}/${object}`, key);
+    // A pinned pod refers to a copy, so the copy's prefix is indexed too. No source's name can equal such a prefix.
+    if (isPin(object)) add(`${kind}/${withoutDigest(object)}`, key);
+  }
+  return ({ kind, name }) => {
+    const keySets = [name, withoutDigest(pinnedName(name, null))].flatMap(
+      (object) => keysOf.get(`${kind}/${object}`) ?? [],
+    );
+    return (key) => keySets.some((usedKeys) => usedKeys.has('*') || usedKeys.has(key));
+  };
+}
+
+/** Compiles a pattern with at most one `*`, such as `listen.*`. */
+function compilePattern(pattern: string): KeyTest {
+  const [before = '', after] = pattern.split('*');
+  if (after === undefined) return (key) => key === pattern;
+  return (key) =>
+    key.length >= before.length + after.length && key.startsWith(before) && key.endsWith(after);
+}

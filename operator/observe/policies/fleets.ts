@@ -1,0 +1,107 @@
+/**
+ * The leader's view of all fleets. Losing it is safe, because the records are in the statuses.
+ *
+ * Reconciles run concurrently, and each writes its status only later. So a reconcile calls
+ * `withAnswers`, plans, and calls `claim` without yielding. The next reconcile then sees the claim.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { keyOf } from '../../../lib/kube/cache.ts';
+import type { FleetMember, FleetRecord } from '../../../lib/model/fleet.ts';
+import type { Millis, Plan, Situation } from '../../../lib/model/situation.ts';
+import { type FleetLabels, readMembership } from '../../../lib/policy/fleet-membership.ts';
+import type { ClassLookup } from '../../../lib/policy/read-policy.ts';
+import { createChangeJudge, createLimitJudge } from '../../plan/holds/index.ts';
+
+export type Fleets = ReturnType<typeof createFleets>;
+
+type FleetsContext = {
+  /** All policies, each with the newest status that the leader knows. */
+  readonly listPolicies: () => readonly ReloadPolicy[];
+  readonly fleetLabelsOf: (namespace: string) => FleetLabels;
+  readonly classOf: ClassLookup;
+  /** The policy's record is not kept up to date, as when its namespace is switched off. */
+  readonly isStalled: (policy: ReloadPolicy) => boolean;
+  readonly leaderSince: Millis;
+  readonly now: () => Millis;
+};
+
+type Judge = NonNullable<ReturnType<typeof createJudge>>;
+
+export function createFleets(context: FleetsContext) {
+  /** By policy uid: a record that is planned, and not written yet. */
+  const claims = new Map<string, FleetRecord>();
+  /** By policy key: the last question of a policy that depends on others, and the answer to it. */
+  const questions = new Map<string, { member: FleetMember; answer: ReturnType<Judge> }>();
+
+  return {
+    /** Adds what the other policies say to the planner's input. */
+    withAnswers: (policy: ReloadPolicy, situation: Situation): Situation => {
+      const { fleet, progress } = situation;
+      questions.delete(keyOf(policy));
+      const isAtRest = progress?.candidate == null && fleet?.live === progress?.stable;
+      if (fleet === undefined || isAtRest) return situation;
+      const member = toMember(policy, fleet.record);
+      const answer = createJudge(fleet.record.name, claims, context)?.(member);
+      if (answer === undefined) return situation;
+      questions.set(keyOf(policy), { member, answer });
+      return { ...situation, fleet: { ...fleet, ...answer } };
+    },
+    /** Shows the plan to other reconciles, until `release` is called. */
+    claim: (policy: ReloadPolicy, { fleet, progress }: Plan): void => {
+      if (fleet === undefined) return;
+      if (progress.candidate !== null) claims.set(policy.metadata.uid, fleet);
+      else if (fleet.waits === null) questions.delete(keyOf(policy));
+    },
+    release: (uid: string): void => void claims.delete(uid),
+    forget: (key: string): void => void questions.delete(key),
+    /** Returns the keys of the policies that would get another answer now, each only once. */
+    takeOutdated: (): readonly string[] => {
+      const byFleet = Map.groupBy(questions, ([, { member }]) => member.record.name);
+      const outdated = [...byFleet].flatMap(([name, asked]) => {
+        const judge = createJudge(name, claims, context);
+        return asked.filter(([, { member, answer }]) => {
+          const { answers, hasRoom } = judge?.(member) ?? {};
+          const hasGotRoom = hasRoom === true && member.record.waits?.rule === 'Limit';
+          return (hasGotRoom && !answer.hasRoom) || !isDeepStrictEqual(answers, answer.answers);
+        });
+      });
+      for (const [key] of outdated) questions.delete(key);
+      return outdated.map(([key]) => key);
+    },
+  };
+}
+
+/** Null if the fleet's class cannot be used. */
+function createJudge(
+  name: string,
+  claims: ReadonlyMap<string, FleetRecord>,
+  context: FleetsContext,
+) {
+  const rules = readMembership({ name, stage: '' }, context.classOf)?.rules;
+  if (!rules) return null;
+  const members = context.listPolicies().flatMap((policy) => {
+    const { uid, namespace } = policy.metadata;
+    const claim = claims.get(uid);
+    const record = claim ?? policy.status?.memory?.fleet;
+    // Only the label makes a member. A record may be left from before it was removed.
+    if (record?.name !== name || context.fleetLabelsOf(namespace).name !== name) return [];
+    const isStalled = claim === undefined && context.isStalled(policy);
+    return toMember(policy, isStalled ? { ...record, waits: null, isHeld: true } : record);
+  });
+  const snapshot = { members, rules, leaderSince: context.leaderSince, now: context.now() };
+  const judgeChange = createChangeJudge(snapshot);
+  const hasRoom = createLimitJudge(snapshot);
+  const pods = members.reduce((sum, member) => sum + member.pods, 0);
+  return (member: FleetMember) => ({
+    answers: member.record.changes.map((change) => judgeChange(member, change)),
+    hasRoom: hasRoom(member),
+    pods,
+  });
+}
+
+function toMember({ metadata, status }: ReloadPolicy, record: FleetRecord): FleetMember {
+  const { uid, namespace } = metadata;
+  return { uid, namespace, pods: status?.pods?.managed ?? 0, record };
+}

@@ -1,0 +1,326 @@
+/**
+ * Loads the content of the revisions that a reconcile needs, within the namespace's memory budget.
+ * A revision is the content of a policy's ConfigMaps and Secrets at one moment. *Stable* is the
+ * revision that serves, the *candidate* is rolling out, and the *live* one is in the sources now. A
+ * *kept* revision is stored in immutable copies, so that pods can go back to it.
+ */
+
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Reload } from '../../../crds/reload.ts';
+import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
+import type { RevisionContent } from '../../../lib/sources/content.ts';
+import type { Reading } from '../../../lib/sources/read.ts';
+import type { SourceRef } from '../../../lib/sources/revisions.ts';
+import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../../lib/sources/source-cache.ts';
+import { nextRequests, readRevisionRequests } from '../policies/actions-and-requests.ts';
+import { findEarlierStable } from './earlier-stable.ts';
+import { withStableSecrets } from './old-secrets.ts';
+import { ownerOf } from './derived-revisions.ts';
+import { type Workloads } from '../workloads/observe-workloads.ts';
+import { addressesIn } from '../pods/selected-pods.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
+import { Problem } from '../../../lib/text/problem.ts';
+
+/** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
+export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
+
+/** Loads stable, the candidate and the `wanted` revisions, and adds the sources' revision. The contents that fit the budget are cached. */
+export async function loadContents(
+  policy: ReloadPolicy,
+  read: Reading,
+  wanted: Wanted,
+  context: ObserveContext,
+) {
+  const { metadata, status } = policy;
+  const liveRevision = read.kind === 'present' ? read.revision : undefined;
+  const activeNames = [status?.stableRevision, status?.candidateRevision].filter(
+    (name) => name !== undefined,
+  );
+  const { loaded, missing } = await loadWithinBudget(
+    policy,
+    { activeNames, wanted, liveRevision },
+    context,
+  );
+
+  // A policy that was recreated or restored has no stable revision in its status. Its former stable
+  // content may still be in the cluster. That content is `bootable`: new pods can start on it.
+  const stable = loaded.find(({ name }) => name === status?.stableRevision);
+  const found = await findEarlierStable(policy, read, stable, context);
+  const earlier = found instanceof Problem ? null : found;
+  const hasStable = status?.stableRevision !== undefined;
+  const bootable = hasStable ? null : (earlier?.content ?? null);
+  const contents = withDistinct(loaded, [liveRevision, bootable]);
+
+  const loadErrors = activeNames.flatMap((name) => missing.get(name) ?? []);
+  if (found instanceof Problem) loadErrors.push(found.message);
+
+  const fitsAsEdit = (revision: RevisionContent) =>
+    fitsBudget(policy, revision, loaded, MAX_BYTES.edit, context);
+  // A revision over the budget is visible in this reconcile. It is not cached, and its rollout does not begin.
+  const toCache = contents.filter((it) =>
+    it === bootable ? fitsAsEarlier(policy, it, loaded, context) : fitsAsEdit(it),
+  );
+  context.cache.keep(metadata.uid, toCache);
+  return {
+    reading:
+      read.kind === 'present'
+        ? { ...read, revision: findEqual(read.revision, contents) ?? read.revision }
+        : read,
+    /** The content of every revision that this reconcile may use. */
+    contents,
+    /** Why stable or the candidate cannot be loaded, or null. */
+    gone: loadErrors.join('; ') || null,
+    /** What was stable before the policy lost its status, or null. */
+    earlier,
+    /** The revision that pods start on, for a policy without a stable revision. */
+    bootable: bootable === null ? null : (findEqual(bootable, contents)?.name ?? bootable.name),
+    /** For each revision that cannot be loaded: the reason. */
+    missing,
+    /** Whether the namespace lacks memory for a revision that the policy needs. `next`: the content that would roll out next. */
+    isOverBudget: (next: Reading): boolean => {
+      const lacksWanted = [...missing.values()].includes(OVER_BUDGET);
+      const lacksBootable = bootable !== null && findEqual(bootable, toCache) === undefined;
+      if (lacksWanted || lacksBootable) return true;
+      return next.kind === 'present' && !fitsAsEdit(next.revision);
+    },
+  };
+}
+
+/** Appends each of `others` whose bytes are not in the list yet. */
+function withDistinct(
+  contents: readonly RevisionContent[],
+  others: readonly (RevisionContent | null | undefined)[],
+): readonly RevisionContent[] {
+  const all = [...contents];
+  for (const other of others) {
+    if (other && !findEqual(other, all)) all.push(other);
+  }
+  return all;
+}
+
+type RevisionsToLoad = {
+  /** Stable and the candidate. They are loaded even if they exceed the budget. */
+  readonly activeNames: readonly Revision[];
+  readonly wanted: Wanted;
+  readonly liveRevision: RevisionContent | undefined;
+};
+
+/** `missing` has the reason for each revision that is not in `loaded`. */
+async function loadWithinBudget(
+  policy: ReloadPolicy,
+  { activeNames, wanted, liveRevision }: RevisionsToLoad,
+  context: ObserveContext,
+) {
+  const { metadata } = policy;
+  const loaded: RevisionContent[] = [];
+  const missing = new Map<Revision, string>();
+  let isFull = false;
+  // Revisions load one by one, because each has to fit beside the earlier ones.
+  for (const name of new Set([...activeNames, ...wanted.keys()])) {
+    const known =
+      name === liveRevision?.name ? liveRevision : context.cache.content(metadata.uid, name);
+    const revision =
+      known ??
+      (isFull ? new Problem(OVER_BUDGET) : await loadRevision(policy, name, wanted, context));
+    if (revision instanceof Problem) missing.set(name, revision.message);
+    else if (activeNames.includes(name) || fitsAsEarlier(policy, revision, loaded, context))
+      loaded.push(revision);
+    else {
+      missing.set(name, OVER_BUDGET);
+      isFull = true;
+    }
+  }
+  return { loaded, missing };
+}
+
+/** Whether a revision to go back to fits in memory. It has a higher limit than a new edit. */
+function fitsAsEarlier(
+  policy: ReloadPolicy,
+  revision: RevisionContent,
+  loaded: readonly RevisionContent[],
+  context: ObserveContext,
+): boolean {
+  const inMemory = [...loaded, ...context.cache.contentsOf(policy.metadata.uid)];
+  return fitsBudget(policy, revision, inMemory, MAX_BYTES.earlier, context);
+}
+
+/** Loads a revision from the objects that keep it. Returns a Problem if that is not possible. */
+async function loadRevision(
+  policy: ReloadPolicy,
+  name: Revision,
+  wanted: Wanted,
+  context: ObserveContext,
+): Promise<RevisionContent | Problem> {
+  const { metadata, status } = policy;
+  const recorded = status?.revisions?.find((revision) => revision.name === name)?.sources;
+  const sources = recorded ?? wanted.get(name);
+  if (sources === undefined)
+    return new Problem(`status.revisions does not say what ${name} is made of`);
+  if (sources.some(({ kind }) => kind === 'Secret') && !context.sees.secrets(metadata.namespace))
+    return new Problem(
+      `revision ${name} has Secrets, which the operator may not read in ${metadata.namespace}`,
+    );
+  const content = await context.revisions.load(metadata.namespace, sources);
+  if (content instanceof Problem) {
+    // Somebody deleted a copy. If `<source>-stable` has the same content, the reconcile stores the copy again.
+    const optionalSources = sources.map((it) => ({ ...it, keys: null, optional: true }));
+    const stableCopy = await context.revisions.loadStable(
+      ownerOf(policy, context),
+      optionalSources,
+    );
+    return stableCopy?.content.name === name ? stableCopy.content : content;
+  }
+  // The operator wrote the names in the status. A name from a Reload may be forged, so it is verified.
+  if (recorded === undefined && content.name !== name)
+    return new Problem(
+      `revision ${name} does not match its name: its content is that of ${content.name}`,
+    );
+  // The object is reused if possible, because several policies share it.
+  return content.name === name ? content : { ...content, name };
+}
+
+/** Finds a revision with equal bytes. The names may differ: an optional source may be empty in one revision and absent in the other. */
+function findEqual(
+  { content }: RevisionContent,
+  contents: readonly RevisionContent[],
+): RevisionContent | undefined {
+  return contents.find((it) => it.content === content);
+}
+
+/** Returns the next open ReloadRequests, the retry or undo among them, and the kept revision that an undo needs. */
+export function observeRequests(
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+  context: Pick<ObserveContext, 'requests'>,
+) {
+  const openRequests = nextRequests(policy, context.requests.list(policy.metadata.namespace));
+  const requests = readRevisionRequests(openRequests, policy, reloads);
+  const [first] = requests;
+  const undo = first?.kind === 'goTo' ? findUndoTarget(first, policy, reloads) : null;
+  return {
+    openRequests,
+    requests: undo ? requests.with(0, undo.request) : requests,
+    wanted: new Map(undo ? [[undo.request.revision, undo.sources]] : []),
+  };
+}
+
+/** An undo restores only ConfigMaps, so its target may be a new revision. Null if it needs no content. */
+export function findUndoTarget(
+  request: RevisionRequest,
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+) {
+  const { stableRevision, candidateRevision, quarantined = [] } = policy.status ?? {};
+  // A refused revision must keep its name, so that it is refused again.
+  const known = [stableRevision, candidateRevision, ...quarantined.map((it) => it.revision)];
+  const earlier = keptRevisions(policy, reloads).get(request.revision);
+  if (earlier === undefined || known.includes(request.revision)) return null;
+  const { name, sources } = withStableSecrets(policy, earlier);
+  const missing =
+    name === stableRevision
+      ? `${request.revision} differs from the stable revision only in Secrets, and an undo restores only ConfigMaps. To go back, write the old value into the Secret`
+      : null;
+  return { request: { ...request, revision: name, missing }, sources };
+}
+
+/** At most this many running revisions are loaded, because each sidecar may report another one. A pod on any other revision is replaced, not reloaded. */
+const MAX_RUNNING = 8;
+
+/** The kept revisions that the workloads' pods run. */
+export function wantedByWorkloads(
+  policy: ReloadPolicy,
+  workloads: Workloads,
+  reloads: readonly Reload[],
+  context: Pick<ObserveContext, 'link'>,
+): Wanted {
+  const running = listRunningRevisions(policy, workloads, context);
+  if (running.length === 0) return new Map();
+
+  const kept = keptRevisions(policy, reloads);
+  const names = new Set(running.filter((name) => kept.has(name)).slice(0, MAX_RUNNING));
+  return new Map([...kept].filter(([name]) => names.has(name)));
+}
+
+/**
+ * If the sources are edited: the ConfigMaps before and after each change that a person has undone.
+ * `findBroughtBack` in edits.ts compares the edit with them.
+ */
+export function observeUndoneChanges(
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+  read: Reading,
+) {
+  const hasEdit = read.kind === 'present' && read.revision.name !== policy.status?.stableRevision;
+  const changes = hasEdit ? rememberedIn(policy.status).takenBack : [];
+  const wanted = new Map<Revision, readonly SourceRef[]>();
+  if (changes.length === 0) return { takenBack: [], wanted };
+
+  const kept = keptRevisions(policy, reloads);
+  const want = (revision: Revision) => {
+    const earlier = kept.get(revision);
+    if (earlier === undefined) return revision;
+    const { name, sources } = withStableSecrets(policy, earlier);
+    wanted.set(name, sources);
+    return name;
+  };
+  const takenBack = changes.map((it) => ({ base: want(it.base), revision: want(it.revision) }));
+  return { takenBack, wanted };
+}
+
+/** Only `restartOn` needs these: whether an edit replaces a pod depends on the revision that the pod runs. */
+function listRunningRevisions(
+  policy: ReloadPolicy,
+  { selected }: Workloads,
+  { link }: Pick<ObserveContext, 'link'>,
+): readonly Revision[] {
+  if (policy.spec.handle.restartOn === undefined) return [];
+  const addresses = [...addressesIn(selected, policy).values()];
+  const running = addresses.flatMap((address) => link.report(address)?.running?.revision ?? []);
+  return [...new Set(running)];
+}
+
+/**
+ * The memory limits for all revisions of a namespace. A policy usually has up to three revisions:
+ * stable, the candidate, and the newest edit. Loading an earlier revision has a higher limit, so
+ * that an undo still works when new edits no longer fit.
+ */
+const MAX_BYTES = { edit: 3 * MAX_NAMESPACE_BYTES, earlier: 4 * MAX_NAMESPACE_BYTES };
+
+export const OVER_BUDGET = `the revisions of this namespace need more than ${MAX_BYTES.edit >> 20} MiB of memory: make sources smaller, or remove policies`;
+
+/**
+ * Whether the policy may keep the revision in memory. A revision that it already has always fits.
+ * `beside`: the other revisions that the policy keeps. Stable and the candidate are exempt from the budget, so that pods can always go back.
+ */
+function fitsBudget(
+  { metadata }: ReloadPolicy,
+  revision: RevisionContent,
+  beside: readonly RevisionContent[],
+  maxBytes: number,
+  { policies, cache }: ObserveContext,
+): boolean {
+  const inMemory = [...beside, ...cache.contentsOf(metadata.uid)];
+  if (findEqual(revision, inMemory)) return true;
+  const otherPolicies = policiesIn(policies.list(metadata.namespace)).filter(
+    (it) => it.metadata.uid !== metadata.uid,
+  );
+  const otherPoliciesRevisions = otherPolicies.flatMap((it) => cache.contentsOf(it.metadata.uid));
+  return fitTogether([revision, ...beside, ...otherPoliciesRevisions], maxBytes);
+}
+
+/** Bytes that several revisions share count once. */
+function fitTogether(revisions: readonly RevisionContent[], maxBytes: number): boolean {
+  const counted = new Set<Buffer>();
+  let total = 0;
+  for (const sources of new Set(revisions.map((it) => it.sources))) {
+    for (const { bytes } of sources.flatMap(({ files }) => files)) {
+      total += KEY_BYTES + (counted.has(bytes) ? 0 : bytes.length);
+      counted.add(bytes);
+    }
+    if (total > maxBytes) return false;
+  }
+  return true;
+}

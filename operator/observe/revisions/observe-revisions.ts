@@ -1,0 +1,131 @@
+/**
+ * Loads the revisions that a reconcile needs, and finds the one that would roll out next. That is usually the
+ * present content of the sources. But a renewal, such as a new certificate, may go ahead of a person's edit.
+ */
+
+import { hasReason } from '../../../lib/inject/claim.ts';
+import { findBans } from '../../../lib/policy/binding-bans.ts';
+import { progressOf } from '../../../lib/policy/policy-status.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import type { Millis } from '../../../lib/model/situation.ts';
+import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
+import { findSource } from '../../../lib/sources/content.ts';
+import type { Reading } from '../../../lib/sources/read.ts';
+import {
+  loadContents,
+  observeRequests,
+  observeUndoneChanges,
+  wantedByWorkloads,
+} from './contents.ts';
+import { withEarlierRefusal } from './earlier-stable.ts';
+import { regroup } from './derived-revisions.ts';
+import { renewalFirst, type RenewalTraits } from './renewal-first.ts';
+import { isRevoked } from '../../../lib/sources/revisions.ts';
+import { newestTemplates } from '../workloads/observe-workloads.ts';
+import { findRevoked, findStableWithNewSecrets } from './old-secrets.ts';
+import type { Listed } from '../sources/observe-sources.ts';
+
+type Loaded = Awaited<ReturnType<typeof loadRevisions>>;
+
+export type StoredRevisions = Loaded & {
+  /** Whether `reading` is a renewal, or contains one. */
+  readonly traits: RenewalTraits;
+};
+
+/** `read` is the present content of the sources. */
+export async function observeRevisions(
+  listed: Listed,
+  read: Reading,
+  context: ObserveContext,
+): Promise<StoredRevisions> {
+  const stored = await loadRevisions(listed, read, context);
+  return putRenewalFirst(stored, listed, read, context.now());
+}
+
+async function loadRevisions(listed: Listed, read: Reading, context: ObserveContext) {
+  const { policy, workloads } = listed;
+  const reloads = context.reloads.list(policy.metadata.namespace);
+  const { openRequests, requests, wanted: forRequests } = observeRequests(policy, reloads, context);
+  const forWorkloads = wantedByWorkloads(policy, workloads, reloads, context);
+  const { takenBack, wanted: forUndone } = observeUndoneChanges(policy, reloads, read);
+  const wanted = new Map([...forRequests, ...forUndone, ...forWorkloads]);
+  const loaded = await loadContents(policy, read, wanted, context);
+
+  // If a source was added or removed, `regroup` rebuilds the revisions under new names.
+  const isComplete = loaded.gone === null;
+  const earlierSources = loaded.earlier?.content.sources;
+  const regrouped = isComplete ? regroup(policy, read, loaded.contents, earlierSources) : null;
+  const regroupedPolicy = regrouped?.policy ?? policy;
+  const { reading, contents } = regrouped ?? loaded;
+  const recorded = progressOf(regroupedPolicy.status);
+  const wayBack = findStableWithNewSecrets(recorded, contents);
+  const named = listNamedSources(listed);
+  const isUrgencyBanned = findBans(policy.metadata.namespace, context).urgent !== null;
+  const restored = (earlierSources ?? []).filter(
+    (it) => !findSource(loaded.earlier?.stillValid, it),
+  );
+  return {
+    reloads,
+    openRequests,
+    requests,
+    loaded,
+    takenBack,
+    revoked: findRevoked({ policy, read, named, restored, isUrgencyBanned }),
+    /** The revision that would roll out next, or why there is none. */
+    reading,
+    contents: wayBack && !contents.includes(wayBack) ? [...contents, wayBack] : contents,
+    stableWithNewSecrets: wayBack?.name,
+    /** The policy, whose status uses the revision names of `contents`. */
+    regroupedPolicy,
+    /** The planner's state after the last reconcile. */
+    progress: withEarlierRefusal(recorded, loaded.earlier, reading, context.now()),
+  };
+}
+
+/** Leaves out the sources that only older pod templates name. */
+function listNamedSources({ sources, workloads: { templates } }: Listed): Listed['sources'] {
+  const newest = [...newestTemplates(templates).values()];
+  return sources.filter(({ kind, object }) => {
+    const namesIt = ({ usages = {} }) => `${kind}/${object}` in usages;
+    return newest.some(namesIt) || !templates.some(namesIt);
+  });
+}
+
+function putRenewalFirst(
+  stored: Loaded,
+  { policy, workloads }: Listed,
+  read: Reading,
+  now: Millis,
+): StoredRevisions {
+  const { reading, contents, progress, reloads } = stored;
+  const isReadable = reading.kind === 'present' && read.kind === 'present';
+  // With NextStart there is only one next pod, and it has to get the renewal and the edit together.
+  const isNextStart =
+    workloads.deliveries?.harm != null && policy.spec.handle.restart !== undefined;
+  if (!isReadable || isNextStart) return { ...stored, traits: {} };
+
+  // Few reconciles need the kept revisions, so they are listed on first use.
+  let kept: ReturnType<typeof keptRevisions> | undefined;
+  const { revision, ...traits } = renewalFirst({
+    live: reading.revision,
+    editedAt: reading.editedAt,
+    renewed: read.revision.sources.filter(({ isRenewed }) => isRenewed),
+    sourcesOf: (name) => (kept ??= keptRevisions(policy, reloads)).get(name),
+    contents,
+    progress,
+    workloads: workloads.owners,
+    now,
+  });
+  // While we were off, pods may have got the edit together with the renewal.
+  const mayHideFix = traits.hidesEdit === 'untried' && hasReason(policy, 'SwitchedOff');
+  // The renewal cannot go first, on top of a value that no pod may get.
+  if (mayHideFix || revision.sources.some((it) => isRevoked(stored.revoked, it)))
+    return { ...stored, traits: { includesRenewal: true } };
+  const isNewContent = traits.isRenewal && !contents.some(({ name }) => name === revision.name);
+  return {
+    ...stored,
+    reading: { ...reading, revision },
+    contents: isNewContent ? [...contents, revision] : contents,
+    traits,
+  };
+}

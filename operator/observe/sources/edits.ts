@@ -1,0 +1,164 @@
+/**
+ * What a reconcile finds out about the content of an edit:
+ * - Which `spec.change` it belongs to, and whether it must reach all pods together.
+ * - Whether preflight holds it, and whether it brings back a change that a person undid.
+ */
+
+import type { Checker } from '../../../crds/preflight.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Progress } from '../../../lib/model/situation.ts';
+import {
+  type SourceContent,
+  type RevisionContent,
+  findSource,
+} from '../../../lib/sources/content.ts';
+import type { Reading } from '../../../lib/sources/read.ts';
+import { sourcesOf } from '../../../crds/source.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import type { SourceFault } from '../../../lib/model/reasons.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { compareWithStable, findUndoneChange } from '../../../lib/preflight/content-faults.ts';
+import { stableIn } from '../../../crds/reload-policy-status.ts';
+import type { Checks } from '../../../lib/preflight/preflight.ts';
+import type { SourceRef } from '../../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import { causeOf } from '../../plan/state/index.ts';
+
+/** The spec that the status describes: its `observedGeneration` and its `change`. */
+export type Judged = { readonly generation: number; readonly change: string | undefined };
+
+export function isNewChange({ spec, status }: ReloadPolicy): boolean {
+  return spec.change !== undefined && spec.change !== status?.change;
+}
+
+/**
+ * Chooses the `observedGeneration` and `change` for the status. Rollouts depend on neither.
+ *
+ * `spec.change` is the user's name for an edit of the sources, such as a commit. Argo CD, Flux and
+ * Helm trust the status as soon as its observedGeneration is current, so it must not be current
+ * before we have seen that edit. The old values therefore stay while the sources cannot be read, or
+ * while one of them is annotated with another change.
+ */
+export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
+  const { metadata, spec, status } = policy;
+  const sourcesLag =
+    reading.kind === 'unknown' ||
+    (reading.kind === 'present' && reading.changes?.some((it) => it !== spec.change));
+  return isNewChange(policy) && sourcesLag
+    ? { generation: status?.observedGeneration ?? 0, change: status?.change }
+    : { generation: metadata.generation ?? 0, change: spec.change };
+}
+
+/** Whether a source with `together: true` differs from stable. Such an edit has no waves. */
+export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading): boolean {
+  const stable = stableIn(status);
+  if (reading.kind !== 'present' || stable === undefined) return false;
+  const digestIn = (sources: readonly SourceRef[], source: SourceRef) =>
+    findSource(sources, source)?.digest ?? null;
+  return sourcesOf(spec.sources).some(
+    (it) =>
+      it.together === true &&
+      digestIn(stable.sources, it) !== digestIn(reading.revision.sources, it),
+  );
+}
+
+/**
+ * Builds the `held` state of sources that cannot roll out. Returns null if `message` is null, so
+ * that callers can chain several checks with `??`.
+ */
+export function heldBy(reason: SourceFault, message: string | null) {
+  return message === null ? null : ({ kind: 'held', reason, message } as const);
+}
+
+/** `isReleasing` skips the comparison with stable. It is true for a new pod template, which may need other keys, and also for a renewal. */
+type Edit = {
+  readonly policy: ReloadPolicy;
+  readonly reading: Reading;
+  readonly contents: readonly RevisionContent[];
+  readonly pods: readonly Pod[];
+  readonly isReleasing: boolean;
+  /** A profile's check command. The policy's own command takes its place. */
+  readonly guessedCheck?: Checker | undefined;
+};
+
+/** Holds an edit that preflight is checking or has rejected. Only a new edit is checked. A revision that is rolling out has passed, even if a newer operator would hold it. */
+export function heldByPreflight(
+  { policy, reading, contents, pods, isReleasing, guessedCheck }: Edit,
+  checks: Pick<Checks, 'verdictOn'>,
+) {
+  const { spec, status } = policy;
+  const stable = contents.find(({ name }) => name === status?.stableRevision);
+  const isNewContent = reading.kind === 'present' && !isKnown(reading.revision.name, status);
+  const edit = isNewContent && stable !== undefined ? reading.revision : null;
+  // Preflight has two parts. The comparison with stable comes first, and the other checks run only if it finds no fault.
+  const comparisonFault =
+    edit && stable && !isReleasing
+      ? compareWithStable(stable.sources, edit.sources, spec.preflight)
+      : null;
+  const guess = guessedCheck && stable && { command: guessedCheck, stable };
+  const verdict = checks.verdictOn(policy, comparisonFault === null ? edit : null, pods, guess);
+  if (verdict.kind === 'running')
+    return heldBy('PreflightRunning', 'preflight is checking the edit before any pod gets it');
+  return heldBy(
+    'PreflightFailed',
+    comparisonFault ?? (verdict.kind === 'failed' ? verdict.message : null),
+  );
+}
+
+/**
+ * An undo leaves the sources unchanged, so the next edit may still contain the undone change.
+ * Returns the keys or lines of such a change, if the live sources would bring it back to the pods.
+ */
+export function findBroughtBack(
+  progress: Progress | null,
+  reading: Reading,
+  contents: readonly RevisionContent[],
+): string | undefined {
+  if (progress === null || reading.kind !== 'present' || reading.revision.name === progress.stable)
+    return undefined;
+  const live = reading.revision.sources;
+  const undoTarget = causeOf(progress).bypassesSources ? progress.candidate : null;
+  const targetRevision = undoTarget ?? progress.stable;
+  // Renewed sources are left out: a new certificate is not part of the change.
+  const sourcesIn = (revision: string | null) =>
+    contents
+      .find(({ name }) => name === revision)
+      ?.sources.filter(({ name }) => !live.some((it) => it.name === name && it.isRenewed));
+  for (const { base, revision } of progress.takenBack) {
+    const [before, undone] = [sourcesIn(base), sourcesIn(revision)];
+    if (before === undefined || undone === undefined) continue;
+    const podsHaveChange =
+      findUndoneChange(before, undone, sourcesIn(targetRevision) ?? []) !== null;
+    if (podsHaveChange) continue;
+    const change = findUndoneChange(before, undone, live);
+    if (change !== null) return change;
+  }
+  return undefined;
+}
+
+function isKnown(revision: string, status: ReloadPolicy['status']): boolean {
+  const { stableRevision, candidateRevision, quarantined = [] } = status ?? {};
+  // What was stable before has passed preflight then.
+  const known = [...quarantined, ...rememberedIn(status).earlier].map((it) => it.revision);
+  return [stableRevision, candidateRevision, ...known].includes(revision);
+}
+
+/** The sources whose content differs from stable. An absent source is not an edit. Empty without a stable revision, or without content. */
+export function editedSources(
+  { status }: ReloadPolicy,
+  reading: Reading,
+): readonly SourceContent[] {
+  const stable = stableIn(status);
+  if (reading.kind !== 'present' || stable === undefined) return [];
+  return reading.revision.sources.filter(
+    (it) => it.digest !== null && findSource(stable.sources, it)?.digest !== it.digest,
+  );
+}
+
+/** The `fleetreload.dev/urgent` marks of the edited sources. A new policy gets all marks, which belong to earlier edits. */
+export function findUrgentMarks(policy: ReloadPolicy, reading: Reading): readonly string[] {
+  if (reading.kind !== 'present' || policy.spec.urgentEdits === 'Forbid') return [];
+  const isNewPolicy = policy.status?.stableRevision === undefined;
+  const sources = isNewPolicy ? reading.revision.sources : editedSources(policy, reading);
+  return sources.flatMap((source) => reading.urgentMarks?.get(keyOfSource(source)) ?? []);
+}

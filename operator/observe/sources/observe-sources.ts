@@ -1,0 +1,77 @@
+/**
+ * The first two steps of observe.ts: finding a policy's workloads and sources, and reading the
+ * sources. `names` maps a source to the objects that stand for it, because a tool such as kustomize
+ * renames the object with each edit: see lib/sources/names.ts.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { sourcesOf } from '../../../crds/source.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import type { Millis } from '../../../lib/model/situation.ts';
+import { followNames, namesOfSources, objectFor } from '../../../lib/sources/names.ts';
+import { missingRight } from '../installation/rights.ts';
+import { withOwnDigests } from '../revisions/derived-revisions.ts';
+import { heldBy, isNewChange } from './edits.ts';
+import { isChangingTemplate, observeWorkloads } from '../workloads/observe-workloads.ts';
+import { withSourceNames, withSources } from './list-sources.ts';
+
+/** A template counts as just applied for this long. */
+const FRESH_MS = 3_000;
+
+export type Listed = Awaited<ReturnType<typeof listWorkloadsAndSources>>;
+export type LiveContent = Awaited<ReturnType<typeof readLiveContent>>;
+
+/** The returned `policy` names its sources, also if they were discovered. */
+export async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: ObserveContext) {
+  const seen = await observeWorkloads(ownPolicy, context);
+  const allNames = followNames(ownPolicy, seen.templates);
+  const pods = await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context);
+  const workloads = { ...seen, selected: withSourceNames(pods, allNames) };
+  const { policy, found, tooManyMessage } = await withSources(ownPolicy, seen, allNames, context);
+  const sources = sourcesOf(policy.spec.sources).map((source) => ({
+    ...source,
+    object: objectFor(allNames, source),
+  }));
+  const names = namesOfSources(allNames, sources);
+  return { policy, workloads, sources, names, found, tooManyMessage };
+}
+
+/**
+ * Reads the sources, unless a problem prevents it. `refusal` is a message if the operator has
+ * rejected the policy's spec as too large.
+ */
+export async function readLiveContent(
+  key: string,
+  listed: Listed,
+  refusal: string | null,
+  context: ObserveContext,
+) {
+  const { policy, workloads, sources, tooManyMessage } = listed;
+  const holdBeforeRead =
+    heldBy('PolicyTooLarge', refusal) ??
+    heldBy('SourceTooLarge', tooManyMessage) ??
+    heldBy('RightMissing', missingRight(policy, context.sees));
+  const hasNewTemplate = workloads.owners.some(isChangingTemplate);
+  const isFresh = needsFreshRead(listed, context.now());
+  // Sources that are not read keep the versions that the status has.
+  const lastObserved = policy.status?.observedSources ?? [];
+  const read =
+    holdBeforeRead === null
+      ? await context.sources.read(key, sources, { isFresh })
+      : { ...holdBeforeRead, observed: lastObserved };
+  return { read, holdBeforeRead, lastObserved, hasNewTemplate };
+}
+
+/**
+ * Whether to read the sources from the API server, regardless of the watch. Tools apply config just
+ * before the workload or policy that needs it, so the watch may not show that edit yet.
+ */
+function needsFreshRead({ policy, workloads, names }: Listed, now: Millis): boolean {
+  const hasNewWorkload = workloads.succession.newWorkload !== undefined;
+  const hasRenamedSource = !isDeepStrictEqual(names, policy.status?.memory?.names ?? {});
+  const hasFreshTemplate = workloads.owners
+    .filter(isChangingTemplate)
+    .some(({ templates: [newest] }) => now < (newest?.since ?? 0) + FRESH_MS);
+  return isNewChange(policy) || hasNewWorkload || hasRenamedSource || hasFreshTemplate;
+}

@@ -1,0 +1,168 @@
+/**
+ * Collects the input for lib/delivery/choose-deliveries.ts. A "delivery" is the way in which an
+ * edit of one source reaches the pods of a generated policy, such as Watch or Restart. This file
+ * also adapts pods that were created under an earlier delivery, and finds a profile's counters.
+ * A workload's "shape" is the part of its pod template that says how it uses its sources.
+ */
+
+import type { Profile } from '../../../crds/profile.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { sourcesOf, withoutHash } from '../../../crds/source.ts';
+import {
+  chooseDeliveries,
+  type Deliveries,
+  type SourceState,
+} from '../../../lib/delivery/choose-deliveries.ts';
+import { canRunTwice } from '../../../lib/delivery/delivery-fields.ts';
+import { profilesOfClass, recognizePrograms } from '../../../lib/delivery/recognize-programs.ts';
+import { alwaysReplacesPods, isGenerated } from '../../../lib/inject/claim.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { matchesNodeLabels } from '../../../lib/kube/selector.ts';
+import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
+import type { Template } from '../../../lib/kube/templates.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import { findBans } from '../../../lib/policy/binding-bans.ts';
+import { sourceFor } from '../../../lib/sources/names.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { findTooFastSources } from '../../plan/holds/index.ts';
+import { type Discovery, listStableSources } from '../sources/discover.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import { isAlive } from '../pods/selected-pods.ts';
+
+export type DeliveryContext = Pick<
+  ObserveContext,
+  'workloadOf' | 'shapeOf' | 'classOf' | 'bindingClassIn'
+> & {
+  readonly discovery: Pick<Discovery, 'stateOf'>;
+  /** The labels of each node. An operator that is limited to some namespaces sees no nodes. */
+  readonly nodes: Pick<ObserveContext['nodes'], 'list'>;
+};
+
+export type ObservedDeliveries = Deliveries & { readonly canRunTwice: boolean };
+
+type Subject = {
+  readonly namespace: string;
+  readonly owner: WorkloadId;
+  readonly className: string;
+  /** The workload's generated policy, if it has one already. */
+  readonly policy: ReloadPolicy | undefined;
+};
+
+/** Null for a policy that a person wrote, because its handle says how edits arrive. */
+export async function deliveriesOfPolicy(
+  policy: ReloadPolicy,
+  context: DeliveryContext,
+): Promise<ObservedDeliveries | null> {
+  const {
+    targets: { workload },
+    mode,
+    className = '',
+  } = policy.spec;
+  if (!isGenerated(policy) || workload === undefined || mode === 'Observe') return null;
+  const owner = workloadId(workload.kind, workload.name);
+  return await observeDeliveries(
+    { namespace: policy.metadata.namespace, owner, className, policy },
+    context,
+  );
+}
+
+/** Null if the workload is gone. */
+export async function observeDeliveries(
+  { namespace, owner, className, policy }: Subject,
+  context: DeliveryContext,
+): Promise<ObservedDeliveries | null> {
+  const workload = context.workloadOf(namespace, owner);
+  const shape = context.shapeOf(namespace, owner);
+  if (workload === undefined || shape === undefined) return null;
+
+  const followed = sourcesOf(policy?.spec.sources ?? []).map(keyOfSource);
+  const inStable = listStableSources(policy);
+  const names = policy?.status?.memory?.names ?? {};
+  const liveBan = findBans(namespace, context).live;
+  const sourceStates = new Map<string, SourceState>();
+  for (const { source } of shape.uses) {
+    const isInStable = inStable.has(sourceFor(names, source)) || inStable.has(withoutHash(source));
+    const state = await context.discovery.stateOf(source, workload, isInStable);
+    // A source keeps its delivery while it is deleted and created again. The policy lists it
+    // without the hash that kustomize appends to its name.
+    const isAwaited = state === 'missing' && followed.includes(withoutHash(source));
+    // Otherwise an editor could make a stable Secret Live, by creating it again with the TLS type.
+    const staysConfig = state === 'certificate' && isInStable && liveBan !== null;
+    if (!isAwaited) sourceStates.set(source, staysConfig ? 'config' : state);
+  }
+
+  const profiles = profilesOfClass(context.classOf(className));
+  const wanted = expectedPods(workload, policy, context);
+  const deliveries = chooseDeliveries({
+    workload: { ...workload, wanted },
+    shape,
+    profiles,
+    categories: sourceStates,
+    liveBan,
+    tooFast: policy === undefined ? [] : listTooFast(policy),
+  });
+  return { ...deliveries, canRunTwice: canRunTwice(deliveries, shape) };
+}
+
+/**
+ * A source that was made Live stays so. Another one joins only between two rollouts, and only if the
+ * pods have no sidecar, which would go on serving its files.
+ */
+function listTooFast(policy: ReloadPolicy): readonly string[] {
+  const { deliveries = [], candidateRevision } = policy.status ?? {};
+  const found = findTooFastSources(rememberedIn(policy.status).backlog);
+  const joins = (source: string) =>
+    found.includes(source) && candidateRevision === undefined && alwaysReplacesPods(policy);
+  return deliveries
+    .filter((it) => it.reason === 'KeepsChanging' || joins(keyOfSource(it)))
+    .map(keyOfSource);
+}
+
+/** The number of pods for which deliveries are chosen, even if the workload now wants none. */
+function expectedPods(
+  { wanted, nodes: selectors = [] }: Workload,
+  policy: ReloadPolicy | undefined,
+  { nodes }: DeliveryContext,
+): number {
+  if (wanted > 0) return wanted;
+
+  // A DaemonSet creates its first pods before its status says how many it wants.
+  const fitting = nodes
+    .list()
+    .filter((labels) => selectors.some((it) => matchesNodeLabels(it, labels)));
+  if (fitting.length > 0) return fitting.length;
+
+  // A single-pod workload that is scaled to zero for maintenance keeps its delivery.
+  const harm = policy?.status?.memory?.harm;
+  const hadOnePod = harm === 'OnlyPodStops' || harm === 'OnlyPodHoldsState';
+  return hadOnePod ? 1 : 0;
+}
+
+/** The pod has a pin and no sidecar, so it gets an edit only by being replaced. */
+export function isOnlyPinned(pod: Pod): boolean {
+  return pod.slot !== undefined && !pod.managed && isAlive(pod);
+}
+
+/**
+ * After a change from Watch to Restart, running pods still have the sidecar. They count as pods
+ * without a pin: they run stable, and the next edit replaces them. So the returned copy has no
+ * slot, and refers to the live sources of its template instead of our copies.
+ */
+export function asUnpinnedPod(pod: Pod, template: Template | undefined): Pod {
+  if (template?.usages === undefined) return pod;
+  const { slot: _, ...unpinned } = pod;
+  return { ...unpinned, refersTo: Object.keys(template.usages) };
+}
+
+/** The counters that a profile names for a program of the workload. */
+export function findCounters(
+  { metadata, spec }: ReloadPolicy,
+  owner: WorkloadId | null | undefined,
+  context: Pick<DeliveryContext, 'shapeOf' | 'classOf'>,
+): Profile['counters'] {
+  const shape = owner && context.shapeOf(metadata.namespace, owner);
+  if (!shape) return undefined;
+  const programs = recognizePrograms(shape, profilesOfClass(context.classOf(spec.className ?? '')));
+  return programs.find(({ profile }) => profile.counters)?.profile.counters;
+}
