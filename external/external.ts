@@ -5,7 +5,7 @@
  */
 
 import { ExternalConfig } from '../crds/external-config.ts';
-import { createAsk } from '../lib/http/ask.ts';
+import { createHttpClient } from '../lib/http/http-client.ts';
 import { type Kube, pathIn, type KubeObject } from '../lib/kube/client.ts';
 import { type Log, machineClock } from '../lib/process/process.ts';
 import { createReflectors } from '../lib/kube/reflector-group.ts';
@@ -37,7 +37,7 @@ export function createExternal({
   proxy,
   locate = createLocate(kube, { egressAllow, egressDeny, proxy }),
 }: Options) {
-  const ask = createAsk(machineClock, undefined, MAX_CONCURRENT_POLLS);
+  const ask = createHttpClient(machineClock, undefined, MAX_CONCURRENT_POLLS);
   const dependencies = {
     kube,
     log,

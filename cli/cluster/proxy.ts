@@ -1,6 +1,6 @@
 /** HTTP clients that reach pods and Services through the API server's proxy, because the CLI runs outside of the cluster. */
 
-import type { HttpAnswer, Ask } from '../../lib/http/ask.ts';
+import type { HttpAnswer, HttpClient } from '../../lib/http/http-client.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { readAtMost } from '../../lib/limits/limiters.ts';
@@ -8,12 +8,12 @@ import { readAtMost } from '../../lib/limits/limiters.ts';
 type Api = Pick<Kube, 'watch'>;
 
 /** Sends HTTP requests to pods through the API server. The host of a request is the pod's name. The user needs `get` on `pods/proxy`. */
-export function createPodProxy(kube: Api, namespace: string): Ask {
+export function createPodProxy(kube: Api, namespace: string): HttpClient {
   return createProxy(kube, (host) => ({ namespace, plural: 'pods', name: host }));
 }
 
 /** Sends HTTP requests to Services through the API server. The user needs `get` on `services/proxy`. */
-export function createServiceProxy(kube: Api): Ask {
+export function createServiceProxy(kube: Api): HttpClient {
   return createProxy(kube, (host) => {
     const { service, namespace } = parseServiceHost(host) ?? { service: host, namespace: '' };
     return { namespace, plural: 'services', name: service };
@@ -35,7 +35,7 @@ type Target = {
   readonly name: string;
 };
 
-function createProxy(kube: Api, targetOf: (host: string) => Target): Ask {
+function createProxy(kube: Api, targetOf: (host: string) => Target): HttpClient {
   return async ({ origin, path, body, timeoutMs, maxBytes }, signal) => {
     const [, scheme = '', host = '', port] =
       /^(https?):\/\/([^/:]+)(?::([0-9]+))?$/.exec(origin) ?? [];

@@ -4,7 +4,7 @@ import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { expandQuery } from '../../lib/gates/metrics/metrics.ts';
 import { sendsSecret } from '../../lib/gates/metrics/metrics-server.ts';
-import type { Ask } from '../../lib/http/ask.ts';
+import type { HttpClient } from '../../lib/http/http-client.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
@@ -58,14 +58,14 @@ export function createGateLines(kube: Kube) {
   };
 }
 
-async function fetchCharts(ask: Ask, target: Target, now: number): Promise<CachedCharts> {
+async function fetchCharts(ask: HttpClient, target: Target, now: number): Promise<CachedCharts> {
   const gates = target.policy.spec.gates.metrics ?? [];
   const lines = await Promise.all(gates.map((gate) => queryLine(ask, gate, target, now)));
   return { at: now, lines: new Map(lines.filter((line) => line !== null)) };
 }
 
 /** Returns the gate's name and its chart, or null if the CLI cannot query it. */
-async function queryLine(ask: Ask, spec: MetricsSpec, target: Target, now: number) {
+async function queryLine(ask: HttpClient, spec: MetricsSpec, target: Target, now: number) {
   const { prometheus } = spec;
   const [min, max] = [readDecimal(spec.min), readDecimal(spec.max)];
   if (prometheus?.query === undefined) return null;

@@ -2,7 +2,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { mapGates } from '../../lib/gates/table.ts';
-import type { Comparison } from '../../lib/model/situation.ts';
+import type { ComparisonVerdict } from '../../lib/model/situation.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { toFailureProse } from '../../lib/policy/prose.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -19,7 +19,7 @@ export type GateView = {
   readonly verdict: string | null;
   readonly message: string;
   readonly line: GateLine | null;
-  readonly rates?: Comparison['rates'];
+  readonly rates?: ComparisonVerdict['rates'];
 };
 
 /** The gate `readiness`, and then the policy's own gates. `lines` has the charts, by gate name. */

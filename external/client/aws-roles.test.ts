@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
+import type { HttpAnswer, HttpRequest } from '../../lib/http/http-client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { createAssumeRole } from './aws-roles.ts';
 import { createLocate } from '../../lib/http/egress.ts';

@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import type { V1ObjectMeta, V1TokenRequestStatus } from '@kubernetes/client-node';
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
-import type { Ask } from '../../lib/http/ask.ts';
+import type { HttpClient } from '../../lib/http/http-client.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import type { Locate } from '../../lib/http/egress.ts';
@@ -23,7 +23,7 @@ export type AssumeRole = (
 
 type Options = {
   readonly kube: Pick<Kube, 'get' | 'create'>;
-  readonly ask: Ask;
+  readonly ask: HttpClient;
   readonly locate: Locate;
   readonly now?: () => number;
 };

@@ -8,7 +8,7 @@ import {
   lookupOf,
   type HttpRequest,
   TOO_SLOW,
-} from '../../lib/http/ask.ts';
+} from '../../lib/http/http-client.ts';
 import type { Destination } from '../../lib/http/egress.ts';
 
 /** Returns the socket options for a protocol other than HTTP. The same rules for addresses apply. Throws if the address is not allowed. */

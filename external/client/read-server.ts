@@ -5,13 +5,13 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import {
   type HttpAnswer,
-  type Ask,
+  type HttpClient,
   caFault,
   failureOf,
   type HttpRequest,
   TOO_SLOW,
   type Unanswered,
-} from '../../lib/http/ask.ts';
+} from '../../lib/http/http-client.ts';
 import { readKeys, readSecret, readSecretFor, refuseOrigin } from '../../lib/kube/secret-keys.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { keysOf } from '../../crds/access.ts';
@@ -34,7 +34,7 @@ import { Problem } from '../../lib/text/problem.ts';
 
 export type ReadDependencies = {
   readonly kube: Pick<Kube, 'get'>;
-  readonly ask: Ask;
+  readonly ask: HttpClient;
   readonly locate: Locate;
   readonly assumeRole: AssumeRole;
   readonly tokens?: TokenCache;

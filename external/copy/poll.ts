@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { dataKey } from '../../crds/names.ts';
-import type { InTurn } from '../../lib/http/ask.ts';
+import type { InTurn } from '../../lib/http/http-client.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { PROTECT_LABEL, SECRETS_ADVICE } from '../../lib/kube/pod-marks.ts';

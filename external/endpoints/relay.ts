@@ -3,7 +3,12 @@
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
-import { isAllowedAddress, type MayAsk, createAsk, withProxy } from '../../lib/http/ask.ts';
+import {
+  isAllowedAddress,
+  type AddressFilter,
+  createHttpClient,
+  withProxy,
+} from '../../lib/http/http-client.ts';
 import { readReceiverKeys, signWebhook } from '../../lib/http/auth-headers.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
@@ -31,7 +36,7 @@ type Options = {
   readonly proxy?: EgressProxy | undefined;
   /** For tests: the Secrets are in memory, and the brokers on the loopback. */
   readonly readKeys?: typeof readReceiverKeys;
-  readonly mayAsk?: MayAsk;
+  readonly mayAsk?: AddressFilter;
 };
 
 /** The operator waits 10 s for the answer. */
@@ -56,7 +61,7 @@ export function serveRelay({
   readKeys = readReceiverKeys,
   mayAsk = isAllowedAddress,
 }: Options): Promise<OpenPort> {
-  const ask = withProxy(createAsk(clock, mayAsk), proxy);
+  const ask = withProxy(createHttpClient(clock, mayAsk), proxy);
   // The relay does not share the worker thread that listens for ExternalConfigs. Any user's broker
   // can crash that thread, and notifications must not depend on it.
   const runJob = createBrokerWorker();

@@ -1,6 +1,6 @@
 import type { TestContext } from 'node:test';
 import type { ExternalConfig } from '../../crds/external-config.ts';
-import { createAsk } from '../../lib/http/ask.ts';
+import { createHttpClient } from '../../lib/http/http-client.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
 import { MAX_CONCURRENT_POLLS, createPoller } from '../copy/copying.ts';
@@ -24,7 +24,7 @@ export function aProgram(t: TestContext, assumeRole = noRoles, clock = machineCl
   const shop = aShop();
   const dependencies = {
     kube: { ...shop.kube, patch },
-    ask: createAsk(clock, () => true, MAX_CONCURRENT_POLLS),
+    ask: createHttpClient(clock, () => true, MAX_CONCURRENT_POLLS),
     locate: async (url: URL) => ({
       origin: originOf(url),
       headers: { host: url.host },

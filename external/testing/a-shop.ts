@@ -3,7 +3,7 @@
 import type { TestContext } from 'node:test';
 import type http from 'node:http';
 import { ExternalConfig } from '../../crds/external-config.ts';
-import { createAsk } from '../../lib/http/ask.ts';
+import { createHttpClient } from '../../lib/http/http-client.ts';
 import { aServer } from '../../lib/gates/testing/a-bake.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { type Clock, machineClock } from '../../lib/process/process.ts';
@@ -102,7 +102,7 @@ export function aPoller(
   clock = CLOCK_WITHOUT_TIMEOUTS,
   assumeRole = noRoles,
 ) {
-  const ask = createAsk(clock, () => true);
+  const ask = createHttpClient(clock, () => true);
   let lastPoll: LastPoll | null = null;
   return async (config: ExternalConfig) => {
     const result = await poll(

@@ -1,7 +1,7 @@
 /** What each reason code means, and what to do, for docs/operations/troubleshooting.md. The type demands an entry for a new code. */
 
 import type { ReasonCode } from '../../lib/model/reasons.ts';
-import type { FINDINGS } from '../../lib/model/verdict.ts';
+import type { FINDINGS } from '../../lib/model/public-status.ts';
 
 const FOLLOW_FLEET =
   'No action is needed. `kubectl reload get -A` shows the fleet. If the edit cannot wait, `kubectl reload retry NAME` starts it now.';
@@ -190,7 +190,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
 
 /**
  * Advice for the codes that describe the pods outside of a rollout. These codes (see
- * lib/model/verdict.ts) have no message in lib/model/reasons.ts.
+ * lib/model/public-status.ts) have no message in lib/model/reasons.ts.
  */
 export const ADVICE_ON_PODS: Readonly<
   Record<Exclude<(typeof FINDINGS)[number], ReasonCode> | 'Protected', string>

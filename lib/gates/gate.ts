@@ -7,7 +7,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { GateFault, GateQuestion } from '../protocol/protocol.ts';
 import type { Profile } from '../../crds/profile.ts';
 import type {
-  Comparison,
+  ComparisonVerdict,
   Gate as Planned,
   Measure,
   Measurement,
@@ -16,7 +16,7 @@ import type {
 import type { Kube } from '../kube/client.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';
 import type { Pod } from '../kube/pods.ts';
-import type { Ask, InTurn } from '../http/ask.ts';
+import type { HttpClient, InTurn } from '../http/http-client.ts';
 
 /** What the operator does for a kind of gate. The kind's fields are in crds/gates/. */
 export type GateRunner<Entry> = {
@@ -58,9 +58,9 @@ export type GateContext = {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove' | 'watch'>;
   readonly podOf: PodOf;
   /** Sends a request to the address of one of the policy's pods. */
-  readonly ask: Ask;
+  readonly ask: HttpClient;
   /** Sends a request to a URL that a user has written, if lib/http/egress.ts allows it. */
-  readonly askServer: Ask;
+  readonly askServer: HttpClient;
   /** Runs CPU-heavy work, such as parsing, in the namespace's turn. So one namespace cannot block the others. */
   readonly inTurn: InTurn;
   /** Makes that pod's sidecar send a request to its app. Resolves to what is wrong with the answer, or null. */
@@ -133,6 +133,6 @@ export function mistake(message: string): Outcome {
 }
 
 /** The gate had too little data for a verdict. */
-export function notJudged(why: string): Comparison {
+export function notJudged(why: string): ComparisonVerdict {
   return { kind: 'compared', state: 'not judged', message: `not judged: ${why}` };
 }

@@ -8,7 +8,7 @@ import { aServer } from '../gates/testing/a-bake.ts';
 import { issue, makeAuthority } from '../pki/certificates.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 import { Problem } from '../text/problem.ts';
-import { createAsk, type HttpRequest } from './ask.ts';
+import { createHttpClient, type HttpRequest } from './http-client.ts';
 import { readEgressProxy } from './egress-proxy.ts';
 import { createLocate } from './egress.ts';
 
@@ -35,7 +35,7 @@ async function aProxy(t: TestContext, status: number | null = 200) {
     EGRESS_PROXY_LOGIN: 'me:sesame\n',
   });
   const controller = new AbortController();
-  const ask = createAsk(turnedClock(), () => true);
+  const ask = createHttpClient(turnedClock(), () => true);
   const get = async (origin: string, tls: HttpRequest['tls'] = { ca: authority.cert }) => {
     const limits = { timeoutMs: 60_000, maxBytes: 1024 };
     const answer = await ask(

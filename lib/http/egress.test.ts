@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import type { Kube } from '../kube/client.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 import { Problem } from '../text/problem.ts';
-import { createAsk } from './ask.ts';
+import { createHttpClient } from './http-client.ts';
 import { createLocate, NOTHING_LISTED, restrictAsk, ServiceDown } from './egress.ts';
 
 const aPod = (ip: string, phase = 'Running', spec = {}) => ({
@@ -138,7 +138,7 @@ test('a name is resolved only by its connection, which checks every address', as
     (_name: string, _options: object, done: (error: null, addresses: object) => void) =>
       done(null, found),
   );
-  const ask = restrictAsk(createAsk(turnedClock()), createLocate(aKube(), LISTS), 'shop');
+  const ask = restrictAsk(createHttpClient(turnedClock()), createLocate(aKube(), LISTS), 'shop');
   const answer = await ask(
     { origin: 'http://a.example', path: '/', method: 'GET', tls: {}, timeoutMs: 1000, maxBytes: 1 },
     t.signal,

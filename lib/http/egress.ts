@@ -11,14 +11,14 @@ import { type Kube, pathOf } from '../kube/client.ts';
 import { flag, list } from '../process/process.ts';
 import { Problem } from '../text/problem.ts';
 import {
-  type Ask,
+  type HttpClient,
   createNetworkCheck,
   type HttpRequest,
   isAllowedAddress,
-  type MayAsk,
+  type AddressFilter,
   sayNotListed,
   sayRefusedAddress,
-} from './ask.ts';
+} from './http-client.ts';
 import type { EgressProxy } from './egress-proxy.ts';
 
 export type EgressLists = {
@@ -101,8 +101,8 @@ export function createHostCheck(lists: EgressLists) {
   };
 }
 
-/** Returns an `Ask` for URLs that a user of this namespace has written. */
-export function restrictAsk(ask: Ask, locate: Locate, namespace: string): Ask {
+/** Returns an `HttpClient` for URLs that a user of this namespace has written. */
+export function restrictAsk(ask: HttpClient, locate: Locate, namespace: string): HttpClient {
   return async (request, signal) => {
     const located = await locate(new URL(request.origin), namespace);
     if (located instanceof ServiceDown)
@@ -117,7 +117,7 @@ export function restrictAsk(ask: Ask, locate: Locate, namespace: string): Ask {
 }
 
 /** Without an endpoint, the host name is resolved when the connection is opened. */
-export function toDestination(url: URL, mayAsk: MayAsk, endpoint?: Endpoint): Destination {
+export function toDestination(url: URL, mayAsk: AddressFilter, endpoint?: Endpoint): Destination {
   const ip = endpoint && isIP(endpoint.ip) === 6 ? `[${endpoint.ip}]` : endpoint?.ip;
   return {
     origin: `${url.protocol}//${endpoint ? `${ip}:${endpoint.port}` : url.host}`,

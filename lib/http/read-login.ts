@@ -11,7 +11,7 @@ import {
   SEND_TO,
 } from '../kube/secret-keys.ts';
 import { Problem } from '../text/problem.ts';
-import { type Ask, caFault } from './ask.ts';
+import { type HttpClient, caFault } from './http-client.ts';
 import { NO_LOGIN, type PreparedLogin, prepareLogin } from './login.ts';
 import { MAX_TOKEN_ANSWER_BYTES, NO_TOKEN, type TokenCache, type TokenPost } from './oauth2.ts';
 
@@ -21,7 +21,7 @@ type Dependencies = {
   readonly kube: Pick<Kube, 'get'>;
   readonly namespace: string;
   /** Must apply the rules of egress.ts. */
-  readonly askServer: Ask;
+  readonly askServer: HttpClient;
   readonly tokens: TokenCache | undefined;
 };
 
@@ -56,7 +56,7 @@ export async function readLogin(
   });
 }
 
-async function postForToken(ask: Ask, { url, ca, headers, body }: TokenPost) {
+async function postForToken(ask: HttpClient, { url, ca, headers, body }: TokenPost) {
   const fault = caFault(ca ?? '');
   if (fault !== null) return new Problem(`was not asked: ${fault}`);
   const answer = await ask(

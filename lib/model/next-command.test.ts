@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withNextCommand } from './next-command.ts';
 import { listReasons, phaseOf, type Reason, sayReasons } from './reasons.ts';
-import { FINDINGS, type Verdict } from './verdict.ts';
+import { FINDINGS, type PublicStatus } from './public-status.ts';
 
 const GIVEN = { policy: 'web', namespace: 'shop', refused: 'r2' };
 const FIELDS = {
@@ -17,7 +17,7 @@ const FIELDS = {
 };
 const FAILURE: Reason = { reason: 'GateFailed', revision: 'r2', text: 'x'.repeat(600) };
 
-function show(reasons: readonly Reason[], changes: Partial<Verdict> = {}): string {
+function show(reasons: readonly Reason[], changes: Partial<PublicStatus> = {}): string {
   const verdict = {
     phase: phaseOf(reasons),
     message: sayReasons(reasons),

@@ -6,7 +6,7 @@
 import { cut } from '../text/cut.ts';
 import type { Revision } from './policy.ts';
 import type { Reason, StoppedCode } from './reasons.ts';
-import type { Verdict } from './verdict.ts';
+import type { PublicStatus } from './public-status.ts';
 
 /** The names that a command may need. */
 export type CommandArguments = {
@@ -101,23 +101,23 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
 
 /** Adds the command to the message, and to the conditions that repeat the message. */
 export function withNextCommand(
-  verdict: Verdict,
+  status: PublicStatus,
   reasons: readonly Reason[],
   given: CommandArguments,
   maxLength: number,
-): Verdict {
-  const { phase, findings, conditions } = verdict;
-  if (phase !== 'Paused' && phase !== 'Degraded') return verdict;
-  const hasBareFinding = findings.length > 0 && !verdict.message.includes('kubectl ');
+): PublicStatus {
+  const { phase, findings, conditions } = status;
+  if (phase !== 'Paused' && phase !== 'Degraded') return status;
+  const hasBareFinding = findings.length > 0 && !status.message.includes('kubectl ');
   const command =
     sayNextCommand(reasons, given) ?? (hasBareFinding ? DOCTOR({ ...given, name: '' }) : null);
-  if (command === null) return verdict;
+  if (command === null) return status;
   // A long message is cut, and the command stays whole.
-  const message = `${cut(verdict.message, maxLength - command.length - 2)}; ${command}`;
+  const message = `${cut(status.message, maxLength - command.length - 2)}; ${command}`;
   return {
-    ...verdict,
+    ...status,
     message,
-    conditions: conditions.map((it) => (it.message === verdict.message ? { ...it, message } : it)),
+    conditions: conditions.map((it) => (it.message === status.message ? { ...it, message } : it)),
   };
 }
 

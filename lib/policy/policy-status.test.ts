@@ -129,16 +129,16 @@ const FIELDS_NOT_FROM_PROGRESS = [
   'conditions',
 ];
 
-/** Calls the real `buildStatus` with a default verdict, which has no findings. */
+/** Calls the real `buildStatus` with a default public status, which has no findings. */
 function buildStatus(
-  facts: Omit<StatusFacts, 'verdict'>,
+  facts: Omit<StatusFacts, 'publicStatus'>,
   before: undefined,
-  verdictFields: Partial<StatusFacts['verdict']> = {},
+  statusFields: Partial<StatusFacts['publicStatus']> = {},
 ) {
   const { phase, reasons } = facts.progress;
   const empty = { findings: [], conditions: [], failing: [], protectedCount: 0, changesAt: null };
   return build(
-    { ...facts, verdict: { phase, message: sayReasons(reasons), ...empty, ...verdictFields } },
+    { ...facts, publicStatus: { phase, message: sayReasons(reasons), ...empty, ...statusFields } },
     before,
   );
 }

@@ -24,7 +24,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { WAVES_MAX, APPROVED_BY_MAX } from '../../crds/rollout.ts';
 import { INITIAL_PROGRESS } from '../model/progress.ts';
 import { readFailure, readReason } from '../model/reasons.ts';
-import type { Verdict } from '../model/verdict.ts';
+import type { PublicStatus } from '../model/public-status.ts';
 import { toPublicReason } from '../model/public-reasons.ts';
 import { toStatusProse } from './prose.ts';
 
@@ -61,7 +61,7 @@ export type StatusFacts = {
   /** Pods that still serve, although they are detached or terminating. */
   readonly departing: number;
   /** The phase, conditions and findings to show. A finding is a problem outside of a rollout, such as failing pods. */
-  readonly verdict: Verdict;
+  readonly publicStatus: PublicStatus;
   readonly assignments: readonly Assignment[];
   /** The verdicts of the measured gates. */
   readonly gates?: readonly GateVerdict[];
@@ -73,13 +73,13 @@ export function buildStatus(
   facts: StatusFacts,
   before: ReloadPolicyStatus | undefined,
 ): ReloadPolicyStatus {
-  const { progress, verdict, generation, gates = [], deliveries = [] } = facts;
+  const { progress, publicStatus, generation, gates = [], deliveries = [] } = facts;
   const stored = storeProgress(progress);
   const { phase } = progress;
-  const message = toStatusProse(verdict.message, progress, facts.memory);
+  const message = toStatusProse(publicStatus.message, progress, facts.memory);
   const { reasons = [] } = stored;
   // Findings change the public phase and reasons. The planner's own are then kept in the memory.
-  const hasFindings = verdict.phase !== phase || verdict.findings.length > 0;
+  const hasFindings = publicStatus.phase !== phase || publicStatus.findings.length > 0;
   const nonEmptyMemory = Object.entries(facts.memory).filter(
     ([, value]) => typeof value !== 'object' || Object.keys(value).length > 0,
   );
@@ -87,9 +87,9 @@ export function buildStatus(
     observedGeneration: generation,
     ...(facts.change !== undefined && { change: facts.change }),
     ...stored,
-    phase: verdict.phase,
+    phase: publicStatus.phase,
     message,
-    reasons: [...cutTexts(verdict.findings), ...reasons].slice(0, REASONS_MAX),
+    reasons: [...cutTexts(publicStatus.findings), ...reasons].slice(0, REASONS_MAX),
     ...(facts.sourceRevision !== undefined && { sourceRevision: facts.sourceRevision }),
     revisions: facts.revisions.map(revisionInStatus),
     pods: countPods(facts),
@@ -129,11 +129,11 @@ function toGateStatus({ gate, kind, message, rates, isUnjudged }: GateVerdict) {
 
 /** A condition keeps its `lastTransitionTime` until its status changes. */
 function buildConditions(
-  { verdict, generation, now }: StatusFacts,
+  { publicStatus, generation, now }: StatusFacts,
   message: string,
   before: ReloadPolicyStatus | undefined,
 ) {
-  return verdict.conditions.map((condition) => {
+  return publicStatus.conditions.map((condition) => {
     const unchanged = before?.conditions?.find(
       ({ type, status }) => type === condition.type && status === condition.status,
     );
@@ -141,7 +141,7 @@ function buildConditions(
       ...condition,
       reason: toPublicReason(condition.reason),
       message:
-        condition.message === verdict.message
+        condition.message === publicStatus.message
           ? message
           : cut(shortenDigests(condition.message), MESSAGE_MAX),
       observedGeneration: generation,
@@ -168,14 +168,14 @@ function countPods({
   departing,
   assignments,
   progress,
-  verdict,
+  publicStatus,
 }: StatusFacts): NonNullable<ReloadPolicyStatus['pods']> {
   const wanted = progress.candidate ?? progress.stable;
   const assigned = new Set(
     assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid),
   );
   const zeroCounts = { managed: 0, connected: 0, applied: 0, confirmed: 0, unknown: 0, refused: 0 };
-  const judged = { protected: verdict.protectedCount, failing: verdict.failing.length };
+  const judged = { protected: publicStatus.protectedCount, failing: publicStatus.failing.length };
   const counts = {
     ...zeroCounts,
     ...judged,
@@ -223,7 +223,7 @@ function countAssignedPod(
 function listFailedPods({
   pods,
   progress,
-  verdict,
+  publicStatus,
 }: StatusFacts): NonNullable<ReloadPolicyStatus['failedPods']> {
   const relevantRevisions = [
     progress.candidate,
@@ -237,7 +237,7 @@ function listFailedPods({
       return [{ name, message: cut(message, LISTED_MESSAGE_MAX) }];
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const failing = verdict.failing.map(({ name, message }) => ({
+  const failing = publicStatus.failing.map(({ name, message }) => ({
     name,
     message: cut(message, LISTED_MESSAGE_MAX),
     failing: true,

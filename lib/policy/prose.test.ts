@@ -42,7 +42,7 @@ test('no reason and no scenario puts a long digest into a message, and fields ke
   };
   for (const message of new Set([...ofReasons, ...ofScenarios])) {
     const conditions = [{ type: 'Ready', status: 'False', reason: 'Baking', message }] as const;
-    const verdict = {
+    const publicStatus = {
       phase: 'Progressing',
       message,
       conditions,
@@ -51,7 +51,7 @@ test('no reason and no scenario puts a long digest into a message, and fields ke
       protectedCount: 0,
       changesAt: null,
     } as const;
-    const status = buildStatus({ ...rest, progress: ROLLING, verdict }, undefined);
+    const status = buildStatus({ ...rest, progress: ROLLING, publicStatus }, undefined);
     assert.doesNotMatch(`${status.message} ${toProse(message, ROLLING)}`, /[0-9a-f]{9}/);
     assert.equal(status.conditions?.[0]?.message, status.message);
     assert.equal(status.candidateRevision, DIGEST);

@@ -28,7 +28,7 @@ import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { acceptsRetry, acceptsUndo } from './advised-requests.ts';
 import { type CommandArguments, withNextCommand } from '../../lib/model/next-command.ts';
-import { FINDINGS } from '../../lib/model/verdict.ts';
+import { FINDINGS } from '../../lib/model/public-status.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
 import { findFleetMistake } from '../../lib/policy/fleet-membership.ts';
 import { collectNotes } from './rollout-notes.ts';
@@ -80,7 +80,7 @@ export async function record(
 
   // If the sources could not be read, the status keeps the revision that was read last.
   const lastReadRevision = reading.kind === 'unknown' ? before?.sourceRevision : undefined;
-  const verdict = judgeStatus(situation, progress, {
+  const publicStatus = judgeStatus(situation, progress, {
     ...input,
     lastRead: lastReadRevision,
     acceptsUndo: () =>
@@ -96,8 +96,8 @@ export async function record(
     pods: situation.pods,
     sourceRevision: reading.kind === 'present' ? reading.revision.name : lastReadRevision,
     departing: input.departing.length,
-    verdict: withNextCommand(
-      verdict,
+    publicStatus: withNextCommand(
+      publicStatus,
       progress.reasons,
       findCommandArguments(observed, progress, context),
       MESSAGE_MAX,
@@ -107,7 +107,7 @@ export async function record(
     now: situation.now,
   };
   const status = buildStatus(facts, before);
-  const { changesAt } = verdict;
+  const { changesAt } = publicStatus;
   // A change of counts alone is written at most every 10 s. The comparison is by value: the API server reorders keys.
   if (isDeepStrictEqual(urgentFields(before), urgentFields(status))) {
     if (isDeepStrictEqual(throttledFields(before), throttledFields(status)))

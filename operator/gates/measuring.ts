@@ -5,7 +5,7 @@
 
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
-import { createAsk, isAllowedAddress } from '../../lib/http/ask.ts';
+import { createHttpClient, isAllowedAddress } from '../../lib/http/http-client.ts';
 import {
   createHostCheck,
   createLocate,
@@ -50,7 +50,7 @@ const MAX_OBJECT_SIZE = 2 << 20;
 
 /** Runs the measurements of gates for one leadership. Only plan/ judges them. The next leader measures from the start. */
 export function createGates(options: GatesOptions) {
-  const ask = createAsk(options.clock, isAllowedAddress, REQUESTS.total);
+  const ask = createHttpClient(options.clock, isAllowedAddress, REQUESTS.total);
   const [measurements, requests] = [createLimiter(MEASUREMENTS), createLimiter(REQUESTS)];
   const cpu = createLimiter({ perNamespace: 1, total: 1 });
   const locate = createLocate(options.kube, options.egress);

@@ -111,7 +111,7 @@ function logLevelOf(result: ReviewResult): 'error' | 'warn' | 'info' {
   return result === 'refused' || result === 'malformed' ? 'warn' : 'info';
 }
 
-type Verdict = {
+type ReviewOutcome = {
   readonly answer: ReviewReply;
   readonly result: ReviewResult;
   readonly fields: object;
@@ -122,7 +122,7 @@ async function reviewBody(
   body: string,
   timing: ReviewTiming,
   options: ReviewOptions,
-): Promise<Verdict> {
+): Promise<ReviewOutcome> {
   const review = parseReview(body);
   if (review instanceof Problem)
     return {
@@ -133,8 +133,8 @@ async function reviewBody(
   const { namespace, dryRun } = review;
   const podFields = { namespace, pod: nameOf(review), ...(dryRun && { dryRun }) };
   try {
-    const verdict = await reviewOrDefer(review, timing, options);
-    return { ...verdict, fields: { ...podFields, ...verdict.fields } };
+    const outcome = await reviewOrDefer(review, timing, options);
+    return { ...outcome, fields: { ...podFields, ...outcome.fields } };
   } catch (err) {
     return {
       answer: { status: 500, body: 'injection failed' },
@@ -148,22 +148,22 @@ async function reviewOrDefer(
   review: PodReview,
   timing: ReviewTiming,
   options: ReviewOptions,
-): Promise<Verdict> {
+): Promise<ReviewOutcome> {
   const { namespace, pod, dryRun } = review;
   if (isSpecTooLarge(pod['spec'])) return answerTooLarge(review, timing);
   const deferral = dryRun ? null : options.beginDeferral?.(namespace, pod as PodManifest);
-  const verdict = await reviewPod(review, timing, options).finally(deferral?.end);
-  const isDeferred = verdict.result === 'none' && (await deferral?.isDue(timing.timeLeftMs()));
-  if (!isDeferred) return verdict;
+  const outcome = await reviewPod(review, timing, options).finally(deferral?.end);
+  const isDeferred = outcome.result === 'none' && (await deferral?.isDue(timing.timeLeftMs()));
+  if (!isDeferred) return outcome;
   const body = buildRetryResponse(review, 'the policy of this new workload is not ready yet');
-  return { answer: { status: 200, body }, result: 'deferred', fields: verdict.fields };
+  return { answer: { status: 200, body }, result: 'deferred', fields: outcome.fields };
 }
 
 async function reviewPod(
   review: PodReview,
   timing: ReviewTiming,
   options: ReviewOptions,
-): Promise<Verdict> {
+): Promise<ReviewOutcome> {
   const { inject, policiesFor } = options;
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
@@ -233,7 +233,7 @@ async function reviewPod(
 }
 
 /** The pod needs no annotation, because the operator applies the same limit. */
-function answerTooLarge(review: PodReview, { isRepeat }: ReviewTiming): Verdict {
+function answerTooLarge(review: PodReview, { isRepeat }: ReviewTiming): ReviewOutcome {
   // An earlier review has given the warning, or has protected the pod while it was smaller.
   const warning = isRepeat ? null : `fleet-reload leaves this pod as it is: ${TOO_LARGE_MESSAGE}`;
   return {
@@ -244,7 +244,7 @@ function answerTooLarge(review: PodReview, { isRepeat }: ReviewTiming): Verdict 
   };
 }
 
-function answerCronJob(review: PodReview, pod: PodManifest): Verdict {
+function answerCronJob(review: PodReview, pod: PodManifest): ReviewOutcome {
   const patch = patchOf(review.pod, pod);
   return {
     answer: { status: 200, body: buildResponse(review, patch, null) },

@@ -9,7 +9,7 @@ import { aConfig, aPoller, aShop, CLOCK_WITHOUT_TIMEOUTS } from '../../external/
 import type { GateContext, Outcome } from '../../lib/gates/gate.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { aBake, podsAt } from '../../lib/gates/testing/a-bake.ts';
-import { createAsk } from '../../lib/http/ask.ts';
+import { createHttpClient } from '../../lib/http/http-client.ts';
 import { createTokenCache } from '../../lib/http/oauth2.ts';
 import { encodeSecret, SEND_TO } from '../../lib/kube/secret-keys.ts';
 import { readHandle, runnerFor } from '../../sidecar/handles/index.ts';
@@ -52,7 +52,7 @@ export function createLoginUsers(t: TestContext, origin: string, type: string, c
     signal,
   } as HandleContext;
 
-  const ask = createAsk(CLOCK_WITHOUT_TIMEOUTS, () => true);
+  const ask = createHttpClient(CLOCK_WITHOUT_TIMEOUTS, () => true);
   const inTurn: GateContext['inTurn'] = (work) => work();
   const gateContext = {
     kube: shop.kube,

@@ -11,7 +11,7 @@ import type { RequestListener } from 'node:http';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import type { Profile } from '../../../crds/profile.ts';
-import { createAsk } from '../../http/ask.ts';
+import { createHttpClient } from '../../http/http-client.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { Measure } from '../../model/situation.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
@@ -97,7 +97,7 @@ async function measure(rounds: number, given: Given) {
     {
       kube,
       podOf,
-      ask: createAsk(turnedClock(), () => true),
+      ask: createHttpClient(turnedClock(), () => true),
       inTurn: (work) => work(),
       countersOf: () => given.profile,
     },

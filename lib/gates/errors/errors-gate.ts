@@ -11,7 +11,7 @@
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
 import { rankByFinding } from '../../model/findings.ts';
-import type { Measure, SignalSource, Comparison as Verdict } from '../../model/situation.ts';
+import type { Measure, SignalSource, ComparisonVerdict } from '../../model/situation.ts';
 import { type Gate, type GateRunner, notJudged, type PodOf } from '../gate.ts';
 import { type Baselines, createBaselines } from './baselines.ts';
 import {
@@ -95,7 +95,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     { canary, stable }: Workload,
     measure: Measure,
     signal: AbortSignal,
-  ): Promise<Verdict> {
+  ): Promise<ComparisonVerdict> {
     const { owner, pods } = canary;
     const scope = { containers: reader.commonContainers([...pods, ...stable]), signal };
     const [canarySamples, stableSamples] = await Promise.all([
@@ -139,7 +139,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     { canary: { owner }, stable }: Workload,
     canarySamples: readonly Sample[],
     stableSamples: readonly Sample[],
-  ): Verdict | undefined {
+  ): ComparisonVerdict | undefined {
     const baseline = baselines.get(owner);
     const isRuledOut = comparisons.get(`stable-before ${owner}`)?.streaks.length === 0;
     if (baseline === undefined || isRuledOut) return undefined;
@@ -160,7 +160,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     group: Group,
     measure: Measure,
     signal: AbortSignal,
-  ): Promise<Verdict> {
+  ): Promise<ComparisonVerdict> {
     const { owner, pods } = group;
     const { rollout, isLastTry, isReportOnly, isAfterRollback } = measure;
     const baseline = baselines.get(owner);
@@ -221,14 +221,14 @@ const LOGS_FORBIDDEN = notJudged('the operator may not read logs: set the Helm v
 const NOTHING_TO_COMPARE = notJudged('no Ready pod is on stable, and there is no baseline');
 
 /** The worst verdict of all workloads. Without a fault, it reports the most serious finding. */
-function combineVerdicts(verdicts: readonly Verdict[]): Verdict {
+function combineVerdicts(verdicts: readonly ComparisonVerdict[]): ComparisonVerdict {
   const worst = findWorst(verdicts) ?? NOTHING_TO_COMPARE;
   const [reported] = rankByFinding(verdicts);
   if (hasFault(worst) || reported?.finding === undefined) return worst;
   return { ...worst, finding: reported.finding, message: reported.message };
 }
 
-function hasFault({ state }: Verdict): boolean {
+function hasFault({ state }: ComparisonVerdict): boolean {
   return state !== 'alike' && state !== 'not judged';
 }
 

@@ -11,7 +11,7 @@
  */
 
 import type { FindingCode } from '../../model/findings.ts';
-import type { Comparison as Verdict } from '../../model/situation.ts';
+import type { ComparisonVerdict } from '../../model/situation.ts';
 import { notJudged } from '../gate.ts';
 import type { Comparison } from './comparison.ts';
 import { countNewLine, hasHigherMedian, isVisiblyWorse } from './differences.ts';
@@ -74,7 +74,10 @@ const UNCURED_SHARE = 0.25;
  */
 const CURE = { stableErrors: 10, canarySuccesses: 3, factor: 10 };
 
-export function judgeComparison(comparison: Comparison, circumstances: Circumstances): Verdict {
+export function judgeComparison(
+  comparison: Comparison,
+  circumstances: Circumstances,
+): ComparisonVerdict {
   const fault = findFault(comparison, circumstances);
   if (fault !== undefined) return describeFault(comparison, fault, circumstances);
   const verdict = addFinding(
@@ -89,7 +92,10 @@ export function judgeComparison(comparison: Comparison, circumstances: Circumsta
  * The canary is `alike` only if there was something to compare, so an idle canary (the topic
  * `work`) without requests is not judged.
  */
-function judgeWithoutFault(comparison: Comparison, circumstances: Circumstances): Verdict {
+function judgeWithoutFault(
+  comparison: Comparison,
+  circumstances: Circumstances,
+): ComparisonVerdict {
   const usable = comparison.tests.filter(hasEnoughData);
   const decidingTests = usable.filter(({ signal }) => signal.topic !== 'work' && !signal.isGeneral);
   const idle = usable.find(
@@ -117,7 +123,11 @@ function judgeWithoutFault(comparison: Comparison, circumstances: Circumstances)
 }
 
 /** Reports the most serious difference that is too small or too brief to refuse the edit. */
-function addFinding(verdict: Verdict, { tests, notes }: Comparison, names: PodNames): Verdict {
+function addFinding(
+  verdict: ComparisonVerdict,
+  { tests, notes }: Comparison,
+  names: PodNames,
+): ComparisonVerdict {
   const tolerate = (finding: FindingCode, words: string) => ({
     ...verdict,
     finding,
@@ -154,7 +164,11 @@ export function findFault(
 }
 
 /** After a rollback: `certain` if the fault that caused it is still there, so the edit was not its cause. */
-export function judgeReturn(comparison: Comparison, blamed: Finding, names: PodNames): Verdict {
+export function judgeReturn(
+  comparison: Comparison,
+  blamed: Finding,
+  names: PodNames,
+): ComparisonVerdict {
   const test = comparison.tests.find(({ signal }) => isSameSignal(signal, blamed.signal));
   if (test === undefined || !isStillThere(test, blamed))
     return notJudged('the fault was not seen again');
@@ -169,7 +183,9 @@ function isStillThere({ signal, total, intervals }: Test, blamed: Finding): bool
   return isComparable && total.canary.errors >= MIN_ERRORS;
 }
 
-export function findWorst<It extends Pick<Verdict, 'state'>>(all: readonly It[]): It | undefined {
+export function findWorst<It extends Pick<ComparisonVerdict, 'state'>>(
+  all: readonly It[],
+): It | undefined {
   return all.toSorted((a, b) => WORST_FIRST.indexOf(a.state) - WORST_FIRST.indexOf(b.state))[0];
 }
 
@@ -225,7 +241,11 @@ function isHarmlessIdling({ signal, total }: Finding, { mustWork }: Circumstance
   return signal.topic === 'work' && (!mustWork || total.canary.isLog);
 }
 
-export function describeFault({ tests }: Comparison, fault: Finding, names: PodNames): Verdict {
+export function describeFault(
+  { tests }: Comparison,
+  fault: Finding,
+  names: PodNames,
+): ComparisonVerdict {
   const { shape, errors } = fault.total.canary;
   // The wave may still pass: in a dry run, or if the evidence stays too weak.
   const isReported = fault.signal.topic !== 'work' && errors >= MIN_ERRORS;

@@ -6,7 +6,7 @@
  * started, and the edit is blamed only if the rollback cures it. This file is pure.
  */
 
-import type { Comparison as Verdict } from '../../model/situation.ts';
+import type { ComparisonVerdict } from '../../model/situation.ts';
 import type { Comparison } from './comparison.ts';
 import { describeFault, type Finding } from './judge-comparison.ts';
 import { MIN_ERRORS } from './sequential-test.ts';
@@ -37,7 +37,7 @@ export function describeSharedFault(
   { stable }: AgainstBefore,
   fault: Finding,
   podsOnStable: readonly string[],
-): Verdict {
+): ComparisonVerdict {
   const verdict = describeFault(stable, fault, { canary: podsOnStable, stable: 'before' });
   return {
     ...verdict,
@@ -45,7 +45,7 @@ export function describeSharedFault(
   };
 }
 
-export function withAdvice(verdict: Verdict): Verdict {
+export function withAdvice(verdict: ComparisonVerdict): ComparisonVerdict {
   return verdict.state === 'certain'
     ? { ...verdict, message: `${verdict.message}. ${ADVICE}` }
     : verdict;

@@ -1,7 +1,7 @@
 /** Renders the verdicts of the gate `errors`. Each names its signals, its counts and their source. */
 
 import { RATE_UNITS } from '../../model/words.ts';
-import type { Comparison as Verdict } from '../../model/situation.ts';
+import type { ComparisonVerdict } from '../../model/situation.ts';
 import type { Comparison } from './comparison.ts';
 import { hasLatency, type Notes, VISIBLE } from './differences.ts';
 import type { Tally } from './samples/sample.ts';
@@ -102,7 +102,7 @@ export function sayNoData({ intervals, tests, notes }: Comparison): string {
     : `${pluralize(notes.logLines, 'log line')}, but too few in a known format to compare`;
 }
 
-export function chartRates({ signal, intervals }: Test): NonNullable<Verdict['rates']> {
+export function chartRates({ signal, intervals }: Test): NonNullable<ComparisonVerdict['rates']> {
   return {
     unit: unitOf(signal),
     canary: intervals.map(({ canary }) => shownRate(signal, canary)),

@@ -11,7 +11,7 @@ import pLimit from 'p-limit';
 import { skipUnlessIpv6 } from '../../../test/support/skip-unless.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
-import { createAsk } from '../../http/ask.ts';
+import { createHttpClient } from '../../http/http-client.ts';
 import type { GateContext } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';
 import { aBake as aBakeWithControl, aServer, podsAt } from '../testing/a-bake.ts';
@@ -450,7 +450,7 @@ function gateOn(
   const [parsed] = policy.spec.gates.http ?? [];
   assert.ok(parsed);
   const podOf = podsAt('127.0.0.1');
-  const ask = createAsk(turnedClock(), () => true);
+  const ask = createHttpClient(turnedClock(), () => true);
   const askPod = async () => 'answered 500';
   return httpGate(parsed, {
     kube: aKube({}),

@@ -25,7 +25,7 @@ import {
 } from '../../http/expect.ts';
 import { hasSecret } from '../../kube/pod-spec.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
-import { type InTurn, loadCa } from '../../http/ask.ts';
+import { type InTurn, loadCa } from '../../http/http-client.ts';
 import {
   type GateContext,
   type Gate,

@@ -2,7 +2,7 @@
 
 import type { ServerAccess } from '../../../crds/gates/metrics.ts';
 import { type GateContext, mistake, type Outcome } from '../gate.ts';
-import { type HttpAnswer, loadCa } from '../../http/ask.ts';
+import { type HttpAnswer, loadCa } from '../../http/http-client.ts';
 import { authorization } from '../../http/auth-headers.ts';
 import { describeRejection } from '../../http/login.ts';
 import type { TokenCache } from '../../http/oauth2.ts';

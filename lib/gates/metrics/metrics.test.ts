@@ -14,7 +14,7 @@ import { parse } from 'yaml';
 import { KubeError } from '../../kube/errors.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
-import { type InTurn, createAsk } from '../../http/ask.ts';
+import { type InTurn, createHttpClient } from '../../http/http-client.ts';
 import type { GateContext, Outcome } from '../gate.ts';
 import { expandQuery, metricsGate } from './metrics.ts';
 import { readAnswer } from './prometheus-answer.ts';
@@ -285,7 +285,7 @@ for (const [why, example, status, body, expected, path] of [
     });
     const context = {
       kube: aKube({ 'api-key': 'a', 'app-key': 'b' }, origin),
-      askServer: createAsk(turnedClock(), () => true),
+      askServer: createHttpClient(turnedClock(), () => true),
       inTurn: pLimit(1),
       podOf: podsAt(null),
     };
@@ -474,7 +474,7 @@ function gate(
   assert.ok(spec);
   return metricsGate(spec, {
     kube,
-    askServer: createAsk(turnedClock(), () => true),
+    askServer: createHttpClient(turnedClock(), () => true),
     inTurn,
     podOf: podsAt(null),
   });

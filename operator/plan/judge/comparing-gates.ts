@@ -15,7 +15,7 @@
  */
 
 import type {
-  Comparison,
+  ComparisonVerdict,
   Gate,
   GateVerdict,
   Measurement,
@@ -110,7 +110,7 @@ function judgeWithoutData(view: View, gate: Gate, message: string): GateVerdict 
 }
 
 /** Until when the gate may put its verdict off. Null if the comparison decides at once. */
-function gathersEvidenceUntil(view: View, gate: Gate, last: Comparison): Millis | null {
+function gathersEvidenceUntil(view: View, gate: Gate, last: ComparisonVerdict): Millis | null {
   const lagMs = gate.kind === 'values' ? SCRAPE_LAG_MS : 0;
   const since = watchedSince(view) + lagMs;
   if (last.state === 'rising') return since + 2 * openBakeMs(view);
@@ -123,7 +123,11 @@ function gathersEvidenceUntil(view: View, gate: Gate, last: Comparison): Millis 
  * fresh pod on stable. A metrics gate reads no pod directly, and `isAgainstBefore` means that no
  * pod is left on stable (see before-and-after.ts).
  */
-function canSecondTryDecide(view: View, gate: Gate, { isAgainstBefore }: Comparison): boolean {
+function canSecondTryDecide(
+  view: View,
+  gate: Gate,
+  { isAgainstBefore }: ComparisonVerdict,
+): boolean {
   if (gate.kind === 'values' || isAgainstBefore) return false;
   const isSecondTry = causeOf(view.rollout).comparesFreshPods;
   return isSecondTry || wouldGetSecondTry(view);

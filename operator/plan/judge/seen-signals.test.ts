@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { Comparison, Gate, SignalSource } from '../../../lib/model/situation.ts';
+import type { ComparisonVerdict, Gate, SignalSource } from '../../../lib/model/situation.ts';
 import {
   aRestartingFleet,
   type Fleet,
@@ -44,7 +44,7 @@ async function createFleet(gates: readonly Gate[] = [ERRORS]): Promise<Fleet> {
 async function rollOut(
   fleet: Fleet,
   byWave: readonly SignalSource[][],
-  state: Comparison['state'] = 'alike',
+  state: ComparisonVerdict['state'] = 'alike',
   onSecond = () => {},
 ) {
   const number = (fleet.progress?.rollout ?? 0) + 1;

@@ -20,7 +20,7 @@
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import { codeOf, phaseOf, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason, Revision, Situation } from '../../../lib/model/situation.ts';
-import type { Finding, Verdict } from '../../../lib/model/verdict.ts';
+import type { Finding, PublicStatus } from '../../../lib/model/public-status.ts';
 import { liveRevision } from '../state/index.ts';
 import { isCutOff, startedPods } from '../pods/index.ts';
 import { failuresAtRest, hasChangeSucceeded, whyInactive } from './failures-at-rest.ts';
@@ -28,7 +28,9 @@ import { type Gap, GAP_EFFECTS, type StatusInput } from './protection-gaps.ts';
 import type { Health, PodVitals } from './reported-health.ts';
 
 /** A phase, with the reason and the message of its conditions. */
-export type Summary = Pick<Verdict, 'phase' | 'findings' | 'message'> & { readonly reason: string };
+export type Summary = Pick<PublicStatus, 'phase' | 'findings' | 'message'> & {
+  readonly reason: string;
+};
 
 /** `input.lastRead` stands in for sources that cannot be read now. */
 export function checkPhase(

@@ -5,7 +5,7 @@
 
 import type { ReasonCode } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason, Situation } from '../../../lib/model/situation.ts';
-import type { Finding } from '../../../lib/model/verdict.ts';
+import type { Finding } from '../../../lib/model/public-status.ts';
 import { causeOf } from '../state/index.ts';
 import type { Health } from './reported-health.ts';
 

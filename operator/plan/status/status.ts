@@ -5,14 +5,18 @@
 
 import { HARMS } from '../../../lib/model/delivery.ts';
 import type { Progress, Situation } from '../../../lib/model/situation.ts';
-import type { Condition, Verdict } from '../../../lib/model/verdict.ts';
+import type { Condition, PublicStatus } from '../../../lib/model/public-status.ts';
 import { checkPhase, checkServing, type Summary } from './check-phase.ts';
 import { whyInactive } from './failures-at-rest.ts';
 import { sayInactive, sayProtection } from './protected-condition.ts';
 import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
 import { judgeHealth } from './reported-health.ts';
 
-export function judgeStatus(situation: Situation, progress: Progress, input: StatusInput): Verdict {
+export function judgeStatus(
+  situation: Situation,
+  progress: Progress,
+  input: StatusInput,
+): PublicStatus {
   const health = judgeHealth(input.vitals, situation.now, progress);
   const { failing, changesAt } = health;
 

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { test } from 'node:test';
 import type { Reload, ReloadStatus } from '../../../crds/reload.ts';
-import type { HttpAnswer, HttpRequest } from '../../../lib/http/ask.ts';
+import type { HttpAnswer, HttpRequest } from '../../../lib/http/http-client.ts';
 import type { CallOptions } from '../../../lib/kube/client.ts';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { aReload } from '../history/testing/a-shop.ts';

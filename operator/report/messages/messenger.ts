@@ -6,7 +6,7 @@
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
 import type { Reload } from '../../../crds/reload.ts';
-import type { Ask, HttpRequest } from '../../../lib/http/ask.ts';
+import type { HttpClient, HttpRequest } from '../../../lib/http/http-client.ts';
 import { type Kube, reloadsAt, findByName } from '../../../lib/kube/client.ts';
 import { backoffMs, nullIf } from '../../../lib/kube/errors.ts';
 import type { ReportContext } from '../report-context.ts';
@@ -93,7 +93,7 @@ export type MessengerContext = Pick<ReportContext, 'reloads' | 'policies' | 'now
   readonly kube: Pick<Kube, 'list' | 'patch'>;
   readonly lead: Pick<ReportContext['lead'], 'isLeading'>;
   readonly messages: Messages;
-  readonly ask: Ask;
+  readonly ask: HttpClient;
   readonly addressOf: (receiver: Receiver) => Promise<Address | Problem>;
   readonly onAnswer: (receiver: string, result: Delivery['kind']) => void;
 };

@@ -2,7 +2,7 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
-import { createAsk, withProxy } from '../../../lib/http/ask.ts';
+import { createHttpClient, withProxy } from '../../../lib/http/http-client.ts';
 import type { EgressLists } from '../../../lib/http/egress.ts';
 import { createGates } from '../../gates/measuring.ts';
 import { hasReason, sidecarOf } from '../../../lib/inject/claim.ts';
@@ -180,7 +180,7 @@ export function createLeadership(options: LeadershipOptions) {
   const messenger = createMessenger({
     ...context,
     messages: options.messages,
-    ask: withProxy(createAsk(machineClock), options.egress.proxy),
+    ask: withProxy(createHttpClient(machineClock), options.egress.proxy),
     addressOf: readAddress,
     onAnswer: metrics.messageSent,
   });

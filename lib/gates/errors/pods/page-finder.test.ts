@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { type Ask, createAsk } from '../../../http/ask.ts';
+import { type HttpClient, createHttpClient } from '../../../http/http-client.ts';
 import { workloadId } from '../../../kube/workload-id.ts';
 import { turnedClock } from '../../../process/testing/turned-clock.ts';
 import type { GateContext } from '../../gate.ts';
@@ -35,7 +35,7 @@ type Given = {
   page?: string;
   started?: number;
   isApiDown?: boolean;
-  ask?: Ask;
+  ask?: HttpClient;
 };
 
 /** A pod's uid is its name, and begins with the hash of its template. */
@@ -49,7 +49,7 @@ function aWorkload(given: Given = {}) {
     const containers = [{ name: 'app', ...container }];
     return { items: [{ metadata: { annotations }, spec: { ...spec, containers } }] };
   };
-  const ask: Ask = async (request) => {
+  const ask: HttpClient = async (request) => {
     asked.push(request.origin.replace('//127.0.0.1:', '') + request.path);
     const answer = await given.ask?.(request, signal);
     return answer ?? { kind: 'answer', status: 200, body: given.page ?? pageOf(STARTED) };
@@ -173,7 +173,7 @@ test("each read must come from the same process of the pod's container", async (
 });
 
 test('a slow port does not hold up the baseline, and its page serves the bake', async () => {
-  const answer = Promise.withResolvers<Awaited<ReturnType<Ask>>>();
+  const answer = Promise.withResolvers<Awaited<ReturnType<HttpClient>>>();
   const { takeBaseline, readsCounters, clock } = aWorkload({ ask: () => answer.promise });
   const taken = takeBaseline();
   await setImmediate();
@@ -196,13 +196,13 @@ test('the search follows no redirect', async (t) => {
   const server = await aServer(t, (_request, response) =>
     response.writeHead(302, { location: '/other' }).end(pageOf(STARTED)),
   );
-  const ask = createAsk(turnedClock(), () => true);
+  const ask = createHttpClient(turnedClock(), () => true);
   const { takeBaseline } = aWorkload({ container: probe({ port: server.port }), ask });
   assert.deepEqual([await takeBaseline(), server.asked.length], [false, 1]);
 });
 
 const answerWith =
-  (status: number): Ask =>
+  (status: number): HttpClient =>
   async () => ({ kind: 'answer', status, body: '' });
 for (const [ask, isRepeated, what] of [
   [async () => ({ kind: 'no answer', message: 'timeout', code: null }), true, 'a timeout'],
@@ -210,7 +210,7 @@ for (const [ask, isRepeated, what] of [
   [answerWith(503), true, 'a 503'],
   [answerWith(429), true, 'a 429'],
   [answerWith(404), false, 'a 404'],
-] satisfies [Ask, boolean, string][])
+] satisfies [HttpClient, boolean, string][])
   test(`the search is ${isRepeated ? '' : 'not '}repeated after ${what}`, async () => {
     const given: Given = { ask };
     const { search, takeBaseline } = aWorkload(given);

@@ -1,6 +1,6 @@
 /** Finds where the gate `errors` can read a pod's logs and Prometheus metrics. */
 
-import type { Ask } from '../../../http/ask.ts';
+import type { HttpClient } from '../../../http/http-client.ts';
 import { findAddedContainers } from '../../../kube/pod-additions.ts';
 import { isSidecarContainer } from '../../../kube/pod-marks.ts';
 import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
@@ -88,7 +88,7 @@ type PageAnswer =
 
 /** As in a kubelet's probe, the certificate is not checked. */
 export async function fetchPage(
-  ask: Ask,
+  ask: HttpClient,
   ip: string,
   { scheme, port, path }: MetricsPage,
   signal: AbortSignal,

@@ -28,8 +28,8 @@ export type HttpRequest = {
   /** The time from connecting to the last byte of the answer. */
   readonly timeoutMs: number;
   readonly maxBytes: number;
-  /** Overrides the `mayAsk` of `createAsk`. */
-  readonly mayAsk?: MayAsk;
+  /** Overrides the `mayAsk` of `createHttpClient`. */
+  readonly mayAsk?: AddressFilter;
   /** Only for a host that the admin has named: `mayAsk` does not see the address that a proxy connects to. */
   readonly proxy?: EgressProxy | undefined;
   /** Called with the headers of the answer: lower-case names. */
@@ -55,7 +55,7 @@ export type Unanswered =
   | { readonly kind: 'no answer'; readonly message: string; readonly code: string | null };
 
 /** Sends a request. Failures are returned as values. It throws only the signal's reason. */
-export type Ask = (request: HttpRequest, signal: AbortSignal) => Promise<HttpAnswer>;
+export type HttpClient = (request: HttpRequest, signal: AbortSignal) => Promise<HttpAnswer>;
 
 /** The timeout for connecting. It also applies where the answer may take longer. */
 const CONNECT_TIMEOUT_MS = 8_000;
@@ -71,11 +71,11 @@ export const TOO_SLOW = 'ERR_TOO_SLOW';
 const MAX_CONCURRENT_REQUESTS = 32;
 
 /** Creates a client for untrusted servers. Each request has its own connection, follows no redirect, and is limited in time and size. */
-export function createAsk(
+export function createHttpClient(
   clock: Clock,
-  mayAsk: MayAsk = isAllowedAddress,
+  mayAsk: AddressFilter = isAllowedAddress,
   maxConcurrent = MAX_CONCURRENT_REQUESTS,
-): Ask {
+): HttpClient {
   const inSlot = pLimit(maxConcurrent);
   return (request, signal) =>
     inSlot(async () => {
@@ -102,8 +102,8 @@ export function createAsk(
     });
 }
 
-/** Returns an `Ask` for URLs that the admin has written. */
-export function withProxy(ask: Ask, proxy: EgressProxy | undefined): Ask {
+/** Returns an `HttpClient` for URLs that the admin has written. */
+export function withProxy(ask: HttpClient, proxy: EgressProxy | undefined): HttpClient {
   return (request, signal) => ask({ ...request, proxy }, signal);
 }
 
@@ -123,7 +123,7 @@ async function sendRequest(
     fits,
     isEnough,
   }: HttpRequest,
-  mayAsk: MayAsk,
+  mayAsk: AddressFilter,
   signal: AbortSignal,
 ): Promise<HttpAnswer> {
   assertMayAsk(origin, mayAsk);
@@ -226,7 +226,7 @@ function codeOf(error: unknown): string | null {
 export type InTurn = <T>(work: () => Promise<T>) => Promise<T>;
 
 /** Whether requests to this IP address are allowed. */
-export type MayAsk = (address: string) => boolean;
+export type AddressFilter = (address: string) => boolean;
 
 /** `::/96` has the unspecified, loopback and IPv4-compatible addresses. */
 const LOCAL_NETWORKS = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '::/96', 'fe80::/10'];
@@ -277,13 +277,13 @@ export function createNetworkCheck(entries: readonly string[]): (address: string
 }
 
 /** Throws if the host is a blocked IP address. `lookupOf` checks a host name when it is resolved. */
-export function assertMayAsk(origin: string, mayAsk: MayAsk): void {
+export function assertMayAsk(origin: string, mayAsk: AddressFilter): void {
   const host = new URL(origin).hostname.replace(/^\[|\]$/g, '');
   if (isIP(host) !== 0 && !mayAsk(host)) throw neverAsked(host, host);
 }
 
 /** A DNS lookup that refuses blocked addresses. The connection uses the checked address, so DNS rebinding cannot bypass the check. */
-export function lookupOf(mayAsk: MayAsk): LookupFunction {
+export function lookupOf(mayAsk: AddressFilter): LookupFunction {
   return (name, options, done) =>
     dns.lookup(name, { ...options, all: true }, (error, found) => {
       if (error !== null) return done(error, '');

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test } from 'node:test';
 import { turnedClock } from '../process/testing/turned-clock.ts';
-import { isAllowedAddress, createAsk, type HttpRequest } from './ask.ts';
+import { isAllowedAddress, createHttpClient, type HttpRequest } from './http-client.ts';
 import { aServer } from '../gates/testing/a-bake.ts';
 
 const neverAborted = new AbortController().signal;
@@ -56,7 +56,10 @@ for (const [title, answer, expected] of misbehaving) {
     const server = await aServer(t, answer);
     assert.match(
       describeAnswer(
-        await createAsk(turnedClock(), allowAnyAddress)(requestTo(server.port), neverAborted),
+        await createHttpClient(turnedClock(), allowAnyAddress)(
+          requestTo(server.port),
+          neverAborted,
+        ),
       ),
       expected,
     );
@@ -72,7 +75,7 @@ for (const [title, answer] of hanging) {
   test(title, async (t) => {
     const clock = turnedClock();
     const server = await aServer(t, answer);
-    const pending = createAsk(clock, allowAnyAddress)(requestTo(server.port), neverAborted);
+    const pending = createHttpClient(clock, allowAnyAddress)(requestTo(server.port), neverAborted);
     await server.next();
     clock.turn(5_000);
     assert.equal(describeAnswer(await pending), 'does not answer within 5s');
@@ -83,7 +86,9 @@ test('a refused connection is a failure', async (t) => {
   // The server listens on another address, so its port is closed on 127.0.0.1.
   const { port } = await aServer(t, () => {}, { host: '127.0.0.2' });
   assert.equal(
-    describeAnswer(await createAsk(turnedClock(), allowAnyAddress)(requestTo(port), neverAborted)),
+    describeAnswer(
+      await createHttpClient(turnedClock(), allowAnyAddress)(requestTo(port), neverAborted),
+    ),
     'does not answer: ECONNREFUSED',
   );
 });
@@ -97,7 +102,7 @@ test('at most 32 requests run at once, and the rest are queued', async (t) => {
     started += 1;
     return clock.after(ms, run);
   };
-  const ask = createAsk({ ...clock, after }, allowAnyAddress);
+  const ask = createHttpClient({ ...clock, after }, allowAnyAddress);
   const answers = Promise.all(Array.from({ length: 40 }, () => ask(requestTo(port), neverAborted)));
   await Promise.resolve();
   assert.equal(started, 32);
@@ -108,7 +113,7 @@ test('at most 32 requests run at once, and the rest are queued', async (t) => {
 test('an abort signal cancels a pending request', async (t) => {
   const server = await aServer(t, () => {});
   const controller = new AbortController();
-  const pending = createAsk(turnedClock(), allowAnyAddress)(
+  const pending = createHttpClient(turnedClock(), allowAnyAddress)(
     requestTo(server.port),
     controller.signal,
   );
@@ -128,7 +133,7 @@ function requestTo(port: number): HttpRequest {
   };
 }
 
-function describeAnswer(answer: Awaited<ReturnType<ReturnType<typeof createAsk>>>): string {
+function describeAnswer(answer: Awaited<ReturnType<ReturnType<typeof createHttpClient>>>): string {
   return answer.kind === 'answer' ? `${answer.status} ${answer.body}` : answer.message;
 }
 
@@ -174,7 +179,7 @@ for (const [address, expected] of [
 
 test('loopback addresses are blocked in any notation, without revealing which ports are open', async (t) => {
   const { port, asked } = await aServer(t, (_, response) => response.end('ok'));
-  const ask = createAsk(turnedClock());
+  const ask = createHttpClient(turnedClock());
   for (const host of [
     '127.0.0.1',
     'localhost',
@@ -213,7 +218,7 @@ test('a server that sends 64 KB around each byte of its body is cut off', async 
   );
   assert.match(
     describeAnswer(
-      await createAsk(turnedClock(), allowAnyAddress)(requestTo(server.port), neverAborted),
+      await createHttpClient(turnedClock(), allowAnyAddress)(requestTo(server.port), neverAborted),
     ),
     /far more bytes than its body has/,
   );

@@ -1,8 +1,7 @@
 /**
  * The public status of a policy: the planner's phase, checked against the pods.
  *
- * operator/plan/status/status.ts computes it. This `Verdict` is unrelated to the verdict of a gate or
- * wave.
+ * operator/plan/status/status.ts computes it.
  */
 
 import type { Millis } from './policy.ts';
@@ -42,7 +41,7 @@ export type Condition = {
   readonly message: string;
 };
 
-export type Verdict = {
+export type PublicStatus = {
   readonly phase: Progress['phase'];
   /** The findings that changed the phase. They come before the reasons of the progress. */
   readonly findings: readonly Finding[];
@@ -52,6 +51,6 @@ export type Verdict = {
   readonly failing: readonly { readonly name: string; readonly message: string }[];
   /** The number of pods that get config edits through the operator. */
   readonly protectedCount: number;
-  /** When the verdict may change merely because time has passed, or null. */
+  /** When the status may change merely because time has passed, or null. */
   readonly changesAt: Millis | null;
 };
