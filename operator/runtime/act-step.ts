@@ -1,0 +1,80 @@
+/** The fifth step of a reconcile: it carries out the plan. */
+
+import { earliest } from '../../lib/model/words.ts';
+import type { Observed } from '../observe/observe.ts';
+import type { Millis, Plan } from '../../lib/model/situation.ts';
+import { checkHandles } from '../act/check-handles.ts';
+import { publish } from '../act/publish.ts';
+import { policyIn } from '../../lib/policy/read-policy.ts';
+import { RETRY_MS, writeSets } from '../act/write-bounds.ts';
+import { restart } from '../act/restart.ts';
+import type { Context } from './context.ts';
+import { shieldPods } from '../act/shield-pods.ts';
+
+/** Sends assignments to sidecars, or replaces pods. Returns when to try again if the API server refused, or null. */
+export async function act(
+  observed: Observed,
+  planned: Plan,
+  context: Context,
+): Promise<Millis | null> {
+  const { policy, situation } = observed;
+  const { progress, restarts, forSidecars } = planned;
+  const { restart: replacesAlways, restartOn } = policy.spec.handle;
+  // The sources had no preflight, and the pods were compared with a stable that may be outdated.
+  if (situation.wasOff) return null;
+  // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile has observed. A new revision waits for the
+  // next reconcile, which comes at once. So does an edit that interrupts the adding of sidecars.
+  const { stable = null, candidate = null } = situation.progress ?? {};
+  const mayChangeDriver = restartOn !== undefined || observed.isAddingSidecars;
+  const hasNewRevision = progress.stable !== stable || progress.candidate !== candidate;
+  if (mayChangeDriver && hasNewRevision) return null;
+  const { uid } = policy.metadata;
+  const { cache } = context;
+  context.slots.hold(uid, planned.deletions);
+  // `restarts` is null only for a policy that observes. A policy with sidecars has it too.
+  if (restarts === null) {
+    markFinished(uid, new Set(), context);
+    return null;
+  }
+  // If one of the next steps throws, no hold is renewed.
+  cache.unmoved.set(uid, new Set(planned.heldTemplates?.map(({ owner }) => owner)));
+  const tryAgainAt = await restart(observed, planned, restarts, context);
+  // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.
+  const unsized = await writeSets(observed, planned.sets, context);
+  const sizeAgainAt = unsized.size === 0 ? null : context.now() + RETRY_MS;
+  cache.unmoved.set(uid, unsized.union(findUnreplacedOwners(observed, planned, context)));
+  markFinished(uid, unsized, context);
+  cache.failingSince.delete(uid);
+  if (replacesAlways === undefined && situation.isLeaving !== true) {
+    await publish(observed, { progress, assignments: forSidecars }, context);
+    checkHandles(observed, context);
+  }
+  const shieldAgainAt = await shieldPods(observed, planned.shielded, context);
+  return earliest([tryAgainAt, sizeAgainAt, shieldAgainAt]);
+}
+
+/** The workloads that may not delete a pod, although our own delete of that pod was refused. */
+function findUnreplacedOwners(
+  { policy, selected }: Observed,
+  { deletions }: Plan,
+  { cache }: Context,
+): ReadonlySet<string> {
+  const unreplaced = cache.unreplaced.get(policy.metadata.uid);
+  const pods = selected.filter(
+    ({ uid, name }) => unreplaced?.has(uid) && deletions.get(name) === 'refused',
+  );
+  return new Set(pods.flatMap(({ owner }) => owner?.key ?? []));
+}
+
+/** `act` removes the mark. If it stays, the webhook stops relying on the leader for this policy. */
+export function markUnfinished(key: string, { policies, cache, now }: Context): void {
+  const uid = policyIn(policies.get(key))?.metadata.uid;
+  if (uid !== undefined && !cache.unfinishedSince.has(uid)) cache.unfinishedSince.set(uid, now());
+}
+
+/** A refused write to a ReplicaSet counts only against its own Deployment. */
+function markFinished(uid: string, unsized: ReadonlySet<string>, { cache, now }: Context): void {
+  const before = cache.unsizedSince.get(uid);
+  cache.unsizedSince.set(uid, new Map([...unsized].map((it) => [it, before?.get(it) ?? now()])));
+  cache.unfinishedSince.delete(uid);
+}

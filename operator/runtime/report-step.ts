@@ -1,0 +1,143 @@
+/** The last step of a reconcile: it tells people and tools what has happened. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { takeSnapshot } from '../report/metrics/policy-metrics.ts';
+import { keepHistory } from '../report/history/history.ts';
+import { emitEvent } from '../../lib/kube/kube-events.ts';
+import type { Observed } from '../observe/observe.ts';
+import { encryptFailedLog } from './app-log.ts';
+import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
+import type { Plan } from '../../lib/model/situation.ts';
+import {
+  emitLeftOut,
+  emitOnEditedSources,
+  emitOnWorkloads,
+  alarmEvents,
+  madeLiveEvents,
+  mistakeEvents,
+  skippedStageEvents,
+  newlyAcknowledged,
+  transitionsOf,
+} from '../report/events.ts';
+import type { Recorded } from '../act/record.ts';
+import { removeFailed } from '../act/restart.ts';
+import { editorOfRevision } from '../../lib/sources/read.ts';
+import { rolloutSpans, stageOf } from '../report/traces/spans.ts';
+import { writeStableCopies } from './stable-copies.ts';
+import type { Context } from './context.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { answerRequests } from '../report/history/answer-requests.ts';
+import { toProse } from '../../lib/policy/prose.ts';
+import { keyOf } from '../../lib/kube/cache.ts';
+import type { Proposal } from './keep-step.ts';
+
+/** Passes the recorded change on. The next reconcile does not see it as a change any more. */
+export async function reportChange(
+  { observed, planned }: Proposal,
+  { policy, status }: Recorded,
+  context: Context,
+): Promise<void> {
+  context.gates.keep(policy, planned.measure);
+  // If the policy was deleted meanwhile, nothing would remove its metrics again.
+  if (context.policies.get(keyOf(policy)) !== undefined)
+    updateMetrics(observed, planned, status, context);
+  trace(observed, planned, context);
+  await emitEvents(observed, planned, status, context);
+}
+
+/** Updates the objects that follow from the status. After an error, the next reconcile catches up. */
+export async function reportState(
+  { observed, planned }: Proposal,
+  { policy }: Recorded,
+  context: Context,
+): Promise<void> {
+  await removeFailed(observed, planned.exempted, context);
+  await encryptFailedLog(observed, context);
+  await answerRequests(observed, planned, context);
+  await keepHistory(observed, policy, planned.progress, context);
+  if (observed.situation.isObserving !== true && context.isLabelled(policy.metadata.namespace))
+    await writeStableCopies(observed, planned.progress, context);
+  await emitLeftOut(observed.policy, observed.selected, context);
+}
+
+function trace(
+  { policy, situation }: Observed,
+  planned: Plan,
+  { traces, cache, reloads }: Context,
+): void {
+  if (traces === null) return;
+  const { uid, namespace, name } = policy.metadata;
+  const reload = reloads.get(`${namespace}/${name}-${situation.progress?.rollout}`);
+  const change = reload?.status?.change ?? reload?.spec.change;
+  const stage = cache.stages.get(uid) ?? null;
+  traces.add(
+    rolloutSpans({
+      policy: policy.metadata,
+      situation,
+      after: planned.progress,
+      stage,
+      change,
+    }),
+  );
+  cache.stages.set(uid, stageOf(planned.progress, stage, situation.now));
+}
+
+function updateMetrics(
+  { policy, situation }: Observed,
+  planned: Plan,
+  status: ReloadPolicyStatus,
+  { metrics }: Context,
+): void {
+  const { namespace, name } = policy.metadata;
+  const before = situation.progress;
+  const { progress } = planned;
+  metrics.setPolicy(namespace, name, takeSnapshot(situation, planned, status));
+  if (before !== null && before.candidate !== null && progress.rollout > before.rollout)
+    metrics.rolledOut(namespace, name, 'Superseded');
+  if (progress.outcome !== null && before?.outcome === null && before.rollout === progress.rollout)
+    metrics.rolledOut(namespace, name, progress.outcome);
+  for (const action of newlyAcknowledged(before, progress))
+    metrics.acknowledged(namespace, name, action);
+}
+
+/** Writes the changes of this reconcile to the log, and as Events. */
+async function emitEvents(
+  observed: Observed,
+  { progress, answer }: Plan,
+  status: ReloadPolicyStatus,
+  context: Context,
+): Promise<void> {
+  const { kube, log, now, lead } = context;
+  const { policy, reading, situation } = observed;
+  const { namespace, name } = policy.metadata;
+  const before = situation.progress;
+  const { rollout, candidate, stable, reasons } = progress;
+  const fields = {
+    namespace,
+    policy: name,
+    rollout,
+    candidate,
+    stable,
+    reason: codeOf(reasons),
+    message: toProse(sayReasons(reasons), progress, status.memory),
+  };
+  const events = [
+    ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)).map((it) => ({
+      ...it,
+      message: toProse(it.message, progress, status.memory),
+    })),
+    ...alarmEvents(policy.status, status),
+    ...madeLiveEvents(policy.status, status),
+    ...mistakeEvents(policy.status, status),
+    ...skippedStageEvents(policy.status, status),
+  ];
+  // A new reason to wait gets no Event, so it is only logged.
+  if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons))
+    log.info(fields, 'the reason changed');
+  for (const event of events) {
+    log.info({ ...fields, event: event.reason }, event.message);
+    await emitEvent(kube, policy, event, now(), `epoch-${lead.transitions()}`);
+    await emitOnEditedSources(observed, rollout, event, context);
+    await emitOnWorkloads(observed, event, context);
+  }
+}
