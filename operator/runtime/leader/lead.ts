@@ -9,7 +9,7 @@ import { type Kube, pathOf, PODS, type KubeObject } from '../../../lib/kube/clie
 import { namespaceOf } from '../../../lib/kube/cache.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import type { LinkPod } from '../../link/token-review.ts';
-import type { Listener } from '../watches/watch-objects.ts';
+import type { Listener } from '../watches/watch-tools.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createCaPublisher } from './ca.ts';
 import { createLeadership, type Leadership, type LeadershipOptions } from './leadership.ts';

@@ -9,7 +9,9 @@ import type { Protection } from '../../observe/workloads/observe-protection.ts';
 import { partsOf } from '../../link/authenticate.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { Sees } from '../../observe/installation/rights.ts';
-import { KEPT_PREFIX, watchObjects, type WatchOptions } from './watch-objects.ts';
+import { watchObjects } from './watch-objects.ts';
+import { KEPT_PREFIX } from './watch-sources.ts';
+import type { WatchOptions } from './watch-tools.ts';
 import type { WorkloadId } from '../../../lib/kube/workload-id.ts';
 import { createWorkloadFinder } from './find-workloads.ts';
 

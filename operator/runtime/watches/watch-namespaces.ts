@@ -1,0 +1,59 @@
+/** Watches the labels and annotations by which a namespace opts in, freezes or joins a fleet. */
+
+import type { Change } from '../../../lib/kube/cache.ts';
+import { NAMESPACES, pathIn, type Metadata } from '../../../lib/kube/client.ts';
+import { hasOptInLabel, isSwitchedOff, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { bindingClassOf, classOfNamespace } from '../../../lib/policy/protection.ts';
+import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
+import { freezeIn } from '../../../lib/policy/planned-policy.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
+
+export type WatchedNamespace = ReturnType<typeof stripNamespace>;
+
+const DEFAULT_NAMESPACE_STATE = stripNamespace({ metadata: {} });
+
+export function watchNamespaces(
+  tools: WatchTools,
+  analysis: Analysis,
+  onRightsChange: (namespace: string) => void,
+) {
+  const { rights, listener, reflectors, namespace: operatorNamespace } = tools;
+  const namespaces: WatchCache<WatchedNamespace> = reflectors.watch({
+    name: NAMESPACES.plural,
+    in:
+      rights.namespaces === null ? [null] : [...new Set([operatorNamespace, ...rights.namespaces])],
+    at: (name) => ({
+      path: pathIn(NAMESPACES, null),
+      ...(name !== null && { query: { fieldSelector: `metadata.name=${name}` } }),
+    }),
+    ifRefused: 'wait',
+    metadataOnly: true,
+    strip: (raw) => stripNamespace(raw, rights.excludedNamespaces),
+    onChange: (change: Change<WatchedNamespace>) => {
+      const before = change.kind === 'changed' ? change.before : DEFAULT_NAMESPACE_STATE;
+      if (isSame(change.object, { ...before, name: change.key })) return;
+      if (change.object.isLabelled !== before.isLabelled) onRightsChange(change.key);
+      analysis.update(change.key);
+      listener.freezeChanged(change.key);
+      listener.protectionChanged(change.key);
+    },
+  });
+  return namespaces;
+}
+
+function stripNamespace(raw: { readonly metadata: Metadata }, excluded: readonly string[] = []) {
+  const isExcluded = excluded.includes(raw.metadata.name ?? '');
+  const metadata: Metadata = isExcluded ? { ...raw.metadata, labels: {} } : raw.metadata;
+  const className = classOfNamespace(metadata);
+  return {
+    name: metadata.name ?? '',
+    freeze: freezeIn(metadata.annotations),
+    isLabelled: hasOptInLabel(metadata.labels),
+    isOff: isSwitchedOff(metadata.labels),
+    bindingClass: bindingClassOf(metadata),
+    className,
+    fleet: readFleetLabels(metadata.labels),
+    isUnprotectedOnPurpose: metadata.labels?.[PROTECT_LABEL] === 'false',
+  };
+}

@@ -1,0 +1,85 @@
+/** Watches the versions of ConfigMaps and Secrets, and the RoleBindings that let us read Secrets. */
+
+import type { Source } from '../../../crds/source.ts';
+import { namespaceOf } from '../../../lib/kube/cache.ts';
+import type { KubeObject } from '../../../lib/kube/client.ts';
+import { COPY_LABEL } from '../../../lib/sources/revisions.ts';
+import { kinds } from '../../../lib/sources/source-kinds.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { boundRoles, watchedNamespaces } from '../../observe/installation/rights.ts';
+import { watchRoleBindings } from './watch-role-bindings.ts';
+import { createSecretWatches } from './watch-secrets.ts';
+import type { WatchTools } from './watch-tools.ts';
+import type { WatchedNamespace } from './watch-namespaces.ts';
+
+/**
+ * The cache keeps one string for each ConfigMap and Secret: its resourceVersion. This prefix, as in
+ * `+4711`, marks an object with COPY_LABEL, which is on every copy that the operator stores.
+ */
+export const KEPT_PREFIX = '+';
+
+export function watchSources(tools: WatchTools, namespaces: WatchCache<WatchedNamespace>) {
+  const {
+    kube,
+    log,
+    signal,
+    rights,
+    listener,
+    reflectors,
+    concerned,
+    inScopes,
+    enqueueOnChange,
+    namespace: operatorNamespace,
+  } = tools;
+  const versionHandlers = (kind: Source['kind']) => ({
+    strip: ({ metadata }: KubeObject) =>
+      (metadata.labels?.[COPY_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
+    onChange: enqueueOnChange<string>(({ kind: event, key }) => {
+      // The `<source>-stable` of a deleted policy may now have an old value.
+      const hasStableCopy = event !== 'added' && versions[kind].get(`${key}-stable`) !== undefined;
+      if (hasStableCopy) listener.copiesChanged(namespaceOf(key));
+      return concerned.reading(kind, key);
+    }),
+  });
+  /** Watches the metadata of ConfigMaps or Secrets. A cluster has many, so only one string is kept for each. */
+  const watchVersions = (kind: Source['kind']): WatchCache<string> =>
+    reflectors.watch<KubeObject, string>({
+      ...inScopes(
+        { apiVersion: 'v1', plural: kinds[kind].plural },
+        watchedNamespaces(rights, kind),
+      ),
+      ...(kind === 'Secret' && { ifRefused: 'do without' }),
+      metadataOnly: true,
+      ...versionHandlers(kind),
+    });
+
+  const bindings = watchRoleBindings({
+    reflectors,
+    roles: boundRoles(rights),
+    namespaces,
+    operatorNamespace,
+    onChange: (namespace) => onRightsChange(namespace),
+  });
+  const secretsRole = rights.usesSecrets ? rights.role : null;
+  /** Null if the operator's right to Secrets is fixed. */
+  const boundSecrets =
+    secretsRole &&
+    createSecretWatches({
+      kube,
+      log,
+      signal,
+      ...versionHandlers('Secret'),
+      isBound: (namespace) => bindings.get(secretsRole, namespace)?.grantsRole === true,
+      shouldBeBound: bindings.shouldBeBound,
+      onSynced: listener.rightsChanged,
+    });
+  const onRightsChange = (namespace: string): void => {
+    boundSecrets?.update(namespace);
+    listener.rightsChanged(namespace);
+  };
+  const versions: Record<Source['kind'], Pick<WatchCache<string>, 'get' | 'health'>> = {
+    ConfigMap: watchVersions('ConfigMap'),
+    Secret: boundSecrets ?? watchVersions('Secret'),
+  };
+  return { versions, bindings, boundSecrets, onRightsChange };
+}
