@@ -1,13 +1,6 @@
-/**
- * Secrets only move forward. A Secret's old value is usually the way back until its new value is
- * stable. In three cases it is "revoked" sooner, and no further pod gets it:
- * - The Secret was deleted, and the newest pod template names it.
- * - The Secret has an urgent edit.
- * - The policy has lost its status, and no record says that the new value was being held back.
- *
- * See docs/design/decisions/0103-secrets-only-move-forward.md.
- */
+/** Collects the facts about old values of Secrets. plan/releases/revocation.ts judges them. */
 
+import { judgeOldSecret, type OldSecret } from '../../plan/releases/index.ts';
 import type { RevokedSecret } from '../../../crds/memory.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { stableIn } from '../../../crds/reload-policy-status.ts';
@@ -39,53 +32,50 @@ export type RevocationInput = {
 
 /** The revoked values that stable or the candidate still has. */
 export function findRevoked(input: RevocationInput): readonly RevokedSecret[] {
-  const { policy, read, restored } = input;
+  const { policy, named, restored } = input;
   const inUse = (policy.status?.revisions ?? []).flatMap(({ sources }) => sources);
-  const live = read.kind === 'present' ? read.revision.sources : [];
+  const urgency = {
+    needsApproval: policy.spec.waves.some(({ approval }) => approval === 'Required'),
+    isExplicitlyAllowed: policy.spec.urgentEdits === 'Allow',
+  };
   const revoked: RevokedSecret[] = [];
   for (const source of [...restored, ...inUse]) {
     const { kind, name, digest } = source;
     if (kind !== 'Secret' || digest == null || isRevoked(revoked, source)) continue;
-    // Only the user brings a value back, by writing it into the Secret.
-    if (findSource(live, source)?.digest === digest) continue;
-    const revocation = findRevocation(source, input);
-    if (revocation !== null) revoked.push({ name, digest, ...revocation });
+    const object = findSource(named, source)?.object;
+    const verdict = judgeOldSecret(describeOldSecret(source, object, input), urgency);
+    if (verdict === 'revoked') revoked.push({ name, digest });
+    if (verdict === 'whileNamed') revoked.push({ name, digest, deleted: object });
   }
   return revoked;
 }
 
-function findRevocation(
+/** `object` is the name by which the newest pod template refers to the Secret, if it does. */
+function describeOldSecret(
   source: SourceRef,
-  { policy, read, named, restored, isUrgencyBanned }: RevocationInput,
-): Pick<RevokedSecret, 'deleted'> | null {
+  object: string | undefined,
+  { policy, read, restored, isUrgencyBanned }: RevocationInput,
+): OldSecret {
   const { memory, observedSources = [] } = policy.status ?? {};
   const recorded = memory?.revoked?.find((it) => isRevoked([it], source));
-  if (recorded !== undefined && recorded.deleted === undefined) return {};
-  const isRestored = read.kind === 'present' && restored.includes(source);
-  const isUrgent = !isUrgencyBanned && hasUrgentEdit(source, policy, read);
-  if (isRestored || isUrgent) return {};
-
-  // We may see a prune before the template that goes with it. So a deletion counts only for as long
-  // as the newest template names the deleted object.
-  const name = findSource(named, source)?.object;
-  if (name === undefined) return null;
+  const live = read.kind === 'present' ? read.revision.sources : [];
   const isAmong = (objects: readonly SourceRef[]) =>
-    findSource(objects, { kind: 'Secret', name }) !== undefined;
-  const isDeleted = read.kind !== 'unknown' && isAmong(observedSources) && !isAmong(read.observed);
-  return isDeleted || recorded?.deleted === name ? { deleted: name } : null;
+    objects.some(({ kind, name }) => kind === 'Secret' && name === object);
+  const hasJustGone =
+    read.kind !== 'unknown' && isAmong(observedSources) && !isAmong(read.observed);
+  return {
+    isLive: findSource(live, source)?.digest === source.digest,
+    wasRevoked: recorded !== undefined && recorded.deleted === undefined,
+    isRestored: read.kind === 'present' && restored.includes(source),
+    hasUrgentEdit: !isUrgencyBanned && hasUrgentEdit(source, policy, read),
+    isDeleted: object !== undefined && (hasJustGone || recorded?.deleted === object),
+  };
 }
 
 function hasUrgentEdit(source: SourceRef, policy: ReloadPolicy, read: Reading): boolean {
   const mark = read.kind === 'present' ? read.urgentMarks?.get(keyOfSource(source)) : undefined;
   if (mark === undefined || rememberedIn(policy.status).usedMarks.includes(mark)) return false;
-  return mayRevokeByMark(policy) && findUrgentMarks(policy, read).includes(mark);
-}
-
-/** A revocation gives new pods the edit at once. The editor's own mark must not replace an approval. */
-function mayRevokeByMark({ spec }: ReloadPolicy): boolean {
-  return (
-    spec.urgentEdits === 'Allow' || spec.waves.every(({ approval }) => approval !== 'Required')
-  );
+  return findUrgentMarks(policy, read).includes(mark);
 }
 
 /** Converts the revoked values for the planner. */

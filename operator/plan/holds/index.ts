@@ -14,3 +14,4 @@ export { holdForPair } from './pacing.ts';
 export { sayPaused } from './paused-workloads.ts';
 export { type OtherPolicy, stopsOthers, whoseTurn } from './turns.ts';
 export { sayAwaitingArgo } from './argo-holds.ts';
+export { type Burst, burstOf } from './bursts.ts';

@@ -48,3 +48,4 @@ export {
 } from './can-roll-back.ts';
 export { findHeldTemplates, findUntriedSpecs, startWithoutLeader } from './without-leader.ts';
 export { awaitsPromotion, isEditOfArgoRelease, takesEdit } from './argo-releases.ts';
+export { judgeOldSecret, type OldSecret } from './revocation.ts';

@@ -1,7 +1,7 @@
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { Template } from '../../../lib/kube/templates.ts';
-import { type Burst, burstOf } from '../../../operator/observe/sources/edit-times.ts';
+import { type Burst, burstOf } from '../../../operator/plan/holds/index.ts';
 import { plan } from '../../../operator/plan/steps/index.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type {
