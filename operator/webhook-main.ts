@@ -13,7 +13,7 @@ import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
 import type { SecretTexts } from '../lib/kube/secret-keys.ts';
 import { createWebhook } from './webhook/webhook.ts';
 import { type WebhookServer, serveWebhook } from './webhook/serve.ts';
-import { connect, pathIn, POLICIES, type KubeObject } from '../lib/kube/client.ts';
+import { connect, type Kube, pathIn, POLICIES, type KubeObject } from '../lib/kube/client.ts';
 import {
   entriesByPath,
   selectConfiguration,
@@ -21,7 +21,7 @@ import {
   type WebhookEntry,
 } from '../lib/kube/webhook-entries.ts';
 import type { Serving } from '../lib/pki/certificates.ts';
-import { machineClock, createLog, VERSION, runProgram } from '../lib/process/process.ts';
+import { type Log, machineClock, createLog, VERSION, runProgram } from '../lib/process/process.ts';
 import { createWebhookMetrics } from './report/metrics/registry.ts';
 import {
   CLASS_WATCH,
@@ -49,6 +49,15 @@ const SLOT_PORT = 9443;
 /** The base timeout for questions to the leader. Without an answer, a new pod starts on stable. */
 const LEADER_TIMEOUT_MS = 1_000;
 
+type WebhookContext = {
+  readonly options: WebhookOptions;
+  readonly signal: AbortSignal;
+  readonly kube: Kube;
+  readonly namespace: string;
+  readonly log: Log;
+  readonly metrics: ReturnType<typeof createWebhookMetrics>;
+};
+
 /**
  * Runs the admission webhook until SIGTERM or SIGINT. It watches policies, and asks the leader which revision a new pod gets.
  * The webhook stores nothing and never leads, so a flood or a crash here stops no rollout.
@@ -61,6 +70,47 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   const clock = machineClock;
   log.info({ version: VERSION, namespace }, 'the webhook starts');
 
+  const context = { options, signal, kube, namespace, log, metrics };
+  const watches = watchPolicies(context);
+  const { reflectors, configurations } = watches;
+  let webhook: WebhookServer | null = null;
+  const { secretNames, firstCertificate, access } = followKeys(context, (it) => webhook?.serve(it));
+  const whyUnready = () => {
+    const missingLists = reflectors.missing().map((it) => `the first list of ${it}`);
+    const missing =
+      webhook === null ? [`Secret ${secretNames.at(-1)}`, ...missingLists] : missingLists;
+    return missing.length === 0 ? null : `waiting for ${missing.join(', ')}`;
+  };
+  const servers = await serveMonitoring(options, metrics.registry, whyUnready);
+
+  const { answer, boundSweeper } = createReviewer(context, watches, access);
+
+  const shutdownRequested = new Promise<null>((resolve) =>
+    signal.addEventListener('abort', () => resolve(null), { once: true }),
+  );
+  const serving = await Promise.race([firstCertificate, shutdownRequested]);
+  if (serving !== null) {
+    const clientCa = options.clientCa === null ? null : await readFile(options.clientCa, 'utf8');
+    webhook = await serveWebhook({
+      port: options.port,
+      serving,
+      clientCa,
+      findEntry: (path) => configurations.get(options.configuration)?.get(path),
+      answer,
+      unready: whyUnready,
+      clock,
+    });
+    await shutdownRequested;
+    await webhook.close();
+  }
+  await boundSweeper.stop();
+  for (const server of servers) void server.close();
+  await kube.close();
+  log.info({}, 'the webhook ended');
+}
+
+/** Watches the policies, their classes, and the webhook's own configuration. */
+function watchPolicies({ options, signal, kube, log, metrics }: WebhookContext) {
   const reflectors = createReflectors({ kube, log, signal });
   const classes: WatchCache<ClassEntry> = reflectors.watch({
     ...CLASS_WATCH,
@@ -83,10 +133,16 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   metrics.watches({ policies });
   // Nothing awaits the first list: the readiness probe reports it as missing.
   reflectors.known().catch(() => {});
+  return { reflectors, classes, policies, configurations };
+}
 
+/** Follows the Secrets with the webhook's certificate, and with its access to the leader. */
+function followKeys(
+  { options, signal, kube, namespace, log, metrics }: WebhookContext,
+  onCertificate: (serving: Serving) => void,
+) {
   /** The CA and the token for calls to the leader. Null until their Secret is read. */
   let access: { readonly ca: string; readonly token: string } | null = null;
-  let webhook: WebhookServer | null = null;
   const firstCertificate = Promise.withResolvers<Serving>();
   const secretNames = [
     options.keys,
@@ -97,14 +153,35 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
       name === options.keys ? handleKeysSecret(texts) : useCertificate(name, texts);
     followSecret({ kube, namespace, name, log, signal, onTexts });
   }
-  const whyUnready = () => {
-    const missingLists = reflectors.missing().map((it) => `the first list of ${it}`);
-    const missing =
-      webhook === null ? [`Secret ${secretNames.at(-1)}`, ...missingLists] : missingLists;
-    return missing.length === 0 ? null : `waiting for ${missing.join(', ')}`;
-  };
-  const servers = await serveMonitoring(options, metrics.registry, whyUnready);
+  return { secretNames, firstCertificate: firstCertificate.promise, access: () => access };
 
+  function handleKeysSecret(texts: SecretTexts): void {
+    const { [CA]: ca, [TOKEN]: token } = texts;
+    access = ca && token ? { ca, token } : null;
+    if (options.certificate === null) useCertificate(options.keys, texts);
+  }
+
+  function useCertificate(secret: string, texts: SecretTexts): void {
+    const next = servingIn(texts);
+    if (next === null)
+      return log.warn(
+        { secret },
+        'tls.crt and tls.key of the Secret do not belong together: the certificate stays as it was',
+      );
+    log.info({ secret }, 'the certificate of the webhook was read');
+    metrics.webhookServes(next.cert);
+    firstCertificate.resolve(next);
+    onCertificate(next);
+  }
+}
+
+/** Creates the function that answers reviews, and the sweeper that ends bounds without a leader. */
+function createReviewer(
+  { options, kube, namespace, log, metrics }: WebhookContext,
+  { reflectors, classes, policies }: ReturnType<typeof watchPolicies>,
+  access: ReturnType<typeof followKeys>['access'],
+) {
+  const clock = machineClock;
   const leaderHost = `${options.service}.${namespace}.svc`;
   const sidecarOptions = {
     image: options.sidecarImage,
@@ -114,7 +191,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
   const { askSlot, askHold, askDefer, askFailing } = createLeaderClient({
     origin: `https://${leaderHost}:${SLOT_PORT}`,
     servername: leaderHost,
-    access: () => access,
+    access,
     timeoutMs: LEADER_TIMEOUT_MS,
   });
   const knownPolicies = (policyNamespace?: string) => policiesIn(policies.list(policyNamespace));
@@ -154,45 +231,5 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     if (entry === 'refused-generation') return holding.answerShield(body);
     return answerPod(body, isHurried, entry === 'reinject');
   };
-  const shutdownRequested = new Promise<null>((resolve) =>
-    signal.addEventListener('abort', () => resolve(null), { once: true }),
-  );
-  const serving = await Promise.race([firstCertificate.promise, shutdownRequested]);
-  if (serving !== null) {
-    const clientCa = options.clientCa === null ? null : await readFile(options.clientCa, 'utf8');
-    webhook = await serveWebhook({
-      port: options.port,
-      serving,
-      clientCa,
-      findEntry: (path) => configurations.get(options.configuration)?.get(path),
-      answer,
-      unready: whyUnready,
-      clock,
-    });
-    await shutdownRequested;
-    await webhook.close();
-  }
-  await boundSweeper.stop();
-  for (const server of servers) void server.close();
-  await kube.close();
-  log.info({}, 'the webhook ended');
-
-  function handleKeysSecret(texts: SecretTexts): void {
-    const { [CA]: ca, [TOKEN]: token } = texts;
-    access = ca && token ? { ca, token } : null;
-    if (options.certificate === null) useCertificate(options.keys, texts);
-  }
-
-  function useCertificate(secret: string, texts: SecretTexts): void {
-    const next = servingIn(texts);
-    if (next === null)
-      return log.warn(
-        { secret },
-        'tls.crt and tls.key of the Secret do not belong together: the certificate stays as it was',
-      );
-    log.info({ secret }, 'the certificate of the webhook was read');
-    metrics.webhookServes(next.cert);
-    firstCertificate.resolve(next);
-    webhook?.serve(next);
-  }
+  return { answer, boundSweeper };
 }

@@ -53,7 +53,9 @@ const Review = z.object({
 type Request = z.output<typeof Review>['request'];
 
 /** `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API server then allows the write. */
-export function createHolding({ askHold, askFailing, policies, kube, now }: HoldingOptions) {
+export function createHolding(options: HoldingOptions) {
+  const { refuseDelete, refuseShielded } = createDeleteGuard(options);
+  const boundSet = createSetBounder(options);
   return { answer, answerShield };
 
   /**
@@ -66,6 +68,27 @@ export function createHolding({ askHold, askFailing, policies, kube, now }: Hold
       return { status: 400, body: 'no review of a deleted pod' };
     return { status: 200, body: buildResponse(request, [], null, await refuseShielded(request)) };
   }
+
+  /** `isHurried`: the leader must answer at once, and not wait for a reconcile. See serve.ts. */
+  async function answer(body: string, isHurried = false): Promise<ReviewReply> {
+    const request = Review.safeParse(parseJson(body)).data?.request;
+    if (request === undefined)
+      return { status: 400, body: 'no review of a ReplicaSet or of a deleted pod' };
+    if (request.resource.resource === 'pods')
+      return {
+        status: 200,
+        body: buildResponse(request, [], null, await refuseDelete(request, isHurried)),
+      };
+    return {
+      status: 200,
+      body: buildResponse(request, patchOf(request.object ?? {}, await boundSet(request)), null),
+    };
+  }
+}
+
+/** Keeps a StatefulSet or DaemonSet from deleting pods ahead of their wave. */
+function createDeleteGuard({ askHold, policies, kube, now }: HoldingOptions) {
+  return { refuseDelete, refuseShielded };
 
   /** Returns why the pod may not be deleted, or null. The next template ends the shield. */
   async function refuseShielded(request: Request): Promise<string | null> {
@@ -103,21 +126,31 @@ export function createHolding({ askHold, askFailing, policies, kube, now }: Hold
     };
   }
 
-  /** `isHurried`: the leader must answer at once, and not wait for a reconcile. See serve.ts. */
-  async function answer(body: string, isHurried = false): Promise<ReviewReply> {
-    const request = Review.safeParse(parseJson(body)).data?.request;
-    if (request === undefined)
-      return { status: 400, body: 'no review of a ReplicaSet or of a deleted pod' };
-    if (request.resource.resource === 'pods')
-      return {
-        status: 200,
-        body: buildResponse(request, [], null, await refuseDelete(request, isHurried)),
-      };
-    return {
-      status: 200,
-      body: buildResponse(request, patchOf(request.object ?? {}, await boundSet(request)), null),
-    };
+  /** Returns why the pod's controller may not delete it, or null. */
+  async function refuseDelete(request: Request, isHurried: boolean): Promise<string | null> {
+    const pod = findHoldablePod(request);
+    if (pod === null || hasExpired(pod.hold, now())) return null;
+    const { policy, hold } = pod;
+    const leaderHolds = await askAboutPod(policy, pod.name, isHurried);
+    const mayBeHeld = leaderHolds === 'away' ? hold !== undefined : leaderHolds;
+    if (!mayBeHeld) return null;
+    const workload = await readReplacingOwner(kube, pod);
+    if (workload === 'none') return null;
+    const hasNextTemplate = workload !== 'unknown' && workload.template !== hold?.template;
+    if (leaderHolds === 'away' && hasNextTemplate) return null;
+    return `this pod waits for its wave: see ${formatGetCommand(policy)}`;
   }
+
+  /** Whether the leader holds the pod. `away`: no leader answers, or it cannot decide. */
+  async function askAboutPod(policy: ReloadPolicy, pod: string, isHurried: boolean) {
+    if (hasReason(policy, 'StateUnreadable')) return 'away';
+    return await askHold({ policy: policy.metadata.uid, pod, ...(isHurried && { isHurried }) });
+  }
+}
+
+/** Keeps the ReplicaSets of a Deployment within their bounds. */
+function createSetBounder({ askFailing, policies, kube, now }: HoldingOptions) {
+  return boundSet;
 
   /** Returns the ReplicaSet with the label and the size that it may have. */
   async function boundSet({ namespace, object, oldObject }: Request): Promise<object> {
@@ -173,27 +206,6 @@ export function createHolding({ askHold, askFailing, policies, kube, now }: Hold
     const deployment = await readOwner(kube, { namespace: policy.metadata.namespace, owner });
     if (deployment === 'gone') return false;
     return deployment === 'unknown' || !(await isAtZero(kube, deployment, LIST_TIMEOUT_MS));
-  }
-
-  /** Returns why the pod's controller may not delete it, or null. */
-  async function refuseDelete(request: Request, isHurried: boolean): Promise<string | null> {
-    const pod = findHoldablePod(request);
-    if (pod === null || hasExpired(pod.hold, now())) return null;
-    const { policy, hold } = pod;
-    const leaderHolds = await askAboutPod(policy, pod.name, isHurried);
-    const mayBeHeld = leaderHolds === 'away' ? hold !== undefined : leaderHolds;
-    if (!mayBeHeld) return null;
-    const workload = await readReplacingOwner(kube, pod);
-    if (workload === 'none') return null;
-    const hasNextTemplate = workload !== 'unknown' && workload.template !== hold?.template;
-    if (leaderHolds === 'away' && hasNextTemplate) return null;
-    return `this pod waits for its wave: see ${formatGetCommand(policy)}`;
-  }
-
-  /** Whether the leader holds the pod. `away`: no leader answers, or it cannot decide. */
-  async function askAboutPod(policy: ReloadPolicy, pod: string, isHurried: boolean) {
-    if (hasReason(policy, 'StateUnreadable')) return 'away';
-    return await askHold({ policy: policy.metadata.uid, pod, ...(isHurried && { isHurried }) });
   }
 
   /**

@@ -12,7 +12,8 @@ import type { LinkPod } from '../../link/token-review.ts';
 import type { Listener } from '../watches/watch-tools.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createCaPublisher } from './ca.ts';
-import { createLeadership, type Leadership, type LeadershipOptions } from './leadership.ts';
+import { createLeadership, type Leadership } from './leadership.ts';
+import type { LeadershipOptions } from './leader-context.ts';
 import { nullIf } from '../../../lib/kube/errors.ts';
 
 type LeadOptions = Pick<

@@ -78,19 +78,9 @@ const THROTTLED: HttpReply = { status: 429, body: 'too many requests from this n
 const PATHS = [SLOT_PATH, HOLD_PATH, DEFER_PATH, FAILING_PATH];
 
 /** Serves the leader's side of the PATHS. Only the webhook may call them. */
-export async function serveSlots({
-  port,
-  serving,
-  token,
-  slots,
-  namespaceOf,
-  deferMs,
-  clock,
-  timeoutMs = LIMITS.timeoutMs,
-}: SlotPortOptions) {
-  const mayAsk = createBuckets(QUESTION_RATE, clock);
-  const waiting = createLimiter(MAX_WAITING);
-  const namespaceByPolicy = createExpiring<string>(NAMESPACE_CACHE.max, clock.now);
+export async function serveSlots(options: SlotPortOptions) {
+  const { port, serving, token, clock, timeoutMs = LIMITS.timeoutMs } = options;
+  const answer = createAnswerer(options);
   const tls = { minVersion: 'TLSv1.2', handshakeTimeout: timeoutMs } as const;
   const timeouts = { ...TIMEOUTS, headersTimeout: timeoutMs, requestTimeout: timeoutMs };
   const server = createServer(timeouts, (request, response) => {
@@ -130,6 +120,28 @@ export async function serveSlots({
       await listener.close();
     },
   };
+
+  /** Sends the reply. The connection stays open without a decision too, because questions of other namespaces share it. */
+  function respond(
+    { socket }: IncomingMessage,
+    response: ServerResponse,
+    { status, body }: HttpReply,
+  ): void {
+    const keepsConnection = status === 200 || UNDECIDED_STATUSES.includes(status);
+    if (keepsConnection) listener.completeHandshake(socket);
+    const type = status === 200 ? 'application/json' : 'text/plain';
+    response
+      .writeHead(status, { 'content-type': type, ...(!keepsConnection && { connection: 'close' }) })
+      .end(body);
+  }
+}
+
+/** The returned function answers one request of the webhook. */
+function createAnswerer({ slots, namespaceOf, deferMs, clock }: SlotPortOptions) {
+  const mayAsk = createBuckets(QUESTION_RATE, clock);
+  const waiting = createLimiter(MAX_WAITING);
+  const namespaceByPolicy = createExpiring<string>(NAMESPACE_CACHE.max, clock.now);
+  return answer;
 
   async function answer(request: IncomingMessage): Promise<HttpReply> {
     if (request.method !== 'POST' || !PATHS.includes(request.url ?? ''))
@@ -191,19 +203,5 @@ export async function serveSlots({
     } finally {
       reservation.release();
     }
-  }
-
-  /** Sends the reply. The connection stays open without a decision too, because questions of other namespaces share it. */
-  function respond(
-    { socket }: IncomingMessage,
-    response: ServerResponse,
-    { status, body }: HttpReply,
-  ): void {
-    const keepsConnection = status === 200 || UNDECIDED_STATUSES.includes(status);
-    if (keepsConnection) listener.completeHandshake(socket);
-    const type = status === 200 ? 'application/json' : 'text/plain';
-    response
-      .writeHead(status, { 'content-type': type, ...(!keepsConnection && { connection: 'close' }) })
-      .end(body);
   }
 }

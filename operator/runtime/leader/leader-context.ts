@@ -1,0 +1,126 @@
+/** Builds the context of a leader's reconciles, with all that it remembers between them. */
+
+import type { EgressLists } from '../../../lib/http/egress.ts';
+import { createGates } from '../../gates/measuring.ts';
+import { hasReason } from '../../../lib/inject/claim.ts';
+import { keyOf } from '../../../lib/kube/cache.ts';
+import type { Election } from '../../../lib/kube/lease.ts';
+import { machineClock } from '../../../lib/process/process.ts';
+import type { Link } from '../../link/link.ts';
+import { follows, type Messages } from '../../report/messages/message.ts';
+import { type Context, createLeaderCache } from '../context.ts';
+import { createChecks } from '../../../lib/preflight/preflight.ts';
+import { createDiscovery } from '../../observe/sources/discover.ts';
+import { createFleets } from '../../observe/policies/fleets.ts';
+import { createSlots } from '../../webhook/slots/slots.ts';
+import { createRefusals } from '../../../lib/kube/kube-events.ts';
+import { createScales } from '../../../lib/kube/scales.ts';
+import type { SourceReader } from '../../../lib/sources/read.ts';
+import { policyWithUid, policiesIn } from '../../../lib/policy/read-policy.ts';
+import type { Watches } from '../watches/watches.ts';
+import { createEpoch } from '../../link/epochs.ts';
+import { createWebhookHealth } from './webhook-health.ts';
+import { findCounters } from '../../observe/workloads/observe-deliveries.ts';
+
+export type LeadershipOptions = Pick<
+  Context,
+  'kube' | 'namespace' | 'rights' | 'metrics' | 'log' | 'publishCa' | 'traces' | 'revisions'
+> & {
+  readonly messages: Messages;
+  readonly egress: EgressLists;
+  readonly copyLabels: readonly string[];
+  readonly webhookPort: number;
+  /** How often the Lease had changed hands when this leadership began. */
+  readonly transitions: number;
+  readonly watches: Watches;
+  readonly link: Link;
+  readonly sources: SourceReader;
+  readonly election: Pick<Election, 'isLeading' | 'raise'>;
+};
+
+/** `enqueue` queues the reconcile of one policy, and `enqueueAll` those of all policies. */
+export function createLeaderContext(
+  options: LeadershipOptions,
+  enqueue: (key: string) => void,
+  enqueueAll: () => void,
+) {
+  const { kube, metrics, log, watches, link, election } = options;
+  let hasCaughtUp = false;
+  const cache = createLeaderCache(Date.now);
+  const epoch = createEpoch({
+    transitions: options.transitions,
+    election,
+    link,
+    log,
+    clock: machineClock,
+  });
+  const gates = createGates({
+    kube,
+    podOf: watches.podOf,
+    askPod: link.ask,
+    egress: options.egress,
+    countersOf: (policy, uid) => findCounters(policy, watches.podOf(uid)?.owner, watches),
+    onNews: enqueue,
+    clock: machineClock,
+    log,
+  });
+  const checks = createChecks({ kube, onNews: enqueue, log });
+  const slots = createSlots({
+    now: Date.now,
+    failingSince: cache.failingSince,
+    unfinishedSince: cache.unfinishedSince,
+    unsizedSince: cache.unsizedSince,
+    requestReconcile: (uid) => {
+      const policy = policyWithUid(watches.policies.list(), uid);
+      if (policy !== undefined) enqueue(keyOf(policy));
+      return policy !== undefined;
+    },
+  });
+  const webhook = createWebhookHealth({
+    kube,
+    namespace: options.namespace,
+    port: options.webhookPort,
+    onChange: (state) => {
+      metrics.webhookChanged(state, options.webhookPort);
+      enqueueAll();
+    },
+    log,
+  });
+  const fleets = createFleets({
+    ...watches,
+    listPolicies: () => policiesIn(watches.policies.list()).map(cache.newest),
+    isStalled: (policy) =>
+      cache.failingSince.has(policy.metadata.uid) ||
+      watches.isOff(policy.metadata.namespace) ||
+      hasReason(policy, 'StateUnreadable'),
+    leaderSince: Date.now(),
+    now: Date.now,
+  });
+  const context: Context = {
+    ...options,
+    ...watches,
+    webhook,
+    scales: createScales(kube),
+    refusals: createRefusals(kube),
+    discovery: createDiscovery(kube, watches.versionOf, watches.sees),
+    slots,
+    gates,
+    checks,
+    cache,
+    fleets,
+    receiversFor: (namespace) =>
+      options.messages.receivers.flatMap((it) => (follows(it, namespace) ? it.name : [])),
+    now: Date.now,
+    lead: {
+      transitions: epoch.value,
+      since: Date.now(),
+      hasCaughtUp: () => hasCaughtUp,
+      isLeading: election.isLeading,
+      raiseAbove: epoch.raiseAbove,
+    },
+  };
+  const markCaughtUp = () => {
+    hasCaughtUp = true;
+  };
+  return { context, epoch, gates, checks, webhook, markCaughtUp };
+}
