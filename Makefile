@@ -81,4 +81,4 @@ demo-fleet:
 
 # `make twin` is a likely guess.
 $(basename $(notdir $(wildcard hack/suites/*.sh))):
-	@echo '$@ is a long suite. Run: make suite NAME=$@' >&2; exit 2
+	@hack/make/suite.sh --hint $@

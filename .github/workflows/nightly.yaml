@@ -10,12 +10,23 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [extended, attack, platforms, partners, neighbours, apps, matrix, twin, conformance, nodes, gitops]
+        # Each part has its own job, so that it ends within the timeout.
         include:
-          - { suite: compat, version: 1.37.3 }
+          - { suite: extended, part: extended }
+          - { suite: extended, part: matrix }
+          - { suite: twin, part: twin }
+          - { suite: nodes, part: nodes }
+          - { suite: platforms, part: platforms }
+          - { suite: platforms, part: compat }
+          - { suite: platforms, part: conformance }
+          - { suite: attack, part: attack }
+          - { suite: apps, part: apps }
+          - { suite: gitops, part: gitops }
+          - { suite: gitops, part: neighbours }
+          - { suite: partners, part: partners }
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: { persist-credentials: false }
-      - run: .github/make suite NAME=${{ matrix.suite }} VERSION=${{ matrix.version }}
+      - run: .github/make suite NAME=${{ matrix.suite }} ONLY=${{ matrix.part }}

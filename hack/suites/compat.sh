@@ -3,10 +3,10 @@
 # compat.sh: the tests of the API, the matrix and the demo on a cluster of Kubernetes $VERSION, which is built once (KEEP=1 keeps the last cluster).
 . "$(dirname "$0")/../make/lib.sh"
 usage() {
-  echo "$1  Do: make suite NAME=compat VERSION=1.33.4" >&2
+  echo "$1  Do: make suite NAME=platforms ONLY=compat VERSION=1.33.4" >&2
   exit 2
 }
-[ -n "${VERSION:-}" ] || usage 'VERSION says which Kubernetes to try.'
+export VERSION=${VERSION:-1.37.3}
 [[ $VERSION =~ ^1\.([0-9]+)\.[0-9]+$ ]] || usage "VERSION=$VERSION is no version of Kubernetes."
 minor=${BASH_REMATCH[1]}
 [ "$minor" -ge 30 ] || usage "VERSION=$VERSION is too old: Fleet Reload needs Kubernetes 1.30 or newer."

@@ -1,5 +1,5 @@
 #!/bin/bash
-## Run Kubernetes' own tests of workloads (ONLY=deployment, needs Go)
+## Run Kubernetes' own tests of workloads (ONLY="conformance deployment", needs Go)
 # conformance.sh: Kubernetes' own tests without us and with us, on a cluster of its own (KEEP=1 keeps it). test/third-party/conformance/README.md has the variables.
 . "$(dirname "$0")/../make/lib.sh"
 needs go

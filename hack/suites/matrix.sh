@@ -1,7 +1,7 @@
 #!/bin/bash
-## Deliver good and bad changes in every way (ONLY="kustomize crashes")
+## Deliver good and bad changes in every way (ONLY="matrix kustomize crashes")
 # matrix.sh: test/on-cluster/matrix on a cluster of its own (KEEP=1 keeps it).
-# ONLY="kustomize crashes" picks cells by their words. AT_ONCE=4 runs fewer cells side by side.
+# ONLY="matrix kustomize crashes" picks cells by their words. AT_ONCE=4 runs fewer cells side by side.
 . "$(dirname "$0")/../make/lib.sh"
 needs cluster
 alone matrix

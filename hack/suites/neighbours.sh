@@ -1,6 +1,6 @@
 #!/bin/bash
-## Run beside cert-manager, Reloader and others (ONLY=Reloader, needs Go)
-# neighbours.sh: test/third-party/neighbours on a cluster of its own (KEEP=1 keeps it). ONLY=Reloader picks stories by a regular expression.
+## Run beside cert-manager, Reloader and others (ONLY="neighbours Reloader", needs Go)
+# neighbours.sh: test/third-party/neighbours on a cluster of its own (KEEP=1 keeps it). ONLY="neighbours Reloader" picks stories by a regular expression.
 . "$(dirname "$0")/../make/lib.sh"
 needs go
 alone neighbours

@@ -1,6 +1,6 @@
 #!/bin/bash
-## Reload nginx, PostgreSQL, Envoy and others (ONLY=envoy)
-# programs.sh: types the pages of examples/programs, external-config and use-cases on a cluster of its own (KEEP=1 keeps it). ONLY="nginx envoy" picks some of them.
+## Reload nginx, PostgreSQL, Envoy and others (ONLY="programs envoy")
+# programs.sh: types the pages of examples/programs, external-config and use-cases on a cluster of its own (KEEP=1 keeps it). ONLY="programs nginx envoy" picks some of them.
 . "$(dirname "$0")/../make/lib.sh"
 needs cluster
 alone programs

@@ -14,7 +14,7 @@ cd "$ROOT"
 
 files=(test/node-only/simulation/"${ONLY:-}"*.test.ts)
 if [ ! -f "${files[0]}" ]; then
-  echo "There is no simulation $ONLY. ONLY takes fleets, probes, reloads, restarts, releases or two-workloads." >&2
+  echo "There is no simulation $ONLY. ONLY takes fleets, probes, reloads, restarts, releases or two-workloads, or a part that \`make suite\` lists." >&2
   exit 2
 fi
 play=(node "${SIMULATION_HEAP[@]}" --test --test-concurrency=1 "${files[@]}")
@@ -26,7 +26,7 @@ if ! [[ $FROM =~ ^[0-9]+$ && $STORIES =~ ^[1-9][0-9]*$ ]]; then
   exit 2
 fi
 echo "Each simulation plays the seeds $FROM to $((FROM + STORIES - 1))."
-echo "To repeat this run: ${ONLY:+ONLY=$ONLY }FROM=$FROM STORIES=$STORIES make suite NAME=simulate"
+echo "To repeat this run: ONLY=${ONLY:-simulate} FROM=$FROM STORIES=$STORIES make suite NAME=simulate"
 FAILED_SEEDS=$(mktemp)
 export FAILED_SEEDS
 # shellcheck disable=SC2016 # expanded when the script ends

@@ -36,7 +36,7 @@ export async function fuzzConversations<T>(
     );
     if (details.failed)
       throw new Error(
-        `SEED=${seed + round} FRAMES=2 make suite NAME=fuzz\n${fc.defaultReportMessage(details)}`,
+        `SEED=${seed + round} FRAMES=2 make suite NAME=simulate ONLY=fuzz\n${fc.defaultReportMessage(details)}`,
       );
     // Let pending work, such as file transfers, finish.
     await yieldToEventLoop();

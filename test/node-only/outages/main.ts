@@ -1,5 +1,5 @@
 /**
- * `make suite NAME=outages`: simulates each real outage of outages.ts on twenty pods in memory. It prints
+ * `make suite NAME=simulate ONLY=outages`: simulates each real outage of outages.ts on twenty pods in memory. It prints
  * whether the bad edit was stopped, and the policy's final status message.
  */
 

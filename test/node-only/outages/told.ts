@@ -1,4 +1,4 @@
-/** Plays an outage and formats the result, for `make suite NAME=outages` and for the docs. */
+/** Plays an outage and formats the result, for `make suite NAME=simulate ONLY=outages` and for the docs. */
 
 import type { Outage } from './outages.ts';
 import { play, type Played, PODS } from './play.ts';

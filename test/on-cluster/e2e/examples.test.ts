@@ -11,7 +11,7 @@ import { importImage } from '../../support/kubectl.ts';
 import { story } from '../../support/story.ts';
 
 const PAGES = globSync('examples/*/README.md').toSorted();
-/** `make suite NAME=programs` runs these pages. */
+/** `make suite NAME=apps ONLY=programs` runs these pages. */
 const PROGRAMS = globSync('examples/*/*/README.md');
 
 test('examples/README.md lists every example', () => {

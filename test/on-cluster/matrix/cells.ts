@@ -1,6 +1,6 @@
 /**
  * A cell of the matrix combines a way to deliver a change, a workload, and a good or bad change.
- * ONLY="kustomize crashes" selects the cells that have all of these words.
+ * ONLY="matrix kustomize crashes" selects the cells that have both of the last two words.
  */
 
 /**

@@ -1,4 +1,4 @@
-// CoreDNS for pods of its own, as people run it: `make suite NAME=programs`. The cluster's is beside this.
+// CoreDNS for pods of its own, as people run it: `make suite NAME=apps ONLY=programs`. The cluster's is beside this.
 package main
 
 import (
