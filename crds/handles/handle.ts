@@ -11,6 +11,7 @@ import { signal } from './signal.ts';
 import { access, caNeedsHttps, certificateNeedsHttps, httpPath, jsonPath, port } from '../http.ts';
 import { dataKey, objectName } from '../names.ts';
 
+/** A structural schema cannot say "an object or a word". So both forms are fields of one object. */
 const Equals = ruled(
   z.object({
     source: objectName('source')

@@ -31,6 +31,7 @@ const notes = notesOf(read('CHANGELOG.md'), version);
 if (run('git', 'status', '--porcelain') !== '')
   throw new Error('there are changes that are in no commit: a release is made of one');
 const commit = run('git', 'rev-parse', 'HEAD');
+// npm lists the packages of all programs, with checksums. esbuild says which are in each bundle.
 const npmSbom = run('npm', 'sbom', '--omit=dev', '--package-lock-only', '--sbom-format=cyclonedx');
 const { components } = JSON.parse(npmSbom) as { components: readonly Component[] };
 

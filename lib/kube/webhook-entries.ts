@@ -1,7 +1,7 @@
 /**
  * The entries of our MutatingWebhookConfiguration. Each has a random path, which the operator
  * writes. Tenants cannot read the configuration, so a request with such a path comes from the API
- * server. See docs/design/decisions/0125-the-webhook-has-secret-paths.md.
+ * server. See docs/design/decisions/0024-the-webhook-is-separate.md.
  */
 
 import type { V1MutatingWebhook } from '@kubernetes/client-node';

@@ -1,4 +1,4 @@
-/** Decides when the operator creates and deletes a RoleBinding. See docs/design/decisions/0105-reading-follows-the-label.md. */
+/** Decides when the operator creates and deletes a RoleBinding. See docs/design/decisions/0030-rights-follow-the-label.md. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasLeft, isGenerated } from '../inject/claim.ts';

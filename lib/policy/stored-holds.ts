@@ -1,6 +1,6 @@
 /**
  * Each reconcile stores which pod templates the policy holds back. The webhook goes by that list
- * while the leader is down or failing. See docs/design/decisions/0100-a-hold-is-a-lease.md.
+ * while the leader is down or failing. See docs/design/decisions/0025-a-hold-is-a-lease.md.
  */
 
 import type { Memory } from '../../crds/memory.ts';

@@ -298,5 +298,5 @@ export function compareEpochs(a: Epoch, b: Epoch): number {
   return a[0] - b[0] || a[1] - b[1];
 }
 
-/** The TLS groups of the operator. Node prefers X25519MLKEM768: each stream would keep 7 KB more, and a handshake cost a sixth more (ADR 0023). */
+/** The TLS groups of the operator. Node prefers X25519MLKEM768: each stream would keep 7 KB more, and a handshake cost a sixth more. */
 export const GROUPS = 'X25519:P-256';

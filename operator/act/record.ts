@@ -47,7 +47,10 @@ type PatchedPolicy = {
   readonly status: unknown;
 };
 
-/** Counts, and messages that contain counts, are written at most once in this time. */
+/**
+ * Counts, and messages that contain counts, are written at most once in this time. Otherwise the
+ * number of writes would grow with the number of pods.
+ */
 const COUNTS_INTERVAL_MS: Millis = 10_000;
 /** The most workloads, users and exemptions that the memory keeps. */
 const LISTED_MAX = 20;

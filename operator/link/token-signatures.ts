@@ -1,7 +1,8 @@
 /**
  * Saves TokenReviews when many sidecars connect at once. One review vouches for a ServiceAccount,
  * an issuer and a signing key. For a minute, other tokens with the same three only need a valid
- * signature. The pod watch proves that their pods exist. See ADR 0119.
+ * signature. The pod watch proves that their pods exist.
+ * See docs/design/decisions/0027-many-sidecars-share-the-work.md.
  */
 
 import { createPublicKey, type KeyObject, verify } from 'node:crypto';

@@ -2,7 +2,7 @@
  * A busy operator may take longer to generate a new workload's policy than an admission review can
  * wait. A pod that starts without its policy is unprotected until its next restart. So the webhook
  * defers the pod: its controller gets 429, and tries to create it again.
- * See docs/design/decisions/0092-first-pods-are-deferred.md.
+ * See docs/design/decisions/0015-first-pods-are-deferred.md.
  */
 
 import { withoutAdditions } from '../../lib/kube/pod-additions.ts';

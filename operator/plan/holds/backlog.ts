@@ -4,7 +4,7 @@
  * 1. Rollouts soon finish before the next edit begins, so that all pods get the edits.
  * 2. If that goes on, the source becomes Live, so that pods are no longer replaced for it.
  *
- * See docs/design/decisions/0110-sources-that-keep-changing.md.
+ * See docs/design/decisions/0005-the-newest-edit-wins.md.
  */
 
 import type { ReasonCode } from '../../../lib/model/reasons.ts';

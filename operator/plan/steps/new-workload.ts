@@ -2,7 +2,7 @@
  * Handles a workload that was deleted and created again under the same policy. Stable belonged to
  * the old workload. The new one has no pod to protect, so it starts on the present content. Only a
  * target that was refused stays refused. See
- * docs/design/decisions/0081-stable-belongs-to-one-workload.md.
+ * docs/design/decisions/0003-the-users-objects-are-the-truth.md.
  */
 
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';

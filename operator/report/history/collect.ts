@@ -1,7 +1,7 @@
 /**
  * Garbage collection. The operator stores ("keeps") an immutable copy of a ConfigMap or Secret for
  * each revision, and a `<source>-stable` copy on which sidecars start. This file deletes the copies
- * that are no longer needed. See docs/design/decisions/0104-copies-go-when-nobody-needs-them.md.
+ * that are no longer needed. See docs/design/decisions/0020-copies-go-when-nobody-needs-them.md.
  */
 
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';

@@ -30,7 +30,7 @@ export function attempts(judge: Judge): Partial<Hooks> {
   };
 }
 
-/** A rollback has its own series, and so has a pod that the candidate did not cure (ADR 0002). */
+/** A rollback has its own series, and so has a pod that the candidate did not cure. */
 function seriesLetter(status: ReloadPolicyStatus, pod: string): string {
   if (isGoingBack(status)) return 'r';
   return rememberedIn(status).stillFailing.includes(pod) ? 'u' : '';
