@@ -44,6 +44,7 @@ generate: ## Update the CRDs, the reference pages and the other generated files
 	@hack/make/npm.sh node hack/generate/deploy.ts
 	@hack/make/npm.sh node hack/generate/dockerfile.ts
 	@hack/make/npm.sh node hack/generate/reference-pages.ts
+	@hack/make/npm.sh node hack/generate/labels-page.ts
 	@hack/make/npm.sh node hack/demo/picture.ts
 
 fmt: ## Format the code
