@@ -56,7 +56,8 @@ jobGate: false
 # Allows the operator to read pod logs in namespaces that have the fleetreload.dev/protect label, or in those listed in `namespaces`. Logs are used by the `errors` and `refusal` gates, and to keep the encrypted log of a failed pod.
 podLogs: true
 
-injection:
+# The admission webhook. docs/operations/platforms.md has the network values for each platform.
+webhook:
   # The number of admission webhook replicas. They are spread across nodes where possible.
   replicas: 2
   # Resource requests and limits for the webhook. It runs separately, so flooding it does not use the operator's resources.
@@ -73,9 +74,6 @@ injection:
 
   # A ConfigMap in the operator's namespace whose ca.crt verifies the API server's client certificate. If set, the webhook rejects all other clients. See docs/operations/certificates.md.
   clientCa: ""
-
-# How the API server reaches the webhook. docs/operations/platforms.md has the values for each platform.
-webhook:
   # The port that the API server calls. A firewall between the control plane and the nodes must allow it.
   port: 9443
   # The port of the webhook's metrics.

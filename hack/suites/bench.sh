@@ -55,7 +55,7 @@ for name in "${on_control_plane[@]}"; do
   KCM_FLAGS=--controllers=-deployment-controller,-replicaset-controller progress 'starting a control plane' test/cluster/up.sh --name bench --control-plane
   cluster_env bench
   # There is no node to run it on: the benches start it as a process of its own, with the rights of the release. It asks for Secrets, too.
-  "$HELM" install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace --set replicas=0,injection.replicas=0 --set secrets.enabled=true >/dev/null
+  "$HELM" install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace --set replicas=0,webhook.replicas=0 --set secrets.enabled=true >/dev/null
   "$KUBECTL" delete mutatingwebhookconfiguration fleet-reload >/dev/null # no webhook runs
   if [ "$name" = link ] && [ -n "${BASELINE:-}" ]; then
     "$KUBECTL" create clusterrolebinding baseline --clusterrole=cluster-admin --serviceaccount=fleet-reload-system:fleet-reload >/dev/null

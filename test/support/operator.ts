@@ -47,7 +47,7 @@ export const PATIENT_VALUES = [
   'lease.duration=2m',
   'lease.renewDeadline=100s',
   'lease.retryPeriod=2s',
-  'injection.failurePolicy=Fail',
+  'webhook.failurePolicy=Fail',
 ];
 const LEADER_LABEL = 'fleetreload.dev/leader';
 

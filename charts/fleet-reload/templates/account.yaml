@@ -366,7 +366,7 @@ spec:
         object.webhooks.size() == oldObject.webhooks.size() && object.webhooks.all(its, oldObject.webhooks.exists(was, its.name == was.name
         && its.clientConfig.?url == was.clientConfig.?url
         && (!has(was.clientConfig.service) || dyn(was.clientConfig.service).all(key, dyn(its.clientConfig.service)[?key] == dyn(was.clientConfig.service)[?key]))
-        {{- if .Values.injection.certManager.enabled }}
+        {{- if .Values.webhook.certManager.enabled }}
         && its.clientConfig.?caBundle == was.clientConfig.?caBundle
         {{- end }}
         && its.?rules == was.?rules && its.?namespaceSelector == was.?namespaceSelector && its.?objectSelector == was.?objectSelector

@@ -73,7 +73,7 @@ spec:
             - --webhook-port={{ .Values.webhook.port }}
             - --webhook-keys={{ $name }}-webhook-keys
             - --webhook-configuration={{ $name }}
-            - --write-ca-bundle={{ not .Values.injection.certManager.enabled }}
+            - --write-ca-bundle={{ not .Values.webhook.certManager.enabled }}
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

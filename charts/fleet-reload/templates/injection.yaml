@@ -1,6 +1,6 @@
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
-{{- $certManager := .Values.injection.certManager }}
+{{- $certManager := .Values.webhook.certManager }}
 {{- define "fleet-reload.optedIn" }}
     objectSelector:
       matchExpressions:
@@ -49,8 +49,8 @@ webhooks:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
     {{- include "fleet-reload.optedIn" . }}
-    failurePolicy: {{ .Values.injection.failurePolicy }}
-    {{- if eq .Values.injection.failurePolicy "Fail" }}
+    failurePolicy: {{ .Values.webhook.failurePolicy }}
+    {{- if eq .Values.webhook.failurePolicy "Fail" }}
     matchConditions:
       - {{ include "fleet-reload.isInstalled" . }}
     {{- end }}

@@ -29,7 +29,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
-  replicas: {{ .Values.injection.replicas }}
+  replicas: {{ .Values.webhook.replicas }}
   {{- if $webhook.hostNetwork }}
   # A new pod may need the ports of an old one, so one old pod stops without waiting for it.
   strategy:
@@ -73,10 +73,10 @@ spec:
             - --probe-port={{ $webhook.probePort }}
             - --configuration={{ $name }}
             - --keys={{ $name }}-webhook-keys
-            {{- if .Values.injection.certManager.enabled }}
+            {{- if .Values.webhook.certManager.enabled }}
             - --certificate={{ $name }}-webhook
             {{- end }}
-            {{- if .Values.injection.clientCa }}
+            {{- if .Values.webhook.clientCa }}
             - --client-ca=/client-ca/ca.crt
             {{- end }}
             {{- with .Values.namespaces }}
@@ -114,21 +114,21 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 60
-          resources: {{- toYaml .Values.injection.resources | nindent 12 }}
+          resources: {{- toYaml .Values.webhook.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          {{- if .Values.injection.clientCa }}
+          {{- if .Values.webhook.clientCa }}
           volumeMounts:
             - { name: client-ca, mountPath: /client-ca, readOnly: true }
           {{- end }}
-      {{- if .Values.injection.clientCa }}
+      {{- if .Values.webhook.clientCa }}
       volumes:
         - name: client-ca
-          configMap: { name: {{ .Values.injection.clientCa }} }
+          configMap: { name: {{ .Values.webhook.clientCa }} }
       {{- end }}
-{{- if and .Values.podDisruptionBudget.enabled (gt (int .Values.injection.replicas) 1) }}
+{{- if and .Values.podDisruptionBudget.enabled (gt (int .Values.webhook.replicas) 1) }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -212,7 +212,7 @@ rules:
   # The webhook's certificate, issued by the leader or cert-manager, and its credentials for calling the leader. This does not include the CA key.
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ $name }}-webhook-keys{{ if .Values.injection.certManager.enabled }}, {{ $name }}-webhook{{ end }}]
+    resourceNames: [{{ $name }}-webhook-keys{{ if .Values.webhook.certManager.enabled }}, {{ $name }}-webhook{{ end }}]
     verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

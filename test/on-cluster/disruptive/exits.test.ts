@@ -12,7 +12,7 @@ import { API, configOf, createShop, isPinned, workloadOf } from '../../support/s
 import { type Stage, story } from '../../support/story.ts';
 
 /** The Lease outlives an uninstall, so a long one would delay the next install. */
-const OPTIONS = { values: [...USUAL_LEASE, 'injection.failurePolicy=Fail'] };
+const OPTIONS = { values: [...USUAL_LEASE, 'webhook.failurePolicy=Fail'] };
 
 story(
   'a removed label and an uninstall name the workloads to restart, and the restart brings the edit',

@@ -56,5 +56,5 @@ story(
     await set.comesTo(...all(2, 'v3 3'));
     await deployment.comesTo(...all(3, 'v2 wrong'));
   },
-  { values: [...USUAL_LEASE, 'injection.failurePolicy=Fail'] },
+  { values: [...USUAL_LEASE, 'webhook.failurePolicy=Fail'] },
 );

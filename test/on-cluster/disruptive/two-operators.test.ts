@@ -24,7 +24,7 @@ story(
       createReleasedFleet('hot', `${namespace}-blog`, { policy: ORDERS }, cluster),
     ]);
     const second = ['second', '--namespace', `${namespace}-system`];
-    const values = `namespaces={${blog.namespace}},crds.install=false,defaultClass.create=false,replicas=1,injection.replicas=1`;
+    const values = `namespaces={${blog.namespace}},crds.install=false,defaultClass.create=false,replicas=1,webhook.replicas=1`;
     await applyOperator([`namespaces={${shop.namespace}}`]);
     await operator.settle();
     await onCluster(

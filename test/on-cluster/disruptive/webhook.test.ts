@@ -230,7 +230,7 @@ withoutPods(
     const kinds = CERT_MANAGER.map((kind) => JSON.stringify(definition(kind))).join('\n---\n');
     await kubectl(['apply', '-f', '-'], kinds);
     await kubectl(['wait', '--for=condition=Established', '--timeout=30s', '-f', '-'], kinds);
-    await applyOperator(['injection.certManager.enabled=true']);
+    await applyOperator(['webhook.certManager.enabled=true']);
     await fleet.operator.settle();
     await writeCaBundle(theirs.cert);
     await until('pods are injected', () => isInjected(fleet));

@@ -219,13 +219,13 @@ const FIXED_NAME_LINES = new Set([
  * Helm values, by the name of the file in charts/ that has their diff from the default rendering.
  */
 const GOLDEN: Readonly<Record<string, readonly string[]>> = {
-  'cert-manager': ['injection.certManager.enabled=true'],
+  'cert-manager': ['webhook.certManager.enabled=true'],
   'cert-manager-issuer': [
-    'injection.certManager.enabled=true',
-    'injection.certManager.issuerRef.kind=ClusterIssuer',
-    'injection.certManager.issuerRef.name=internal',
+    'webhook.certManager.enabled=true',
+    'webhook.certManager.issuerRef.kind=ClusterIssuer',
+    'webhook.certManager.issuerRef.name=internal',
   ],
-  'client-ca': ['injection.clientCa=webhook-clients'],
+  'client-ca': ['webhook.clientCa=webhook-clients'],
   'service-monitor': ['serviceMonitor.enabled=true', 'serviceMonitor.labels.release=prometheus'],
   'metrics-token': ['metrics.tokenSecret=scrape', 'serviceMonitor.enabled=true'],
   'job-gate': ['jobGate=true'],

@@ -73,7 +73,7 @@ story(
     ]);
     const webhook = { hostNetwork: true, port: Number(PORT), metricsPort: 10271, probePort: 10272 };
     await upgrade('--set-json', JSON.stringify({ webhook, affinity: AFFINITY }));
-    await upgrade('--set', 'injection.resources.requests.cpu=26m');
+    await upgrade('--set', 'webhook.resources.requests.cpu=26m');
     await operator.settle();
 
     const remote = operator
