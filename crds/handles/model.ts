@@ -5,6 +5,7 @@ import { keysOf, signingKeys, accessToWire, SERVER_NAMES } from '../access.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, fixedAuthIn, httpPath, port } from '../http.ts';
 import { dataKey, objectRef } from '../names.ts';
+import { parseQuantity } from '../quantity.ts';
 import { matches, ruled, setOf } from '../rule.ts';
 import { handleKind } from './handle-kind.ts';
 import { decimalField, readDecimal } from '../decimal.ts';
@@ -211,7 +212,7 @@ function stepsToWire({ ready, load, swap, unload, infer }: NonNullable<Spec['ste
 
 function fetchToWire({ maxSize, ...fetch }: NonNullable<Spec['fetch']>) {
   const { ca, auth } = accessToWire({ ...fetch, scheme: 'HTTPS' });
-  const maxBytes = Number.parseInt(maxSize, 10) * (maxSize.endsWith('Gi') ? 2 ** 30 : 2 ** 20);
+  const maxBytes = parseQuantity(maxSize);
   const bucket =
     fetch.bucket === undefined
       ? null

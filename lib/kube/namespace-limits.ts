@@ -5,6 +5,7 @@ import type {
   V1PodDisruptionBudgetStatus,
   V2HorizontalPodAutoscalerSpec,
 } from '@kubernetes/client-node';
+import { parseQuantity } from '../../crds/quantity.ts';
 import type { ApiFields, ApiJson } from './api-types.ts';
 import { cut } from '../text/cut.ts';
 import type { KubeObject } from './client.ts';
@@ -76,34 +77,6 @@ function tightest(all: readonly Bounds[]): Bounds {
     ...(maxes.length > 0 && { max: Math.min(...maxes) }),
     ...(ratios.length > 0 && { ratio: Math.min(...ratios) }),
   };
-}
-
-const DECIMAL_UNITS = {
-  n: 1e-9,
-  u: 1e-6,
-  m: 1e-3,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-  P: 1e15,
-  E: 1e18,
-};
-const UNITS: Readonly<Record<string, number>> = {
-  ...DECIMAL_UNITS,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-  Pi: 2 ** 50,
-  Ei: 2 ** 60,
-};
-
-/** Parses a quantity such as `50m` or `64Mi`. Returns 0 if it is absent or invalid. */
-function parseQuantity(quantity: string | number = 0): number {
-  const [, number = '0', unit = ''] =
-    /^([0-9.]+(?:[eE][+-]?[0-9]+)?)([a-zA-Z]*)$/.exec(String(quantity)) ?? [];
-  return Number(number) * (UNITS[unit] ?? 1) || 0;
 }
 
 /** What the operator keeps of a ResourceQuota: how many ConfigMaps must go, so that enough of it is free. */

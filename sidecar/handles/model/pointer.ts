@@ -1,5 +1,6 @@
 /** Parses `model.json`, the file in the user's ConfigMap that says which version of an ML model the pods should serve. */
 
+import { parseQuantity } from '../../../crds/quantity.ts';
 import { parseJson, isObject } from '../../../lib/text/json.ts';
 
 /** The content of `model.json`. */
@@ -86,23 +87,12 @@ function parseFiles(value: unknown, key: string): readonly ModelFile[] {
   return files;
 }
 
-const UNITS: Readonly<Record<string, number>> = {
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-};
+/** A whole number of bytes. `500m` is a quantity too, but means half a byte. */
+const MEMORY = /^\d{1,15}([KMGT]i|[kMGT])?$/;
 
 function parseMemory(value: unknown, key: string): number | null {
   if (value === null) return null;
-  const [, number, unit = ''] =
-    /^(\d{1,15})([KMGT]i|[kMGT])?$/.exec(
-      typeof value === 'number' || typeof value === 'string' ? String(value) : '',
-    ) ?? [];
-  if (number === undefined) throw new Error(`${key}: memory must be a quantity such as "4Gi"`);
-  return Number(number) * (UNITS[unit] ?? 1);
+  const text = typeof value === 'number' || typeof value === 'string' ? String(value) : '';
+  if (!MEMORY.test(text)) throw new Error(`${key}: memory must be a quantity such as "4Gi"`);
+  return parseQuantity(text);
 }
