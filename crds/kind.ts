@@ -24,23 +24,10 @@ export type Kind = {
   readonly spec: z.ZodType;
   /** Fields of the spec, such as `gates.readiness`, whose defaults stay out of the CRD. A stored default would hide the value of a class. */
   readonly inherited?: readonly string[];
-  readonly removed?: readonly RemovedField[];
   readonly status?: z.ZodType;
   readonly columns: readonly Column[];
   /** The fields that `--field-selector` accepts, such as `.spec.policy`. */
   readonly selectable?: readonly string[];
-};
-
-/**
- * A former field of a spec. It stays in the CRD, with a rule that rejects every value. Otherwise the
- * API server would drop it silently for clients that do not ask for strict validation, such as Helm.
- */
-export type RemovedField = {
-  /** Such as `spec.gates.metrics`. A list stands for its entries. */
-  readonly parent: string;
-  readonly name: string;
-  readonly type: 'boolean' | 'string' | 'object';
-  readonly replacement: string;
 };
 
 /** A CEL rule over metadata, spec and status. `self` is the new object, and `oldSelf` the old one. The error names `fieldPath`. */

@@ -17,7 +17,6 @@ import {
   messageField,
   time,
   conditionOf,
-  type RemovedField,
 } from './kind.ts';
 import { changeName, objectName } from './names.ts';
 import { ruled, IMMUTABLE_SPEC, mapOf } from './rule.ts';
@@ -32,19 +31,6 @@ const RELOAD_RULES: readonly ObjectRule[] = [
     message: 'the name must be <policy>-<rollout>',
     fieldPath: '.metadata.name',
   },
-];
-
-const REMOVED_FIELDS: readonly RemovedField[] = [
-  { parent: 'spec', name: 'because', type: 'string', replacement: 'reason' },
-  { parent: 'spec', name: 'by', type: 'string', replacement: 'a ReloadRequest' },
-  ...['abort', 'pause', 'promote', 'approve', 'retry'].map(
-    (name): RemovedField => ({
-      parent: 'spec',
-      name,
-      type: 'object',
-      replacement: 'a ReloadRequest',
-    }),
-  ),
 ];
 
 export type ReloadSpec = z.output<typeof ReloadSpec>;
@@ -223,7 +209,6 @@ export const reloadKind: Kind = {
   rules: RELOAD_RULES,
   spec: ReloadSpec.describe('What was rolled out, and why. Cannot be updated.'),
   status: ReloadStatus.describe('The progress and result of the rollout.'),
-  removed: REMOVED_FIELDS,
   selectable: ['.spec.policy', '.status.outcome'],
   columns: [
     { name: 'Policy', type: 'string', jsonPath: '.spec.policy' },

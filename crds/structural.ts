@@ -1,7 +1,7 @@
 /** Converts zod schemas into a CustomResourceDefinition. */
 
 import { z } from 'zod';
-import { GROUP, type Kind, type RemovedField, VERSION } from './kind.ts';
+import { GROUP, type Kind, VERSION } from './kind.ts';
 
 /** The keywords of a structural schema. The generated YAML has them in this order. */
 const KEYWORDS = [
@@ -148,28 +148,6 @@ function withoutDefaults(schema: Structural, fields: readonly string[], prefix =
   return { ...schema, properties: Object.fromEntries(properties) };
 }
 
-function withRemovedFields(
-  schema: Structural,
-  removed: readonly RemovedField[],
-  path = 'spec',
-): Structural {
-  if (schema.items) return { ...schema, items: withRemovedFields(schema.items, removed, path) };
-  if (schema.properties === undefined) return schema;
-  const properties: Record<string, Structural> = {};
-  for (const [name, property] of Object.entries(schema.properties))
-    properties[name] = withRemovedFields(property, removed, `${path}.${name}`);
-  for (const { name, type, replacement } of removed.filter(({ parent }) => parent === path))
-    properties[name] = {
-      description: `Removed. Use ${replacement} instead.`,
-      type,
-      ...(type === 'object' && { 'x-kubernetes-preserve-unknown-fields': true }),
-      'x-kubernetes-validations': [
-        { rule: 'false', message: `${name} was removed; use ${replacement} instead` },
-      ],
-    };
-  return { ...schema, properties };
-}
-
 /** The CustomResourceDefinition of a kind. */
 export function definition({
   kind,
@@ -182,7 +160,6 @@ export function definition({
   rules,
   spec,
   inherited = [],
-  removed = [],
   status,
   columns,
   selectable,
@@ -224,7 +201,7 @@ export function definition({
                     ? { properties: { name: { type: 'string', maxLength: nameMax } } }
                     : {}),
                 },
-                spec: withRemovedFields(withoutDefaults(structural(spec), inherited), removed),
+                spec: withoutDefaults(structural(spec), inherited),
                 ...(status && { status: structural(status, 'status') }),
               },
               ...(rules && {

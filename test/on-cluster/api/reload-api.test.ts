@@ -74,12 +74,6 @@ test('a Reload is a record: its status can be written, what it records cannot be
   }
 });
 
-test('a patch that sets an action on a Reload is refused, and the error points to ReloadRequest', async () => {
-  await createRecord('web-3', rollout('web', 3));
-  const { stderr } = await merge('web-3', { approve: { wave: 2 } });
-  assert.match(stderr, /approve was removed; use a ReloadRequest instead/);
-});
-
 const UNDO = { action: 'Undo', revision: '3f2a9c01d2e4b6a8', reason: 'it is slow' };
 const APPROVE = { action: 'Approve', rollout: 3, wave: 2 };
 const PROMOTE = { action: 'Promote', rollout: 3 };
