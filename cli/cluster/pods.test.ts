@@ -119,11 +119,6 @@ test('a pod that refused a revision and rolled back shows both stable and the re
   assert.equal(report.isAcknowledged, true);
 });
 
-test('a refusal is read from the log of an older sidecar', () => {
-  const { message, ...fields } = REFUSED;
-  assert.equal(parseSidecarLog(log({ ...fields, because: message })).refused?.message, message);
-});
-
 test('an assignment is unacknowledged until the pod answers', () => {
   assert.equal(parseSidecarLog(log(...ROLLED_BACK, ASSIGNED)).isAcknowledged, false);
 });

@@ -77,7 +77,5 @@ function applyLine(report: PodReport, line: Line): PodReport {
 /** A line that is not a JSON object counts as empty. The first line may be cut, and a container may print other text. */
 function parseLine(line: string): Line {
   const value = parseJson(line);
-  if (!isObject(value)) return {};
-  // Older sidecars log the message of a refusal as `because`.
-  return { message: value['because'], ...value } as Line;
+  return isObject(value) ? value : {};
 }

@@ -76,10 +76,3 @@ function parsePath(path: string): string[] {
 }
 
 const PATH_STEP = /\.([A-Za-z_$][\w$-]*)|\[(\d+)\]|\['([^']*)'\]/g;
-
-/** Returns a copy of an object with one key renamed. A value without that key is returned as it is. */
-export function renameKey(value: unknown, from: string, to: string): unknown {
-  if (!isObject(value) || !(from in value)) return value;
-  const { [from]: renamed, ...others } = value;
-  return { ...others, [to]: renamed };
-}

@@ -16,7 +16,6 @@ import {
   type SourcePath,
   type Want,
 } from '../../lib/protocol/protocol.ts';
-import { fromWireNames } from '../../lib/protocol/wire-names.ts';
 import { MAX_NAMED } from './send-files.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
 import { parseJson, isObject } from '../../lib/text/json.ts';
@@ -39,7 +38,7 @@ export function parseFrame(bytes: Buffer): ParsedFrame {
   if (greeting?.success && greeting.data.protocol !== PROTOCOL_VERSION)
     return { kind: 'other version', theirs: greeting.data.protocol };
 
-  const parsed = frameSchema.safeParse(fromWireNames(json));
+  const parsed = frameSchema.safeParse(json);
   if (parsed.success) return { kind: 'frame', frame: parsed.data };
   const path = parsed.error.issues[0]?.path.join('.');
   return { kind: 'unreadable', message: path ? `unreadable frame: ${path}` : 'unreadable frame' };

@@ -17,7 +17,6 @@ import {
   PING_MS,
   SUBPROTOCOL,
 } from '../../lib/protocol/protocol.ts';
-import { encodeSidecarFrame } from '../../lib/protocol/wire-names.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import path from 'node:path';
 import { hash } from 'node:crypto';
@@ -117,7 +116,7 @@ export function createStream(options: StreamOptions) {
         closeReason = `the operator was silent for ${seconds(silenceMs)}`;
         current.terminate();
       }, silenceMs);
-      current.send(encodeSidecarFrame(options.hello()));
+      current.send(JSON.stringify(options.hello()));
     });
     current.on('ping', markAlive);
     current.on('error', (error) => (closeReason ||= summaryLine(error.message)));
@@ -170,7 +169,7 @@ export function createStream(options: StreamOptions) {
     /** Returns false if the stream is not connected. */
     send(frame: FromSidecar): boolean {
       if (socket?.readyState !== WebSocket.OPEN) return false;
-      socket.send(encodeSidecarFrame(frame));
+      socket.send(JSON.stringify(frame));
       return true;
     },
     /** The stream is open, or the operator is alive and has yet to admit it. */

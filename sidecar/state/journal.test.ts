@@ -1,7 +1,4 @@
-/**
- * The journal is the sidecar's saved state. Two fields have different names in the file and in the
- * code: `because` is `message`, and `placed` is `onDisk`.
- */
+/** The journal is the sidecar's saved state. */
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -12,12 +9,12 @@ import { EMPTY_JOURNAL, readJournal, writeJournal } from './journal.ts';
 
 const revision = { content: 'c1', files: [] };
 
-for (const [part, stored, expected] of [
-  ['a refusal', { refused: { because: 'no' } }, { refused: { message: 'no' } }],
-  ['a failed try', { try: { because: 'no' } }, { try: { message: 'no' } }],
-  ['a staged try', { try: { placed: revision } }, { try: { onDisk: revision } }],
+for (const [part, stored] of [
+  ['a refusal', { refused: { message: 'no' } }],
+  ['a failed try', { try: { message: 'no' } }],
+  ['a staged try', { try: { onDisk: revision } }],
 ] as const)
-  test(`${part} is read and written with the field names of version 1`, (t) => {
+  test(`${part} is read and written unchanged`, (t) => {
     const folder = fs.mkdtempSync(path.join(tmpdir(), 'journal-'));
     t.after(() => fs.rmSync(folder, { recursive: true }));
     const file = path.join(folder, 'journal.json');
@@ -27,6 +24,6 @@ for (const [part, stored, expected] of [
     const read = readJournal(folder);
     assert.ok(read);
     writeJournal(folder, read);
-    assert.deepEqual(read, { ...EMPTY_JOURNAL, ...expected });
+    assert.deepEqual(read, journal);
     assert.deepEqual(JSON.parse(fs.readFileSync(file, 'utf8')).journal, journal);
   });

@@ -14,7 +14,6 @@ import type {
   Handle,
   Proof,
 } from '../../lib/protocol/protocol.ts';
-import { renameKey } from '../../lib/text/json.ts';
 
 /** The sidecar's persistent state. It is written to the disk before any effect that depends on it. */
 export type Journal = {
@@ -207,7 +206,7 @@ export function readJournal(folder: string): Journal | null {
       fs.readFileSync(path.join(folder, JOURNAL_FILE), 'utf8'),
     );
     if (version !== JOURNAL_VERSION) return null;
-    const restored = fromStoredNames({ ...EMPTY_JOURNAL, ...journal });
+    const restored: Journal = { ...EMPTY_JOURNAL, ...journal };
     for (const revision of revisionsIn(restored))
       if (revision.content in lists) Object.assign(revision, { files: lists[revision.content] });
     return restored;
@@ -216,27 +215,8 @@ export function readJournal(folder: string): Journal | null {
   }
 }
 
-/** Version 1 of the file has other names for two fields. They stay, since a running pod can get another sidecar image. */
-type StoredJournal = Omit<Journal, 'try' | 'refused'> & Record<'try' | 'refused', unknown>;
-
-function toStoredNames(journal: Journal): StoredJournal {
-  return {
-    ...journal,
-    try: renameKey(renameKey(journal.try, 'onDisk', 'placed'), 'message', 'because'),
-    refused: renameKey(journal.refused, 'message', 'because'),
-  };
-}
-
-function fromStoredNames(stored: StoredJournal): Journal {
-  return {
-    ...stored,
-    try: renameKey(renameKey(stored.try, 'placed', 'onDisk'), 'because', 'message'),
-    refused: renameKey(stored.refused, 'because', 'message'),
-  } as Journal;
-}
-
 /** Serializes a journal without its lists of files. The lists may be long and repeated, and `content` identifies each one. */
-export function withoutLists(journal: Journal | StoredJournal): string {
+export function withoutLists(journal: Journal): string {
   return JSON.stringify(journal, (key, value) => (key === 'files' ? [] : value));
 }
 
@@ -257,7 +237,7 @@ export function writeJournal(folder: string, journal: Journal): void {
   );
   writeAtomically(
     path.join(folder, JOURNAL_FILE),
-    `{"version":${JOURNAL_VERSION},"journal":${withoutLists(toStoredNames(journal))},"lists":${lists}}`,
+    `{"version":${JOURNAL_VERSION},"journal":${withoutLists(journal)},"lists":${lists}}`,
   );
 }
 

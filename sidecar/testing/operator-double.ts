@@ -23,7 +23,6 @@ import {
   SUBPROTOCOL,
   type Want,
 } from '../../lib/protocol/protocol.ts';
-import { fromWireNames } from '../../lib/protocol/wire-names.ts';
 import type { TestCa } from './certificate.ts';
 
 /** The bytes of a revision: `{ 'configmaps/web': { 'app.conf': 'x' } }`. */
@@ -85,7 +84,7 @@ export async function operatorDouble(
     tokens.push(request.headers.authorization ?? '');
     socket.on('error', () => undefined);
     socket.on('message', (data: Buffer) => {
-      const frame = fromWireNames(JSON.parse(data.toString())) as FromSidecar;
+      const frame = JSON.parse(data.toString()) as FromSidecar;
       frames.push(frame);
       if (frame.type === 'want' && double.answer === 'files') answerWant(frame, socket);
       for (const wake of waiting.splice(0)) wake();

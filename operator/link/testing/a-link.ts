@@ -18,7 +18,6 @@ import {
   LINK_PATH,
   SUBPROTOCOL,
 } from '../../../lib/protocol/protocol.ts';
-import { encodeSidecarFrame } from '../../../lib/protocol/wire-names.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
 import { claimsOf } from '../authenticate.ts';
 import type { LinkPod } from '../token-review.ts';
@@ -155,7 +154,7 @@ export function aSidecar(stream: WebSocket) {
     stream,
     opened: once(stream, 'open'),
     closed,
-    say: (frame: FromSidecar) => stream.send(encodeSidecarFrame(frame)),
+    say: (frame: FromSidecar) => stream.send(JSON.stringify(frame)),
     next,
     assigned: async () => (await next()) as Assign,
     /** Received frames that `next` has not returned yet. */

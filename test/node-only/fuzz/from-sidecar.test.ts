@@ -56,7 +56,7 @@ const aGoodHello = fc
         agoMs,
       }),
     ),
-    refused: fc.option(fc.record({ ...attemptFields, because: message, agoMs })),
+    refused: fc.option(fc.record({ ...attemptFields, message, agoMs })),
     trying: fc.option(fc.record(attemptFields)),
     booted: fc.boolean(),
   })
@@ -86,7 +86,7 @@ const anAck = fc.record({
       proof: fc.constantFrom('Delivered', 'Confirmed'),
       agoMs,
     }),
-    fc.record({ kind: fc.constant('refused'), because: message, agoMs }),
+    fc.record({ kind: fc.constant('refused'), message, agoMs }),
   ),
   running: fc.option(fc.constant(content)),
   firedAt: fc.option(fc.constant(17)),
