@@ -103,8 +103,6 @@ const Template = z.object({
     .describe('The name of the ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
 });
 
-const sha256 = () => z.string().max(64);
-
 const Condition = conditionOf(
   z
     .enum(['Complete', 'Succeeded'])
@@ -164,21 +162,6 @@ export const ReloadStatus = z.object({
   undoneIn: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe('The later rollout that undid this revision after it had succeeded.'),
-  historyLimit: z
-    .int()
-    .min(0)
-    .optional()
-    .describe(
-      "The policy's revisionHistoryLimit when the rollout finished. The audit uses it to determine which older records were garbage collected.",
-    ),
-  digest: sha256()
-    .optional()
-    .describe(
-      'The SHA-256 of this record, written when the rollout finished. `kubectl reload history --audit` verifies it.',
-    ),
-  previous: sha256()
-    .optional()
-    .describe("The digest of the previous rollout's record, if that record existed."),
   actions: AcknowledgedActions.optional().describe(
     'The results of Abort, Pause, Promote and Approve actions during the rollout.',
   ),

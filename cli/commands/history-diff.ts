@@ -13,7 +13,7 @@ import {
 } from '../cluster/objects.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { renderChanges } from '../show/changes.ts';
-import { auditReloads, auditTable, renderObservedEdits, renderRollouts } from '../show/history.ts';
+import { renderObservedEdits, renderRollouts } from '../show/history.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { clusterCommand } from './command.ts';
 import {
@@ -27,13 +27,11 @@ import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { timeOf } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Reload } from '../../crds/reload.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 
 export const history = clusterCommand<{
   readonly output?: Format;
   readonly observed?: true;
-  readonly audit?: true;
 }>(
   {
     usage: 'history <name>',
@@ -46,21 +44,16 @@ export const history = clusterCommand<{
         '--observed',
         'for a policy that only watches edits (mode: Observe): what each edit of the last 30 days did to pods, and which wave would have stopped it',
       ),
-      new Option(
-        '--audit',
-        'who changed the source, who approved, which pods had the edit, when, and how it ended. Exit code 1 if the record of a rollout (its Reload object) was changed or deleted',
-      ).conflicts('observed'),
       outputOption(),
     ],
   },
-  async ({ cluster, args: [typed = ''], options: { output, observed, audit } }) => {
+  async ({ cluster, args: [typed = ''], options: { output, observed } }) => {
     const policy = await getPolicy(cluster, typed);
     const { name } = policy.metadata;
     if (observed) return showObservedEdits(policy, output);
     const rollouts = rolloutsOf(name, await listReloads(cluster)).toSorted(
       (a, b) => a.spec.rollout - b.spec.rollout,
     );
-    if (audit) return showAudit(policy, rollouts, output);
     const text = renderStructured(asList(rollouts), output);
     if (text !== null) return done(text);
     if (rollouts.length > 0)
@@ -75,31 +68,6 @@ function showObservedEdits(policy: ReloadPolicy, output: Format | undefined): Ou
   if (edits.length === 0) return done('', `${name} has observed no edit: set spec.mode to Observe`);
   const withTimes = edits.map((it) => ({ ...it, at: timeOf(it.at) }));
   return done(renderStructured(withTimes, output) ?? renderObservedEdits(edits, Date.now()));
-}
-
-function showAudit(
-  policy: ReloadPolicy,
-  rollouts: readonly Reload[],
-  output: Format | undefined,
-): Outcome {
-  const { rollout = 0, outcome } = policy.status ?? {};
-  const lastEndedRollout = outcome === undefined ? rollout - 1 : rollout;
-  const { records, problems } = auditReloads(
-    rollouts,
-    policy.spec.revisionHistoryLimit,
-    lastEndedRollout,
-  );
-  const report = {
-    namespace: policy.metadata.namespace,
-    policy: policy.metadata.name,
-    records,
-    problems,
-  };
-  return {
-    exitCode: problems.length === 0 ? 0 : 1,
-    stdout: renderStructured(report, output) ?? auditTable(records),
-    stderr: problems,
-  };
 }
 
 export const diff = clusterCommand(

@@ -1,12 +1,11 @@
 /** Reads the Reloads of a policy. A Reload is the operator's record of a rollout, named `<policy>-<n>`. */
 
-import { Reload, type ReloadSpec, type ReloadStatus } from '../../crds/reload.ts';
+import { Reload, type ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import type { Revision } from '../model/situation.ts';
 import { revisionName } from '../sources/content.ts';
 import type { SourceRef } from '../sources/revisions.ts';
-import { hash } from 'node:crypto';
 import { CACHED_METADATA } from './read-policy.ts';
 import { pickFields } from '../text/json.ts';
 
@@ -106,7 +105,6 @@ const CACHED_STATUS = [
   'awaitsApproval',
   'undoneIn',
   'messages',
-  'digest',
 ] as const;
 
 /** Parses a Reload, and keeps only the fields that the operator reads. Throws if the object does not match the schema. */
@@ -127,51 +125,4 @@ export function knownStatus(
   { written }: { readonly written: ReadonlyMap<string, ReloadStatus> },
 ): ReloadStatus {
   return { ...status, ...written.get(metadata.uid) };
-}
-
-/** The fields that a record's digest covers. They do not change after a rollout has ended. The state of messages still can. */
-const SEALED_SPEC = [
-  'policy',
-  'rollout',
-  'revision',
-  'sources',
-  'from',
-  'fromSources',
-  'change',
-  'changedBy',
-  'reason',
-] as const satisfies readonly (keyof ReloadSpec)[];
-const SEALED_STATUS = [
-  'outcome',
-  'message',
-  'startTime',
-  'completionTime',
-  'waves',
-  'podCounts',
-  'pods',
-  'actions',
-  'historyLimit',
-  'previous',
-] as const satisfies readonly (keyof ReloadStatus)[];
-
-/** Returns the digest of a rollout's record. It covers the digest of the previous record, so the records form a hash chain. */
-export function sealOf(
-  { metadata, spec }: Pick<Reload, 'metadata' | 'spec'>,
-  status: ReloadStatus,
-): string {
-  const record = [
-    metadata.namespace,
-    metadata.name,
-    ...SEALED_SPEC.map((field) => [field, spec[field]]),
-    ...SEALED_STATUS.map((field) => [field, status[field]]),
-    // Records from before this field existed keep their digest.
-    ...(spec.summary === undefined ? [] : [['summary', spec.summary]]),
-  ];
-  return hash('sha256', JSON.stringify(record, sortKeys), 'hex');
-}
-
-/** The API server may give the fields of an object in another order. */
-function sortKeys(_: string, value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
-  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -1,6 +1,5 @@
 /**
- * A *record* is the Reload of one rollout: `web-3` for rollout 3 of the policy `web`. A finished
- * record is *sealed* with a digest of its content.
+ * A *record* is the Reload of one rollout: `web-3` for rollout 3 of the policy `web`.
  * `shop.pass(policy, before, { progress })` runs the history step of one reconcile against a fake
  * API server. `before` and `progress` are the state of the rollout before and after that reconcile.
  */
@@ -12,7 +11,6 @@ import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
-import { sealOf } from '../../../lib/policy/policy-reloads.ts';
 import { ownersOf } from './history.ts';
 
 const aRevision = (n: number) => ({ name: `r${n}`, sources: madeOf(String(n)) });
@@ -103,7 +101,7 @@ test('due notifications are recorded in the write that closes the record', async
   assert.deepEqual(shop.reloads.get('web-3')?.status?.messages, { team: 'Started', pager: 'Due' });
 });
 
-test('a record lists the pods that had the revision before a rollback, and the digest of the previous record', async () => {
+test('a record lists the pods that had the revision before a rollback', async () => {
   const on = (name: string, revision: string) => ({ name, running: { revision }, refused: null });
   const fleet = [
     on('web-b', 'r2'),
@@ -123,16 +121,13 @@ test('a record lists the pods that had the revision before a rollback, and the d
   const next: Progress = { ...rolling, rollout: 4 };
   await shop.pass(policy, { ...failed, outcome: 'RolledBack' }, { progress: next });
   await shop.pass(policy, next, { progress: { ...done, rollout: 4 } });
-  const [third = aReload('none'), fourth = aReload('none')] = ['web-3', 'web-4'].map((name) =>
-    shop.reloads.get(name),
-  );
-  assert.deepEqual(third.status?.pods, { applied: ['web-b'], refused: ['web-a'] });
-  assert.equal(third.status?.digest, sealOf(third, third.status ?? {}));
-  assert.equal(fourth.status?.previous, third.status?.digest);
-  assert.equal(fourth.status?.digest, sealOf(fourth, fourth.status ?? {}));
+  assert.deepEqual(shop.reloads.get('web-3')?.status?.pods, {
+    applied: ['web-b'],
+    refused: ['web-a'],
+  });
 });
 
-test('an undone rollout gets undoneIn once, and its seal stays valid', async () => {
+test('an undone rollout gets undoneIn once', async () => {
   const shop = aShop();
   await shop.pass(policy, idle, { progress: rolling });
   await shop.pass(policy, rolling, { progress: done });
@@ -142,15 +137,12 @@ test('an undone rollout gets undoneIn once, and its seal stays valid', async () 
   const undone: Progress = { ...done, rollout: 4, stable: 'r1' };
   await shop.pass(policy, back, { progress: undone });
   await shop.pass(policy, undone, { progress: undone });
-  const { status = {}, ...record } = shop.reloads.get('web-3') ?? aReload('none');
-  assert.deepEqual(
-    [status.outcome, status.undoneIn, status.digest],
-    ['Succeeded', 4, sealOf(record, status)],
-  );
+  const { status = {} } = shop.reloads.get('web-3') ?? aReload('none');
+  assert.deepEqual([status.outcome, status.undoneIn], ['Succeeded', 4]);
   assert.equal(shop.writes.filter((write) => write === 'patch web-3').length, 2);
 });
 
-test('a record is sealed with its actions and the history limit, and ignores later actions', async () => {
+test('an ended record keeps its actions, and ignores later actions', async () => {
   const shop = aShop();
   const approved = [acknowledged('approve', { wave: 2 })];
   const ended = { ...done, actions: approved };
@@ -162,15 +154,11 @@ test('a record is sealed with its actions and the history limit, and ignores lat
       actions: [...approved, acknowledged('abort', { refused: 'the rollout has ended' })],
     },
   });
-  const { status = {}, ...record } = shop.reloads.get('web-3') ?? aReload('none');
+  const { status = {} } = shop.reloads.get('web-3') ?? aReload('none');
   assert.deepEqual(
-    [status.actions?.map(({ action }) => action), status.historyLimit],
-    [['Approve'], 10],
+    status.actions?.map(({ action }) => action),
+    ['Approve'],
   );
-  assert.equal(status.digest, sealOf(record, status));
-  assert.notEqual(status.digest, sealOf(record, { ...status, actions: [] }));
-  const spec = { ...record.spec, summary: 'another change' };
-  assert.notEqual(status.digest, sealOf({ ...record, spec }, status));
 });
 
 test('a record is not created or closed twice when the watch lags', async () => {

@@ -45,25 +45,19 @@ export async function keepHistory(
   const reloadSpec = reloadSpecOf(observed, policy, after);
   if (reloadSpec !== null) await createReload(policy, reloadSpec, context);
 
-  const statusOf = (reload: Reload) => knownStatus(reload, context.cache.reloads);
-  const statusOfRollout = (rollout: number): ReloadStatus | null => {
-    const reload = reloads.find((it) => it.spec.rollout === rollout);
-    return reload === undefined ? null : statusOf(reload);
-  };
   const transition: Transition = {
     policy,
     before,
     after,
     targetPods,
     now: context.now(),
-    statusOfRollout,
     pods: context.cache.podsOnCandidate.get(uid) ?? null,
     failedLog: context.cache.failedLogs.get(uid) ?? null,
     receivers: context.receiversFor(namespace),
   };
-  // The oldest comes first, because the status of an ended rollout contains the digest of the previous one.
+  // The oldest comes first, so that records end in the order of their rollouts.
   for (const reload of reloads.toSorted((a, b) => a.spec.rollout - b.spec.rollout)) {
-    const currentStatus = statusOf(reload);
+    const currentStatus = knownStatus(reload, context.cache.reloads);
     // `change` is the user's name for an edit. Tools apply the sources before the policy, so a
     // rollout can begin with the previous edit's name. The status then gets the right name.
     const change =
@@ -107,12 +101,11 @@ function cachedFields({
   outcome,
   actions,
   templates,
-  digest,
   undoneIn,
   change,
   awaitsApproval,
 }: ReloadStatus): ReloadStatus {
-  return { outcome, actions, templates, digest, undoneIn, change, awaitsApproval };
+  return { outcome, actions, templates, undoneIn, change, awaitsApproval };
 }
 
 async function createReload(

@@ -1,8 +1,6 @@
 /**
- * Computes the status of a Reload, the record of one rollout, for history.ts to write. When the
- * rollout ends, the record is *sealed*: it gets a digest of its fields and of the previous record's
- * digest, so that later changes can be detected. The field `actions` lists the actions of people,
- * such as pause or abort, that the operator has acknowledged.
+ * Computes the status of a Reload, the record of one rollout, for history.ts to write. The field
+ * `actions` lists the actions of people, such as pause or abort, that the operator has acknowledged.
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
@@ -14,7 +12,6 @@ import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { TargetPod, Millis, Progress } from '../../../lib/model/situation.ts';
 import { wavesOf } from '../../../lib/policy/policy-status.ts';
 import { DUE } from '../messages/message.ts';
-import { sealOf } from '../../../lib/policy/policy-reloads.ts';
 import type { Outcome } from '../../../crds/rollout.ts';
 import { toProse } from '../../../lib/policy/prose.ts';
 
@@ -36,8 +33,6 @@ export type Transition = {
   readonly after: Progress;
   readonly targetPods: readonly TargetPod[];
   readonly now: Millis;
-  /** The status of the Reload of an earlier rollout. Null if that Reload is gone. */
-  readonly statusOfRollout: (rollout: number) => ReloadStatus | null;
   /** The pods that had the candidate when a rollout ended or began to roll back. */
   readonly pods: PodsOnCandidate | null;
   /** The log of a container that failed, if this leader has read one. */
@@ -54,7 +49,7 @@ export function buildReloadStatus(
 ): ReloadStatus {
   const { rollout } = reload.spec;
   const withTemplates = { ...currentStatus, ...releasedTemplates(reload, rollout, transition) };
-  // The record is sealed.
+  // The record of an ended rollout is final.
   if (currentStatus.outcome !== undefined)
     return { ...withTemplates, ...undoneFields(reload, rollout, currentStatus, transition) };
   const running = {
@@ -63,7 +58,7 @@ export function buildReloadStatus(
     ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
     ...acknowledgedIn(rollout, currentStatus, transition),
   };
-  return { ...running, ...finalRecordFields(reload, rollout, running, transition) };
+  return { ...running, ...finalRecordFields(reload, rollout, transition) };
 }
 
 /** The wave that is waiting for approval. */
@@ -83,7 +78,7 @@ function approvalFields(
 
 /**
  * Sets `undoneIn` on a successful rollout if a later rollout has returned to the revision before
- * it, or if a person has undone it. The digest does not cover this field.
+ * it, or if a person has undone it.
  */
 function undoneFields(
   { spec }: Reload,
@@ -103,14 +98,12 @@ function undoneFields(
   return isBackOnPredecessor || isUndoneByPerson ? { undoneIn: after.rollout } : {};
 }
 
-/** The final fields of a record, with its digest. Empty while its rollout runs. */
+/** The final fields of a record. Empty while its rollout runs. */
 function finalRecordFields(
-  reload: Reload,
+  { spec, status }: Reload,
   rollout: number,
-  { actions }: ReloadStatus,
   transition: Transition,
 ): ReloadStatus {
-  const { spec, status } = reload;
   const { after, targetPods, receivers } = transition;
   // The policy has not reached this number. The Reload belongs to an earlier policy of the same name.
   if (rollout > after.rollout) return {};
@@ -126,20 +119,16 @@ function finalRecordFields(
   const initialMarks = Object.fromEntries(receivers.map((name) => [name, DUE]));
   const messages =
     receivers.length === 0 ? {} : { messages: { ...initialMarks, ...status?.messages } };
-  const previousDigest = transition.statusOfRollout(rollout - 1)?.digest;
   const keepsRevision = spec.from === spec.revision;
   const podsOfRollout = keepsRevision ? replacedPods(targetPods, ownProgress) : targetPods;
-  const record = {
+  return {
     ...end,
     ...times,
     podCounts: countPods(podsOfRollout, ownProgress, spec.revision),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
-    ...(actions !== undefined && { actions }),
-    historyLimit: transition.policy.spec.revisionHistoryLimit,
-    ...(previousDigest !== undefined && { previous: previousDigest }),
+    conditions: finalConditions(end.outcome, end.message ?? '', transition.now),
+    ...messages,
   };
-  const conditions = finalConditions(end.outcome, end.message ?? '', transition.now);
-  return { ...record, conditions, digest: sealOf(reload, record), ...messages };
 }
 
 function finalConditions(

@@ -38,8 +38,6 @@ const Message = z.object({
   /** For AwaitingApproval: the wave, and the command that approves it. */
   wave: z.number().optional(),
   command: z.string().optional(),
-  /** For an outcome: the digest of the rollout's record. A copy outside the cluster shows whether the record was changed. */
-  digest: z.string().optional(),
   /** The whole message in one sentence, for people. */
   text: z.string(),
 });
@@ -108,7 +106,7 @@ function messageOf(
   const change = status.change ?? spec.change;
   const isApproval = kind === 'AwaitingApproval' && wave !== null;
   const isAboutEnd = kind !== 'Started' && !isApproval;
-  const { completionTime, message, digest }: typeof status = isAboutEnd ? status : {};
+  const { completionTime, message }: typeof status = isAboutEnd ? status : {};
   const time = kind === 'Started' ? creationTimestamp : completionTime;
   const reason = oneLine(message ?? spec.reason);
   const command = isApproval
@@ -132,7 +130,6 @@ function messageOf(
     reason,
     ...(isApproval && { wave }),
     ...(command !== undefined && { command }),
-    ...(digest !== undefined && { digest }),
     text: `${subject} ${shortenDigests(describe())}`,
   };
 

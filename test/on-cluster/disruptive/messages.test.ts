@@ -1,5 +1,5 @@
 /**
- * Notifications, traces and the audit trail of rollouts.
+ * Notifications, traces and the history of rollouts.
  *
  * `listener` is one HTTP server that stands in for the receivers and the trace collector.
  * `listener.heard(path)` returns the requests that it got on that path.
@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
-import type { Audit } from '../../../cli/show/history.ts';
+import type { Reload } from '../../../crds/reload.ts';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { linesOf } from '../../support/containers.ts';
 import { createFleet } from '../../support/fleet.ts';
@@ -24,7 +24,7 @@ const TEMPLATE = '{"title": "{{policy}} {{kind}}", "dedup": "{{id}}"}';
 const SIGNING_KEY = 'a key of this test';
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 1s, approval: Required }]';
 
-story('two rollouts are announced, traced and audited', async (stage) => {
+story('two rollouts are announced, traced and recorded', async (stage) => {
   const { namespace, cluster, operator, t } = stage;
   const listener = await createListener();
   // A fake SQS. `make suite NAME=partners` tests the real brokers.
@@ -145,67 +145,35 @@ story('two rollouts are announced, traced and audited', async (stage) => {
   );
 
   await t.test(
-    'the audit matches the messages, and detects a changed or deleted record',
+    'the history says who edited, who approved, and which pods had the edit',
     async () => {
-      const inFleet = ['-n', fleet.namespace];
-      const audit = async () => {
-        const { status, stdout } = await plugin([
-          'history',
-          'web',
-          '--audit',
-          '-o',
-          'json',
-          ...inFleet,
-        ]);
-        return { status, ...(JSON.parse(stdout) as Audit) };
-      };
-      const { status, records, problems } = await audit();
-      assert.deepEqual([status, problems], [0, []]);
+      const { status, stdout } = await plugin([
+        'history',
+        'web',
+        '-o',
+        'json',
+        '-n',
+        fleet.namespace,
+      ]);
+      assert.equal(status, 0);
+      const { items } = JSON.parse(stdout) as { items: readonly Reload[] };
       assert.deepEqual(
-        records.map(({ outcome, seal }) => `${outcome} ${seal}`),
-        ['Succeeded Sealed', 'RolledBack Sealed'],
+        items.map((it) => it.status?.outcome),
+        ['Succeeded', 'RolledBack'],
       );
-      const [first, second] = records;
-      assert.match(first?.changedBy ?? '', /^kubectl/);
+      const [first] = items;
+      assert.match(first?.spec.changedBy ?? '', /^kubectl/);
       assert.deepEqual(
-        [first?.approvals[0]?.by, first?.actions?.[0]?.action],
+        [first?.status?.waves?.[1]?.approvedBy, first?.status?.actions?.[0]?.action],
         ['field manager kubectl-create', 'Approve'],
       );
       assert.deepEqual(
-        first?.pods?.applied,
+        first?.status?.pods?.applied,
         fleet
           .pods()
           .map(({ metadata }) => metadata.name)
           .toSorted(),
       );
-      assert.deepEqual(
-        [first?.digest, second?.digest],
-        uniqueEvents(listener).flatMap(({ data }) => data.digest ?? []),
-      );
-      assert.equal(second?.previous, first?.digest);
-
-      const assertAuditFinds = async (problem: RegExp) => {
-        const found = await audit();
-        assert.equal(found.status, 1);
-        assert.match(found.problems.join('\n'), problem);
-      };
-      const edit = (step: object) =>
-        kubectl([
-          'patch',
-          'reload',
-          'web-1',
-          ...inFleet,
-          '--subresource=status',
-          '--type=json',
-          '-p',
-          JSON.stringify([step]),
-        ]);
-      await edit({ op: 'replace', path: '/status/actions/0/by', value: 'bob' });
-      await assertAuditFinds(/^rollout 1: its record was changed/);
-      await edit({ op: 'remove', path: '/status/digest' });
-      await assertAuditFinds(/^rollout 1: its record is not the one that rollout 2 came after/m);
-      await kubectl(['delete', 'reload', 'web-1', ...inFleet]);
-      await assertAuditFinds(/^rollout 1: its record is missing/);
     },
   );
 });
@@ -259,7 +227,7 @@ function tracesTo(listener: Listener): readonly object[] {
 type CloudEvent = {
   readonly id: string;
   readonly type: string;
-  readonly data: { readonly text: string; readonly command?: string; readonly digest?: string };
+  readonly data: { readonly text: string; readonly command?: string };
 };
 
 function events(listener: Listener): readonly (CloudEvent & Pick<ReceivedRequest, 'isAnswered'>)[] {

@@ -15,22 +15,8 @@ export function secretsStay({ broken }: Judge): Partial<Hooks> {
     onOperatorOutput: (_, output, where) => {
       if (where === 'configmaps') return;
       const text = JSON.stringify(output);
-      const withoutRecordDigests =
-        where === 'reloads' ? JSON.stringify(output, dropRecordDigests) : text;
-      if (text.replaceAll(QUOTED_CHANGE, '').includes(SECRET) || DIGEST.test(withoutRecordDigests))
+      if (text.replaceAll(QUOTED_CHANGE, '').includes(SECRET) || DIGEST.test(text))
         broken('no log, event or status contains source content (I9)', `${where}: ${text}`);
     },
   };
-}
-
-/**
- * A JSON replacer that drops the digests of a Reload's record. They cover the record's own fields,
- * and no content: see lib/policy/policy-reloads.ts.
- */
-function dropRecordDigests(field: string, value: unknown): unknown {
-  return (field === 'digest' || field === 'previous') &&
-    typeof value === 'string' &&
-    value.length === 64
-    ? undefined
-    : value;
 }
