@@ -1,4 +1,4 @@
-/** HTTP clients that reach pods and Services through the API server's proxy, because the CLI runs outside of the cluster. */
+/** An HTTP client that reaches Services through the API server's proxy, because the CLI runs outside of the cluster. */
 
 import type { HttpAnswer, HttpClient } from '../../lib/http/http-client.ts';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -6,19 +6,6 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import { readAtMost } from '../../lib/limits/limiters.ts';
 
 type Api = Pick<Kube, 'watch'>;
-
-/** Sends HTTP requests to pods through the API server. The host of a request is the pod's name. The user needs `get` on `pods/proxy`. */
-export function createPodProxy(kube: Api, namespace: string): HttpClient {
-  return createProxy(kube, (host) => ({ namespace, plural: 'pods', name: host }));
-}
-
-/** Sends HTTP requests to Services through the API server. The user needs `get` on `services/proxy`. */
-export function createServiceProxy(kube: Api): HttpClient {
-  return createProxy(kube, (host) => {
-    const { service, namespace } = parseServiceHost(host) ?? { service: host, namespace: '' };
-    return { namespace, plural: 'services', name: service };
-  });
-}
 
 /** Parses `prometheus.monitoring` or `prometheus.monitoring.svc.cluster.local`. Returns null for a host of another form. */
 export function parseServiceHost(
@@ -29,25 +16,20 @@ export function parseServiceHost(
   return service && namespace ? { service, namespace } : null;
 }
 
-type Target = {
-  readonly namespace: string;
-  readonly plural: 'pods' | 'services';
-  readonly name: string;
-};
-
-function createProxy(kube: Api, targetOf: (host: string) => Target): HttpClient {
+/** Sends HTTP requests to Services through the API server. The user needs `get` on `services/proxy`. */
+export function createServiceProxy(kube: Api): HttpClient {
   return async ({ origin, path, body, timeoutMs, maxBytes }, signal) => {
     const [, scheme = '', host = '', port] =
       /^(https?):\/\/([^/:]+)(?::([0-9]+))?$/.exec(origin) ?? [];
-    const { namespace, plural, name } = targetOf(host);
-    const target = `${scheme === 'https' ? 'https:' : ''}${name}:${port ?? (scheme === 'https' ? 443 : 80)}`;
+    const { service, namespace } = parseServiceHost(host) ?? { service: host, namespace: '' };
+    const target = `${scheme === 'https' ? 'https:' : ''}${service}:${port ?? (scheme === 'https' ? 443 : 80)}`;
     // The proxy is called with GET only, so a form body becomes the query string.
     const query = body === undefined ? '' : `?${body}`;
     const signalWithTimeout = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
     try {
       // `kube.watch` streams any response. `watch: undefined` leaves out its query parameter.
       const stream = await kube.watch(
-        `/api/v1/namespaces/${namespace}/${plural}/${target}/proxy${path}${query}`,
+        `/api/v1/namespaces/${namespace}/services/${target}/proxy${path}${query}`,
         {
           query: { watch: undefined },
           signal: signalWithTimeout,
@@ -70,7 +52,7 @@ function createProxy(kube: Api, targetOf: (host: string) => Target): HttpClient 
 }
 
 /**
- * Our client throws for every error status, including one that the pod or Service itself sent. Such
+ * Our client throws for every error status, including one that the Service itself sent. Such
  * a response has no Kubernetes reason, so the client names it `HTTP500`, for example, or
  * `UnknownKind` for a 404. It becomes an ordinary answer. The API server's own errors are rethrown,
  * except for ServiceUnavailable.

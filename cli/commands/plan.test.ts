@@ -12,7 +12,7 @@ import { renderPlan, type PlanFacts } from './render-plan.ts';
 const FACTS: PlanFacts = {
   policy: aPolicy(healthy),
   specDiff: '',
-  pods: { total: 10, managed: 10, unready: [] },
+  pods: { total: 10, managed: 10 },
   freeze: null,
   sourceDiff: 'ConfigMap web-config, a: new, 1 byte\n',
   forbiddenSources: new Map(),
@@ -20,7 +20,6 @@ const FACTS: PlanFacts = {
   olderPolicy: null,
   isCandidate: false,
   reloads: [],
-  gates: [],
   now: NOW,
 };
 
@@ -34,8 +33,7 @@ At most 2 of 10 pods are unavailable at once.
 It takes 62s of bakes at least, not counting approvals: there is no successful rollout yet to estimate the rest from.
 A bake is extended until the readiness probes of reloaded pods have had time to fail.
 
-Gates, in each bake:
-  readiness: every updated pod is Ready, and none of its containers restarts; now 10 of 10 are Ready
+Gates, in each bake: readiness, errors
 `;
 
 test('a plan shows the changes, the pods in each wave, the duration and the gates', () => {
@@ -76,8 +74,8 @@ test('the plan reports that it cannot tell whether a forbidden source has change
 });
 
 const window = (cron: string) => ({ windows: [{ cron, duration: '1h' }] });
-const pods = (total: number, managed: number, unready: readonly string[] = []) => ({
-  pods: { total, managed, unready },
+const pods = (total: number, managed: number) => ({
+  pods: { total, managed },
 });
 
 // NOW is 10:45 UTC on 2026-11-02, and each window is open for one hour.
@@ -144,14 +142,13 @@ for (const [overrides, expected, why] of [
     'some pods are not managed',
   ],
   [
-    pods(5, 5, ['a', 'b', 'c', 'd']),
-    '  readiness: every updated pod is Ready, and none of its containers restarts; now 1 of 5 are Ready, and not a, b, c and more',
-    'pods are not Ready',
-  ],
-  [
-    { gates: [{ name: 'errors', result: '0.5 is\nabove 0.01' }] },
-    '  errors: 0.5 is above 0.01',
-    "a gate's current result is shown on one line",
+    {
+      policy: aPolicy(healthy, 'web', {
+        gates: { http: [{ name: 'health', port: 80, path: '/' }] },
+      }),
+    },
+    'Gates, in each bake: readiness, health, errors',
+    'the policy has its own gate',
   ],
 ] as const)
   test(`the plan lists obstacles and checks: ${why}`, () => {
@@ -203,5 +200,5 @@ for (const [extraPod, why] of [
       end: ({ stdout }) => void (printed = stdout),
     });
     await program.parseAsync(['plan', 'web'], { from: 'user' });
-    assert.match(printed, /100% +2 .*At most 1 of 2 pods.*now 2 of 2 are Ready/s);
+    assert.match(printed, /100% +2 .*At most 1 of 2 pods/s);
   });

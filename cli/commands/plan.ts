@@ -19,9 +19,8 @@ import {
   rolloutsOf,
 } from '../cluster/objects.ts';
 import { readFreeze } from '../cluster/operators.ts';
-import { isReady, managedBy, listPods, withoutSurge } from '../cluster/pods.ts';
+import { managedBy, listPods, withoutSurge } from '../cluster/pods.ts';
 import { collectValues, fileOption } from '../manifests/files.ts';
-import { previewGates } from '../preview/gates.ts';
 import {
   readProposal,
   runChecker,
@@ -108,7 +107,6 @@ export const plan = clusterCommand<Options>(
       pods: {
         total: pods.length,
         managed: managed.length,
-        unready: managed.filter((pod) => !isReady(pod)).map((pod) => pod.name),
       },
       freeze,
       sourceDiff: renderChanges(stableContents, proposedContents, screen.paint),
@@ -126,7 +124,6 @@ export const plan = clusterCommand<Options>(
       ),
       olderPolicy: findOlderPolicy(policy, pods, policies),
       reloads: rolloutsOf(policy.metadata.name, reloads),
-      gates: await previewGates(cluster.kube, policy, pods),
       now: Date.now(),
     });
     return { ...done(text), exitCode: preflightFailure === null ? 0 : 1, stderr };

@@ -5,9 +5,7 @@ import type { Reload } from '../../crds/reload.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import { timeOf } from '../../crds/kind.ts';
 import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
 import type { Millis } from '../../lib/model/situation.ts';
-import type { GatePreview } from '../preview/gates.ts';
 import { estimateRollout } from '../show/estimate.ts';
 import { formatDuration, renderTable } from '../show/screen.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/index.ts';
@@ -26,11 +24,9 @@ export type PlanFacts = {
   readonly now: Millis;
   /** The diff of the policy's spec. Null if the policy is not in the cluster yet. */
   readonly specDiff: string | null;
-  /** `unready` has the names of the managed pods that are not Ready. */
   readonly pods: {
     readonly total: number;
     readonly managed: number;
-    readonly unready: readonly string[];
   };
   /** The diff of the sources against stable. */
   readonly sourceDiff: string;
@@ -38,7 +34,6 @@ export type PlanFacts = {
   readonly forbiddenSources: ReadonlyMap<string, string>;
   /** The policy's rollouts, oldest first. */
   readonly reloads: readonly Reload[];
-  readonly gates: readonly GatePreview[];
 };
 
 const EXTENDED_BAKE =
@@ -54,7 +49,7 @@ export function renderPlan(facts: PlanFacts): string {
       ? `${name}: its sources are not known yet: the operator finds them in the pods\n`
       : `${name}: nothing would be rolled out: the sources match the stable revision\n`;
   if (hasNoSourceChange && specDiff === '') return noChangeMessage;
-  const { waves, maxUnavailable } = toPlannerPolicy(policy.spec);
+  const { waves, maxUnavailable, gates } = toPlannerPolicy(policy.spec);
   const rows = waves.map(({ upTo, bakeMs, minBakeMs = bakeMs, approval }, i) =>
     [
       i + 1,
@@ -65,10 +60,7 @@ export function renderPlan(facts: PlanFacts): string {
     ].map(String),
   );
   const maxUnavailableLine = `At most ${allowedUnavailable(maxUnavailable, pods.managed)} of ${pods.managed} pods are unavailable at once.`;
-  const gateLines = [
-    describeReadinessGate(facts),
-    ...facts.gates.map((gate) => `${gate.name}: ${oneLine(gate.result)}`),
-  ];
+  const gateNames = ['readiness', ...gates.map((gate) => gate.name)];
   const { ms, message: duration } = estimateRollout(waves, reloads, pods.managed || undefined);
   const paragraphs = [
     specDiff ??
@@ -86,7 +78,7 @@ export function renderPlan(facts: PlanFacts): string {
       ...(policy.spec.handle.restart ? [] : [EXTENDED_BAKE]),
       ...describeHolds(facts, ms),
     ]),
-    lines(['Gates, in each bake:', ...gateLines.map((line) => `  ${line}`)]),
+    `Gates, in each bake: ${gateNames.join(', ')}\n`,
   ];
   return paragraphs.filter((it) => it !== '').join('\n');
 }
@@ -99,18 +91,6 @@ function describeUnmanaged({ total, managed }: PlanFacts['pods']): readonly stri
     : [
         `${unmanaged} of ${total} pods ${unmanaged === 1 ? 'is' : 'are'} not protected: edits reach them without waves.`,
       ];
-}
-
-function describeReadinessGate({ policy, pods: { managed, unready } }: PlanFacts): string {
-  const { restarts } = policy.spec.gates.readiness;
-  const restartRule =
-    restarts === 0
-      ? 'none of its containers restarts'
-      : `its containers restart at most ${restarts} times`;
-  const rule = `readiness: every updated pod is Ready, and ${restartRule}`;
-  if (managed === 0) return rule;
-  const unreadyNames = unready.slice(0, 3).join(', ') + (unready.length > 3 ? ' and more' : '');
-  return `${rule}; now ${managed - unready.length} of ${managed} are Ready${unready.length > 0 ? `, and not ${unreadyNames}` : ''}`;
 }
 
 function lines(all: readonly string[]): string {

@@ -6,7 +6,6 @@ export { planBaseline } from './before-and-after.ts';
 export { mayEndWatch, maySucceedEarly } from './early-success.ts';
 export { evictedCanaries } from './evicted.ts';
 export { stableRecoveredAt, weighFailures } from './evidence.ts';
-export { faultIn } from './gate-faults.ts';
 export { findWaveFinding, sayGates } from './gate-summary.ts';
 export { judgeWave, type WaveVerdict } from './judge.ts';
 export { judgeGates } from './measured-gates.ts';

@@ -1,14 +1,12 @@
 /** Runs each `kubectl reload` command on four nginx pods, and compares the output with cli.golden.txt. */
 
 import assert from 'node:assert/strict';
-import { before } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { CANARY } from '../../support/canary.ts';
 import type { Fleet } from '../../support/fleet.ts';
-import { importImage, kubectl } from '../../support/kubectl.ts';
+import { kubectl } from '../../support/kubectl.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { type Ended, plugin } from '../../support/plugin.ts';
-import { prometheus } from '../../support/prometheus.ts';
 import { storiesOf } from '../../support/story.ts';
 import { transcript } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
@@ -24,8 +22,6 @@ const QUICK = WITH_APPROVAL.map(({ upTo }) => ({ upTo, bake: '1s' }));
 const FLEET = nginxFleet({ replicas: 4, waves: WITH_APPROVAL, maxUnavailable: '50%' });
 
 const POLICY = FLEET.manifests.policy;
-
-before(() => importImage('prometheus'));
 
 const story = storiesOf(FLEET);
 
@@ -109,14 +105,13 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
   });
 
   await step(
-    'a plan of a policy that is edited, with a gate that holds and one that nobody can measure, and of policies that are not there yet',
+    'a plan of a policy with new gates, and of policies that are not there yet',
     async () => {
-      const address = await prometheus(namespace);
       const gates = `
   gates:
     http: [{ name: health, port: 8080, path: /healthz, expect: { matches: ready } }]
     metrics:
-      - { name: errors, prometheus: { address: '${address}', query: vector(0.5) }, max: "1" }
+      - { name: errors, prometheus: { address: 'http://prometheus.${namespace}:9090', query: vector(0.5) }, max: "1" }
       - { name: slow, prometheus: { address: 'http://nobody.${namespace}', query: slow }, max: "1" }
 `;
       await reload('plan -f - --with hack/demo/edits/1-good.yaml', `${POLICY}${gates}`);
