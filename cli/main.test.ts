@@ -5,7 +5,6 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { test } from 'node:test';
 
-const GOLDEN = 'cli/manifests/golden/web.in.yaml';
 /** The test's own time limit cannot end a `spawnSync`. */
 const SPAWN = { encoding: 'utf8', timeout: 120_000, killSignal: 'SIGKILL' } as const;
 
@@ -17,76 +16,45 @@ function reload(args: readonly string[], input = '') {
   return { status, stdout, stderr };
 }
 
-test('inject reads a file or stdin, and writes the given image and operator address', () => {
-  const { status, stdout, stderr } = reload([
-    'inject',
-    '-f',
-    GOLDEN,
-    '--image',
-    'registry.example.com/sidecar:1',
-    '--operator',
-    '10.0.0.1:8443',
-  ]);
-  assert.deepEqual({ status, stderr }, { status: 0, stderr: '' });
-  assert.match(stdout, /image: registry.example.com\/sidecar:1\n/);
-  assert.match(stdout, /value: 10.0.0.1:8443\n/);
-  assert.equal(reload(['inject', '-f', '-'], stdout).stdout, stdout);
-});
-
-test('inject accepts several files, and a policy in a separate file', () => {
-  const { status, stdout } = reload(
-    ['inject', '-f', '-', '-f', GOLDEN, '--policy', 'examples/nginx/3-policy.yaml'],
-    'a: 1\n',
-  );
-  assert.equal(status, 0);
-  assert.match(stdout, /^a: 1\n---\n# My web/);
-});
-
 const POD_WITHOUT_CONFIG =
   'kind: Pod\nmetadata: { name: web, labels: { app: web } }\nspec: { containers: [{ name: nginx }] }\n';
 
 for (const [title, args, input, status, expectedStderr] of [
   [
     'a refused pod',
-    ['inject', '-f', '-', '--policy', 'examples/nginx/3-policy.yaml'],
+    ['lint', '-f', '-', '-f', 'examples/nginx/3-policy.yaml'],
     POD_WITHOUT_CONFIG,
     1,
     /^-, document 1: Pod web is refused by policy web: no volume/,
   ],
   [
-    'inject without a policy',
-    ['inject', '-f', '-'],
+    'lint without a policy',
+    ['lint', '-f', '-'],
     POD_WITHOUT_CONFIG,
     2,
     /^there is no ReloadPolicy/,
   ],
   [
-    'inject without a file',
-    ['inject'],
+    'lint without a file',
+    ['lint'],
     '',
     2,
     /^error: required option '-f, --filename <file>' not specified/,
   ],
   [
     'a missing file',
-    ['inject', '-f', 'nowhere.yaml'],
+    ['lint', '-f', 'nowhere.yaml'],
     '',
     2,
     /no such file or directory, open 'nowhere.yaml'/,
   ],
-  [
-    'an unknown command',
-    ['injct'],
-    '',
-    2,
-    /^error: unknown command 'injct'\n\(Did you mean inject\?\)/,
-  ],
+  ['an unknown command', ['lnt'], '', 2, /^error: unknown command 'lnt'\n\(Did you mean lint\?\)/],
   [
     'an unknown option',
-    ['inject', '-f', '-', '--imag', 'x'],
+    ['lint', '-f', '-', '--filenam', 'x'],
     '',
     2,
-    /^error: unknown option '--imag'\n\(Did you mean --image\?\)/,
+    /^error: unknown option '--filenam'\n\(Did you mean --filename\?\)/,
   ],
   ['an empty command line', [], '', 2, /^Usage: kubectl reload COMMAND/],
 ] as const) {
@@ -98,17 +66,21 @@ for (const [title, args, input, status, expectedStderr] of [
 }
 
 test('asking for help is not an error', () => {
-  const { status, stdout } = reload(['inject', '--help']);
+  const { status, stdout } = reload(['lint', '--help']);
   assert.equal(status, 0);
-  assert.match(stdout, /--policy <file> +a file with a ReloadPolicy/);
+  assert.match(stdout, /--filename <file> +a file of manifests/);
 });
 
 test('a failure to write the output is reported', () => {
   const full = openSync('/dev/full', 'w');
-  const { status, stderr } = spawnSync(process.execPath, ['cli/main.ts', 'inject', '-f', GOLDEN], {
-    ...SPAWN,
-    stdio: ['ignore', full, 'pipe'],
-  });
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    ['cli/main.ts', 'lint', '-f', 'examples/nginx/3-policy.yaml'],
+    {
+      ...SPAWN,
+      stdio: ['ignore', full, 'pipe'],
+    },
+  );
   closeSync(full);
   assert.equal(status, 1);
   assert.match(stderr, /^could not write the output: ENOSPC/);

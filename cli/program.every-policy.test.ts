@@ -144,7 +144,6 @@ const CASES: readonly (readonly [
   ['doctor', atRest, /✓ policy web\n/, /it has not been reconciled yet/],
   ['doctor web-1', atRest, /✓ a policy selects the pod/, /✓ a policy selects the pod/],
   [`lint -f ${FILE}`, atRest, LINT_SUMMARY, LINT_SUMMARY],
-  [`inject -f ${FILE}`, atRest, /^{[^]*"containers"/, /^{[^]*"containers"/],
   [
     'status',
     atRest,

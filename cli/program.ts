@@ -5,7 +5,7 @@ import { createCluster, allContexts, type Cluster, type ClusterFlags } from './c
 import type { CommandEntry, CommandContext } from './commands/command.ts';
 import { doctor, version } from './commands/doctor.ts';
 import { diff, history } from './commands/history-diff.ts';
-import { init, inject, lint } from './commands/manifests.ts';
+import { init, lint } from './commands/manifests.ts';
 import { get, status } from './commands/get-status.ts';
 import { leave, pin, uninstall } from './commands/pin-leave.ts';
 import { off, on } from './commands/off-on.ts';
@@ -34,7 +34,7 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   Recovery: [undo, abort, retry, freeze, unfreeze, off, on],
   Rollout: [approve, pause, resume, promote],
   Pipeline: [lint, plan, wait],
-  Setup: [init, inject, pin, leave, uninstall, version],
+  Setup: [init, pin, leave, uninstall, version],
 };
 
 export const commands: readonly CommandEntry[] = Object.values(GROUPS).flat();

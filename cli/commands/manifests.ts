@@ -1,19 +1,17 @@
-/** The commands that check or print manifests: `lint`, `inject` and `init`. */
+/** The commands that check or print manifests: `lint` and `init`. */
 
 import { InvalidArgumentError, Option } from 'commander';
 import type { DeliveryFields } from '../../lib/delivery/delivery-fields.ts';
 import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
 import { isObject } from '../../lib/text/json.ts';
-import { collectValues, fileOption, parseObjects, readFiles } from '../manifests/files.ts';
-import { injectInto } from '../manifests/inject.ts';
+import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { lintFiles } from '../manifests/lint.ts';
 import { type AnnotatedObject, migrateObjects, readNamespace } from '../migrate/migrate.ts';
 import { previewLabel, readSurroundings, type Surroundings } from '../preview/label.ts';
 import { filesOrClusterCommand, offlineCommand } from './command.ts';
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
-import { type InjectOptions } from '../../lib/inject/inject.ts';
 import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
 import type { RawWorkload, WorkloadKind } from '../../lib/kube/workloads.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
@@ -29,38 +27,6 @@ export const lint = offlineCommand<{ readonly filename: readonly string[] }>(
       '0 no mistake; 1 a mistake; 2 the files or the command line are wrong; 3 you can apply the policy, but it checks the apps too little after an edit. The output says what to change.',
   },
   ({ options: { filename } }) => lintFiles(readFiles(filename)),
-);
-
-type InjectFlags = InjectOptions & {
-  readonly filename: readonly string[];
-  readonly policy?: readonly string[];
-};
-
-export const inject = offlineCommand<InjectFlags>(
-  {
-    usage: 'inject',
-    summary: 'Add the sidecar to manifests',
-    description:
-      'print your manifests with the sidecar added, as our admission webhook would add it to pods. Comments and the order of fields are kept',
-    example: 'kubectl reload inject -f policy.yaml -f web.yaml > injected.yaml',
-    options: [
-      fileOption().makeOptionMandatory(),
-      new Option(
-        '--policy <file>',
-        'a file with a ReloadPolicy, if the other files do not have it; repeatable',
-      ).argParser(collectValues),
-      new Option('--image <ref>', "the sidecar's image").default(
-        'localhost/fleet-reload-sidecar:dev',
-      ),
-      new Option('--operator <host:port>', 'the address of the operator').default(
-        'fleet-reload.fleet-reload-system.svc:8443',
-      ),
-    ],
-    exitCodes:
-      '0 done; 1 a pod cannot get the sidecar: stderr says why, and no manifest is printed; 2 the files or the command line are wrong.',
-  },
-  ({ options: { filename, policy = [], image, operator } }) =>
-    injectInto(readFiles(filename), readFiles(policy), { image, operator }),
 );
 
 type HttpGate = { readonly port: number; readonly path: string };

@@ -167,7 +167,7 @@ export function webhookMissing(
   { namespace, name, webhook, webhookReady }: Operator,
 ): string | null {
   if (found === null)
-    return `there is no MutatingWebhookConfiguration ${webhook}: upgrade the release to create it, or add the sidecar to your manifests with \`inject\``;
+    return `there is no MutatingWebhookConfiguration ${webhook}: upgrade the release to create it`;
   if (
     !found.webhooks?.every(
       ({ clientConfig }) => clientConfig.caBundle && clientConfig.service?.path,

@@ -164,7 +164,7 @@ test('config that no written policy lists is a gap', () => {
   assert.equal(gapsOf(policyOf({ sources: [] })), '');
 });
 
-test("kustomize's hash and the additions of inject are no gap", () => {
+test("kustomize's hash and the volumes of a handwritten sidecar are no gap", () => {
   const volumes = [
     { name: 'generated', configMap: { name: 'web-7c8d9bk4t2' } },
     { name: 'seed', configMap: { name: 'web-stable' } },

@@ -160,7 +160,7 @@ export function findUnlistedSources(
     isGenerated(policy) || policy.spec.sources.length === 0;
   if (enforcing.length === 0 || enforcing.some(coversAll)) return [];
   const listed = enforcing.flatMap(sourcesOfPolicy);
-  // `kubectl reload inject` adds the sidecar's logins and our stable copies to the template.
+  // A sidecar in the template mounts its logins and our stable copies.
   const volumes = template.spec.volumes?.filter(({ name }) => !LOGIN_VOLUME.test(name)) ?? [];
   const unlisted = configIn({ ...template.spec, volumes }).filter((reference) => {
     const { isLive, hasStable } = indexReferences([reference, withoutHash(reference)]);

@@ -4,14 +4,13 @@ import { z } from 'zod';
 import { readFileSync, readSync } from 'node:fs';
 import { Option } from 'commander';
 import { Misuse, describeError } from '../terminal/outcome.ts';
-import { parseManifests, type Manifest } from './yaml-documents.ts';
+import { parseManifests } from './yaml-documents.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { checkExpressions } from '../../crds/re2.ts';
 import { tooLarge } from '../../lib/policy/read-policy.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { isObject } from '../../lib/text/json.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
-import { Problem } from '../../lib/text/problem.ts';
 
 export type ManifestFile = { readonly name: string; readonly text: string };
 
@@ -72,12 +71,9 @@ export function collectValues(
 export type LocatedObject = { readonly location: string; readonly value: unknown };
 
 /** Splits a file into its YAML documents. Throws `Misuse` for invalid YAML. */
-export function parseDocuments({
-  name,
-  text,
-}: ManifestFile): readonly (Manifest & LocatedObject)[] {
-  return withFileName(name, () => parseManifests(text)).map((manifest, i) => ({
-    ...manifest,
+function parseDocuments({ name, text }: ManifestFile): readonly LocatedObject[] {
+  return withFileName(name, () => parseManifests(text)).map((value, i) => ({
+    value,
     location: `${name}, document ${i + 1}`,
   }));
 }
@@ -101,7 +97,7 @@ export function parseOrReport(
 }
 
 /** `kubectl get -o yaml` wraps several objects in a `List`. */
-export function isList(object: unknown): object is { readonly items: readonly unknown[] } {
+function isList(object: unknown): object is { readonly items: readonly unknown[] } {
   return isObject(object) && object['kind'] === 'List' && Array.isArray(object['items']);
 }
 
@@ -203,8 +199,6 @@ export type PodTemplateRef = {
   readonly pod: PodManifest;
   /** A Deployment's `progressDeadlineSeconds`. */
   readonly deadlineSeconds?: number | undefined;
-  /** Returns a copy of the object with another pod template. */
-  readonly withPod: (pod: PodManifest) => unknown;
 };
 
 const TEMPLATE_PATHS = new Map<string, readonly string[]>([
@@ -241,31 +235,19 @@ const PodShape = z.looseObject({
   }),
 });
 
-/** Returns null if the object has no pod template, and a Problem if the template is malformed. */
-export function findPodTemplate(object: unknown): PodTemplateRef | Problem | null {
+/** Returns null if the object has no pod template, or a malformed one. */
+export function findPodTemplate(object: unknown): PodTemplateRef | null {
   const { kind = '', metadata = {} } = KindAndMetadata.safeParse(object).data ?? {};
   const path = TEMPLATE_PATHS.get(kind);
   if (!path) return null;
   const owner = workloadId(kind, metadata.name ?? metadata.generateName ?? 'without a name');
   const pod = valueAt(object, path);
-  // A Rollout may refer to the template of another object.
-  if (kind === 'Rollout' && !valueAt(pod, ['spec', 'containers', 0])) return null;
-  const issue = PodShape.safeParse(pod).error?.issues[0];
-  if (issue)
-    return new Problem(`${owner.key}: ${[...path, ...issue.path].join('.')}: ${issue.message}`);
+  if (!PodShape.safeParse(pod).success) return null;
   const deadlineSeconds = Number(valueAt(object, ['spec', 'progressDeadlineSeconds'])) || undefined;
-  const withPod = (other: PodManifest) => replaceAt(object, path, other);
   return {
     owner,
     namespace: metadata.namespace,
     deadlineSeconds,
     pod: pod as PodManifest,
-    withPod,
   };
-}
-
-function replaceAt(object: unknown, [key, ...path]: readonly string[], value: unknown): unknown {
-  if (key === undefined) return value;
-  const values = object as Readonly<Record<string, unknown>>;
-  return { ...values, [key]: replaceAt(values[key], path, value) };
 }

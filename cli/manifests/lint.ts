@@ -28,7 +28,6 @@ import {
   unpackList,
 } from './files.ts';
 import { isObject } from '../../lib/text/json.ts';
-import { Problem } from '../../lib/text/problem.ts';
 
 /**
  * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a file is wrong or has no policy; 3 nothing
@@ -87,7 +86,7 @@ function findTemplates(objects: readonly LocatedObject[]) {
   return objects.flatMap(({ location, value }) => {
     const object = hasMetadata(value) ? withReferredTemplate(value, others) : value;
     const template = findPodTemplate(object);
-    return template === null || template instanceof Problem ? [] : [{ ...template, location }];
+    return template === null ? [] : [{ ...template, location }];
   });
 }
 

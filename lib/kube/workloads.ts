@@ -83,7 +83,7 @@ export type Workload = Pick<
   readonly surgesOnNodes?: true;
   /** With the strategy Recreate: the digest of its pod template, as its ReplicaSet has it too. */
   readonly digest?: string;
-  /** Somebody wrote the sidecar into its template, by hand or by `kubectl reload inject`. */
+  /** Somebody wrote the sidecar into its template. */
   readonly hasSidecar?: true;
 } & ArgoFields;
 

@@ -147,7 +147,7 @@ type Privileges = {
 };
 
 /**
- * Undoes sidecars that were written into a manifest, by `kubectl reload inject -f` or by hand.
+ * Undoes sidecars that were written into a manifest.
  * The volumes that they would fill show their sources again. The sidecars' own volumes stay, but no container mounts them.
  * Returns null if a sidecar does not say which volumes it fills.
  */

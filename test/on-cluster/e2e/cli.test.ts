@@ -1,7 +1,7 @@
 /** Runs each `kubectl reload` command on four nginx pods, and compares the output with cli.golden.txt. */
 
 import assert from 'node:assert/strict';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse } from 'yaml';
 import { CANARY } from '../../support/canary.ts';
 import type { Fleet } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
@@ -70,7 +70,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
     assert.equal((await reload('doctor --system nowhere')).status, 1);
   });
 
-  await step('files are checked and given the sidecar, and the API server takes them', async () => {
+  await step('files are checked', async () => {
     const files = ['2-config.yaml', '3-policy.yaml', '4-web.yaml'].map(
       (file) => `-f examples/nginx/${file}`,
     );
@@ -80,22 +80,6 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
     );
     const input = POLICY.replace('signal: SIGHUP', 'signal: SIGKILL').replace('waves:', 'wavs:');
     output.add('kubectl reload lint -f -', await plugin(['lint', '-f', '-'], { input }));
-    const { stdout, status } = await plugin([
-      'inject',
-      '-f',
-      'examples/nginx/4-web.yaml',
-      '--policy',
-      'examples/nginx/3-policy.yaml',
-    ]);
-    assert.equal(status, 0);
-    const [deployment] = parseAllDocuments(stdout).map(
-      (document) => document.toJS() as { metadata: { namespace?: string } },
-    );
-    delete deployment?.metadata.namespace;
-    await kubectl(
-      ['apply', '-n', namespace, '--dry-run=server', '-f', '-'],
-      JSON.stringify(deployment),
-    );
   });
 
   await step('a plan of what is there already, and of an edit', async () => {
