@@ -262,11 +262,6 @@ test('a workload is exempted while the sidecar image cannot be pulled, even if o
   assert.deepEqual(decide({ pods, before, now: AT + 2_000 }), ['Proved', ['web-1']]);
 });
 
-test('a workload that an earlier version exempted for a crash gets its pin back', () => {
-  const before = [{ ...exemption, verdict: 'Proved' } as const];
-  assert.deepEqual(decide({ usesPins: true, pods: [aPod()], before }), [null, []]);
-});
-
 for (const [liveBefore, live, pods, verdict, why] of [
   ['r1', 'r1', [unmanagedPod(ready())], 'Proved', 'both pods had the same config'],
   ['r1', 'r2', [unmanagedPod(ready())], null, 'an edit may have cured the pod'],

@@ -65,7 +65,7 @@ export function decideExemptions(input: ExemptionInput): ExemptionPlan {
 
 /** Judges the workload's exemption if it has one. Otherwise a symptom begins one. */
 function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): ExemptionPlan {
-  const { handle, usesPins, now } = input;
+  const { handle, now } = input;
   const { template } = workload;
   const begin = (verdict: Exemption['verdict'], symptom: Symptom) =>
     planWith({ template, handle, at: now, verdict, ...symptom }, { wakeAt: now + WEBHOOK_LAG_MS });
@@ -79,10 +79,7 @@ function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): E
   const isAlreadyProved = exemption?.verdict === 'Proved';
   if (missingImage !== null && !isAlreadyProved) return begin('Proved', missingImage);
 
-  // Earlier versions of the operator exempted crashing pods from their pin. Such a record is
-  // dropped.
-  const isObsolete = usesPins && exemption?.cause === 'NotStarted';
-  if (exemption !== undefined && !isObsolete) {
+  if (exemption !== undefined) {
     const plan = judgeExemption(exemption, workload, now);
     // The exemption is dropped, not `Cleared`, so that the sidecar can be suspected again.
     return hasOtherConfig(exemption, plan, input)

@@ -74,7 +74,7 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
             sources,
             targets,
             waves: [{ upTo: '100%' }],
-            handle: inPresentApi(policy),
+            handle: policy,
           }),
         ),
         told,
@@ -84,11 +84,4 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
 
 function sha256Of(revision: string, conf: Buffer): string {
   return (anAssignment(revision, { conf }).files as Assign['files'])[0]?.sha256 ?? '';
-}
-
-/** The policies were recorded when `tolerance` was a number. The frames must stay the same. */
-function inPresentApi(handle: object): unknown {
-  return JSON.parse(JSON.stringify(handle), (key, value: unknown) =>
-    key === 'tolerance' ? String(value) : value,
-  );
 }
