@@ -938,12 +938,6 @@ spec:
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
-                            most:
-                              description: Removed. Use maxSize instead.
-                              type: string
-                              x-kubernetes-validations:
-                                - rule: "false"
-                                  message: most was removed; use maxSize instead
                         unloadFirst:
                           description: Unloads the old version before loading the new one, for servers without enough memory for both. Requests fail until the new version is loaded.
                           type: boolean
@@ -2381,12 +2375,6 @@ spec:
                               - Enforce
                               - Observe
                             default: Enforce
-                          dryRun:
-                            description: "Removed. Use mode: Observe instead."
-                            type: boolean
-                            x-kubernetes-validations:
-                              - rule: "false"
-                                message: "dryRun was removed; use mode: Observe instead"
                         x-kubernetes-validations:
                           - rule: has(self.prometheus) != has(self.json)
                             message: a metrics gate must specify exactly one of prometheus or json
@@ -2642,18 +2630,6 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 100
-                pin:
-                  description: "Removed. Use mode: Pin instead."
-                  type: boolean
-                  x-kubernetes-validations:
-                    - rule: "false"
-                      message: "pin was removed; use mode: Pin instead"
-                leave:
-                  description: "Removed. Use mode: Leave instead."
-                  type: boolean
-                  x-kubernetes-validations:
-                    - rule: "false"
-                      message: "leave was removed; use mode: Leave instead"
               x-kubernetes-validations:
                 - rule: "!has(self.handle) || !has(self.handle.verify) || !has(self.handle.verify.http) || !has(self.handle.verify.http.equals) || !has(self.handle.verify.http.equals.source) || self.sources.exists_one(s, (has(s.configMap) && s.configMap.name == self.handle.verify.http.equals.source) || (has(s.secret) && s.secret.name == self.handle.verify.http.equals.source))"
                   message: handle.verify.http.equals.source must match exactly one entry in spec.sources

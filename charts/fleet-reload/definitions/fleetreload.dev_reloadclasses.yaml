@@ -1136,12 +1136,6 @@ spec:
                               - Enforce
                               - Observe
                             default: Enforce
-                          dryRun:
-                            description: "Removed. Use mode: Observe instead."
-                            type: boolean
-                            x-kubernetes-validations:
-                              - rule: "false"
-                                message: "dryRun was removed; use mode: Observe instead"
                         x-kubernetes-validations:
                           - rule: has(self.prometheus) != has(self.json)
                             message: a metrics gate must specify exactly one of prometheus or json

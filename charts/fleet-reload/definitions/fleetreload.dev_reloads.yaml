@@ -168,53 +168,6 @@ spec:
                   description: Why the rollout was started, such as "the sources changed".
                   type: string
                   maxLength: 512
-                because:
-                  description: Removed. Use reason instead.
-                  type: string
-                  x-kubernetes-validations:
-                    - rule: "false"
-                      message: because was removed; use reason instead
-                by:
-                  description: Removed. Use a ReloadRequest instead.
-                  type: string
-                  x-kubernetes-validations:
-                    - rule: "false"
-                      message: by was removed; use a ReloadRequest instead
-                abort:
-                  description: Removed. Use a ReloadRequest instead.
-                  type: object
-                  x-kubernetes-preserve-unknown-fields: true
-                  x-kubernetes-validations:
-                    - rule: "false"
-                      message: abort was removed; use a ReloadRequest instead
-                pause:
-                  description: Removed. Use a ReloadRequest instead.
-                  type: object
-                  x-kubernetes-preserve-unknown-fields: true
-                  x-kubernetes-validations:
-                    - rule: "false"
-                      message: pause was removed; use a ReloadRequest instead
-                promote:
-                  description: Removed. Use a ReloadRequest instead.
-                  type: object
-                  x-kubernetes-preserve-unknown-fields: true
-                  x-kubernetes-validations:
-                    - rule: "false"
-                      message: promote was removed; use a ReloadRequest instead
-                approve:
-                  description: Removed. Use a ReloadRequest instead.
-                  type: object
-                  x-kubernetes-preserve-unknown-fields: true
-                  x-kubernetes-validations:
-                    - rule: "false"
-                      message: approve was removed; use a ReloadRequest instead
-                retry:
-                  description: Removed. Use a ReloadRequest instead.
-                  type: object
-                  x-kubernetes-preserve-unknown-fields: true
-                  x-kubernetes-validations:
-                    - rule: "false"
-                      message: retry was removed; use a ReloadRequest instead
               x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: spec is immutable
@@ -461,19 +414,6 @@ spec:
                   format: int32
                   minimum: 1
                   maximum: 999999999
-                historyLimit:
-                  description: The policy's revisionHistoryLimit when the rollout finished. The audit uses it to determine which older records were garbage collected.
-                  type: integer
-                  format: int64
-                  minimum: 0
-                digest:
-                  description: The SHA-256 of this record, written when the rollout finished. `kubectl reload history --audit` verifies it.
-                  type: string
-                  maxLength: 64
-                previous:
-                  description: The digest of the previous rollout's record, if that record existed.
-                  type: string
-                  maxLength: 64
                 actions:
                   description: The results of Abort, Pause, Promote and Approve actions during the rollout.
                   type: array
