@@ -31,7 +31,7 @@ const triggerKinds = ['webhook', ...Object.keys(BROKERS)] as const;
 const RefreshOn = ruled(
   z.object({
     webhook: Webhook.optional().describe(
-      'Triggers a refresh on POST /look/NAMESPACE/NAME. Requests must be signed with this Secret, in the format used by GitHub, Gitea or MLflow.',
+      'Triggers a refresh on POST /refresh/NAMESPACE/NAME. Requests must be signed with this Secret, in the format used by GitHub, Gitea or MLflow.',
     ),
     ...fieldsOfKinds(BROKERS),
   }),

@@ -1517,7 +1517,7 @@ spec:
                     type: object
                     properties:
                       webhook:
-                        description: Triggers a refresh on POST /look/NAMESPACE/NAME. Requests must be signed with this Secret, in the format used by GitHub, Gitea or MLflow.
+                        description: Triggers a refresh on POST /refresh/NAMESPACE/NAME. Requests must be signed with this Secret, in the format used by GitHub, Gitea or MLflow.
                         type: object
                         required:
                           - secret

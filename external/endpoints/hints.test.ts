@@ -19,11 +19,23 @@ const requests: readonly [
   signature: string,
   status: number,
 ][] = [
-  ['signed by the Secret', 'POST', '/look/shop/app', signedBy('s3cret'), 202],
-  ['signed by another secret', 'POST', '/look/shop/app', signedBy('guess'), 401],
-  ['with the signature of another body', 'POST', '/look/shop/app', signedBy('s3cret', '{}'), 401],
-  ['without a signature', 'POST', '/look/shop/app', '', 401],
-  ['for an ExternalConfig that is not there', 'POST', '/look/shop/other', signedBy('s3cret'), 401],
+  ['signed by the Secret', 'POST', '/refresh/shop/app', signedBy('s3cret'), 202],
+  ['signed by another secret', 'POST', '/refresh/shop/app', signedBy('guess'), 401],
+  [
+    'with the signature of another body',
+    'POST',
+    '/refresh/shop/app',
+    signedBy('s3cret', '{}'),
+    401,
+  ],
+  ['without a signature', 'POST', '/refresh/shop/app', '', 401],
+  [
+    'for an ExternalConfig that is not there',
+    'POST',
+    '/refresh/shop/other',
+    signedBy('s3cret'),
+    401,
+  ],
 ];
 for (const [title, method, path, signature, status] of requests) {
   test(`a request ${title} is answered ${status}`, async (t) => {
@@ -46,8 +58,13 @@ test('MLflow signs its delivery id and the time, too', async (t) => {
     'x-mlflow-timestamp': '1766390000',
   };
   assert.equal(
-    (await fetch(`http://127.0.0.1:${port}/look/shop/app`, { method: 'POST', headers, body: BODY }))
-      .status,
+    (
+      await fetch(`http://127.0.0.1:${port}/refresh/shop/app`, {
+        method: 'POST',
+        headers,
+        body: BODY,
+      })
+    ).status,
     202,
   );
   assert.deepEqual(hints, ['shop/app']);
@@ -59,7 +76,7 @@ test('with contains, only a body with that text counts, also if it comes byte by
     const body = ReadableStream.from([...Buffer.from(text)].map((byte) => Buffer.of(byte)));
     const headers = { 'x-hub-signature-256': signedBy('s3cret', text) };
     return (
-      await fetch(`http://127.0.0.1:${port}/look/shop/app`, {
+      await fetch(`http://127.0.0.1:${port}/refresh/shop/app`, {
         method: 'POST',
         headers,
         body,
@@ -79,7 +96,7 @@ test('contains is also found in a form, which GitHub sends by default', async (t
     const body = new URLSearchParams({ payload: JSON.stringify({ ref }) });
     const headers = { 'x-hub-signature-256': signedBy('s3cret', body.toString()) };
     return (
-      await fetch(`http://127.0.0.1:${port}/look/shop/app`, { method: 'POST', headers, body })
+      await fetch(`http://127.0.0.1:${port}/refresh/shop/app`, { method: 'POST', headers, body })
     ).status;
   };
   assert.equal(await push('refs/heads/draft'), 200);
@@ -89,7 +106,7 @@ test('contains is also found in a form, which GitHub sends by default', async (t
 test('the Secret is read only once for several requests', async (t) => {
   const { port, reads } = await aHintServer(t);
   for (const secret of ['a', 'b', 's3cret'])
-    await fetch(`http://127.0.0.1:${port}/look/shop/app`, {
+    await fetch(`http://127.0.0.1:${port}/refresh/shop/app`, {
       method: 'POST',
       headers: { 'x-hub-signature-256': signedBy(secret) },
       body: BODY,
@@ -116,7 +133,7 @@ for (const length of [64, 65, 100_000])
     const headers = { 'x-hub-signature-256': signedBy(secret) };
     assert.equal(
       (
-        await fetch(`http://127.0.0.1:${port}/look/shop/app`, {
+        await fetch(`http://127.0.0.1:${port}/refresh/shop/app`, {
           method: 'POST',
           headers,
           body: BODY,

@@ -45,7 +45,7 @@ const UNSIGNED: Reply = [
 ];
 
 /**
- * `POST /look/NAMESPACE/NAME` starts a poll. The request needs a signature in the format of GitHub, Gitea or MLflow.
+ * `POST /refresh/NAMESPACE/NAME` starts a poll. The request needs a signature in the format of GitHub, Gitea or MLflow.
  * The body is only searched for `contains`. So a lost, repeated or forged request changes only the time of a poll.
  */
 export async function serveHints({
@@ -57,7 +57,7 @@ export async function serveHints({
 }: Options): Promise<OpenPort> {
   const secrets = createExpiring<Promise<Buffer | null>>(MAX_SECRETS, clock.now);
   return await serveRequests(port, clock, async (request) => {
-    const [, key = ''] = /^\/look\/([^/?]+\/[^/?]+)$/.exec(request.url ?? '') ?? [];
+    const [, key = ''] = /^\/refresh\/([^/?]+\/[^/?]+)$/.exec(request.url ?? '') ?? [];
     const signature = signatureIn(request.headers);
     const config = configs(key);
     if (request.method !== 'POST' || signature === null || config === undefined) return UNSIGNED;

@@ -139,7 +139,7 @@ async function startGit(cluster: BenchCluster, hostIp: string): Promise<External
   const change: Change = async (version) => {
     commit(textOf(version));
     // Announce the push with a signed webhook, as GitHub would.
-    await fetch(`http://${webhookServiceIp}/look/${NAMESPACE}/shop`, {
+    await fetch(`http://${webhookServiceIp}/refresh/${NAMESPACE}/shop`, {
       method: 'POST',
       headers,
       body: '{}',
