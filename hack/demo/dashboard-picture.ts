@@ -40,8 +40,8 @@ try {
       signal: ended.signal,
     });
     const { page } = await openTab(browser, url, { colorScheme, reducedMotion: 'reduce' });
-    // Wait for the action buttons (`.deeds`), the diff and the state of every pod.
-    for (const part of ['.deeds', '.diff', last]) await page.locator(part).waitFor();
+    // Wait for the action buttons (`.actions`), the diff and the state of every pod.
+    for (const part of ['.actions', '.diff', last]) await page.locator(part).waitFor();
     await page.locator('.legend .unknown').waitFor({ state: 'detached' });
     savePicture(path, await page.screenshot({ fullPage: true }));
     await page.close();

@@ -1,5 +1,5 @@
 import { h, show } from './dom.mjs';
-import { ask } from './live.mjs';
+import { request } from './live.mjs';
 
 const labelOf = ({ name }) => name[0].toUpperCase() + name.slice(1);
 
@@ -14,11 +14,11 @@ let known = { key: '', offers: [] };
 const questions = { asked: 0, answered: 0 };
 
 /** Fetches the policy's actions. `onNews` is called if the list has changed. */
-export async function learnOfferedActions({ namespace, name }, onNews) {
+export async function fetchActions({ namespace, name }, onNews) {
   const key = `${namespace}/${name}`;
   const number = ++questions.asked;
   try {
-    const response = await ask(`/actions?${new URLSearchParams({ namespace, policy: name })}`);
+    const response = await request(`/actions?${new URLSearchParams({ namespace, policy: name })}`);
     const actions = response.ok ? await response.json() : [];
     if (number < questions.answered) return;
     questions.answered = number;
@@ -34,15 +34,15 @@ export async function learnOfferedActions({ namespace, name }, onNews) {
 const KEYS = { resume: 'pause', unfreeze: 'freeze' };
 
 /** Renders a button for each action. An unavailable button explains itself when pressed. Missing rights are also listed below the buttons. */
-export function buttons({ namespace, name }) {
+export function actionButtons({ namespace, name }) {
   if (known.key !== `${namespace}/${name}`) return null;
   const missingRights = new Set(
     known.offers.filter(({ hasRight }) => !hasRight).map((it) => it.whyUnavailable),
   );
   const note = missingRights.size > 0 && h('p.muted', {}, [...missingRights].join(' '));
   return h(
-    'div.deeds',
-    { role: 'group', 'aria-label': 'Actions', 'data-key': 'deeds' },
+    'div.actions',
+    { role: 'group', 'aria-label': 'Actions', 'data-key': 'actions' },
     known.offers.map(button),
     note,
   );
@@ -53,7 +53,7 @@ function button(action) {
   const attributes = {
     type: 'button',
     'data-key': KEYS[name] ?? name,
-    'data-deed': name,
+    'data-action': name,
     title: whyUnavailable ?? effect,
   };
   return h(
@@ -64,9 +64,9 @@ function button(action) {
 }
 
 /** Shows the effect of the action, and runs the action if the user confirms. */
-export function offer({ namespace, name }, actionName) {
+export function openActionDialog({ namespace, name }, actionName) {
   const action = known.offers.find((it) => it.name === actionName);
-  const dialog = document.getElementById('deed');
+  const dialog = document.getElementById('action-dialog');
   const args = action.reason === 'required' ? [...action.args, "--reason '…'"] : action.args;
   const command = `kubectl reload ${args.join(' ')}${action.target === null ? '' : ` -n ${namespace}`}`;
   const close = h(
@@ -75,7 +75,7 @@ export function offer({ namespace, name }, actionName) {
     action.whyUnavailable === null ? 'Cancel' : 'Close',
   );
   const act = h(
-    `button.act${['abort', 'undo', 'freeze'].includes(action.name) ? '.grave' : ''}`,
+    `button.confirm${['abort', 'undo', 'freeze'].includes(action.name) ? '.danger' : ''}`,
     { type: 'submit' },
     labelOf(action),
   );
@@ -85,13 +85,13 @@ export function offer({ namespace, name }, actionName) {
     autocomplete: 'off',
     required: action.reason === 'required',
   });
-  const statusLine = h('p.said', { role: 'status' });
+  const statusLine = h('p.result', { role: 'status' });
   const form = h(
     'form',
     {},
     h(
       'h2',
-      { id: 'deed-title' },
+      { id: 'action-title' },
       `${labelOf(action)} ${action.target === null ? namespace : name}`,
     ),
     h('p', {}, action.whyUnavailable ?? action.effect),
@@ -101,7 +101,7 @@ export function offer({ namespace, name }, actionName) {
       h('code.command', {}, command),
     ],
     statusLine,
-    h('div.answer', {}, close, action.whyUnavailable === null && act),
+    h('div.dialog-buttons', {}, close, action.whyUnavailable === null && act),
   );
   const submit = async (event) => {
     event.preventDefault();
@@ -123,7 +123,7 @@ export function offer({ namespace, name }, actionName) {
 
 async function done(agreed) {
   try {
-    const response = await ask('/act', { method: 'POST', body: JSON.stringify(agreed) });
+    const response = await request('/act', { method: 'POST', body: JSON.stringify(agreed) });
     const { stdout = '', stderr = [], message = '' } = await response.json();
     return [stdout, ...stderr, message].filter((it) => it !== '').join(' ');
   } catch {

@@ -4,7 +4,7 @@
  */
 export function h(tag, attributes = {}, ...children) {
   const [name, ...classes] = tag.split('.');
-  const node = DRAWN.has(name)
+  const node = SVG_TAGS.has(name)
     ? document.createElementNS('http://www.w3.org/2000/svg', name)
     : document.createElement(name);
   if (classes.length > 0) node.setAttribute('class', classes.join(' '));
@@ -22,7 +22,7 @@ export function mark(symbol, tone) {
   return h(tone ? `span.mark.${tone}` : 'span.mark', { 'aria-hidden': 'true' }, symbol);
 }
 
-const DRAWN = new Set(['svg', 'polyline', 'line']);
+const SVG_TAGS = new Set(['svg', 'polyline', 'line']);
 
 /** Copies `data-share`, from 0 to 1, to the CSS property --share. The page's security policy allows no style attributes. */
 function set(node, key, value) {

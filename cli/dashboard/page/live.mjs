@@ -1,28 +1,28 @@
 /** The server sends a line at least every ten seconds. */
 const SILENT_MS = 25_000;
-const AGAIN_MS = [500, 1000, 2000, 5000];
+const RETRY_MS = [500, 1000, 2000, 5000];
 
 /** The token is in the URL's fragment, which the browser never sends. */
-export const address = new URLSearchParams(location.hash.slice(1));
+export const hashParams = new URLSearchParams(location.hash.slice(1));
 
-export async function ask(path, options = {}) {
+export async function request(path, options = {}) {
   const headers = {
-    authorization: `Bearer ${address.get('token') ?? ''}`,
-    'x-context': encodeURIComponent(address.get('context') ?? ''),
+    authorization: `Bearer ${hashParams.get('token') ?? ''}`,
+    'x-context': encodeURIComponent(hashParams.get('context') ?? ''),
   };
   return await fetch(path, { ...options, headers: { ...headers, ...options.headers } });
 }
 
-/** Calls `onLine` with each update, and `onAway` with a message when the connection is lost. Reconnects automatically. */
-export async function listen(onLine, onAway) {
+/** Calls `onUpdate` with each update, and `onDisconnect` with a message when the connection is lost. Reconnects automatically. */
+export async function listen(onUpdate, onDisconnect) {
   for (let failures = 0; ; failures += 1) {
     const silence = new AbortController();
     let timer = setTimeout(() => silence.abort(), SILENT_MS);
     try {
-      const response = await ask('/live', { signal: silence.signal });
+      const response = await request('/live', { signal: silence.signal });
       if (response.status === 401) {
         const { message } = await response.json();
-        return onAway(message);
+        return onDisconnect(message);
       }
       const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
       let rest = '';
@@ -32,18 +32,18 @@ export async function listen(onLine, onAway) {
         const lines = (rest + read.value).split('\n');
         rest = lines.pop();
         // Each line has the whole state, so only the last line matters.
-        if (lines.length > 0) onLine(JSON.parse(lines.at(-1)));
+        if (lines.length > 0) onUpdate(JSON.parse(lines.at(-1)));
         failures = 0;
       }
     } catch {
       // No data is lost: each line has the whole state.
     }
     clearTimeout(timer);
-    onAway(
+    onDisconnect(
       'The page has lost its connection. Is `kubectl reload dashboard` still running in your terminal? It connects again by itself.',
     );
     await new Promise((resolve) =>
-      setTimeout(resolve, AGAIN_MS[Math.min(failures, AGAIN_MS.length - 1)]),
+      setTimeout(resolve, RETRY_MS[Math.min(failures, RETRY_MS.length - 1)]),
     );
   }
 }

@@ -1,7 +1,7 @@
 import { h, show } from './dom.mjs';
-import { address, ask } from './live.mjs';
+import { hashParams, request } from './live.mjs';
 
-const AGAIN_MS = 1000;
+const POLL_MS = 1000;
 
 /** @param {import('../overview.ts').Overview} overview */
 function table({ policies, clusters }) {
@@ -28,7 +28,7 @@ function cell({ context, failing, cells }, policy) {
   if (cells[policy] === undefined)
     return h('td.muted', {}, failing === null ? 'no such policy' : h('span.pill', {}, 'Unknown'));
   const { phase, change, message } = cells[policy];
-  const href = `/#${new URLSearchParams({ token: address.get('token'), context, policy })}`;
+  const href = `/#${new URLSearchParams({ token: hashParams.get('token'), context, policy })}`;
   return h(
     'td',
     {},
@@ -39,7 +39,7 @@ function cell({ context, failing, cells }, policy) {
 }
 
 for (;;) {
-  const answer = await ask('/overview', { signal: AbortSignal.timeout(5000) })
+  const answer = await request('/overview', { signal: AbortSignal.timeout(5000) })
     .then((response) => response.json())
     .catch(() => ({
       message:
@@ -47,5 +47,5 @@ for (;;) {
     }));
   show(document.getElementById('notice'), answer.message);
   show(document.getElementById('overview'), answer.clusters && table(answer));
-  await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+  await new Promise((resolve) => setTimeout(resolve, POLL_MS));
 }

@@ -1,38 +1,38 @@
-import { buttons, learnOfferedActions, offer } from './actions.mjs';
+import { actionButtons, fetchActions, openActionDialog } from './actions.mjs';
 import { h, show } from './dom.mjs';
 import { cellAfter, podMap } from './pod-map.mjs';
-import { address, ask, listen } from './live.mjs';
+import { hashParams, request, listen } from './live.mjs';
 import { diff, gates, history, waves } from './rollout.mjs';
 import { sharedChanges } from './shared-changes.mjs';
-import { clock, count } from './words.mjs';
+import { formatTime, count } from './words.mjs';
 
-const at = (id) => document.getElementById(id);
+const byId = (id) => document.getElementById(id);
 
 /** The last update, and the user's choices. `compared` is the rollout whose changes are shown. Null means the newest. */
 const state = {
-  seen: /** @type {import('../dashboard.ts').PageUpdate | null} */ (null),
+  update: /** @type {import('../dashboard.ts').PageUpdate | null} */ (null),
   receivedAt: 0,
-  away: null,
-  policy: address.get('policy'),
+  connectionError: null,
+  policy: hashParams.get('policy'),
   pod: null,
   compared: null,
   filter: '',
 };
 /**
- * The diffs, by query. `lines` is an array, an error message, or null during the first fetch. `askAt` is the time of the retry after a
+ * The diffs, by query. `lines` is an array, an error message, or null during the first fetch. `retryAt` is the time of the retry after a
  * failure.
  */
 const diffs = new Map();
-const DIFF_AGAIN_MS = 5000;
+const DIFF_RETRY_MS = 5000;
 
 const keyOf = ({ namespace, name }) => `${namespace}/${name}`;
-const now = () => state.seen.now + (performance.now() - state.receivedAt);
+const now = () => state.update.now + (performance.now() - state.receivedAt);
 
 /** Policies that need attention come first. An outage comes before all of them. */
 const URGENCY = ['Degraded', 'Paused', 'Progressing', null, 'Healthy'];
 
 function chosenPolicy() {
-  const { policies } = state.seen;
+  const { policies } = state.update;
   return (
     policies.find((policy) => keyOf(policy) === state.policy) ?? byUrgency(policies)[0] ?? null
   );
@@ -46,23 +46,23 @@ function byUrgency(policies) {
 }
 
 function draw() {
-  if (state.seen === null) return;
-  const { namespace, server, policies, failing } = state.seen;
+  if (state.update === null) return;
+  const { namespace, server, policies, failing } = state.update;
   show(
-    at('where'),
+    byId('where'),
     namespace === null ? 'all namespaces' : `namespace ${namespace}`,
-    h('span.server', {}, address.get('context') ?? new URL(server).host),
-    h('span.mode', {}, state.seen.canAct ? 'actions are on' : 'read-only'),
+    h('span.server', {}, hashParams.get('context') ?? new URL(server).host),
+    h('span.mode', {}, state.update.canAct ? 'actions are on' : 'read-only'),
   );
   drawConnection(failing);
-  show(at('shared'), sharedChanges(state.seen));
-  show(at('policies'), policyList(policies));
+  show(byId('shared'), sharedChanges(state.update));
+  show(byId('policies'), policyList(policies));
   const policy = chosenPolicy();
   if (policy === null) {
     const none = `There is no ReloadPolicy in ${namespace === null ? 'this cluster' : `the namespace ${namespace}`}.`;
     const hint = h('p.muted', {}, 'With -A, the page shows all namespaces.');
     return show(
-      at('policy'),
+      byId('policy'),
       h('p.lead', {}, failing === null ? none : 'Nothing is known yet.'),
       hint,
     );
@@ -88,7 +88,7 @@ function draw() {
   ];
   (isRightShorter ? right : left).push(past);
   show(
-    at('policy'),
+    byId('policy'),
     h(
       'header.policy',
       {},
@@ -97,17 +97,21 @@ function draw() {
       h('span.muted', {}, policy.namespace),
     ),
     h('p.lead', { 'aria-live': 'polite' }, policy.message || 'It has not been reconciled yet.'),
-    state.seen.canAct && buttons(policy),
+    state.update.canAct && actionButtons(policy),
     policy.unproved && h('p.unproved', {}, `${policy.unproved}.`),
     h('div.cards', { 'data-key': 'cards' }, h('div.column', {}, left), h('div.column', {}, right)),
   );
 }
 
 function drawConnection(failing) {
-  const says = state.away ?? (failing === null ? null : `What you see may be old: ${failing}`);
-  show(at('connection'), says === null ? 'live' : `as of ${clock(state.seen?.now ?? Date.now())}`);
-  at('connection').className = says === null ? 'live' : 'away';
-  show(at('notice'), says);
+  const notice =
+    state.connectionError ?? (failing === null ? null : `What you see may be old: ${failing}`);
+  show(
+    byId('connection'),
+    notice === null ? 'live' : `as of ${formatTime(state.update?.now ?? Date.now())}`,
+  );
+  byId('connection').className = notice === null ? 'live' : 'offline';
+  show(byId('notice'), notice);
 }
 
 function pill(phase) {
@@ -143,7 +147,7 @@ function policyButton(policy, isChosen) {
     h(
       'small',
       {},
-      state.seen.namespace === null ? `${policy.namespace} · ` : '',
+      state.update.namespace === null ? `${policy.namespace} · ` : '',
       policy.phase ?? 'not seen yet',
     ),
   );
@@ -160,9 +164,9 @@ function comparedRollout({ history: all }) {
 
 function changesOf({ namespace }, { from, revision }) {
   const query = new URLSearchParams({ namespace, from, to: revision }).toString();
-  const { lines = null, askAt = 0 } = diffs.get(query) ?? {};
-  if (performance.now() >= askAt) {
-    diffs.set(query, { lines, askAt: Infinity });
+  const { lines = null, retryAt = 0 } = diffs.get(query) ?? {};
+  if (performance.now() >= retryAt) {
+    diffs.set(query, { lines, retryAt: Infinity });
     void compare(query).then((answer) => {
       diffs.set(query, answer);
       draw();
@@ -172,35 +176,35 @@ function changesOf({ namespace }, { from, revision }) {
 }
 
 async function compare(query) {
-  const { lines, message } = await ask(`/diff?${query}`)
+  const { lines, message } = await request(`/diff?${query}`)
     .then((response) => response.json())
     .catch(() => ({ message: 'The program does not answer.' }));
-  if (lines === undefined) return { lines: message, askAt: performance.now() + DIFF_AGAIN_MS };
-  return { lines: lines.length === 0 ? 'Nothing differs.' : lines, askAt: Infinity };
+  if (lines === undefined) return { lines: message, retryAt: performance.now() + DIFF_RETRY_MS };
+  return { lines: lines.length === 0 ? 'Nothing differs.' : lines, retryAt: Infinity };
 }
 
 function choosePolicy(key) {
   Object.assign(state, { policy: key, pod: null, compared: null });
-  address.set('policy', key);
-  window.history.replaceState(null, '', `#${address}`);
+  hashParams.set('policy', key);
+  window.history.replaceState(null, '', `#${hashParams}`);
   draw();
-  learn();
+  refreshActions();
 }
 
-function learn() {
+function refreshActions() {
   const policy = chosenPolicy();
-  if (state.seen.canAct && policy !== null) void learnOfferedActions(policy, draw);
+  if (state.update.canAct && policy !== null) void fetchActions(policy, draw);
 }
 
 document.addEventListener('click', ({ target }) => {
   const { dataset } =
-    target.closest('[data-policy], [data-pod], [data-compare], [data-deed], [data-close]') ?? {};
+    target.closest('[data-policy], [data-pod], [data-compare], [data-action], [data-close]') ?? {};
   if (dataset === undefined) return;
   if (dataset.policy !== undefined) return choosePolicy(dataset.policy);
-  if (dataset.deed !== undefined) return offer(chosenPolicy(), dataset.deed);
+  if (dataset.action !== undefined) return openActionDialog(chosenPolicy(), dataset.action);
   if (dataset.close !== undefined) {
-    document.getElementById('deed').close();
-    return learn();
+    document.getElementById('action-dialog').close();
+    return refreshActions();
   }
   if (dataset.pod !== undefined) state.pod = dataset.pod;
   if (dataset.compare !== undefined) state.compared = Number(dataset.compare);
@@ -210,7 +214,7 @@ document.addEventListener('click', ({ target }) => {
 // The link would replace the URL's fragment, which has the token.
 document.querySelector('.skip').addEventListener('click', (event) => {
   event.preventDefault();
-  at('policy').focus();
+  byId('policy').focus();
 });
 
 document.addEventListener('keydown', (event) => {
@@ -232,18 +236,19 @@ document.addEventListener('input', ({ target }) => {
 // Between two updates, only the progress bars move.
 setInterval(() => {
   const ticking = document.querySelector('[data-ticks]');
-  const policy = state.seen && chosenPolicy();
-  if (ticking && policy?.candidate && state.away === null) show(ticking, waves(policy, now()));
+  const policy = state.update && chosenPolicy();
+  if (ticking && policy?.candidate && state.connectionError === null)
+    show(ticking, waves(policy, now()));
 }, 1000);
 
 void listen(
-  (seen) => {
-    Object.assign(state, { seen, receivedAt: performance.now(), away: null });
+  (update) => {
+    Object.assign(state, { update, receivedAt: performance.now(), connectionError: null });
     draw();
-    learn();
+    refreshActions();
   },
   (message) => {
-    state.away = message;
+    state.connectionError = message;
     drawConnection(null);
   },
 );

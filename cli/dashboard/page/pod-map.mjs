@@ -2,7 +2,7 @@ import { h, mark } from './dom.mjs';
 import { count, short } from './words.mjs';
 
 /** The page lists at most this many problems, and this many pod names for each. */
-const MAX_TROUBLES = 12;
+const MAX_PROBLEMS = 12;
 const MAX_NAMES = 5;
 
 /** Renders a cell for each pod. `chosen` is the name of the pod whose details are shown below the map. */
@@ -34,7 +34,7 @@ export function podMap(policy, chosen) {
       cells,
     ),
     h('p.pod', { 'aria-live': 'polite' }, details),
-    troubled(pods),
+    problemList(pods),
   ];
 }
 
@@ -51,11 +51,11 @@ const ROLES = {
   stable: 'on stable',
   other: 'on another revision',
   unknown: 'not known',
-  apart: 'not protected',
+  unprotected: 'not protected',
 };
 
 function roleOf({ revision, state }, { candidate, failed, stable }) {
-  if (state.startsWith('not protected')) return 'apart';
+  if (state.startsWith('not protected')) return 'unprotected';
   if (revision === '') return 'unknown';
   if (revision === candidate) return 'candidate';
   if (revision === stable) return 'stable';
@@ -82,7 +82,7 @@ function legend({ role, pods, revision }) {
 }
 
 function cell(pod, policy, { isChosen, isFirst }) {
-  const look = { '✗': '.refused', '!': '.warned', '●': '.asked' }[pod.mark] ?? '';
+  const markClass = { '✗': '.refused', '!': '.warned', '●': '.asked' }[pod.mark] ?? '';
   const role = roleOf(pod, policy);
   const attributes = {
     role: 'option',
@@ -93,7 +93,7 @@ function cell(pod, policy, { isChosen, isFirst }) {
     'aria-label': `${pod.name}, ${pod.state}, ${ROLES[role]}`,
     tabindex: isChosen || isFirst ? '0' : '-1',
   };
-  return h(`span.${role}${look}`, attributes, look && pod.mark);
+  return h(`span.${role}${markClass}`, attributes, markClass && pod.mark);
 }
 
 function podDetails(pod, policy) {
@@ -108,12 +108,12 @@ function podDetails(pod, policy) {
 }
 
 /** Pods with the same problem are grouped: 300 refusals of one mistake are one item. */
-function troubled(pods) {
+function problemList(pods) {
   const unhealthy = pods.filter((pod) => pod.mark === '✗' || pod.mark === '!' || pod.message);
   if (unhealthy.length === 0) return null;
-  const troubles = [...Map.groupBy(unhealthy, ({ message, state }) => message ?? state)];
+  const problems = [...Map.groupBy(unhealthy, ({ message, state }) => message ?? state)];
   return h(
-    'section.troubled',
+    'section.problems',
     {},
     h(
       'h3',
@@ -122,17 +122,17 @@ function troubled(pods) {
         ? '1 pod needs a look'
         : `${unhealthy.length.toLocaleString('en')} pods need a look`,
     ),
-    h('ul', {}, troubles.slice(0, MAX_TROUBLES).map(trouble)),
-    troubles.length > MAX_TROUBLES &&
+    h('ul', {}, problems.slice(0, MAX_PROBLEMS).map(problemItem)),
+    problems.length > MAX_PROBLEMS &&
       h(
         'p.muted',
         {},
-        `and ${count(troubles.slice(MAX_TROUBLES).flatMap(([, alike]) => alike).length, 'more pod')}`,
+        `and ${count(problems.slice(MAX_PROBLEMS).flatMap(([, alike]) => alike).length, 'more pod')}`,
       ),
   );
 }
 
-function trouble([message, pods]) {
+function problemItem([message, pods]) {
   const symbol = pods[0].mark;
   const names = pods.slice(0, MAX_NAMES).map(({ name }) => name);
   const more =

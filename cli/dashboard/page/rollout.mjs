@@ -1,5 +1,5 @@
 import { h, mark } from './dom.mjs';
-import { count, short, span } from './words.mjs';
+import { count, duration, short } from './words.mjs';
 
 /** Renders the waves of the current or last rollout, then the policy's remaining waves. `now` is the time by the server's clock. */
 export function waves(policy, now) {
@@ -29,11 +29,11 @@ function waveItem(wave, { number, policy, onCandidate, now }) {
     `li.${state}${isAwaited ? '.awaited' : ''}`,
     {},
     mark(MARKS[state]),
-    h('div', {}, h('b', {}, `Wave ${number}`), h('span.reach', {}, saysReach(wave))),
+    h('div', {}, h('b', {}, `Wave ${number}`), h('span.reach', {}, describeReach(wave))),
     h(
       'div.state',
       {},
-      isSkipped ? 'not opened' : saysState(wave, now),
+      isSkipped ? 'not opened' : describeState(wave, now),
       approvedBy && ` · approved by ${approvedBy}`,
       wave.gates && ` · ${wave.gates}`,
     ),
@@ -44,23 +44,23 @@ function waveItem(wave, { number, policy, onCandidate, now }) {
 }
 
 /** Returns a text such as `up to 1 pod` or `up to 50% (7 pods)`. */
-function saysReach({ upTo, pods }) {
+function describeReach({ upTo, pods }) {
   if (!upTo.endsWith('%')) return `up to ${count(Number(upTo), 'pod')}`;
   return `up to ${upTo}${pods ? ` (${count(pods, 'pod')})` : ''}`;
 }
 
-function saysState({ state, openTime, passTime, needsApproval, bake }, now) {
+function describeState({ state, openTime, passTime, needsApproval, bake }, now) {
   switch (state) {
     case 'passed':
-      return `done after ${span(Date.parse(passTime) - Date.parse(openTime))}`;
+      return `done after ${duration(Date.parse(passTime) - Date.parse(openTime))}`;
     case 'open':
-      return `open for ${span(now - Date.parse(openTime))}`;
+      return `open for ${duration(now - Date.parse(openTime))}`;
     case 'promoted':
       return 'promoted: the rollout did not wait for it';
     case 'ended':
       return 'ended before it passed';
     default:
-      return `${needsApproval ? 'needs approval · ' : ''}bakes for ${span(bake.ms)}`;
+      return `${needsApproval ? 'needs approval · ' : ''}bakes for ${duration(bake.ms)}`;
   }
 }
 
@@ -69,9 +69,9 @@ function bars({ pods, bake }, onCandidate, now) {
   const reached = onCandidate === null ? null : Math.min(onCandidate, pods);
   const bakedMs =
     bake.startTime === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startTime)));
-  const saysBake =
+  const bakeLabel =
     bakedMs < bake.ms
-      ? `baking: ${span(bakedMs)} of ${span(bake.ms)}`
+      ? `baking: ${duration(bakedMs)} of ${duration(bake.ms)}`
       : 'baked: checking the gates';
   return [
     // The pods are not counted yet.
@@ -79,21 +79,21 @@ function bars({ pods, bake }, onCandidate, now) {
       pods > 0 &&
       bar('pods', `${reached} of ${count(pods, 'pod')} on the candidate`, reached / pods),
     bake.startTime === null
-      ? h('div.bar-says', {}, `The bake of ${span(bake.ms)} begins when all of them run it.`)
-      : bar('bake', saysBake, bake.ms === 0 ? 1 : bakedMs / bake.ms),
+      ? h('div.bar-label', {}, `The bake of ${duration(bake.ms)} begins when all of them run it.`)
+      : bar('bake', bakeLabel, bake.ms === 0 ? 1 : bakedMs / bake.ms),
   ];
 }
 
-function bar(kind, says, share) {
+function bar(kind, label, share) {
   const aria = {
     role: 'progressbar',
-    'aria-label': says,
+    'aria-label': label,
     'aria-valuenow': Math.round(share * 100),
   };
   return h(
     'div',
     {},
-    h('div.bar-says', {}, says),
+    h('div.bar-label', {}, label),
     h(`div.bar.${kind}`, aria, h('i', { 'data-share': share })),
   );
 }
@@ -128,7 +128,7 @@ function gateItem({ name, verdict, message, line, rates }) {
   );
 }
 
-const [WIDE, HIGH] = [300, 96];
+const [WIDTH, HEIGHT] = [300, 96];
 
 /** Draws the values since a minute before the rollout, and the bounds as dashed lines. */
 function chart(name, { min, max, points }) {
@@ -138,26 +138,26 @@ function chart(name, { min, max, points }) {
   const [low, high] = [Math.min(...values), Math.max(...values)];
   const [from, to] = [points[0][0], points.at(-1)[0]];
   const y = (value) =>
-    (high === low ? HIGH / 2 : 3 + ((high - value) / (high - low)) * (HIGH - 6)).toFixed(1);
-  const at = ([time, value]) => `${(((time - from) / (to - from)) * WIDE).toFixed(1)},${y(value)}`;
+    (high === low ? HEIGHT / 2 : 3 + ((high - value) / (high - low)) * (HEIGHT - 6)).toFixed(1);
+  const at = ([time, value]) => `${(((time - from) / (to - from)) * WIDTH).toFixed(1)},${y(value)}`;
   const asked = [min === null ? [] : `at least ${min}`, max === null ? [] : `at most ${max}`]
     .flat()
     .join(' and ');
   const last = `last value ${Number(points.at(-1)[1].toPrecision(3))}`;
-  const limits = bounds.map((bound) => h('line', { x1: 0, x2: WIDE, y1: y(bound), y2: y(bound) }));
+  const limits = bounds.map((bound) => h('line', { x1: 0, x2: WIDTH, y1: y(bound), y2: y(bound) }));
   const shapes = [limits, h('polyline', { points: points.map(at).join(' ') })];
   return h(
     'div.chart',
     {},
     h('div.bound', {}, asked),
-    plot(name, shapes, `over ${span(to - from)}`, last),
+    plot(name, shapes, `over ${duration(to - from)}`, last),
   );
 }
 
 /** Draws the shapes, with a caption at each end of the axis. */
 function plot(name, shapes, left, right) {
   const frame = {
-    viewBox: `0 0 ${WIDE} ${HIGH}`,
+    viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
     preserveAspectRatio: 'none',
     role: 'img',
     'aria-label': `${name} over time`,
@@ -172,7 +172,8 @@ function ratesChart(name, { unit, canary, stable }) {
   const points = (rates) =>
     rates
       .map(
-        (rate, i) => `${(i / (rates.length - 1)) * WIDE},${HIGH - 3 - (rate / high) * (HIGH - 6)}`,
+        (rate, i) =>
+          `${(i / (rates.length - 1)) * WIDTH},${HEIGHT - 3 - (rate / high) * (HEIGHT - 6)}`,
       )
       .join(' ');
   const shapes = [
@@ -226,7 +227,7 @@ function historyItem(
       h(
         'time',
         { datetime: startTime, title: new Date(start).toLocaleString() },
-        `${span(now - start)} ago`,
+        `${duration(now - start)} ago`,
       ),
   ];
   return h(
@@ -238,7 +239,7 @@ function historyItem(
       'div.state',
       {},
       why,
-      startTime && ` · took ${span(end - start)}${completionTime ? '' : ' so far'}`,
+      startTime && ` · took ${duration(end - start)}${completionTime ? '' : ' so far'}`,
     ),
     message && !['Succeeded', 'Undone'].includes(outcome) && h('div.reason', {}, message),
   );

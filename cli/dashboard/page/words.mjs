@@ -6,7 +6,7 @@ const UNITS = [
 ];
 
 /** Formats a duration as kubectl does: `42s`, `10m`, `3h`. */
-export function span(ms) {
+export function duration(ms) {
   const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? [
     's',
     1000,
@@ -23,7 +23,7 @@ export function short(revision) {
   return revision.slice(0, 8);
 }
 
-export function clock(time) {
+export function formatTime(time) {
   return new Date(time).toLocaleTimeString([], {
     hour: '2-digit',
     minute: '2-digit',
