@@ -12,7 +12,7 @@ import {
   serveHttp,
 } from './endpoints.ts';
 import { type Clock, machineClock } from '../process/process.ts';
-import type { Limits } from './listener.ts';
+import type { Limits } from './connection-queue.ts';
 import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 

@@ -4,14 +4,9 @@ import { type IncomingMessage, createServer } from 'node:http';
 import { timingSafeEqual, hash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { type Clock, machineClock } from '../process/process.ts';
-import {
-  createListener,
-  type Limits,
-  type Listener,
-  readHead,
-  sendAnswer,
-  type HttpReply,
-} from './listener.ts';
+import type { Limits } from './connection-queue.ts';
+import { createListener, type Listener } from './listener.ts';
+import { readHead, sendAnswer, type HttpReply } from './request-head.ts';
 import { Registry, collectDefaultMetrics, Gauge, Counter, Histogram } from 'prom-client';
 import type { Health } from '../kube/reflector.ts';
 

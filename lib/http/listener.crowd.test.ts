@@ -7,7 +7,8 @@ import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { machineClock } from '../process/process.ts';
-import { createListener, LISTENER_LIMITS } from './listener.ts';
+import { LISTENER_LIMITS } from './connection-queue.ts';
+import { createListener } from './listener.ts';
 
 const host = '127.0.0.1';
 

@@ -11,14 +11,9 @@ import type { LinkPod } from './token-review.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
-import {
-  createListener,
-  type Limits,
-  LISTENER_LIMITS,
-  readHead,
-  type RequestHead,
-  sendAnswer,
-} from '../../lib/http/listener.ts';
+import { type Limits, LISTENER_LIMITS } from '../../lib/http/connection-queue.ts';
+import { createListener } from '../../lib/http/listener.ts';
+import { readHead, type RequestHead, sendAnswer } from '../../lib/http/request-head.ts';
 import { MAX_FRAME_BYTES } from './sidecar-frames.ts';
 import { createBucket, createBuckets } from '../../lib/limits/limiters.ts';
 

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { WebSocket } from 'ws';
-import { LISTENER_LIMITS } from '../../lib/http/listener.ts';
+import { LISTENER_LIMITS } from '../../lib/http/connection-queue.ts';
 import { anAssignment, aSidecar, cut, leading, tokenOf, until } from './testing/a-link.ts';
 
 /** Limits high enough that no connection is throttled. */

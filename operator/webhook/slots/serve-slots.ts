@@ -16,13 +16,9 @@ import {
 } from './ask-slot.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
-import {
-  createListener,
-  type Limits,
-  readHead,
-  sendAnswer,
-  type HttpReply,
-} from '../../../lib/http/listener.ts';
+import type { Limits } from '../../../lib/http/connection-queue.ts';
+import { createListener } from '../../../lib/http/listener.ts';
+import { readHead, sendAnswer, type HttpReply } from '../../../lib/http/request-head.ts';
 import {
   createBuckets,
   createExpiring,

@@ -12,7 +12,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
-import { LISTENER_LIMITS } from '../../../lib/http/listener.ts';
+import { LISTENER_LIMITS } from '../../../lib/http/connection-queue.ts';
 import { MAX_FRAME_BYTES } from '../../../operator/link/sidecar-frames.ts';
 import { aHello, aLink, aPod, tokenOf, until } from '../../../operator/link/testing/a-link.ts';
 import { LINK_PATH, SUBPROTOCOL } from '../../../lib/protocol/protocol.ts';

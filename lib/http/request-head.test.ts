@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { readHead, sendAnswer } from './listener.ts';
+import { readHead, sendAnswer } from './request-head.ts';
 
 const GET = 'GET /a HTTP/1.1\r\nHost: a:80\r\n\r\n';
 const HEAD = { method: 'GET', url: '/a', headers: { host: 'a:80' } };
