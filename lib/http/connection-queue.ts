@@ -32,8 +32,6 @@ export const LISTENER_LIMITS: Limits = {
   slowAfterMs: 1_000,
 };
 
-type Waiting = { readonly enter: () => void; readonly expiresAt: number };
-
 /** While a limit is reached, the queue is checked at this interval. */
 const RETRY_MS = 20;
 
@@ -49,9 +47,7 @@ export function createAdmission(
 ) {
   const takeToken = createBucket(limits, clock);
   const handshakes = createHandshakes(clock, limits, () => admitWaiting());
-  /** The waiting connections, by address. The first address is served next. */
-  const queues = new Map<string, Map<Socket, Waiting>>();
-  let waiting = 0;
+  const queues = createAddressQueues(clock, limits);
   let cancelRetry: Cancel | null = null;
   let isShut = false;
 
@@ -62,81 +58,119 @@ export function createAdmission(
     });
   };
 
-  /**
-   * Closes the connections that have waited too long. Their clients are giving up, and spending
-   * handshakes on them would make the clients behind them time out too.
-   */
-  function closeExpired(queue: Map<Socket, Waiting>): void {
-    for (const [socket, { expiresAt }] of queue) {
-      if (clock.now() < expiresAt) return;
-      queue.delete(socket);
-      waiting -= 1;
-      socket.destroy();
+  /** Admits one connection after the other, until none is waiting or a limit is reached. */
+  function admitWaiting(): void {
+    while (!isShut) {
+      const address = findSlot();
+      if (address === null) return;
+      queues.closeExpired(address);
+      const next = queues.first(address);
+      if (next === undefined) continue;
+      const isWithinRate = takeTurn() && takeToken();
+      if (!isWithinRate) return retryLater();
+      next.leaveQueue();
+      queues.moveToEnd(address);
+      handshakes.begin(next.socket, address);
+      next.enter();
     }
   }
 
-  /** Lets in every connection whose turn it is. */
-  function admitWaiting(): void {
-    if (isShut) return;
-    // If no slot can be freed for an address, none can for an address with as many handshakes.
+  /**
+   * Returns the first waiting address that may begin a handshake, or null. If all slots are taken,
+   * it cuts a slow handshake of a busier address to free one.
+   */
+  function findSlot(): string | null {
     let maxUnderWay = limits.maxHandshakesPerAddress;
-    for (const [from, queue] of queues) {
-      const underWay = handshakes.countFrom(from);
+    for (const address of queues.addresses()) {
+      const underWay = handshakes.countFrom(address);
       if (underWay >= maxUnderWay) continue;
-      // All slots are taken. A slow handshake of a busier address may be cut to free one.
-      if (handshakes.isFull()) {
-        if (!handshakes.hasSlow()) return retryLater();
-        if (!handshakes.freeSlot(underWay + 1)) {
-          retryLater();
-          if (underWay === 0) return;
-          maxUnderWay = underWay;
-          continue;
-        }
-      }
-      closeExpired(queue);
-      if (queue.size > 0 && !(takeTurn() && takeToken())) return retryLater();
-      const [first] = queue;
-      queues.delete(from);
-      if (first === undefined) continue;
-      const [socket, { enter }] = first;
-      queue.delete(socket);
-      waiting -= 1;
-      // The address goes to the end, where this loop comes to it once more.
-      if (queue.size > 0) queues.set(from, queue);
-      handshakes.begin(socket, from);
-      enter();
+      if (!handshakes.isFull()) return address;
+      const hasSlow = handshakes.hasSlow();
+      if (hasSlow && handshakes.freeSlot(underWay + 1)) return address;
+      // No event tells us when a handshake becomes slow.
+      retryLater();
+      if (!hasSlow || underWay === 0) return null;
+      // Only an address with fewer handshakes than this one can still get a slot.
+      maxUnderWay = underWay;
     }
+    return null;
   }
 
   return {
-    /** Calls `enter` when the connection has its turn, now or later. False: too many wait already, and the caller destroys the socket. */
+    /**
+     * Calls `enter` when the connection has its turn, now or later. Returns false if the queue is
+     * full. The caller then destroys the socket.
+     */
     admit: (socket: Socket, enter: () => void): boolean => {
-      const from = socket.remoteAddress ?? '';
-      const queue = queues.get(from) ?? new Map<Socket, Waiting>();
-      if (waiting >= limits.maxWaiting || queue.size >= limits.maxWaitingPerAddress) return false;
-      const removeFromQueue = () => {
-        if (queue.delete(socket)) waiting -= 1;
-        if (queue.size === 0 && queues.get(from) === queue) queues.delete(from);
-      };
-      // A stream lives for weeks. Its listener must not keep the queue in memory.
-      const onAdmitted = () => {
-        socket.off('close', removeFromQueue);
-        enter();
-      };
-      const expiresAt = clock.now() + (limits.maxWaitMs ?? Infinity);
-      queues.set(from, queue.set(socket, { enter: onAdmitted, expiresAt }));
-      waiting += 1;
-      socket.once('close', removeFromQueue);
-      admitWaiting();
-      return true;
+      const isQueued = queues.add(socket, enter);
+      if (isQueued) admitWaiting();
+      return isQueued;
     },
     /** Marks a connection's handshake as complete, which stops its timeout. */
     completeHandshake: handshakes.end,
     /** Cuts all connections that wait or are in a handshake, and admits no more. */
     shut: (): void => {
       isShut = true;
-      for (const queue of queues.values()) for (const socket of queue.keys()) socket.destroy();
+      queues.cutAll();
       handshakes.cutAll();
+    },
+  };
+}
+
+type Waiting = {
+  readonly socket: Socket;
+  readonly expiresAt: number;
+  readonly enter: () => void;
+  readonly leaveQueue: () => void;
+};
+
+/** The waiting connections of each address, oldest first. A closed connection leaves its queue. */
+function createAddressQueues(clock: Clock, limits: QueueLimits) {
+  /** The order of the keys is the order of the turns. No queue is empty. */
+  const queues = new Map<string, Set<Waiting>>();
+  let total = 0;
+
+  return {
+    addresses: () => queues.keys(),
+    first: (address: string) => queues.get(address)?.values().next().value,
+    /** Returns false if too many connections are waiting. */
+    add: (socket: Socket, enter: () => void): boolean => {
+      const address = socket.remoteAddress ?? '';
+      const queue = queues.get(address) ?? new Set<Waiting>();
+      if (total >= limits.maxWaiting || queue.size >= limits.maxWaitingPerAddress) return false;
+      const leaveQueue = (): void => {
+        if (!queue.delete(waiting)) return;
+        total -= 1;
+        if (queue.size === 0) queues.delete(address);
+        // A stream lives for weeks. Its listener must not keep the queue in memory.
+        socket.off('close', leaveQueue);
+      };
+      const expiresAt = clock.now() + (limits.maxWaitMs ?? Infinity);
+      const waiting: Waiting = { socket, expiresAt, enter, leaveQueue };
+      queues.set(address, queue.add(waiting));
+      total += 1;
+      socket.once('close', leaveQueue);
+      return true;
+    },
+    /** Gives all other addresses their turn before this one. */
+    moveToEnd: (address: string): void => {
+      const queue = queues.get(address);
+      queues.delete(address);
+      if (queue !== undefined) queues.set(address, queue);
+    },
+    /**
+     * Closes the connections that have waited too long. Their clients are giving up, and spending
+     * handshakes on them would make the clients behind them time out too.
+     */
+    closeExpired: (address: string): void => {
+      for (const { socket, expiresAt, leaveQueue } of queues.get(address) ?? []) {
+        if (clock.now() < expiresAt) return;
+        leaveQueue();
+        socket.destroy();
+      }
+    },
+    cutAll: (): void => {
+      for (const queue of queues.values()) for (const { socket } of queue) socket.destroy();
     },
   };
 }
