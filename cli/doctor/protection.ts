@@ -1,7 +1,8 @@
 /** Reads which workloads of a cluster are protected. `kubectl reload status` prints the rows, and `doctor` sums them up. */
 
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { listInPages, pathIn, type Resource, PODS } from '../../lib/kube/client.ts';
+import { listInPages, pathIn, PODS } from '../../lib/kube/client.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { type RawWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
@@ -29,87 +30,105 @@ import { findApiReads } from './workload-gaps.ts';
 
 const PAGE_SIZE = 500;
 
+type ListedWorkload = ReturnType<typeof readWorkload>;
+type WorkloadWithPods = ListedWorkload & Required<Pick<WorkloadState, 'pods' | 'classOf'>>;
+
 /** Leaves out kube-system and the operator's namespace, where no pod can be protected. */
 export async function readProtection(
   cluster: Cluster,
   everywhere = false,
 ): Promise<readonly ProtectionRow[]> {
-  const { kube } = cluster;
-  const listAll = async <Raw, T>(
-    resource: Resource,
-    strip: (raw: Raw) => T,
-  ): Promise<readonly T[]> => {
-    const all: T[] = [];
-    const path = pathIn(resource, everywhere ? null : cluster.namespace);
-    for await (const { items } of listInPages<Raw>(kube, path, PAGE_SIZE))
-      all.push(...items.map((item) => strip(item)));
-    return all;
-  };
+  const scope = everywhere ? null : cluster.namespace;
   // Without the operator, the cluster does not know this kind.
   const policies = (await listPolicies(cluster, { everywhere }).catch(nullIf('UnknownKind'))) ?? [];
-  const workloadLists = WORKLOADS.map(({ kind, ...resource }) =>
-    ifServed(
-      kind,
-      listAll(resource, (raw: RawWorkload) => ({ ...raw, kind })),
-    ),
-  );
-  const [pods, operatorNamespace, ...lists] = await Promise.all([
-    listAll(PODS, (raw: RawPod) => ({ ...stripPod(raw), hasConfig: readsConfig(raw.spec) })),
+  const [workloads, pods, operatorNamespace] = await Promise.all([
+    listWorkloads(cluster, scope),
+    listLivePods(cluster, scope),
     findOperatorNamespace(cluster),
-    ...workloadLists,
   ]);
-  const workloads = lists
-    .flatMap((list) => list ?? [])
-    .map((it, _, all) => withReferredTemplate(it, all))
-    .filter(hasTemplate)
-    .map((it) => readWorkload(it.kind, it));
-  const examined = new Set(workloads.map((it) => `${it.namespace} ${it.workload.owner.key}`));
   const { classOf } = findSurroundings(await listClasses(cluster));
-  const canBeProtected = (namespace: string) =>
+  const canBeProtected = ({ namespace }: { readonly namespace: string }) =>
     namespace !== 'kube-system' && namespace !== operatorNamespace;
-  const livePods = pods.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
-  const podsByOwner = Map.groupBy(livePods, (pod) => `${pod.namespace} ${pod.owner?.key}`);
-  const podsOf = ({ namespace, workload }: Pick<WorkloadState, 'namespace' | 'workload'>) =>
-    podsByOwner.get(`${namespace} ${workload.owner.key}`) ?? [];
-  // A broken workload without config may be the reason why the others fail.
-  const shown = workloads.filter(
-    (it) =>
-      it.workload.readsConfig ||
-      findApiReads({ ...it, policies: [], classOf }).length > 0 ||
-      findProblem({ ...it, policies: [], pods: podsOf(it) }, it.workload.ref.name) !== null,
-  );
-  const otherPods = livePods.filter(
-    (pod) => pod.hasConfig && hasOtherWorkload(pod, examined) && canBeProtected(pod.namespace),
-  );
-  const rows = describeOtherWorkloads(otherPods, policies);
-  for (const [namespace, found] of Map.groupBy(shown, (it) => it.namespace)) {
-    if (!canBeProtected(namespace)) continue;
-    const namespaceObject = await getNamespace(cluster, namespace).catch(() => null);
-    const namespaceLabels = namespaceObject && (namespaceObject.metadata.labels ?? {});
-    const policiesOf = indexPolicies(
-      policies.filter(({ metadata }) => metadata.namespace === namespace),
-    );
-    const needsPreview = ({ workload }: (typeof found)[number]) =>
-      workload.readsConfig && policiesOf(workload).length === 0;
-    const surroundings = found.some(needsPreview)
-      ? await readSurroundings(cluster, namespace)
-      : NO_SURROUNDINGS;
-    for (const it of found) {
-      rows.push(
-        describeWorkload({
-          ...it,
-          namespaceLabels,
-          classOf,
-          policies: policiesOf(it.workload),
-          pods: podsOf(it),
-          preview: needsPreview(it) ? it.previewIn(surroundings) : undefined,
-        }),
-      );
-    }
-  }
+
+  // Pods that belong to none of the listed workloads get rows of their own.
+  const listedKeys = new Set(workloads.map(ownerKey));
+  const otherPods = pods.filter((pod) => pod.hasConfig && hasOtherWorkload(pod, listedKeys));
+  const rows = describeOtherWorkloads(otherPods.filter(canBeProtected), policies);
+
+  const podsByOwner = Map.groupBy(pods, (pod) => `${pod.namespace} ${pod.owner?.key}`);
+  const shown = workloads
+    .filter(canBeProtected)
+    .map((it) => ({ ...it, classOf, pods: podsByOwner.get(ownerKey(it)) ?? [] }))
+    .filter(needsRow);
+  for (const [namespace, inNamespace] of Map.groupBy(shown, (it) => it.namespace))
+    rows.push(...(await describeNamespace(cluster, namespace, inNamespace, policies)));
+
   return rows.toSorted(
     (a, b) => a.namespace.localeCompare(b.namespace) || a.workload.localeCompare(b.workload),
   );
+}
+
+function ownerKey({ namespace, workload }: ListedWorkload): string {
+  return `${namespace} ${workload.owner.key}`;
+}
+
+/** A broken workload gets a row even without config: it may be the reason why the others fail. */
+function needsRow(listed: WorkloadWithPods): boolean {
+  const state = { ...listed, policies: [] };
+  const usesConfig = state.workload.readsConfig || findApiReads(state).length > 0;
+  return usesConfig || findProblem(state, state.workload.ref.name) !== null;
+}
+
+/** One row for each workload. Without a policy, the row previews what the label would do. */
+async function describeNamespace(
+  cluster: Cluster,
+  namespace: string,
+  workloads: readonly WorkloadWithPods[],
+  allPolicies: readonly ReloadPolicy[],
+): Promise<readonly ProtectionRow[]> {
+  const namespaceObject = await getNamespace(cluster, namespace).catch(() => null);
+  const namespaceLabels = namespaceObject && (namespaceObject.metadata.labels ?? {});
+  const policiesOf = indexPolicies(allPolicies.filter((it) => it.metadata.namespace === namespace));
+  const needsPreview = ({ workload }: ListedWorkload) =>
+    workload.readsConfig && policiesOf(workload).length === 0;
+  const surroundings = workloads.some(needsPreview)
+    ? await readSurroundings(cluster, namespace)
+    : NO_SURROUNDINGS;
+  return workloads.map((it) =>
+    describeWorkload({
+      ...it,
+      namespaceLabels,
+      policies: policiesOf(it.workload),
+      preview: needsPreview(it) ? it.previewIn(surroundings) : undefined,
+    }),
+  );
+}
+
+/** Lists the workloads of all kinds that the cluster serves. A null `namespace` means all. */
+async function listWorkloads(cluster: Cluster, namespace: string | null) {
+  const lists = WORKLOADS.map(({ kind, ...resource }) => {
+    const withKind = (raw: RawWorkload) => ({ ...raw, kind });
+    return ifServed(kind, listAll(cluster, pathIn(resource, namespace), withKind));
+  });
+  const all = (await Promise.all(lists)).flatMap((list) => list ?? []);
+  return all
+    .map((it) => withReferredTemplate(it, all))
+    .filter(hasTemplate)
+    .map((it) => readWorkload(it.kind, it));
+}
+
+async function listLivePods(cluster: Cluster, namespace: string | null) {
+  const strip = (raw: RawPod) => ({ ...stripPod(raw), hasConfig: readsConfig(raw.spec) });
+  const pods = await listAll(cluster, pathIn(PODS, namespace), strip);
+  return pods.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
+}
+
+/** Converts each page as it arrives, so that the raw pods are never all in memory. */
+async function listAll<Raw, T>({ kube }: Cluster, path: string, convert: (raw: Raw) => T) {
+  const all: T[] = [];
+  for await (const { items } of listInPages<Raw>(kube, path, PAGE_SIZE))
+    all.push(...items.map((item) => convert(item)));
+  return all;
 }
 
 /** The workload has no policy, and the label would give it one. */
@@ -122,6 +141,7 @@ export function checkProtection(cluster: Cluster): Promise<Finding> {
     const rows = await readProtection(cluster);
     const [first, ...others] = rows.filter(needsLabel);
     if (first === undefined) return null;
-    return `${first.workload}${others.length > 0 ? ` and ${others.length} more have` : ' has'} none, so a bad edit reaches all pods: see kubectl reload status`;
+    const verb = others.length > 0 ? `and ${others.length} more have` : 'has';
+    return `${first.workload} ${verb} none, so a bad edit reaches all pods: see kubectl reload status`;
   });
 }
