@@ -27,6 +27,7 @@ import { type OfferedAction, offeredActions, type Right } from './offered-action
 const COMMANDS = [approve, pause, resume, promote, abort, retry, undo, freeze, unfreeze];
 
 /** The body of a POST: the action, with the `effect` and the target that the user confirmed. `why` is the user's reason. */
+export type ActionRequest = z.input<typeof ActionRequest>;
 const ActionRequest = z.object({
   namespace: z.string(),
   policy: z.string(),

@@ -86,7 +86,7 @@ export function createSite(
   };
 }
 
-type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
+export type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
 
 /** The lines of `kubectl reload diff`. For Secrets, only key names and sizes are returned. */
 async function diffRevisions(

@@ -25,6 +25,7 @@ diff <(echo "$before") <(generated) || {
   exit 1
 }
 step tsc --noEmit
+step tsc --project cli/dashboard/tsconfig.page.json
 step oxlint --type-aware
 step biome format
 echo "── shellcheck, shfmt and the audit"

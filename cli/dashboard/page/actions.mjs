@@ -1,132 +1,188 @@
-import { h, show } from './dom.mjs';
+// The buttons of a policy, such as Approve and Abort, and the dialog that confirms each action.
+
+import { byId, h, show } from './dom.mjs';
 import { request } from './live.mjs';
+import { policyKey } from './words.mjs';
 
-const labelOf = ({ name }) => name[0].toUpperCase() + name.slice(1);
+/** @import { Outcome } from '../../terminal/outcome.ts' */
+/** @import { ActionRequest } from '../actions.ts' */
+/** @import { OfferedAction } from '../offered-actions.ts' */
+/** @import { PolicyView } from '../view.ts' */
 
-const QUESTIONS = {
+const REASON_LABELS = {
   required: 'Why should it succeed now?',
   optional: 'Why? (optional, others see it)',
 };
+/** These actions are confirmed with a red button. */
+const DANGEROUS_ACTIONS = ['abort', 'undo', 'freeze'];
+/**
+ * Resume reuses the element of Pause, so the button keeps the focus.
+ * @type {Record<string, string>}
+ */
+const ELEMENT_KEYS = { resume: 'pause', unfreeze: 'freeze' };
 
-/** The actions of the chosen policy. */
-let known = { key: '', offers: [] };
-/** A slow answer must not replace the answer to a later question. */
-const questions = { asked: 0, answered: 0 };
+export const actionDialog = /** @type {HTMLDialogElement} */ (byId('action-dialog'));
 
-/** Fetches the policy's actions. `onNews` is called if the list has changed. */
-export async function fetchActions({ namespace, name }, onNews) {
-  const key = `${namespace}/${name}`;
-  const number = ++questions.asked;
+/**
+ * The actions that the server last offered, and the key of their policy.
+ * @type {{ key: string, actions: readonly OfferedAction[] }}
+ */
+let offered = { key: '', actions: [] };
+/** Requests are numbered, so that a slow response does not replace a newer one. */
+let lastSent = 0;
+let lastReceived = 0;
+
+/**
+ * Fetches the policy's actions, and calls `onChange` if the list has changed.
+ * @param {PolicyView} policy
+ * @param {() => void} onChange
+ */
+export async function fetchActions(policy, onChange) {
+  const query = new URLSearchParams({ namespace: policy.namespace, policy: policy.name });
+  const sequence = ++lastSent;
   try {
-    const response = await request(`/actions?${new URLSearchParams({ namespace, policy: name })}`);
-    const actions = response.ok ? await response.json() : [];
-    if (number < questions.answered) return;
-    questions.answered = number;
-    const isNews = JSON.stringify(known) !== JSON.stringify({ key, offers: actions });
-    known = { key, offers: actions };
-    if (isNews) onNews();
+    const response = await request(`/actions?${query}`);
+    const fetched = { key: policyKey(policy), actions: response.ok ? await response.json() : [] };
+    if (sequence < lastReceived) return;
+    lastReceived = sequence;
+    const hasChanged = JSON.stringify(offered) !== JSON.stringify(fetched);
+    offered = fetched;
+    if (hasChanged) onChange();
   } catch {
     // The page already shows that the server is unreachable.
   }
 }
 
-/** Resume reuses the element of Pause, so the button keeps the focus. */
-const KEYS = { resume: 'pause', unfreeze: 'freeze' };
-
-/** Renders a button for each action. An unavailable button explains itself when pressed. Missing rights are also listed below the buttons. */
-export function actionButtons({ namespace, name }) {
-  if (known.key !== `${namespace}/${name}`) return null;
-  const missingRights = new Set(
-    known.offers.filter(({ hasRight }) => !hasRight).map((it) => it.whyUnavailable),
-  );
-  const note = missingRights.size > 0 && h('p.muted', {}, [...missingRights].join(' '));
+/**
+ * Renders a button for each action, and below them the rights that the user lacks.
+ * @param {PolicyView} policy
+ */
+export function actionButtons(policy) {
+  if (offered.key !== policyKey(policy)) return null;
+  const forbidden = offered.actions.filter(({ hasRight }) => !hasRight);
+  const missingRights = new Set(forbidden.map((action) => action.whyUnavailable));
   return h(
     'div.actions',
     { role: 'group', 'aria-label': 'Actions', 'data-key': 'actions' },
-    known.offers.map(button),
-    note,
+    offered.actions.map(actionButton),
+    missingRights.size > 0 && h('p.muted', {}, [...missingRights].join(' ')),
   );
 }
 
-function button(action) {
-  const { name, effect, whyUnavailable } = action;
+/**
+ * The button of an unavailable action can still be pressed. Its dialog gives the reason.
+ * @param {OfferedAction} action
+ */
+function actionButton({ name, effect, whyUnavailable }) {
   const attributes = {
     type: 'button',
-    'data-key': KEYS[name] ?? name,
+    'data-key': ELEMENT_KEYS[name] ?? name,
     'data-action': name,
     title: whyUnavailable ?? effect,
+    'aria-disabled': whyUnavailable === null ? null : 'true',
   };
-  return h(
-    'button',
-    { ...attributes, 'aria-disabled': whyUnavailable === null ? null : 'true' },
-    labelOf(action),
-  );
+  return h('button', attributes, capitalize(name));
 }
 
-/** Shows the effect of the action, and runs the action if the user confirms. */
-export function openActionDialog({ namespace, name }, actionName) {
-  const action = known.offers.find((it) => it.name === actionName);
-  const dialog = document.getElementById('action-dialog');
-  const args = action.reason === 'required' ? [...action.args, "--reason '…'"] : action.args;
-  const command = `kubectl reload ${args.join(' ')}${action.target === null ? '' : ` -n ${namespace}`}`;
-  const close = h(
-    'button',
-    { type: 'button', 'data-close': true },
-    action.whyUnavailable === null ? 'Cancel' : 'Close',
+/**
+ * Asks the user to confirm the action, or explains why it is unavailable.
+ * @param {PolicyView} policy
+ * @param {string} actionName
+ */
+export function openActionDialog(policy, actionName) {
+  const action = offered.actions.find(({ name }) => name === actionName);
+  if (action === undefined) return;
+  const subject = action.target === null ? policy.namespace : policy.name;
+  actionDialog.replaceChildren(
+    h('h2', { id: 'action-title' }, `${capitalize(action.name)} ${subject}`),
+    h('p', {}, action.whyUnavailable ?? action.effect),
+    action.whyUnavailable === null
+      ? confirmationForm(policy, action)
+      : h('div.dialog-buttons', {}, closeButton('Close')),
   );
-  const act = h(
-    `button.confirm${['abort', 'undo', 'freeze'].includes(action.name) ? '.danger' : ''}`,
-    { type: 'submit' },
-    labelOf(action),
-  );
-  const reason = h('input', {
-    id: 'reason',
-    maxlength: '180',
-    autocomplete: 'off',
-    required: action.reason === 'required',
-  });
-  const statusLine = h('p.result', { role: 'status' });
+  actionDialog.showModal();
+}
+
+/**
+ * The form sends the action once, and then shows the result.
+ * @param {PolicyView} policy
+ * @param {OfferedAction} action
+ */
+function confirmationForm(policy, action) {
+  const { name, effect, target, reason } = action;
+  const confirmTag = DANGEROUS_ACTIONS.includes(name) ? 'button.confirm.danger' : 'button.confirm';
+  const confirmButton = h(confirmTag, { type: 'submit' }, capitalize(name));
+  const cancelButton = closeButton('Cancel');
+  const result = h('p.result', { role: 'status' });
   const form = h(
     'form',
     {},
-    h(
-      'h2',
-      { id: 'action-title' },
-      `${labelOf(action)} ${action.target === null ? namespace : name}`,
-    ),
-    h('p', {}, action.whyUnavailable ?? action.effect),
-    action.whyUnavailable === null && [
-      action.reason !== 'none' && [h('label', { for: 'reason' }, QUESTIONS[action.reason]), reason],
-      h('p.muted', {}, 'The same in a terminal:'),
-      h('code.command', {}, command),
-    ],
-    statusLine,
-    h('div.dialog-buttons', {}, close, action.whyUnavailable === null && act),
+    reason !== 'none' && reasonField(reason),
+    h('p.muted', {}, 'The same in a terminal:'),
+    h('code.command', {}, terminalCommand(policy, action)),
+    result,
+    h('div.dialog-buttons', {}, cancelButton, confirmButton),
   );
-  const submit = async (event) => {
-    event.preventDefault();
-    act.disabled = true;
-    show(statusLine, 'Sending the request…');
-    const { effect, target } = action;
-    show(
-      statusLine,
-      await done({ namespace, policy: name, name: action.name, effect, target, why: reason.value }),
-    );
-    act.remove();
-    close.textContent = 'Close';
-    close.focus();
+  const submit = async () => {
+    const why = form.querySelector('input')?.value ?? '';
+    const body = { namespace: policy.namespace, policy: policy.name, name, effect, target, why };
+    confirmButton.setAttribute('disabled', '');
+    show(result, 'Sending the request…');
+    show(result, await sendAction(body));
+    confirmButton.remove();
+    cancelButton.textContent = 'Close';
+    cancelButton.focus();
   };
-  form.addEventListener('submit', (event) => void submit(event));
-  dialog.replaceChildren(form);
-  dialog.showModal();
+  form.addEventListener('submit', (event) => {
+    event.preventDefault();
+    void submit();
+  });
+  return form;
 }
 
-async function done(agreed) {
+/** @param {'required' | 'optional'} reason */
+function reasonField(reason) {
+  const required = reason === 'required';
+  return [
+    h('label', { for: 'reason' }, REASON_LABELS[reason]),
+    h('input', { id: 'reason', maxlength: '180', autocomplete: 'off', required }),
+  ];
+}
+
+/**
+ * The page's click handler closes the dialog when it sees `data-close`.
+ * @param {string} label
+ */
+function closeButton(label) {
+  return h('button', { type: 'button', 'data-close': true }, label);
+}
+
+/**
+ * @param {PolicyView} policy
+ * @param {OfferedAction} action
+ */
+function terminalCommand({ namespace }, { args, reason, target }) {
+  const reasonFlag = reason === 'required' ? " --reason '…'" : '';
+  const namespaceFlag = target === null ? '' : ` -n ${namespace}`;
+  return `kubectl reload ${args.join(' ')}${reasonFlag}${namespaceFlag}`;
+}
+
+/**
+ * Returns the command's output, or an error message.
+ * @param {ActionRequest} body
+ */
+async function sendAction(body) {
   try {
-    const response = await request('/act', { method: 'POST', body: JSON.stringify(agreed) });
+    const response = await request('/act', { method: 'POST', body: JSON.stringify(body) });
+    /** @type {Partial<Outcome> & { message?: string }} */
     const { stdout = '', stderr = [], message = '' } = await response.json();
     return [stdout, ...stderr, message].filter((it) => it !== '').join(' ');
   } catch {
     return 'The program does not answer. The action may not have been applied: check the rollout.';
   }
+}
+
+/** @param {string} word */
+function capitalize(word) {
+  return word.charAt(0).toUpperCase() + word.slice(1);
 }

@@ -1,9 +1,21 @@
+/** @typedef {Node | string | false | null | undefined | Child[]} Child */
+
+/** @param {string} id */
+export function byId(id) {
+  const element = document.getElementById(id);
+  if (element === null) throw new Error(`the page has no element #${id}`);
+  return element;
+}
+
 /**
  * Creates an element: `h('li.pod', { title: 'web-1' }, 'text', node)`. Strings are never parsed as markup. Null and false attributes are
  * left out.
+ * @param {string} tag
+ * @param {Record<string, string | number | boolean | null | undefined>} attributes
+ * @param {...Child} children
  */
 export function h(tag, attributes = {}, ...children) {
-  const [name, ...classes] = tag.split('.');
+  const [name = tag, ...classes] = tag.split('.');
   const node = SVG_TAGS.has(name)
     ? document.createElementNS('http://www.w3.org/2000/svg', name)
     : document.createElement(name);
@@ -11,31 +23,55 @@ export function h(tag, attributes = {}, ...children) {
   for (const [key, value] of Object.entries(attributes))
     if (value !== null && value !== undefined && value !== false)
       set(node, key, value === true ? '' : String(value));
-  node.append(
-    ...children.flat(Infinity).filter((it) => it !== null && it !== undefined && it !== false),
-  );
+  node.append(...flatten(children));
   return node;
 }
 
-/** A symbol such as ✓, in the colour of `tone`. A screen reader skips it, because the text beside it says the same. */
+/**
+ * @param {Child} child
+ * @returns {(Node | string)[]}
+ */
+function flatten(child) {
+  if (Array.isArray(child)) return child.flatMap(flatten);
+  return child === null || child === undefined || child === false ? [] : [child];
+}
+
+/**
+ * A symbol such as ✓, in the colour of `tone`. A screen reader skips it, because the text beside it says the same.
+ * @param {string} symbol
+ * @param {string} [tone]
+ */
 export function mark(symbol, tone) {
   return h(tone ? `span.mark.${tone}` : 'span.mark', { 'aria-hidden': 'true' }, symbol);
 }
 
 const SVG_TAGS = new Set(['svg', 'polyline', 'line']);
 
-/** Copies `data-share`, from 0 to 1, to the CSS property --share. The page's security policy allows no style attributes. */
+/**
+ * Copies `data-share`, from 0 to 1, to the CSS property --share. The page's security policy allows no style attributes.
+ * @param {HTMLElement | SVGElement} node
+ * @param {string} key
+ * @param {string} value
+ */
 function set(node, key, value) {
   node.setAttribute(key, value);
   if (key === 'data-share') node.style.setProperty('--share', value);
 }
 
-/** Sets the children of `node`. Unchanged children are kept, so the focus and the scroll position stay. */
+/**
+ * Sets the children of `node`. Unchanged children are kept, so the focus and the scroll position stay.
+ * @param {Node} node
+ * @param {...Child} children
+ */
 export function show(node, ...children) {
   const wanted = h('div', {}, ...children).childNodes;
   showChildren(node, [...wanted]);
 }
 
+/**
+ * @param {Node} node
+ * @param {Node[]} wanted
+ */
 function showChildren(node, wanted) {
   const keys = new Set(wanted.map(keyOf));
   const gone = [...node.childNodes].filter(
@@ -50,7 +86,7 @@ function showChildren(node, wanted) {
       key === null && at !== null && keyOf(at) === null && at.nodeName === next.nodeName;
     const withSameKey = key === null ? undefined : keyed.get(key);
     const same = fitsHere ? at : withSameKey;
-    if (same === undefined) node.insertBefore(next, at);
+    if (!same) node.insertBefore(next, at);
     else {
       if (same === at) at = at.nextSibling;
       else node.insertBefore(same, at);
@@ -64,13 +100,23 @@ function showChildren(node, wanted) {
   }
 }
 
+/** @param {Node} node */
 function keyOf(node) {
-  return node.dataset?.key ?? null;
+  return isElement(node) ? (node.dataset.key ?? null) : null;
 }
 
+/** @param {Node} node */
+function isElement(node) {
+  return node instanceof HTMLElement || node instanceof SVGElement;
+}
+
+/**
+ * @param {Node} node
+ * @param {Node} next
+ */
 function update(node, next) {
-  if (node.nodeType === Node.TEXT_NODE) {
-    if (node.data !== next.data) node.data = next.data;
+  if (!isElement(node) || !isElement(next)) {
+    if (node.nodeValue !== next.nodeValue) node.nodeValue = next.nodeValue;
     return;
   }
   for (const { name, value } of next.attributes)

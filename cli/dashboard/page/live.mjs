@@ -1,3 +1,5 @@
+/** @import { PageUpdate } from '../dashboard.ts' */
+
 /** The server sends a line at least every ten seconds. */
 const SILENT_MS = 25_000;
 const RETRY_MS = [500, 1000, 2000, 5000];
@@ -5,15 +7,23 @@ const RETRY_MS = [500, 1000, 2000, 5000];
 /** The token is in the URL's fragment, which the browser never sends. */
 export const hashParams = new URLSearchParams(location.hash.slice(1));
 
+/**
+ * @param {string} path
+ * @param {Omit<RequestInit, 'headers'>} options
+ */
 export async function request(path, options = {}) {
   const headers = {
     authorization: `Bearer ${hashParams.get('token') ?? ''}`,
     'x-context': encodeURIComponent(hashParams.get('context') ?? ''),
   };
-  return await fetch(path, { ...options, headers: { ...headers, ...options.headers } });
+  return await fetch(path, { ...options, headers });
 }
 
-/** Calls `onUpdate` with each update, and `onDisconnect` with a message when the connection is lost. Reconnects automatically. */
+/**
+ * Calls `onUpdate` with each update, and `onDisconnect` with a message when the connection is lost. Reconnects automatically.
+ * @param {(update: PageUpdate) => void} onUpdate
+ * @param {(message: string) => void} onDisconnect
+ */
 export async function listen(onUpdate, onDisconnect) {
   for (let failures = 0; ; failures += 1) {
     const silence = new AbortController();
@@ -24,15 +34,17 @@ export async function listen(onUpdate, onDisconnect) {
         const { message } = await response.json();
         return onDisconnect(message);
       }
+      if (response.body === null) throw new Error('the response has no body');
       const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
       let rest = '';
       for (let read = await reader.read(); !read.done; read = await reader.read()) {
         clearTimeout(timer);
         timer = setTimeout(() => silence.abort(), SILENT_MS);
         const lines = (rest + read.value).split('\n');
-        rest = lines.pop();
+        rest = lines.pop() ?? '';
         // Each line has the whole state, so only the last line matters.
-        if (lines.length > 0) onUpdate(JSON.parse(lines.at(-1)));
+        const last = lines.at(-1);
+        if (last !== undefined) onUpdate(JSON.parse(last));
         failures = 0;
       }
     } catch {

@@ -1,9 +1,11 @@
-import { h, show } from './dom.mjs';
+import { byId, h, show } from './dom.mjs';
 import { hashParams, request } from './live.mjs';
+
+/** @import { Overview } from '../overview.ts' */
 
 const POLL_MS = 1000;
 
-/** @param {import('../overview.ts').Overview} overview */
+/** @param {Overview} overview */
 function table({ policies, clusters }) {
   const heads = clusters.map(({ context, failing }) =>
     h('th', { scope: 'col' }, context, failing && h('small.bad', {}, failing)),
@@ -24,11 +26,15 @@ function table({ policies, clusters }) {
   );
 }
 
+/**
+ * @param {Overview['clusters'][number]} cluster
+ * @param {string} policy
+ */
 function cell({ context, failing, cells }, policy) {
   if (cells[policy] === undefined)
     return h('td.muted', {}, failing === null ? 'no such policy' : h('span.pill', {}, 'Unknown'));
   const { phase, change, message } = cells[policy];
-  const href = `/#${new URLSearchParams({ token: hashParams.get('token'), context, policy })}`;
+  const href = `/#${new URLSearchParams({ token: hashParams.get('token') ?? '', context, policy })}`;
   return h(
     'td',
     {},
@@ -39,13 +45,14 @@ function cell({ context, failing, cells }, policy) {
 }
 
 for (;;) {
+  /** @type {Overview | { message: string }} */
   const answer = await request('/overview', { signal: AbortSignal.timeout(5000) })
     .then((response) => response.json())
     .catch(() => ({
       message:
         'The page has lost its connection. Is `kubectl reload dashboard` still running in your terminal?',
     }));
-  show(document.getElementById('notice'), answer.message);
-  show(document.getElementById('overview'), answer.clusters && table(answer));
+  show(byId('notice'), 'message' in answer && answer.message);
+  show(byId('overview'), 'clusters' in answer && table(answer));
   await new Promise((resolve) => setTimeout(resolve, POLL_MS));
 }

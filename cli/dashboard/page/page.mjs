@@ -1,47 +1,50 @@
-import { actionButtons, fetchActions, openActionDialog } from './actions.mjs';
-import { h, show } from './dom.mjs';
+import { actionButtons, actionDialog, fetchActions, openActionDialog } from './actions.mjs';
+import { byId, h, show } from './dom.mjs';
 import { cellAfter, podMap } from './pod-map.mjs';
 import { hashParams, request, listen } from './live.mjs';
 import { diff, gates, history, waves } from './rollout.mjs';
 import { sharedChanges } from './shared-changes.mjs';
-import { formatTime, count } from './words.mjs';
+import { count, formatTime, policyKey } from './words.mjs';
 
-const byId = (id) => document.getElementById(id);
+/** @import { DiffLine, PageUpdate } from '../dashboard.ts' */
+/** @import { PolicyView, RolloutView } from '../view.ts' */
 
 /** The last update, and the user's choices. `compared` is the rollout whose changes are shown. Null means the newest. */
 const state = {
-  update: /** @type {import('../dashboard.ts').PageUpdate | null} */ (null),
+  update: /** @type {PageUpdate | null} */ (null),
   receivedAt: 0,
-  connectionError: null,
+  connectionError: /** @type {string | null} */ (null),
   policy: hashParams.get('policy'),
-  pod: null,
-  compared: null,
+  pod: /** @type {string | null} */ (null),
+  compared: /** @type {number | null} */ (null),
   filter: '',
 };
 /**
  * The diffs, by query. `lines` is an array, an error message, or null during the first fetch. `retryAt` is the time of the retry after a
  * failure.
+ * @type {Map<string, { lines: DiffLine[] | string | null, retryAt: number }>}
  */
 const diffs = new Map();
 const DIFF_RETRY_MS = 5000;
 
-const keyOf = ({ namespace, name }) => `${namespace}/${name}`;
-const now = () => state.update.now + (performance.now() - state.receivedAt);
+const now = () => (state.update?.now ?? 0) + (performance.now() - state.receivedAt);
 
 /** Policies that need attention come first. An outage comes before all of them. */
 const URGENCY = ['Degraded', 'Paused', 'Progressing', null, 'Healthy'];
 
 function chosenPolicy() {
-  const { policies } = state.update;
+  const policies = state.update?.policies ?? [];
   return (
-    policies.find((policy) => keyOf(policy) === state.policy) ?? byUrgency(policies)[0] ?? null
+    policies.find((policy) => policyKey(policy) === state.policy) ?? byUrgency(policies)[0] ?? null
   );
 }
 
+/** @param {readonly PolicyView[]} policies */
 function byUrgency(policies) {
   return policies.toSorted(
     (a, b) =>
-      b.hasFailingPods - a.hasFailingPods || URGENCY.indexOf(a.phase) - URGENCY.indexOf(b.phase),
+      Number(b.hasFailingPods) - Number(a.hasFailingPods) ||
+      URGENCY.indexOf(a.phase) - URGENCY.indexOf(b.phase),
   );
 }
 
@@ -67,6 +70,11 @@ function draw() {
       hint,
     );
   }
+  drawPolicy(policy);
+}
+
+/** @param {PolicyView} policy */
+function drawPolicy(policy) {
   document.title = `${policy.name} ${policy.phase ?? ''} · Fleet Reload`;
   const rollout = comparedRollout(policy);
   // The history goes into the shorter column.
@@ -97,12 +105,13 @@ function draw() {
       h('span.muted', {}, policy.namespace),
     ),
     h('p.lead', { 'aria-live': 'polite' }, policy.message || 'It has not been reconciled yet.'),
-    state.update.canAct && actionButtons(policy),
+    state.update?.canAct && actionButtons(policy),
     policy.unproved && h('p.unproved', {}, `${policy.unproved}.`),
     h('div.cards', { 'data-key': 'cards' }, h('div.column', {}, left), h('div.column', {}, right)),
   );
 }
 
+/** @param {string | null} failing */
 function drawConnection(failing) {
   const notice =
     state.connectionError ?? (failing === null ? null : `What you see may be old: ${failing}`);
@@ -114,15 +123,17 @@ function drawConnection(failing) {
   show(byId('notice'), notice);
 }
 
+/** @param {PolicyView['phase']} phase */
 function pill(phase) {
   return h(`span.pill.${phase ?? 'Unseen'}`, {}, phase ?? 'not seen yet');
 }
 
+/** @param {readonly PolicyView[]} policies */
 function policyList(policies) {
-  const shown = byUrgency(policies).filter((policy) => keyOf(policy).includes(state.filter));
+  const shown = byUrgency(policies).filter((policy) => policyKey(policy).includes(state.filter));
   const chosen = chosenPolicy();
   const items = shown.map((policy) =>
-    h('li', { 'data-key': keyOf(policy) }, policyButton(policy, policy === chosen)),
+    h('li', { 'data-key': policyKey(policy) }, policyButton(policy, policy === chosen)),
   );
   const placeholder = `Filter ${count(policies.length, 'policy', 'policies')}`;
   const isLong = policies.length > 8;
@@ -138,22 +149,29 @@ function policyList(policies) {
   ];
 }
 
+/**
+ * @param {PolicyView} policy
+ * @param {boolean} isChosen
+ */
 function policyButton(policy, isChosen) {
   return h(
     'button',
-    { type: 'button', 'data-policy': keyOf(policy), 'aria-current': isChosen ? 'true' : null },
+    { type: 'button', 'data-policy': policyKey(policy), 'aria-current': isChosen ? 'true' : null },
     h(`i.dot.${policy.phase ?? 'Unseen'}`, { 'aria-hidden': 'true' }),
     h('b', {}, policy.name),
     h(
       'small',
       {},
-      state.update.namespace === null ? `${policy.namespace} · ` : '',
+      state.update?.namespace === null ? `${policy.namespace} · ` : '',
       policy.phase ?? 'not seen yet',
     ),
   );
 }
 
-/** The chosen rollout, or else the newest rollout that has a previous revision. */
+/**
+ * The chosen rollout, or else the newest rollout that has a previous revision.
+ * @param {PolicyView} policy
+ */
 function comparedRollout({ history: all }) {
   return (
     all.find(({ rollout }) => rollout === state.compared) ??
@@ -162,8 +180,12 @@ function comparedRollout({ history: all }) {
   );
 }
 
+/**
+ * @param {PolicyView} policy
+ * @param {RolloutView} rollout
+ */
 function changesOf({ namespace }, { from, revision }) {
-  const query = new URLSearchParams({ namespace, from, to: revision }).toString();
+  const query = new URLSearchParams({ namespace, from: from ?? '', to: revision }).toString();
   const { lines = null, retryAt = 0 } = diffs.get(query) ?? {};
   if (performance.now() >= retryAt) {
     diffs.set(query, { lines, retryAt: Infinity });
@@ -175,14 +197,21 @@ function changesOf({ namespace }, { from, revision }) {
   return lines;
 }
 
+/** @param {string} query */
 async function compare(query) {
-  const { lines, message } = await request(`/diff?${query}`)
+  /** @type {{ lines: DiffLine[] } | { message: string }} */
+  const answer = await request(`/diff?${query}`)
     .then((response) => response.json())
     .catch(() => ({ message: 'The program does not answer.' }));
-  if (lines === undefined) return { lines: message, retryAt: performance.now() + DIFF_RETRY_MS };
-  return { lines: lines.length === 0 ? 'Nothing differs.' : lines, retryAt: Infinity };
+  if ('message' in answer)
+    return { lines: answer.message, retryAt: performance.now() + DIFF_RETRY_MS };
+  return {
+    lines: answer.lines.length === 0 ? 'Nothing differs.' : answer.lines,
+    retryAt: Infinity,
+  };
 }
 
+/** @param {string} key */
 function choosePolicy(key) {
   Object.assign(state, { policy: key, pod: null, compared: null });
   hashParams.set('policy', key);
@@ -193,17 +222,27 @@ function choosePolicy(key) {
 
 function refreshActions() {
   const policy = chosenPolicy();
-  if (state.update.canAct && policy !== null) void fetchActions(policy, draw);
+  if (state.update?.canAct && policy !== null) void fetchActions(policy, draw);
+}
+
+/**
+ * @param {EventTarget | null} target
+ * @param {string} selector
+ */
+function closest(target, selector) {
+  const element = target instanceof Element ? target.closest(selector) : null;
+  return element instanceof HTMLElement ? element : null;
 }
 
 document.addEventListener('click', ({ target }) => {
   const { dataset } =
-    target.closest('[data-policy], [data-pod], [data-compare], [data-action], [data-close]') ?? {};
+    closest(target, '[data-policy], [data-pod], [data-compare], [data-action], [data-close]') ?? {};
   if (dataset === undefined) return;
   if (dataset.policy !== undefined) return choosePolicy(dataset.policy);
-  if (dataset.action !== undefined) return openActionDialog(chosenPolicy(), dataset.action);
+  const policy = chosenPolicy();
+  if (dataset.action !== undefined && policy) return openActionDialog(policy, dataset.action);
   if (dataset.close !== undefined) {
-    document.getElementById('action-dialog').close();
+    actionDialog.close();
     return refreshActions();
   }
   if (dataset.pod !== undefined) state.pod = dataset.pod;
@@ -212,23 +251,23 @@ document.addEventListener('click', ({ target }) => {
 });
 
 // The link would replace the URL's fragment, which has the token.
-document.querySelector('.skip').addEventListener('click', (event) => {
+document.querySelector('.skip')?.addEventListener('click', (event) => {
   event.preventDefault();
   byId('policy').focus();
 });
 
 document.addEventListener('keydown', (event) => {
-  const cell = event.target.closest('[data-pod]');
+  const cell = closest(event.target, '[data-pod]');
   const next = cell && cellAfter(cell, event.key);
   if (!next) return;
   event.preventDefault();
-  state.pod = next.dataset.pod;
+  state.pod = next.dataset.pod ?? null;
   draw();
   next.focus();
 });
 
 document.addEventListener('input', ({ target }) => {
-  if (target.id !== 'filter') return;
+  if (!(target instanceof HTMLInputElement) || target.id !== 'filter') return;
   state.filter = target.value.trim();
   draw();
 });
@@ -236,7 +275,7 @@ document.addEventListener('input', ({ target }) => {
 // Between two updates, only the progress bars move.
 setInterval(() => {
   const ticking = document.querySelector('[data-ticks]');
-  const policy = state.update && chosenPolicy();
+  const policy = chosenPolicy();
   if (ticking && policy?.candidate && state.connectionError === null)
     show(ticking, waves(policy, now()));
 }, 1000);

@@ -1,21 +1,27 @@
 import { h, mark } from './dom.mjs';
 import { count, short } from './words.mjs';
 
+/** @import { PodView, PolicyView } from '../view.ts' */
+
 /** The page lists at most this many problems, and this many pod names for each. */
 const MAX_PROBLEMS = 12;
 const MAX_NAMES = 5;
 
-/** Renders a cell for each pod. `chosen` is the name of the pod whose details are shown below the map. */
+/**
+ * Renders a cell for each pod. `chosen` is the name of the pod whose details are shown below the map.
+ * @param {PolicyView} policy
+ * @param {string | null} chosen
+ */
 export function podMap(policy, chosen) {
   const { pods } = policy;
   if (typeof pods === 'string')
     return [h('h2', {}, 'Pods'), h('p.muted', {}, `Its pods are not known: ${pods}`)];
   if (pods.length === 0)
     return [h('h2', {}, 'Pods'), h('p.muted', {}, 'The policy selects no pod.')];
-  const groups = groupByRole(policy);
+  const groups = groupByRole(pods, policy);
   const selected = pods.find(({ name }) => name === chosen);
   const size = cellSize(pods.length);
-  const shares = groups.map(({ role, pods: podCount }) =>
+  const shares = groups.map(({ role, podCount }) =>
     h(`i.${role}`, { 'data-share': podCount / pods.length }),
   );
   const cells = pods.map((pod, i) =>
@@ -38,7 +44,10 @@ export function podMap(policy, chosen) {
   ];
 }
 
-/** The CSS classes that size the cells. */
+/**
+ * The CSS classes that size the cells.
+ * @param {number} podCount
+ */
 function cellSize(podCount) {
   if (podCount <= 48) return 'large';
   if (podCount <= 400) return 'medium';
@@ -54,6 +63,10 @@ const ROLES = {
   unprotected: 'not protected',
 };
 
+/**
+ * @param {PodView} pod
+ * @param {PolicyView} policy
+ */
 function roleOf({ revision, state }, { candidate, failed, stable }) {
   if (state.startsWith('not protected')) return 'unprotected';
   if (revision === '') return 'unknown';
@@ -62,25 +75,38 @@ function roleOf({ revision, state }, { candidate, failed, stable }) {
   return revision === failed ? 'failed' : 'other';
 }
 
-function groupByRole(policy) {
-  const byRole = Object.groupBy(policy.pods, (pod) => roleOf(pod, policy));
-  return Object.keys(ROLES).flatMap((role) =>
-    byRole[role] ? { role, pods: byRole[role].length, revision: policy[role] ?? null } : [],
-  );
+/**
+ * @param {readonly PodView[]} pods
+ * @param {PolicyView} policy
+ */
+function groupByRole(pods, policy) {
+  const { candidate, failed, stable } = policy;
+  /** @type {Record<string, string | null>} */
+  const revisions = { candidate, failed, stable };
+  return Object.entries(ROLES).flatMap(([role, label]) => {
+    const podCount = pods.filter((pod) => roleOf(pod, policy) === role).length;
+    return podCount > 0 ? [{ role, label, podCount, revision: revisions[role] }] : [];
+  });
 }
 
-function legend({ role, pods, revision }) {
+/** @param {ReturnType<typeof groupByRole>[number]} group */
+function legend({ role, label, podCount, revision }) {
   const name = revision && h('code', { title: revision }, short(revision));
   return h(
     'li',
     {},
     h(`i.swatch.${role}`),
-    h('b', {}, pods.toLocaleString('en')),
-    ` ${ROLES[role]} `,
+    h('b', {}, podCount.toLocaleString('en')),
+    ` ${label} `,
     name,
   );
 }
 
+/**
+ * @param {PodView} pod
+ * @param {PolicyView} policy
+ * @param {{ isChosen: boolean, isFirst: boolean }} options
+ */
 function cell(pod, policy, { isChosen, isFirst }) {
   const markClass = { '✗': '.refused', '!': '.warned', '●': '.asked' }[pod.mark] ?? '';
   const role = roleOf(pod, policy);
@@ -96,6 +122,10 @@ function cell(pod, policy, { isChosen, isFirst }) {
   return h(`span.${role}${markClass}`, attributes, markClass && pod.mark);
 }
 
+/**
+ * @param {PodView} pod
+ * @param {PolicyView} policy
+ */
 function podDetails(pod, policy) {
   const role = roleOf(pod, policy);
   return [
@@ -107,7 +137,10 @@ function podDetails(pod, policy) {
   ];
 }
 
-/** Pods with the same problem are grouped: 300 refusals of one mistake are one item. */
+/**
+ * Pods with the same problem are grouped: 300 refusals of one mistake are one item.
+ * @param {readonly PodView[]} pods
+ */
 function problemList(pods) {
   const unhealthy = pods.filter((pod) => pod.mark === '✗' || pod.mark === '!' || pod.message);
   if (unhealthy.length === 0) return null;
@@ -132,8 +165,9 @@ function problemList(pods) {
   );
 }
 
+/** @param {[message: string, pods: PodView[]]} problem */
 function problemItem([message, pods]) {
-  const symbol = pods[0].mark;
+  const symbol = pods[0]?.mark ?? '';
   const names = pods.slice(0, MAX_NAMES).map(({ name }) => name);
   const more =
     pods.length > MAX_NAMES && ` and ${(pods.length - MAX_NAMES).toLocaleString('en')} more`;
@@ -146,12 +180,18 @@ function problemItem([message, pods]) {
   );
 }
 
-/** The cell that a key moves to, in the map's current layout. Null for other keys. */
+/**
+ * The cell that a key moves to, in the map's current layout. Null for other keys.
+ * @param {HTMLElement} cell
+ * @param {string} key
+ */
 export function cellAfter(cell, key) {
-  const cells = [...cell.parentElement.children];
+  const cells = [...(cell.parentElement?.querySelectorAll('span') ?? [])];
+  const firstRowTop = cells[0]?.offsetTop ?? 0;
   const at = cells.indexOf(cell);
-  const firstOfSecondRow = cells.findIndex(({ offsetTop }) => offsetTop > cells[0].offsetTop);
+  const firstOfSecondRow = cells.findIndex(({ offsetTop }) => offsetTop > firstRowTop);
   const columns = Math.max(1, firstOfSecondRow);
+  /** @type {Record<string, number>} */
   const steps = {
     ArrowLeft: -1,
     ArrowRight: 1,
@@ -160,5 +200,6 @@ export function cellAfter(cell, key) {
     Home: -at,
     End: cells.length - 1 - at,
   };
-  return Object.hasOwn(steps, key) ? (cells[at + steps[key]] ?? cell) : null;
+  const step = steps[key];
+  return step === undefined ? null : (cells[at + step] ?? cell);
 }

@@ -1,7 +1,18 @@
 import { h, mark } from './dom.mjs';
 import { count, duration, short } from './words.mjs';
 
-/** Renders the waves of the current or last rollout, then the policy's remaining waves. `now` is the time by the server's clock. */
+/** @import { DiffLine } from '../dashboard.ts' */
+/** @import { GateLine } from '../gate-lines.ts' */
+/** @import { GateView } from '../gate-views.ts' */
+/** @import { PolicyView, RolloutView } from '../view.ts' */
+/** @import { WaveView } from '../wave-views.ts' */
+/** @import { Child } from './dom.mjs' */
+
+/**
+ * Renders the waves of the current or last rollout, then the policy's remaining waves. `now` is the time by the server's clock.
+ * @param {PolicyView} policy
+ * @param {number} now
+ */
 export function waves(policy, now) {
   const { waves: all, candidate, rollout, pods } = policy;
   const onCandidate =
@@ -21,6 +32,10 @@ export function waves(policy, now) {
 
 const MARKS = { passed: '✓', open: '●', promoted: '»', ended: '✗', next: '○' };
 
+/**
+ * @param {WaveView} wave
+ * @param {{ number: number, policy: PolicyView, onCandidate: number | null, now: number }} context
+ */
 function waveItem(wave, { number, policy, onCandidate, now }) {
   const { state, approvedBy } = wave;
   const isSkipped = state === 'next' && policy.candidate === null && policy.rollout > 0;
@@ -43,29 +58,43 @@ function waveItem(wave, { number, policy, onCandidate, now }) {
   );
 }
 
-/** Returns a text such as `up to 1 pod` or `up to 50% (7 pods)`. */
+/**
+ * Returns a text such as `up to 1 pod` or `up to 50% (7 pods)`.
+ * @param {WaveView} wave
+ */
 function describeReach({ upTo, pods }) {
   if (!upTo.endsWith('%')) return `up to ${count(Number(upTo), 'pod')}`;
   return `up to ${upTo}${pods ? ` (${count(pods, 'pod')})` : ''}`;
 }
 
+/**
+ * @param {WaveView} wave
+ * @param {number} now
+ */
 function describeState({ state, openTime, passTime, needsApproval, bake }, now) {
   switch (state) {
     case 'passed':
-      return `done after ${duration(Date.parse(passTime) - Date.parse(openTime))}`;
+      return `done after ${duration(Date.parse(passTime ?? '') - Date.parse(openTime ?? ''))}`;
     case 'open':
-      return `open for ${duration(now - Date.parse(openTime))}`;
+      return `open for ${duration(now - Date.parse(openTime ?? ''))}`;
     case 'promoted':
       return 'promoted: the rollout did not wait for it';
     case 'ended':
       return 'ended before it passed';
-    default:
+    case 'next':
       return `${needsApproval ? 'needs approval · ' : ''}bakes for ${duration(bake.ms)}`;
   }
 }
 
-/** The bar shows the pods that apply the candidate, and then the bake. */
-function bars({ pods, bake }, onCandidate, now) {
+/**
+ * The bar shows the pods that apply the candidate, and then the bake.
+ * @param {WaveView} wave
+ * @param {number | null} onCandidate
+ * @param {number} now
+ */
+function bars(wave, onCandidate, now) {
+  const { bake } = wave;
+  const pods = wave.pods ?? 0;
   const reached = onCandidate === null ? null : Math.min(onCandidate, pods);
   const bakedMs =
     bake.startTime === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startTime)));
@@ -84,6 +113,11 @@ function bars({ pods, bake }, onCandidate, now) {
   ];
 }
 
+/**
+ * @param {string} kind
+ * @param {string} label
+ * @param {number} share
+ */
 function bar(kind, label, share) {
   const aria = {
     role: 'progressbar',
@@ -98,6 +132,7 @@ function bar(kind, label, share) {
   );
 }
 
+/** @type {Record<string, [symbol: string, tone: string]>} */
 const VERDICTS = {
   Pass: ['✓', 'good'],
   NotJudged: ['–', 'muted'],
@@ -107,15 +142,18 @@ const VERDICTS = {
   Pause: ['!', 'warn'],
 };
 
+/** @param {PolicyView} policy */
 export function gates({ gates: all }) {
   return [h('h2', {}, 'Gates'), h('ul.gates', {}, all.map(gateItem))];
 }
 
+/** @param {GateView} gate */
 function gateItem({ name, verdict, message, line, rates }) {
+  const [symbol, tone] = VERDICTS[verdict ?? ''] ?? ['○', 'muted'];
   return h(
     'li',
     {},
-    mark(...(VERDICTS[verdict] ?? ['○', 'muted'])),
+    mark(symbol, tone),
     h('b', {}, name),
     h(
       'span.state',
@@ -123,27 +161,34 @@ function gateItem({ name, verdict, message, line, rates }) {
       verdict && !['Pass', 'NotJudged'].includes(verdict) && `${verdict}: `,
       message,
     ),
-    line?.points.length > 1 && chart(name, line),
-    rates?.canary.length > 1 && ratesChart(name, rates),
+    line && line.points.length > 1 && chart(name, line),
+    rates && rates.canary.length > 1 && ratesChart(name, rates),
   );
 }
 
 const [WIDTH, HEIGHT] = [300, 96];
 
-/** Draws the values since a minute before the rollout, and the bounds as dashed lines. */
+/**
+ * Draws the values since a minute before the rollout, and the bounds as dashed lines.
+ * @param {string} name
+ * @param {GateLine} line
+ */
 function chart(name, { min, max, points }) {
   const bounds = [min, max].filter((bound) => bound !== null);
   // With only an upper bound, the axis starts at 0.
   const values = [...points.map(([, value]) => value), ...bounds, ...(min === null ? [0] : [])];
   const [low, high] = [Math.min(...values), Math.max(...values)];
-  const [from, to] = [points[0][0], points.at(-1)[0]];
+  const [from] = points[0] ?? [0];
+  const [to, lastValue] = points.at(-1) ?? [0, 0];
+  /** @param {number} value */
   const y = (value) =>
     (high === low ? HEIGHT / 2 : 3 + ((high - value) / (high - low)) * (HEIGHT - 6)).toFixed(1);
+  /** @param {readonly [number, number]} point */
   const at = ([time, value]) => `${(((time - from) / (to - from)) * WIDTH).toFixed(1)},${y(value)}`;
   const asked = [min === null ? [] : `at least ${min}`, max === null ? [] : `at most ${max}`]
     .flat()
     .join(' and ');
-  const last = `last value ${Number(points.at(-1)[1].toPrecision(3))}`;
+  const last = `last value ${Number(lastValue.toPrecision(3))}`;
   const limits = bounds.map((bound) => h('line', { x1: 0, x2: WIDTH, y1: y(bound), y2: y(bound) }));
   const shapes = [limits, h('polyline', { points: points.map(at).join(' ') })];
   return h(
@@ -154,7 +199,13 @@ function chart(name, { min, max, points }) {
   );
 }
 
-/** Draws the shapes, with a caption at each end of the axis. */
+/**
+ * Draws the shapes, with a caption at each end of the axis.
+ * @param {string} name
+ * @param {Child} shapes
+ * @param {string} left
+ * @param {string} right
+ */
 function plot(name, shapes, left, right) {
   const frame = {
     viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
@@ -165,10 +216,15 @@ function plot(name, shapes, left, right) {
   return [h('svg', frame, shapes), h('div.axis', {}, h('span', {}, left), h('b', {}, right))];
 }
 
-/** The error rates of the last intervals, on one scale from 0. */
+/**
+ * The error rates of the last intervals, on one scale from 0.
+ * @param {string} name
+ * @param {NonNullable<GateView['rates']>} rates
+ */
 function ratesChart(name, { unit, canary, stable }) {
   const suffix = unit === 'Percent' ? '%' : 'per pod per minute';
   const high = Math.max(...canary, ...stable) || 1;
+  /** @param {number[]} rates */
   const points = (rates) =>
     rates
       .map(
@@ -187,6 +243,7 @@ function ratesChart(name, { unit, canary, stable }) {
   );
 }
 
+/** @type {Record<string, [symbol: string, tone: string]>} */
 const OUTCOMES = {
   Succeeded: ['✓', 'good'],
   Undone: ['↶', 'warn'],
@@ -196,7 +253,12 @@ const OUTCOMES = {
   Superseded: ['»', 'muted'],
 };
 
-/** `compared` is the rollout whose changes are shown. */
+/**
+ * `compared` is the rollout whose changes are shown.
+ * @param {PolicyView} policy
+ * @param {number | null} compared
+ * @param {number} now
+ */
 export function history({ history: all, failed }, compared, now) {
   const items = all.map((it) => historyItem(it, { failed, compared, now }));
   return [
@@ -207,13 +269,21 @@ export function history({ history: all, failed }, compared, now) {
   ];
 }
 
+/**
+ * @param {RolloutView} rollout
+ * @param {{ failed: string | null, compared: number | null, now: number }} context
+ */
 function historyItem(
   { rollout, revision, from, outcome, startTime, completionTime, why, message },
   { failed, compared, now },
 ) {
   const isGoingBack = outcome === null && revision === failed;
-  const [symbol, tone] = OUTCOMES[outcome] ?? (isGoingBack ? OUTCOMES.RolledBack : ['●', 'busy']);
-  const [start, end] = [Date.parse(startTime), completionTime ? Date.parse(completionTime) : now];
+  const shownOutcome = isGoingBack ? 'RolledBack' : (outcome ?? '');
+  const [symbol, tone] = OUTCOMES[shownOutcome] ?? ['●', 'busy'];
+  const [start, end] = [
+    Date.parse(startTime ?? ''),
+    completionTime ? Date.parse(completionTime) : now,
+  ];
   const compare = {
     type: 'button',
     'data-compare': rollout,
@@ -241,17 +311,23 @@ function historyItem(
       why,
       startTime && ` · took ${duration(end - start)}${completionTime ? '' : ' so far'}`,
     ),
-    message && !['Succeeded', 'Undone'].includes(outcome) && h('div.reason', {}, message),
+    message && !['Succeeded', 'Undone'].includes(shownOutcome) && h('div.reason', {}, message),
   );
 }
 
-/** `lines` is an array of lines, an error message, or null during the fetch. */
+/**
+ * `lines` is an array of lines, an error message, or null during the fetch.
+ * @param {RolloutView} rollout
+ * @param {DiffLine[] | string | null} lines
+ */
 export function diff(rollout, lines) {
+  /** @param {string} revision */
   const name = (revision) => h('code', { title: revision }, short(revision));
+  /** @param {DiffLine} line */
   const diffLine = ({ kind, text }) => h(`div.${kind}`, {}, text);
   return [
     h('h2', {}, 'What changed', h('span.count', {}, `rollout ${rollout.rollout}`)),
-    h('p.muted', {}, name(rollout.from), ' → ', name(rollout.revision)),
+    h('p.muted', {}, name(rollout.from ?? ''), ' → ', name(rollout.revision)),
     Array.isArray(lines)
       ? h(
           'div.diff',

@@ -1,16 +1,26 @@
 import { h } from './dom.mjs';
 
+/** @import { GroupView } from '../../show/change-groups.ts' */
+/** @import { PageUpdate } from '../dashboard.ts' */
+
 const MAX_GROUPS = 5;
 const MAX_NAMES = 3;
-/** A state has the colour of this phase. */
+/**
+ * A state has the colour of this phase.
+ * @type {Record<string, string>}
+ */
 const PHASES = { Done: 'Healthy', Running: 'Progressing', Waiting: 'Paused', Failed: 'Degraded' };
 
-/** @param {import('../dashboard.ts').PageUpdate} update */
+/** @param {PageUpdate} update */
 export function sharedChanges({ changes, namespace }) {
   const cards = changes.map((change) => card(change, namespace));
   return [cards.slice(0, MAX_GROUPS), folded(cards.slice(MAX_GROUPS))];
 }
 
+/**
+ * @param {GroupView} change
+ * @param {string | null} namespace
+ */
 function card({ address, source, fleet, summary, isFinished, rows }, namespace) {
   const heads = ['Stage', 'State', 'Namespaces', 'Why'].map((it) => h('th', { scope: 'col' }, it));
   const command = h('code', {}, `kubectl reload abort ${address}`);
@@ -28,6 +38,7 @@ function card({ address, source, fleet, summary, isFinished, rows }, namespace) 
   );
 }
 
+/** @param {GroupView['rows'][number]} row */
 function row({ stage, state, namespaces, policy, why }) {
   const [first, ...others] = namespaces;
   const link = h('button.link', { type: 'button', 'data-policy': policy }, first);
@@ -42,6 +53,7 @@ function row({ stage, state, namespaces, policy, why }) {
   );
 }
 
+/** @param {Node[]} nodes */
 function folded(nodes) {
   return nodes.length > 0 && h('details', {}, h('summary', {}, `${nodes.length} more`), nodes);
 }

@@ -1,3 +1,4 @@
+/** @type {[unit: string, ms: number][]} */
 const UNITS = [
   ['d', 86_400_000],
   ['h', 3_600_000],
@@ -5,7 +6,10 @@ const UNITS = [
   ['s', 1000],
 ];
 
-/** Formats a duration as kubectl does: `42s`, `10m`, `3h`. */
+/**
+ * Formats a duration as kubectl does: `42s`, `10m`, `3h`.
+ * @param {number} ms
+ */
 export function duration(ms) {
   const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? [
     's',
@@ -14,19 +18,32 @@ export function duration(ms) {
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
 }
 
+/**
+ * @param {number} number
+ * @param {string} one
+ */
 export function count(number, one, many = `${one}s`) {
   return `${number.toLocaleString('en')} ${number === 1 ? one : many}`;
 }
 
-/** The page shows the first characters of a revision. The element's title has the full name. */
+/**
+ * The page shows the first characters of a revision. The element's title has the full name.
+ * @param {string} revision
+ */
 export function short(revision) {
   return revision.slice(0, 8);
 }
 
+/** @param {number} time */
 export function formatTime(time) {
   return new Date(time).toLocaleTimeString([], {
     hour: '2-digit',
     minute: '2-digit',
     second: '2-digit',
   });
+}
+
+/** @param {{ namespace: string, name: string }} policy */
+export function policyKey({ namespace, name }) {
+  return `${namespace}/${name}`;
 }
