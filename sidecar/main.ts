@@ -58,35 +58,10 @@ import { withVolumeErrors } from './files/folder.ts';
 function main(): void {
   const log = createJsonLog((line) => process.stdout.write(line));
   const options = readOptions(process.env);
-  fs.mkdirSync(options.state, { recursive: true });
-  // Older manifests mounted the volumes below `files`. They are listed too, so that `createFolders`
-  // fails with a message that names the right path.
-  const findMountedVolumes = () =>
-    ['volumes', 'files'].flatMap((below) =>
-      volumesByHand(path.join(options.root, below), options.optional),
-    );
-  const folders = createFolders(options.root, options.volumes ?? findMountedVolumes());
-  if (folders.size === 0)
-    throw new Error(
-      `no source is mounted below ${options.root}/volumes: each one needs a volume at configmaps/NAME or secrets/NAME`,
-    );
+  const folders = openVolumes(options, log);
 
-  makeMountPoints(folders, (message) => log('error', message));
-
-  // The driver is the event loop of the state machine, and the runner does its I/O.
+  // The state machine starts before the stream exists. The first hello reports its state.
   let stream: OperatorStream | null = null;
-  const context: PodContext = {
-    proc: '/proc',
-    self: process.pid,
-    now: monotonic,
-    wallClock: Date.now,
-    kill: (pid, signal) => void process.kill(pid, signal),
-    known: () => storedRevisions(driver.state().journal),
-    read: (onDisk, source, key) => readText(folders, onDisk, source, key),
-    logins: options.logins,
-    tokens: createTokenCache(),
-    models: options.models,
-  };
   const freeMemory = freeMemoryWhenIdle();
   const probeRepeater = createProbeRepeater({
     now: monotonic,
@@ -101,6 +76,73 @@ function main(): void {
       void probeRepeater.acked(frame);
     }
     return stream?.send(frame) ?? false;
+  };
+  const setup = { options, folders, log };
+  const sidecar = { ...setup, ...startStateMachine(setup, send) };
+  stream = connectToOperator(sidecar, probeRepeater);
+
+  const { driver } = sidecar;
+  const firstFiles = awaitFiles({
+    folders,
+    bootstrapRoot: options.bootstrap,
+    liveRoot: options.isLiveRefused ? null : options.live,
+    state: () => driver.state(),
+    post: (event) => {
+      driver.post(event);
+      // The pod now has the bootstrap files. The last hello reported no files, so the operator needs a new one.
+      stream?.send(currentHello(sidecar));
+    },
+    log,
+  });
+  followLiveSources(sidecar, stream);
+  serveProbes(sidecar, () => firstFiles.message());
+
+  const stop = (): void => {
+    stream?.close();
+    process.exit(0);
+  };
+  process.on('SIGTERM', stop);
+  process.on('SIGINT', stop);
+}
+
+type Setup = {
+  readonly options: ReturnType<typeof readOptions>;
+  readonly folders: Folders;
+  readonly log: Log;
+};
+type Sidecar = Setup & ReturnType<typeof startStateMachine>;
+
+function openVolumes(options: Setup['options'], log: Log): Folders {
+  fs.mkdirSync(options.state, { recursive: true });
+  // Older manifests mounted the volumes below `files`. They are listed too, so that `createFolders`
+  // fails with a message that names the right path.
+  const findMountedVolumes = () =>
+    ['volumes', 'files'].flatMap((below) =>
+      volumesByHand(path.join(options.root, below), options.optional),
+    );
+  const folders = createFolders(options.root, options.volumes ?? findMountedVolumes());
+  if (folders.size === 0)
+    throw new Error(
+      `no source is mounted below ${options.root}/volumes: each one needs a volume at configmaps/NAME or secrets/NAME`,
+    );
+
+  makeMountPoints(folders, (message) => log('error', message));
+  return folders;
+}
+
+/** The driver is the event loop of the state machine, and the runner does its I/O. */
+function startStateMachine({ options, folders, log }: Setup, send: (frame: Want | Ack) => boolean) {
+  const context: PodContext = {
+    proc: '/proc',
+    self: process.pid,
+    now: monotonic,
+    wallClock: Date.now,
+    kill: (pid, signal) => void process.kill(pid, signal),
+    known: () => storedRevisions(driver.state().journal),
+    read: (onDisk, source, key) => readText(folders, onDisk, source, key),
+    logins: options.logins,
+    tokens: createTokenCache(),
+    models: options.models,
   };
   const runner = createEffectRunner({
     folders,
@@ -118,7 +160,7 @@ function main(): void {
   const buildDriver = process.env['FLEETRELOAD_FAILPOINT']
     ? withFailpoint(process.env['FLEETRELOAD_FAILPOINT'])
     : createDriver;
-  const driver = buildDriver(resume(journal, monotonic()), {
+  const driver: Driver = buildDriver(resume(journal, monotonic()), {
     now: monotonic,
     write: (durableJournal) =>
       withVolumeErrors(options.state, () => writeJournal(options.state, durableJournal)),
@@ -130,12 +172,18 @@ function main(): void {
   });
   driver.start();
   keeper.start();
+  return { driver, runner, context };
+}
 
-  const currentHello = () =>
-    buildHello(driver.state().journal, monotonic(), readStoredCaDigest(options.state));
+/** Opens the stream, and passes each of the operator's frames to the part that handles it. */
+function connectToOperator(
+  sidecar: Sidecar,
+  probeRepeater: ReturnType<typeof createProbeRepeater>,
+): OperatorStream {
+  const { options, log, driver, runner, context } = sidecar;
   const fileListReceiver = createFileListReceiver(
     () => driver.state().journal,
-    ({ epoch }) => send({ type: 'want', epoch, files: 'list' }),
+    ({ epoch }) => stream.send({ type: 'want', epoch, files: 'list' }),
   );
   const onAssign = (frame: Assign | null): void => {
     if (frame === null) return;
@@ -145,7 +193,7 @@ function main(): void {
     runner.enclose(enclosed);
     driver.post({ kind: 'assign', assign });
   };
-  const checker = createHandleChecker({ context, sleep, send: (frame) => stream?.send(frame) });
+  const checker = createHandleChecker({ context, sleep, send: (frame) => stream.send(frame) });
   const onFrame = (frame: FromOperator): void => {
     switch (frame.type) {
       case 'assign':
@@ -156,7 +204,7 @@ function main(): void {
         });
         return onAssign(fileListReceiver.complete(frame));
       case 'question':
-        return void answerGateQuestion(frame, context).then((answer) => stream?.send(answer));
+        return void answerGateQuestion(frame, context).then((answer) => stream.send(answer));
       case 'check':
         return void checker.start(frame);
       case 'ca':
@@ -168,12 +216,12 @@ function main(): void {
         }
     }
   };
-  stream = createStream({
+  const stream: OperatorStream = createStream({
     operator: options.operator,
     container: options.container,
     token: () => fs.readFileSync(options.token, 'utf8').trim(),
     ca: () => readTrustedCas(options.ca, options.state),
-    hello: currentHello,
+    hello: () => currentHello(sidecar),
     onFrame,
     onBytes: (piece) =>
       fileListReceiver.isWaiting() ? onAssign(fileListReceiver.take(piece)) : runner.take(piece),
@@ -185,36 +233,12 @@ function main(): void {
     log,
     random: Math.random,
   });
-
-  const firstFiles = awaitFiles({
-    folders,
-    bootstrapRoot: options.bootstrap,
-    liveRoot: options.isLiveRefused ? null : options.live,
-    state: () => driver.state(),
-    post: (event) => {
-      driver.post(event);
-      // The pod now has the bootstrap files. The last hello reported no files, so the operator needs a new one.
-      stream?.send(currentHello());
-    },
-    log,
-  });
-  followLiveSources({ options, folders, driver, log }, stream);
-  serveProbes({ options, folders, driver, log }, () => firstFiles.message());
-
-  const stop = (): void => {
-    stream?.close();
-    process.exit(0);
-  };
-  process.on('SIGTERM', stop);
-  process.on('SIGINT', stop);
+  return stream;
 }
 
-type Sidecar = {
-  readonly options: ReturnType<typeof readOptions>;
-  readonly folders: Folders;
-  readonly driver: Driver;
-  readonly log: Log;
-};
+function currentHello({ driver, options }: Sidecar) {
+  return buildHello(driver.state().journal, monotonic(), readStoredCaDigest(options.state));
+}
 
 /** Copies edits of the live sources while the operator is out of reach: see follow-live.ts. */
 function followLiveSources(
