@@ -110,27 +110,15 @@ function askAt(
   context: AskContext,
 ): Promise<AppAnswer> {
   const { timeoutMs, signal, quote } = context;
-  const { port, path, method, headers, body = '', access = PLAIN_HTTP } = request;
+  const { port, path, method, body = '', access = PLAIN_HTTP } = request;
   const description = describeRequest(host, request);
-  const judgeOptions: JudgeOptions = {
-    quote: quotingFor(access, quote),
-    // RE2 needs much memory, so it is loaded only if the policy has a regular expression.
-    match: async (value) =>
-      matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),
-  };
+  const headers = listHeaders(host, request, login);
+  const options = { host, port, path, method, agent: false, headers };
   return new Promise((resolve) => {
     const fail = (what: string, flags: { appReached: boolean; absent?: boolean }) =>
       end(failed(`${description} ${what}`, flags));
     const failAfterConnect = (what: string) => fail(what, { appReached: true });
     const reject = (what: string) => end(failedLogin('rejected', `${description} ${what}`));
-    const hasOwnHost = headers.some(({ name }) => name.toLowerCase() === 'host');
-    const allHeaders = [
-      ...headers.flatMap((each) => [each.name, each.value]),
-      ...(login.headers.authorization ? ['Authorization', login.headers.authorization] : []),
-      ...(hasOwnHost ? [] : ['Host', hostAndPort(host, port)]),
-      ...standardHeaders(method, body),
-    ];
-    const options = { host, port, path, method, agent: false, headers: allHeaders };
     let connected = false;
     const onTimeout = () => {
       const what = connected ? 'did not answer' : 'could not connect';
@@ -174,50 +162,78 @@ function askAt(
       failAfterConnect('answered 101: that is another protocol');
     });
     clientRequest.on('response', (response) => {
-      const pieces: Buffer[] = [];
-      let bytes = 0;
-      response.on('data', (piece: Buffer) => {
-        bytes += piece.length;
-        if (bytes > MAX_BODY_BYTES)
-          return failAfterConnect(
-            `answered ${response.statusCode} with more than ${MAX_BODY_BYTES / 1024} KiB`,
-          );
-        pieces.push(piece);
-      });
-      response.on('error', (error) => failAfterConnect(explainResponseError(error)));
-      response.on('end', () => {
-        const body = Buffer.concat(pieces);
-        const answered = { status: response.statusCode ?? 0, body: body.toString('utf8') };
-        checkAnswer(answered, access.expect, judgeOptions).then(
-          (mismatch) => {
-            const rejection = mismatch === null ? null : login.noteRejection(answered);
-            if (rejection !== null) return reject(rejection);
-            if (mismatch !== null) return failAfterConnect(mismatch);
-            end({
-              kind: 'answer',
-              asked: description,
-              body,
-              encoding: response.headers['content-encoding'],
-            });
-          },
-          (error: unknown) =>
-            failAfterConnect(
-              `returned a response that cannot be evaluated: ${errorSummary(error)}`,
-            ),
-        );
-      });
+      const onBody = (received: Buffer) =>
+        void judgeResponse(response, received, { description, access, login, quote }).then(end);
+      readBody(response, onBody, failAfterConnect);
     });
     clientRequest.end(body);
   });
 }
 
 /** Node adds no headers of its own if the headers are given as a list. */
-function standardHeaders(method: string, body: string): string[] {
+function listHeaders(host: string, request: AppRequest, login: PreparedLogin): string[] {
+  const { port, method, headers, body = '' } = request;
+  const hasOwnHost = headers.some(({ name }) => name.toLowerCase() === 'host');
   return [
+    ...headers.flatMap((each) => [each.name, each.value]),
+    ...(login.headers.authorization ? ['Authorization', login.headers.authorization] : []),
+    ...(hasOwnHost ? [] : ['Host', hostAndPort(host, port)]),
     'Connection',
     'close',
     ...(method === 'GET' ? [] : ['Content-Length', String(Buffer.byteLength(body))]),
   ];
+}
+
+function readBody(
+  response: http.IncomingMessage,
+  onBody: (body: Buffer) => void,
+  onFailure: (message: string) => void,
+): void {
+  const pieces: Buffer[] = [];
+  let bytes = 0;
+  response.on('data', (piece: Buffer) => {
+    bytes += piece.length;
+    if (bytes > MAX_BODY_BYTES)
+      return onFailure(
+        `answered ${response.statusCode} with more than ${MAX_BODY_BYTES / 1024} KiB`,
+      );
+    pieces.push(piece);
+  });
+  response.on('error', (error) => onFailure(explainResponseError(error)));
+  response.on('end', () => onBody(Buffer.concat(pieces)));
+}
+
+type SentRequest = {
+  readonly description: string;
+  readonly access: Access;
+  readonly login: PreparedLogin;
+  readonly quote: Quote;
+};
+
+/** Compares a complete response with the policy's `expect`. */
+async function judgeResponse(
+  { statusCode = 0, headers }: http.IncomingMessage,
+  body: Buffer,
+  { description, access, login, quote }: SentRequest,
+): Promise<AppAnswer> {
+  const judgeOptions: JudgeOptions = {
+    quote: quotingFor(access, quote),
+    // RE2 needs much memory, so it is loaded only if the policy has a regular expression.
+    match: async (value) =>
+      matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),
+  };
+  const fail = (what: string) => failed(`${description} ${what}`, { appReached: true });
+  const answered = { status: statusCode, body: body.toString('utf8') };
+  try {
+    const mismatch = await checkAnswer(answered, access.expect, judgeOptions);
+    if (mismatch === null)
+      return { kind: 'answer', asked: description, body, encoding: headers['content-encoding'] };
+    const rejection = login.noteRejection(answered);
+    if (rejection === null) return fail(mismatch);
+    return failedLogin('rejected', `${description} ${rejection}`);
+  } catch (error) {
+    return fail(`returned a response that cannot be evaluated: ${errorSummary(error)}`);
+  }
 }
 
 /** A TLS error usually comes from a mistake in the policy, so the message names the field. */
