@@ -44,6 +44,8 @@ export type EffectDependencies = {
 
 type HandleWork = StagedTry & { readonly timeoutMs: number; readonly isRollback?: boolean };
 
+type ReceiveWork = Extract<Work, { kind: 'receive' }>;
+
 type Enclosed = NonNullable<Assign['enclosed']>;
 
 /** Runs the effects of the state machine. An error of a file or of the app becomes a failed result, and is never thrown. */
@@ -51,17 +53,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
   const { folders, context } = dependencies;
   /** The new files, from staging until the swap. */
   let staged: DiskRevision | null = null;
-  /** Small files come inside the assignment, and need no transfer. */
-  let enclosed: Enclosed = {};
-  /** The running transfer. `isShared`: one binary frame may have bytes of several files. */
-  let receiving:
-    | {
-        readonly receiver: Receiver;
-        readonly isShared: boolean;
-        readonly ticket: number;
-        silence: NodeJS.Timeout;
-      }
-    | undefined;
+  const transfer = createFileTransfer(dependencies);
   let abortController = new AbortController();
 
   const mountedSources = [...folders.values()].flatMap(({ sources }) =>
@@ -80,29 +72,8 @@ export function createEffectRunner(dependencies: EffectDependencies) {
     const quote = createQuote([...mountedSources, ...assign.sources]);
     return { ...context, onDisk, isRollback, quote, timeoutMs, signal: abortController.signal };
   };
-  const writeEnclosedFiles = (
-    onDisk: DiskRevision,
-    missingFiles: readonly FileEntry[],
-  ): WorkResult => {
-    using receiver = receive(folders, onDisk, missingFiles);
-    const files = enclosed;
-    enclosed = {};
-    let isComplete = false;
-    for (const { sha256 } of missingFiles)
-      isComplete = receiver.write(Buffer.from(files[sha256] ?? '', 'base64'));
-    return isComplete ? { kind: 'received' } : failed('the files in its assignment are incomplete');
-  };
-  /** Without a result, the transfer was abandoned. */
-  const stopReceiving = (result?: WorkResult): void => {
-    if (receiving === undefined) return;
-    const { receiver, silence, ticket } = receiving;
-    clearTimeout(silence);
-    receiver.close();
-    receiving = undefined;
-    if (result !== undefined) dependencies.ended(ticket, result);
-  };
 
-  /** Returns null if the work waits for files from the operator. Then `take` or the silence timer reports the result. */
+  /** Returns null if the work waits for files from the operator. The transfer then reports the result. */
   const startWork = (ticket: number, work: Work): WorkResult | Promise<WorkResult> | null => {
     switch (work.kind) {
       case 'stage': {
@@ -115,23 +86,9 @@ export function createEffectRunner(dependencies: EffectDependencies) {
         staged = onDisk;
         return { kind: 'staged', onDisk, missingFiles };
       }
-      case 'receive': {
+      case 'receive':
         if (staged === null) return failed('nothing is staged');
-        if (work.missingFiles.every(({ sha256 }) => sha256 in enclosed))
-          return writeEnclosedFiles(staged, work.missingFiles);
-        const receiver = receive(folders, staged, work.missingFiles);
-        const silence = setTimeout(
-          () => stopReceiving(failed(`its files did not arrive within ${seconds(SILENCE_MS)}`)),
-          SILENCE_MS,
-        );
-        receiving = { receiver, isShared: work.assign.list !== undefined, ticket, silence };
-        dependencies.send({
-          type: 'want',
-          epoch: work.assign.epoch,
-          files: filesToRequest(work.assign, work.missingFiles),
-        });
-        return null;
-      }
+        return transfer.start(ticket, work, staged);
       case 'precheck':
         return precheck(work.assign, contextFor(work));
       case 'swap': {
@@ -179,7 +136,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
         case 'abandon':
           abortController.abort();
           abortController = new AbortController();
-          stopReceiving();
+          transfer.abandon();
           if (staged !== null) discard(folders, staged);
           staged = null;
           return;
@@ -190,12 +147,73 @@ export function createEffectRunner(dependencies: EffectDependencies) {
           return void nullIfFails(() => collectGarbage(folders, effect.keep));
       }
     },
+    enclose: transfer.enclose,
+    take: transfer.take,
+  };
+}
+
+/** Gets the missing files of a staged revision, from the assignment or from the operator. */
+function createFileTransfer(dependencies: EffectDependencies) {
+  const { folders } = dependencies;
+  /** Small files come inside the assignment, and need no transfer. */
+  let enclosed: Enclosed = {};
+  /** The running transfer. `isShared`: one binary frame may have bytes of several files. */
+  let receiving:
+    | {
+        readonly receiver: Receiver;
+        readonly isShared: boolean;
+        readonly ticket: number;
+        silence: NodeJS.Timeout;
+      }
+    | undefined;
+
+  const writeEnclosedFiles = (
+    onDisk: DiskRevision,
+    missingFiles: readonly FileEntry[],
+  ): WorkResult => {
+    using receiver = receive(folders, onDisk, missingFiles);
+    const files = enclosed;
+    enclosed = {};
+    let isComplete = false;
+    for (const { sha256 } of missingFiles)
+      isComplete = receiver.write(Buffer.from(files[sha256] ?? '', 'base64'));
+    return isComplete ? { kind: 'received' } : failed('the files in its assignment are incomplete');
+  };
+  /** Without a result, the transfer was abandoned. */
+  const stopReceiving = (result?: WorkResult): void => {
+    if (receiving === undefined) return;
+    const { receiver, silence, ticket } = receiving;
+    clearTimeout(silence);
+    receiver.close();
+    receiving = undefined;
+    if (result !== undefined) dependencies.ended(ticket, result);
+  };
+
+  return {
+    /** Returns null if files were requested. `take` or the silence timer then reports the result. */
+    start(ticket: number, work: ReceiveWork, staged: DiskRevision): WorkResult | null {
+      if (work.missingFiles.every(({ sha256 }) => sha256 in enclosed))
+        return writeEnclosedFiles(staged, work.missingFiles);
+      const receiver = receive(folders, staged, work.missingFiles);
+      const silence = setTimeout(
+        () => stopReceiving(failed(`its files did not arrive within ${seconds(SILENCE_MS)}`)),
+        SILENCE_MS,
+      );
+      receiving = { receiver, isShared: work.assign.list !== undefined, ticket, silence };
+      dependencies.send({
+        type: 'want',
+        epoch: work.assign.epoch,
+        files: filesToRequest(work.assign, work.missingFiles),
+      });
+      return null;
+    },
+    abandon: (): void => stopReceiving(),
     /** Stores the files that came inside the newest assignment: base64 by sha256. */
-    enclose(files: Enclosed): void {
+    enclose: (files: Enclosed): void => {
       enclosed = files;
     },
     /** Takes a binary frame from the operator. */
-    take(piece: Uint8Array): void {
+    take: (piece: Uint8Array): void => {
       // The piece belongs to an abandoned assignment.
       if (receiving === undefined) return;
       const { receiver, isShared } = receiving;
