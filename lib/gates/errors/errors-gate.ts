@@ -41,15 +41,7 @@ export const errors: GateRunner<ErrorsEntry> = {
 /** The gate of one bake. `baselines` may outlive it. */
 export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines): Gate {
   const { reader } = baselines;
-  /** By workload. A comparison with a baseline has a prefix, as in `before WORKLOAD`. */
-  const comparisons = new Map<string, Comparison>();
-  /**
-   * By workload: how a pod on stable behaved at startup. It is read once, when most of the canary's
-   * work fails, to see whether the app always fails while it starts.
-   */
-  const startsByOwner = new Map<string, Sample>();
-  const sourcesByOwner = new Map<string, readonly SignalSource[]>();
-  let podsOfLastRound: readonly ChosenPod[] = [];
+  const comparer = createComparer(baselines);
 
   return {
     name: spec.name,
@@ -62,8 +54,41 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       const workloads = chooseWorkloads(measure, podOf, (owner) =>
         baselines.canReplaceStable(owner, measure),
       );
-      const chosen = workloads.flatMap(({ canary, stable }) => [...canary.pods, ...stable]);
-      await reader.select(policy, chosen);
+      await reader.select(policy, podsIn(workloads));
+      const verdicts = await comparer.compareRound(workloads, measure, signal);
+
+      const { hasSeenEnough: _, ...worst } = combineVerdicts(verdicts);
+      const lacksLogs = worst.state === 'not judged' && reader.isLogForbidden();
+      // A round without pods, as while one is briefly unready, does not outweigh earlier rounds.
+      const cannotRead = comparer.hasReadNothing() && (lacksLogs || verdicts.length === 0);
+      const haveAllPassed = verdicts.length > 0 && verdicts.every((it) => it.hasSeenEnough);
+      const hasSeenEnough = cannotRead || haveAllPassed;
+      // The status has one list for all workloads, so it names only what each of them shows.
+      const signals = comparer.commonSignals();
+      return {
+        ...(lacksLogs && !worst.finding ? LOGS_FORBIDDEN : worst),
+        ...(hasSeenEnough && { hasSeenEnough }),
+        ...(signals && { signals }),
+      };
+    },
+  };
+}
+
+/** Compares each workload's canary with its stable pods or its baseline, and adds up the rounds. */
+function createComparer(baselines: Baselines) {
+  const { reader } = baselines;
+  /** By workload. A comparison with a baseline has a prefix, as in `before WORKLOAD`. */
+  const comparisons = new Map<string, Comparison>();
+  /**
+   * By workload: how a pod on stable behaved at startup. It is read once, when most of the canary's
+   * work fails, to see whether the app always fails while it starts.
+   */
+  const startsByOwner = new Map<string, Sample>();
+  const sourcesByOwner = new Map<string, readonly SignalSource[]>();
+  let podsOfLastRound: readonly ChosenPod[] = [];
+
+  return {
+    compareRound: async (workloads: readonly Workload[], measure: Measure, signal: AbortSignal) => {
       const verdicts = await Promise.all(
         workloads.map((it) =>
           it.stable.length > 0
@@ -71,23 +96,13 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
             : compareWithBaseline(it.canary, measure, signal),
         ),
       );
-      podsOfLastRound = chosen;
-
-      const { hasSeenEnough: _, ...worst } = combineVerdicts(verdicts);
-      const lacksLogs = worst.state === 'not judged' && reader.isLogForbidden();
-      // A round without pods, as while one is briefly unready, does not outweigh earlier rounds.
-      const hasReadNothing = comparisons.values().every(({ seen }) => seen.intervals === 0);
-      const cannotRead = hasReadNothing && (lacksLogs || verdicts.length === 0);
-      const haveAllPassed = verdicts.length > 0 && verdicts.every((it) => it.hasSeenEnough);
-      const hasSeenEnough = cannotRead || haveAllPassed;
-      // The status has one list for all workloads, so it names only what each of them shows.
+      podsOfLastRound = podsIn(workloads);
+      return verdicts;
+    },
+    hasReadNothing: () => comparisons.values().every(({ seen }) => seen.intervals === 0),
+    commonSignals: () => {
       const [first, ...others] = sourcesByOwner.values();
-      const signals = first?.filter((source) => others.every((it) => it.includes(source)));
-      return {
-        ...(lacksLogs && !worst.finding ? LOGS_FORBIDDEN : worst),
-        ...(hasSeenEnough && { hasSeenEnough }),
-        ...(signals && { signals }),
-      };
+      return first?.filter((source) => others.every((it) => it.includes(source)));
     },
   };
 
@@ -230,6 +245,10 @@ function combineVerdicts(verdicts: readonly ComparisonVerdict[]): ComparisonVerd
 
 function hasFault({ state }: ComparisonVerdict): boolean {
   return state !== 'alike' && state !== 'not judged';
+}
+
+function podsIn(workloads: readonly Workload[]): readonly ChosenPod[] {
+  return workloads.flatMap(({ canary, stable }) => [...canary.pods, ...stable]);
 }
 
 function namesOf(pods: readonly ChosenPod[]): readonly string[] {

@@ -56,14 +56,10 @@ export function createPodReader(
   const knownPods = new Map<string, KnownPod>();
   // The user's `counter` and `pattern` replace the default signals. With neither, both are read.
   const readsPages = counter !== undefined || pattern === undefined;
-  const readsLogs = pattern !== undefined || counter === undefined;
-  let isLogForbidden = false;
-  /** A right that was there may come back, because the operator restores its RoleBinding. */
-  let hasReadLog = false;
-  let compiledPattern: RE2JS | undefined;
+  const logReader = createLogReader({ counter, pattern }, { kube, inTurn }, knownPods);
 
   return {
-    isLogForbidden: () => isLogForbidden,
+    isLogForbidden: logReader.isForbidden,
 
     /** Looks new pods up, and forgets all others. The operator's cache has no annotations or ports. */
     select: async (policy: ReloadPolicy, pods: readonly ChosenPod[]): Promise<void> => {
@@ -102,7 +98,7 @@ export function createPodReader(
     readInterval: async (pod: ChosenPod, scope: Scope): Promise<Sample> => {
       const [pages, logs] = await Promise.all([
         readPages(pod, scope),
-        readLogTails(pod, scope, INTERVAL_SECONDS),
+        logReader.readLogTails(pod, scope, INTERVAL_SECONDS),
       ]);
       const [before, after] = [pages.at(-2), pages.at(-1)];
       if (before === undefined || after === undefined) return logs;
@@ -113,7 +109,7 @@ export function createPodReader(
     readRecentPast: async (pod: ChosenPod, scope: Scope): Promise<Sample> => {
       const [pages, logs] = await Promise.all([
         readPages(pod, scope),
-        readLogTails(pod, scope, BASELINE_SECONDS),
+        logReader.readLogTails(pod, scope, BASELINE_SECONDS),
       ]);
       const [first, last] = [pages[0], pages.at(-1)];
       if (first === undefined || last === undefined) return logs;
@@ -129,7 +125,7 @@ export function createPodReader(
     /** What the youngest pod showed at its start. Its log is the least likely to be rotated. */
     readStart: async (pods: readonly ChosenPod[], scope: Scope): Promise<Sample> => {
       const pod = pods.reduce((a, b) => (b.firstReadyAt > a.firstReadyAt ? b : a));
-      const logs = await readLogs(pod, scope, {}, (log, limit) =>
+      const logs = await logReader.readLogs(pod, scope, {}, (log, limit) =>
         parseStart(log, limit, pod.firstReadyAt),
       );
       const totals = knownPods.get(pod.uid)?.pages.at(-1)?.totals ?? NO_SAMPLE;
@@ -163,6 +159,21 @@ export function createPodReader(
     if (counters?.requests === undefined) return samplePage(page);
     return sumSamples([sampleOwnCounters(page, counters), samplePage(page)]);
   }
+}
+
+/** Reads the logs of containers, and counts their lines. */
+function createLogReader(
+  { counter, pattern }: Pick<ErrorsSpec, 'counter' | 'pattern'>,
+  { kube, inTurn }: Pick<ReaderContext, 'kube' | 'inTurn'>,
+  knownPods: ReadonlyMap<string, KnownPod>,
+) {
+  const readsLogs = pattern !== undefined || counter === undefined;
+  let isLogForbidden = false;
+  /** A right that was there may come back, because the operator restores its RoleBinding. */
+  let hasReadLog = false;
+  let compiledPattern: RE2JS | undefined;
+
+  return { readLogs, readLogTails, isForbidden: () => isLogForbidden };
 
   /** Uses the relative `sinceSeconds`, so that clock skew between us and the node does no harm. */
   async function readLogTails(pod: ChosenPod, scope: Scope, sinceSeconds: number): Promise<Sample> {
