@@ -96,12 +96,20 @@ type CachedRead = {
   readonly found: { readonly policy: string; readonly stored: WeakRef<StoredStable> } | null;
 };
 
+type Storage = {
+  readonly kube: Pick<Kube, 'get' | 'create' | 'replace'>;
+  readonly digestKeys: DigestKeys;
+  readonly labelRules: readonly string[];
+};
+
+/** Remembers what was written and read for each policy, so that unchanged objects cost no request. */
 export function createStables(
-  kube: Pick<Kube, 'get' | 'create' | 'replace'>,
+  kube: Storage['kube'],
   digestKeys: DigestKeys,
   versionOf: VersionOf,
   labelRules: readonly string[] = [],
 ) {
+  const storage = { kube, digestKeys, labelRules };
   /** By the policy's key. */
   const lastReads = new Map<string, CachedRead>();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
@@ -151,7 +159,18 @@ export function createStables(
       };
       for (const name of namesToWrite(owner, source))
         try {
-          problem = (await write(owner, { ...source, labels }, name, annotations)) ?? problem;
+          const stored = await writeObject(
+            storage,
+            owner,
+            { ...source, labels },
+            name,
+            annotations,
+          );
+          if (stored instanceof Problem) problem = stored;
+          else if (stored !== null)
+            writtenVersions
+              .get(keyOf(owner))
+              ?.set(`${source.kind}/${name}`, stored.metadata.resourceVersion);
         } catch (error) {
           if (!isRefused(error)) throw error;
           problem = new Problem(`${source.kind} ${name} could not be written: ${error.message}`);
@@ -186,7 +205,7 @@ export function createStables(
       const cached = last.found.stored.deref();
       if (cached !== undefined) return cached;
     }
-    const stored = await readStables(owner.namespace, objects);
+    const stored = await readStables(storage, owner.namespace, objects);
     const found = stored && { policy: stored.policy, stored: new WeakRef(stored) };
     lastReads.set(keyOf(owner), { requestKey, found });
     return stored !== null && mayUse(owner, stored.policy) ? stored : null;
@@ -218,118 +237,113 @@ export function createStables(
     const exists = (name: string) => versionOf(source.kind, owner.namespace, name) !== null;
     return namesFor(owner, source).filter((name) => !owner.updatesOnly || exists(name));
   }
+}
 
-  async function write(
-    owner: StableOwner,
-    source: SourceContent,
-    stable: string,
-    ownAnnotations: Labels,
-  ): Promise<Problem | null> {
-    const { namespace, policy } = owner;
-    const { kind, digest, files, labels: copied } = source;
-    const { bodyOf } = kinds[kind];
-    const rememberVersion = ({ metadata }: SourceData) =>
-      writtenVersions.get(keyOf(owner))?.set(`${kind}/${stable}`, metadata.resourceVersion);
-    const path = sourcePath(kind, namespace, stable);
-    const existing = await kube.get<SourceData>(path);
-    const { labels } = metadataOf(stable, 'stable', copied);
-    const annotations = {
-      ...ownAnnotations,
-      ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }),
-    };
-    const body = {
-      ...bodyOf(files),
-      metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations },
-    };
-    if (owner.updatesOnly && (existing === null || !isOurs(existing))) return null;
-    if (existing === null) {
-      rememberVersion(await kube.create<SourceData>(sourcePath(kind, namespace), body));
-      return null;
+/** Creates or updates one stable object, and returns it. Null if the owner does not need it. */
+async function writeObject(
+  { kube, digestKeys }: Storage,
+  owner: StableOwner,
+  source: SourceContent,
+  stable: string,
+  ownAnnotations: Labels,
+): Promise<SourceData | Problem | null> {
+  const { namespace, policy } = owner;
+  const { kind, digest, files, labels: copied } = source;
+  const { bodyOf } = kinds[kind];
+  const path = sourcePath(kind, namespace, stable);
+  const existing = await kube.get<SourceData>(path);
+  const { labels } = metadataOf(stable, 'stable', copied);
+  const annotations = {
+    ...ownAnnotations,
+    ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }),
+  };
+  const body = {
+    ...bodyOf(files),
+    metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations },
+  };
+  if (owner.updatesOnly && (existing === null || !isOurs(existing))) return null;
+  if (existing === null) return await kube.create<SourceData>(sourcePath(kind, namespace), body);
+  if (!isOurs(existing))
+    return new Problem(`${kind} ${stable} is not ours, and pods may start on it: delete it`);
+  const isUpToDate =
+    existing.metadata.labels?.[POLICY_LABEL] === policy &&
+    hasAnnotations(existing, ownAnnotations) &&
+    hasContent(existing, source, digestKeys(namespace, kind));
+  const metadata = { ...body.metadata, resourceVersion: existing.metadata.resourceVersion };
+  return isUpToDate ? existing : await kube.replace<SourceData>(path, { ...body, metadata });
+}
+
+function hasContent(
+  object: SourceData,
+  { kind, digest, files }: SourceContent,
+  key: Buffer,
+): boolean {
+  if (isAbsent(object) !== (digest === null)) return false;
+  return digestOf(kinds[kind].filesOf(object), key) === digestOf(files, key);
+}
+
+/** Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first object that is not part of the same revision. */
+async function readStables(
+  storage: Storage,
+  namespace: string,
+  objects: readonly StableObject[],
+): Promise<StoredStable | null> {
+  const { kube, digestKeys } = storage;
+  const contents: SourceContent[] = [];
+  const origins: Origin[] = [];
+  const live = new Map<string, string | null>();
+  const revoked: SourceRef[] = [];
+  let hold: LiveHold | null = null;
+  for (const { source, name, version } of objects) {
+    const path = sourcePath(source.kind, namespace, name);
+    const object = version === null ? null : await kube.get<SourceData>(path);
+    if (object !== null) {
+      origins.push(originOf(object));
+      if (!isOurs(object) || !areWrittenTogether(origins)) return null;
     }
-    if (!isOurs(existing))
-      return new Problem(`${kind} ${stable} is not ours, and pods may start on it: delete it`);
-    const isUpToDate =
-      existing.metadata.labels?.[POLICY_LABEL] === policy &&
-      hasAnnotations(existing, ownAnnotations) &&
-      hasContent(namespace, existing, source);
-    const metadata = { ...body.metadata, resourceVersion: existing.metadata.resourceVersion };
-    const stored = isUpToDate
-      ? existing
-      : await kube.replace<SourceData>(path, { ...body, metadata });
-    rememberVersion(stored);
-    return null;
+    const content = contentOf(storage, namespace, source, object);
+    if (content.digest === null && !source.optional) return null;
+    contents.push(content);
+    const record = parseRecord(object?.metadata.annotations?.[RECORD_ANNOTATION]);
+    live.set(`${source.kind}/${source.name}`, record.live);
+    hold ??= record.hold;
+    if (record.revoked !== undefined)
+      revoked.push({ kind: source.kind, name: source.name, digest: record.revoked });
   }
+  const [origin] = origins;
+  if (origin === undefined) return null;
+  const ownKey = keyPrint(digestKeys, namespace);
+  const hasOtherKey = origins.every(({ key = ownKey }) => key !== ownKey);
+  const isTrusted =
+    hasOtherKey ||
+    origin.signature === signSources(origin, contents, digestKeys(namespace, 'signature'));
+  if (!isTrusted) return null;
+  return {
+    policy: origin.policy,
+    content: revisionOf(contents),
+    live,
+    hold,
+    revoked,
+    hasOtherKey,
+  };
+}
 
-  function hasContent(
-    namespace: string,
-    object: SourceData,
-    { kind, digest, files }: SourceContent,
-  ): boolean {
-    if (isAbsent(object) !== (digest === null)) return false;
-    const key = digestKeys(namespace, kind);
-    return digestOf(kinds[kind].filesOf(object), key) === digestOf(files, key);
-  }
-
-  /** Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first object that is not part of the same revision. */
-  async function readStables(
-    namespace: string,
-    objects: readonly StableObject[],
-  ): Promise<StoredStable | null> {
-    const contents: SourceContent[] = [];
-    const origins: Origin[] = [];
-    const live = new Map<string, string | null>();
-    const revoked: SourceRef[] = [];
-    let hold: LiveHold | null = null;
-    for (const { source, name, version } of objects) {
-      const path = sourcePath(source.kind, namespace, name);
-      const object = version === null ? null : await kube.get<SourceData>(path);
-      if (object !== null) {
-        origins.push(originOf(object));
-        if (!isOurs(object) || !areWrittenTogether(origins)) return null;
-      }
-      const content = contentOf(namespace, source, object);
-      if (content.digest === null && !source.optional) return null;
-      contents.push(content);
-      const record = parseRecord(object?.metadata.annotations?.[RECORD_ANNOTATION]);
-      live.set(`${source.kind}/${source.name}`, record.live);
-      hold ??= record.hold;
-      if (record.revoked !== undefined)
-        revoked.push({ kind: source.kind, name: source.name, digest: record.revoked });
-    }
-    const [origin] = origins;
-    if (origin === undefined) return null;
-    const ownKey = keyPrint(digestKeys, namespace);
-    const hasOtherKey = origins.every(({ key = ownKey }) => key !== ownKey);
-    const isTrusted =
-      hasOtherKey ||
-      origin.signature === signSources(origin, contents, digestKeys(namespace, 'signature'));
-    if (!isTrusted) return null;
-    return {
-      policy: origin.policy,
-      content: revisionOf(contents),
-      live,
-      hold,
-      revoked,
-      hasOtherKey,
-    };
-  }
-
-  function contentOf(
-    namespace: string,
-    { kind, name }: Source,
-    object: SourceData | null,
-  ): SourceContent {
-    if (object === null || isAbsent(object)) return { kind, name, digest: null, files: [] };
-    const files = kinds[kind].filesOf(object);
-    const { [POLICY_LABEL]: _, ...labels } = object.metadata.labels ?? {};
-    return {
-      kind,
-      name,
-      digest: digestOf(files, digestKeys(namespace, kind)),
-      files,
-      labels: labelsFromCopy(kind, labels, labelRules),
-    };
-  }
+function contentOf(
+  { digestKeys, labelRules }: Storage,
+  namespace: string,
+  { kind, name }: Source,
+  object: SourceData | null,
+): SourceContent {
+  if (object === null || isAbsent(object)) return { kind, name, digest: null, files: [] };
+  const files = kinds[kind].filesOf(object);
+  const { [POLICY_LABEL]: _, ...labels } = object.metadata.labels ?? {};
+  return {
+    kind,
+    name,
+    digest: digestOf(files, digestKeys(namespace, kind)),
+    files,
+    labels: labelsFromCopy(kind, labels, labelRules),
+  };
 }
 
 /** For which policy, in which revision and with which digest key an object was written. */
