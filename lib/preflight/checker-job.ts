@@ -33,6 +33,8 @@ import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
 import { Problem } from '../text/problem.ts';
 import { type ArgoSpec, findReferredDeployment } from '../kube/argo-rollouts.ts';
 
+type CheckClient = Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
+
 /** The content to check with the policy's `preflight.command`, and the workload whose config it is. */
 type CheckInput = {
   readonly policy: ReloadPolicy;
@@ -66,10 +68,8 @@ const COPY_SUFFIX_ANNOTATION = 'fleetreload.dev/try';
  * cluster, so the next leader continues the check. `end` deletes the Job, and with it the pod and the source copies.
  * Throws if the policy has no `preflight.command`.
  */
-export function createCheck(
-  kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>,
-  { policy, content, owner, isManual = false, readOutput, isOnStable = false }: CheckInput,
-) {
+export function createCheck(kube: CheckClient, input: CheckInput) {
+  const { policy, content, owner, isManual = false, isOnStable = false } = input;
   const { namespace, name: policyName, uid } = policy.metadata;
   const { sources } = content;
   const checker = checkerIn(policy);
@@ -82,8 +82,8 @@ export function createCheck(
   const path = pathOf(JOBS, { namespace, name });
   /** The uid of the Job whose source copies all exist. */
   let jobUidWithCopies: string | null = null;
-  let podRunningSince: number | null = null;
-  let podProblem: string | null = null;
+  const jobJudge = createJobJudge(kube, input, name);
+  const failed = (detail: string) => checkFailed(checker, detail);
 
   return {
     poll,
@@ -96,7 +96,7 @@ export function createCheck(
       return failed(
         'spec.targets selects all pods, and so this one, too: name labels of the app there',
       );
-    const template = owner === null ? null : await readTemplate(owner);
+    const template = owner === null ? null : await readTemplate(kube, namespace, owner);
     if (template === null)
       return failed(
         'no Deployment, StatefulSet or DaemonSet owns the pods, so there is no template to run',
@@ -121,43 +121,7 @@ export function createCheck(
       const copied = await createSourceCopies(job);
       if (copied.kind === 'failed') return copied;
     }
-    return await judge(job, hasSecret({ refersTo: referencesIn(spec) }));
-  }
-
-  /** A command passes if it exits with 0. With `staysUp`, the app passes if it keeps running for that time. */
-  async function judge(job: Job, readsSecret: boolean): Promise<CheckVerdict> {
-    const condition = finalCondition(job);
-    if (condition?.type === 'Complete')
-      return checker.staysUp === undefined
-        ? { kind: 'passed' }
-        : failed('it ended by itself, with exit code 0');
-    if (condition?.reason === 'DeadlineExceeded')
-      return failed(
-        `it had not passed after ${checker.timeout}${podProblem === null ? '' : `: ${podProblem}`}`,
-      );
-    if (condition !== null) {
-      const detail =
-        (await describeExit(job, readsSecret)) ?? condition.message ?? 'its pod is gone';
-      return { ...failed(detail), hasRun: true };
-    }
-    const [pod] = await listJobPods(kube, job);
-    podProblem =
-      pod === undefined
-        ? 'no pod was created for it: see kubectl describe job'
-        : (troubleOf(pod)?.message ?? null);
-    if (checker.staysUp === undefined || pod?.phase !== 'Running') return RUNNING;
-    podRunningSince ??= Date.now();
-    return Date.now() - podRunningSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
-  }
-
-  async function describeExit(job: Job, readsSecret: boolean): Promise<string | null> {
-    const exit = await readJobExit(kube, job);
-    if (exit === null) return null;
-    if (readOutput === undefined) return `${exit.summary}; ${sayJobLogs(namespace, name)}`;
-    // A manual check often runs in a pipeline, which publishes its output.
-    if (readsSecret)
-      return `${exit.summary}; its output is not shown, because its pod reads a Secret`;
-    return lastLines(await readOutput(exit.pod)) ?? exit.summary;
+    return await jobJudge.judge(job, hasSecret({ refersTo: referencesIn(spec) }));
   }
 
   async function createJob(template: PodManifest, fingerprint: string): Promise<CheckVerdict> {
@@ -179,7 +143,7 @@ export function createCheck(
         spec: buildPodSpec(template, copySuffix),
       }),
     });
-    podRunningSince = null;
+    jobJudge.resetUptime();
     return await createSourceCopies(job);
   }
 
@@ -251,26 +215,78 @@ export function createCheck(
   function copyName(copySuffix: string, i: number): string {
     return `${name}-${copySuffix}-${i}`;
   }
+}
 
-  /** Reads the workload's pod template. It does not have what webhooks add to pods. */
-  async function readTemplate(owner: WorkloadId): Promise<PodManifest | null> {
-    const resource = WORKLOADS.find((it) => it.kind === owner.kind);
-    if (resource === undefined) return null;
-    type Workload = { readonly spec: { readonly template?: PodManifest } & ArgoSpec };
-    const listPath = pathIn(resource, namespace);
-    const workload = await findByName<Workload>(kube, listPath, owner.name);
-    const referred = findReferredDeployment(workload?.spec);
-    if (referred !== undefined) return await readTemplate(workloadId('Deployment', referred));
-    return workload?.spec.template ?? null;
+/** Reads the result of the Job `name` from its conditions and its pod. */
+function createJobJudge(kube: CheckClient, { policy, readOutput }: CheckInput, name: string) {
+  const { namespace } = policy.metadata;
+  const checker = checkerIn(policy);
+  const failed = (detail: string) => checkFailed(checker, detail);
+  let podRunningSince: number | null = null;
+  let podProblem: string | null = null;
+
+  return { judge, resetUptime: () => void (podRunningSince = null) };
+
+  /** A command passes if it exits with 0. With `staysUp`, the app passes if it keeps running for that time. */
+  async function judge(job: Job, readsSecret: boolean): Promise<CheckVerdict> {
+    const condition = finalCondition(job);
+    if (condition?.type === 'Complete')
+      return checker.staysUp === undefined
+        ? { kind: 'passed' }
+        : failed('it ended by itself, with exit code 0');
+    if (condition?.reason === 'DeadlineExceeded')
+      return failed(
+        `it had not passed after ${checker.timeout}${podProblem === null ? '' : `: ${podProblem}`}`,
+      );
+    if (condition !== null) {
+      const detail =
+        (await describeExit(job, readsSecret)) ?? condition.message ?? 'its pod is gone';
+      return { ...failed(detail), hasRun: true };
+    }
+    const [pod] = await listJobPods(kube, job);
+    podProblem =
+      pod === undefined
+        ? 'no pod was created for it: see kubectl describe job'
+        : (troubleOf(pod)?.message ?? null);
+    if (checker.staysUp === undefined || pod?.phase !== 'Running') return RUNNING;
+    podRunningSince ??= Date.now();
+    return Date.now() - podRunningSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
   }
 
-  function failed(detail: string): Extract<CheckVerdict, { kind: 'failed' }> {
-    const what =
-      checker.staysUp === undefined
-        ? `${checker.command?.join(' ')} failed`
-        : `a trial start did not stay up for ${checker.staysUp}`;
-    return { kind: 'failed', message: `${what}: ${detail}` };
+  async function describeExit(job: Job, readsSecret: boolean): Promise<string | null> {
+    const exit = await readJobExit(kube, job);
+    if (exit === null) return null;
+    if (readOutput === undefined) return `${exit.summary}; ${sayJobLogs(namespace, name)}`;
+    // A manual check often runs in a pipeline, which publishes its output.
+    if (readsSecret)
+      return `${exit.summary}; its output is not shown, because its pod reads a Secret`;
+    return lastLines(await readOutput(exit.pod)) ?? exit.summary;
   }
+}
+
+/** Reads the workload's pod template. It does not have what webhooks add to pods. */
+async function readTemplate(
+  kube: CheckClient,
+  namespace: string,
+  owner: WorkloadId,
+): Promise<PodManifest | null> {
+  const resource = WORKLOADS.find((it) => it.kind === owner.kind);
+  if (resource === undefined) return null;
+  type Workload = { readonly spec: { readonly template?: PodManifest } & ArgoSpec };
+  const listPath = pathIn(resource, namespace);
+  const workload = await findByName<Workload>(kube, listPath, owner.name);
+  const referred = findReferredDeployment(workload?.spec);
+  if (referred !== undefined)
+    return await readTemplate(kube, namespace, workloadId('Deployment', referred));
+  return workload?.spec.template ?? null;
+}
+
+function checkFailed(checker: Checker, detail: string): Extract<CheckVerdict, { kind: 'failed' }> {
+  const what =
+    checker.staysUp === undefined
+      ? `${checker.command?.join(' ')} failed`
+      : `a trial start did not stay up for ${checker.staysUp}`;
+  return { kind: 'failed', message: `${what}: ${detail}` };
 }
 
 function checkerIn({ spec }: ReloadPolicy): Checker {
