@@ -27,7 +27,7 @@ export type AppRequest = {
   readonly access?: Access | undefined;
 };
 /** What a request needs from the pod. */
-export type AskContext = Pick<
+export type AppRequestContext = Pick<
   HandleContext,
   'quote' | 'logins' | 'tokens' | 'timeoutMs' | 'signal'
 >;
@@ -46,7 +46,7 @@ export type AppAnswer =
  * Sends an HTTP request to the app on the pod's loopback. It uses no proxy, follows no redirect, and opens a new connection.
  * An unexpected answer is returned as a failure. The message includes the app's text only if `quote` allows it.
  */
-export async function askApp(request: AppRequest, context: AskContext): Promise<AppAnswer> {
+export async function askApp(request: AppRequest, context: AppRequestContext): Promise<AppAnswer> {
   const { access = PLAIN_HTTP } = request;
   const connectOptions = await readConnectOptions(access, context);
   if (connectOptions instanceof Problem)
@@ -55,12 +55,12 @@ export async function askApp(request: AppRequest, context: AskContext): Promise<
       `${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions.message}`,
     );
   const startedAt = performance.now();
-  const answer = await askAt('127.0.0.1', request, connectOptions, context);
+  const answer = await sendRequest('127.0.0.1', request, connectOptions, context);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
   // `absent` means that the connection was refused, so it is safe to send the request again. The
   // app may be listening only on IPv6.
   const timeoutMs = context.timeoutMs - (performance.now() - startedAt);
-  const overIpv6 = await askAt('::1', request, connectOptions, { ...context, timeoutMs });
+  const overIpv6 = await sendRequest('::1', request, connectOptions, { ...context, timeoutMs });
   return overIpv6.kind === 'failed' && !overIpv6.appReached ? answer : overIpv6;
 }
 
@@ -78,7 +78,7 @@ type ConnectOptions = {
 /** Returns a Problem if the login or the CA certificate is missing. */
 async function readConnectOptions(
   { scheme, ca, auth }: Access,
-  context: AskContext,
+  context: AppRequestContext,
 ): Promise<ConnectOptions | Problem> {
   const certificates = ca === null ? null : readMountedKeys(context.logins, [ca]);
   if (certificates instanceof Problem) return certificates;
@@ -103,11 +103,11 @@ function hostAndPort(host: string, port: number): string {
  * Sends the request to one address. A failure has `appReached` if the connection was established,
  * because the app may then have acted on the request.
  */
-function askAt(
+function sendRequest(
   host: string,
   request: AppRequest,
   { tls, login }: ConnectOptions,
-  context: AskContext,
+  context: AppRequestContext,
 ): Promise<AppAnswer> {
   const { timeoutMs, signal, quote } = context;
   const { port, path, method, body = '', access = PLAIN_HTTP } = request;

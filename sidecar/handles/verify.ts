@@ -12,7 +12,7 @@ import { type WorkResult, type Work, failed } from '../state/work.ts';
 import { runnerFor } from './index.ts';
 import { isQuitting, listProcesses, readProcess, readTitle } from './processes.ts';
 import type { Quote } from '../log/json-log.ts';
-import { type AppAnswer, askApp, type AskContext, quotingFor } from './loopback.ts';
+import { type AppAnswer, askApp, type AppRequestContext, quotingFor } from './loopback.ts';
 import { parseJson, toText, atPath } from '../../lib/text/json.ts';
 import type { HandleContext } from './kind.ts';
 
@@ -203,7 +203,7 @@ export async function checkOverHttp(
   verify: Extract<Verify, { kind: 'http' }>,
   expected: string | null,
   tookMs: number,
-  context: AskContext,
+  context: AppRequestContext,
 ): Promise<Check> {
   const { port, path, access, jsonPath, equals } = verify;
   const answer = await askApp({ port, path, method: 'GET', headers: [], access }, context);
