@@ -46,7 +46,7 @@ export type PolicyView = {
   readonly namespace: string;
   readonly name: string;
   /** Null until an operator has reconciled the policy. */
-  readonly phase: Status['phase'] | null;
+  readonly phase: NonNullable<Status['phase']> | null;
   /** Pods fail now. A policy whose edit was rolled back is Degraded, too, but its pods serve. */
   readonly hasFailingPods: boolean;
   readonly message: string;
