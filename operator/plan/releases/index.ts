@@ -43,9 +43,9 @@ export {
   canRollBack,
   isOldSpecLost,
   isReportOnly,
-  NO_WAVES,
   staysOnCandidateAfter,
 } from './can-roll-back.ts';
+export { NO_WAVES } from './no-waves.ts';
 export { findHeldTemplates, findUntriedSpecs, startWithoutLeader } from './without-leader.ts';
 export { awaitsPromotion, isEditOfArgoRelease, takesEdit } from './argo-releases.ts';
 export { judgeOldSecret, type OldSecret } from './revocation.ts';
