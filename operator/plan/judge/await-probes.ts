@@ -8,7 +8,7 @@ import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts'
 import { formatDuration } from '../../../lib/model/words.ts';
 import { type ActiveSnapshot, bakingSince } from '../state/index.ts';
 import { isLate, isReadyAnew, isUnconfirmed, probeFailsBy, runsCandidate } from '../pods/index.ts';
-import { NO_WAVES } from '../releases/index.ts';
+import { isOneWay } from '../releases/index.ts';
 
 /** The earliest time at which the open wave may pass. 0 if no probe is waited for. */
 export function probesAnswerAt(snapshot: ActiveSnapshot): Millis {
@@ -31,7 +31,7 @@ export function sayAwaitingProbes(snapshot: ActiveSnapshot): Reason {
 function findProbedPods(snapshot: ActiveSnapshot): readonly TargetPod[] {
   const { pods, rollout, now } = snapshot;
   // Without a next wave and without a way back, the answer would change nothing.
-  const isFinal = rollout.noWaves !== null && !NO_WAVES[rollout.noWaves].goesBack;
+  const isFinal = isOneWay(rollout.noWaves);
   if (rollout.isUrgent || isFinal) return [];
   const isCured = (pod: TargetPod) => rollout.isCure && isReadyAnew(pod);
   // Otherwise an autoscaler could keep the last wave open for ever.

@@ -1,17 +1,17 @@
 /**
  * Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us.
- * A rollout cannot roll back:
- * - from a restart, which does not change the target.
- * - to a certificate that has expired, or to a Secret's value that was revoked.
- * - to a pod spec that is gone, while only the new one serves.
- * - if the rollback would make a failed release look successful to Helm.
- * - from most rollouts without waves: see `NO_WAVES`.
- * - to a stable target that was already crashing, if the last serving pods would reload it.
+ * There are three questions, and each builds on the one before:
  *
- * Even if it can, weak evidence does not justify a risky rollback: see `isReportOnly`.
+ * | Function           | Question                                                          |
+ * | ------------------ | ----------------------------------------------------------------- |
+ * | `canRestoreStable` | May the pods get the stable target again?                         |
+ * | `canRollBack`      | And would some pod still serve afterwards?                        |
+ * | `isReportOnly`     | Is the rollback impossible, or too risky to do on weak evidence?  |
+ *
+ * `staysOnCandidateAfter` picks the question that fits a failure.
  */
 
-import type { Failure, NoWaves, TargetPod } from '../../../lib/model/situation.ts';
+import type { Failure, TargetPod } from '../../../lib/model/situation.ts';
 import {
   currentRestart,
   digestSpecs,
@@ -22,11 +22,23 @@ import {
   type Snapshot,
 } from '../state/index.ts';
 import { isFailing, isServing, isStarted, runsStable, wasUnhealthyBefore } from '../pods/index.ts';
-import { NO_WAVES } from './no-waves.ts';
+import { isOneWay, isOneWayRelease } from './no-waves.ts';
 
-/** After this failure, the rollout waits for its pods to recover on the candidate. */
-export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | null): boolean {
-  return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !canRollBack(snapshot);
+/** Whether the pods can get the stable target again, however well it works now. */
+export function canRestoreStable(snapshot: Snapshot): boolean {
+  const { rollout, releases, stable } = snapshot;
+  // A restart does not change the target, so there is nothing to restore.
+  if (currentRestart(rollout) !== null) return false;
+  if (hasExpiredCertificate(snapshot, stable)) return false;
+  if (hasRevokedSecret(snapshot, stable)) return false;
+  if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
+  if (isOneWay(rollout.noWaves)) return false;
+  const open = releases.filter(({ stage }) => stage === 'open');
+  return !open.some((it) => isOneWayRelease(snapshot, it) || wouldMisleadHelm(snapshot, it));
+}
+
+export function canRollBack(snapshot: Snapshot): boolean {
+  return canRestoreStable(snapshot) && !wouldCrashAllPods(snapshot);
 }
 
 /**
@@ -37,20 +49,9 @@ export function isReportOnly(snapshot: Snapshot): boolean {
   return !canRollBack(snapshot) || isRollbackRisky(snapshot);
 }
 
-export function canRollBack(snapshot: Snapshot): boolean {
-  return canRestoreStable(snapshot) && !wouldCrashAllPods(snapshot);
-}
-
-/** Whether the pods can get the stable target again, however well it works now. */
-export function canRestoreStable(snapshot: Snapshot): boolean {
-  const { rollout, releases } = snapshot;
-  if (currentRestart(rollout) !== null) return false;
-  if (hasExpiredCertificate(snapshot, snapshot.stable)) return false;
-  if (hasRevokedSecret(snapshot, snapshot.stable)) return false;
-  if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
-  const open = releases.filter(({ stage }) => stage === 'open');
-  if (open.some((release) => wouldMisleadHelm(snapshot, release))) return false;
-  return allowsRollback(rollout.noWaves) && open.every((it) => canReleaseGoBack(snapshot, it));
+/** After this failure, the rollout waits for its pods to recover on the candidate. */
+export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | null): boolean {
+  return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !canRollBack(snapshot);
 }
 
 /**
@@ -89,20 +90,6 @@ function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
  */
 function wouldMisleadHelm({ isGenerated }: Snapshot, { driver, owner }: Release): boolean {
   return isGenerated === true && !driver.keepsOldTemplate && owner.wanted === 1;
-}
-
-/**
- * Recreate goes back only to the same pod spec, because a new version may have changed the data.
- * So does a release that was made at zero replicas, such as an edit with a new checksum.
- */
-function canReleaseGoBack({ rollout }: Snapshot, { noWaves, isSameSpec }: Release): boolean {
-  const wasMadeAtZero = noWaves === 'NoPods' && isActive(rollout) && rollout.isAtZero;
-  return noWaves === 'Recreate' || wasMadeAtZero ? isSameSpec : allowsRollback(noWaves);
-}
-
-/** Null stands for the usual waves, which always allow a rollback. */
-function allowsRollback(noWaves: NoWaves | null): boolean {
-  return noWaves === null || NO_WAVES[noWaves].goesBack;
 }
 
 /**

@@ -45,7 +45,7 @@ export {
   isReportOnly,
   staysOnCandidateAfter,
 } from './can-roll-back.ts';
-export { NO_WAVES } from './no-waves.ts';
+export { isOneWay, NO_WAVES } from './no-waves.ts';
 export { findHeldTemplates, findUntriedSpecs, startWithoutLeader } from './without-leader.ts';
 export { awaitsPromotion, isEditOfArgoRelease, takesEdit } from './argo-releases.ts';
 export { judgeOldSecret, type OldSecret } from './revocation.ts';
