@@ -1,6 +1,9 @@
 /**
  * Chooses which unhealthy pods of a workload are replaced now. They serve nobody, but still go only
- * a few at a time, because their revision may not be the cause.
+ * a few at a time, because their revision may not be the cause. Pods that are starting, such as the
+ * successors of earlier deletions, delay the next ones.
+ *
+ * For example, 5 pods are unhealthy, `maxUnavailable` is 3, and 1 pod is starting. Then 2 go now.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -30,22 +33,34 @@ export function nextUnhealthy(
   const duePods = new Set(due);
   const deletedPods = new Set(deleted);
   const unhealthy = due.filter(
-    (pod) => !isServing(pod) && !deletedPods.has(pod) && cannotRecover(snapshot, pod),
+    (pod) => !deletedPods.has(pod) && classifyPod(snapshot, pod) === 'unhealthy',
   );
-  // A pod that is starting, such as the successor of an earlier deletion, delays the next ones.
-  const isStarting = (pod: TargetPod) =>
-    !isServing(pod) && !duePods.has(pod) && !cannotRecover(snapshot, pod);
-  if (owner.kind === 'StatefulSet')
-    return nextInStatefulSet(snapshot, owner, unhealthy, isStarting);
-
-  // If the candidate serves and these pods all crash on stable, they have nothing to lose.
-  const isCandidateServing = pods.some((pod) => runsCandidate(pod, snapshot) && pod.ready);
-  const areAllCrashing = unhealthy.every((pod) => runsStable(pod, snapshot) && isCrashing(pod));
-  if (isCandidateServing && areAllCrashing) return unhealthy;
+  // Nothing waits for a starting pod that has to be replaced itself.
+  const awaited = pods.filter(
+    (pod) => !duePods.has(pod) && classifyPod(snapshot, pod) === 'starting',
+  );
+  if (owner.kind === 'StatefulSet') return nextInStatefulSet(snapshot, owner, unhealthy, awaited);
+  if (haveNothingToLose(snapshot, unhealthy)) return unhealthy;
 
   const atOnce = Math.max(1, maxUnavailablePods(snapshot, owner));
-  const starting = owner.missing + pods.filter(isStarting).length;
+  const starting = owner.missing + awaited.length;
   return unhealthy.slice(0, Math.max(0, atOnce - starting));
+}
+
+/** A pod that does not serve is `starting` while waiting may help, and `unhealthy` otherwise. */
+function classifyPod(snapshot: Snapshot, pod: TargetPod): 'serving' | 'starting' | 'unhealthy' {
+  if (isServing(pod)) return 'serving';
+  const hasRevisionFailed = isQuarantined(snapshot, pod.running?.revision ?? '');
+  if (hasRevisionFailed || isOnSuperseded(pod, snapshot)) return 'unhealthy';
+  // A pod is down if the kubelet reports a problem, or if its time to become Ready is over.
+  return isDown(pod, snapshot) ? 'unhealthy' : 'starting';
+}
+
+/** The candidate serves, and all these pods crash on stable. A pod that crashes is no standby. */
+function haveNothingToLose(snapshot: Snapshot, unhealthy: readonly TargetPod[]): boolean {
+  const isCandidateServing = snapshot.pods.some((pod) => runsCandidate(pod, snapshot) && pod.ready);
+  const areAllCrashing = unhealthy.every((pod) => runsStable(pod, snapshot) && isCrashing(pod));
+  return isCandidateServing && areAllCrashing;
 }
 
 /** A StatefulSet creates a pod only when all earlier ones are Ready, so the lowest goes first. */
@@ -53,7 +68,7 @@ function nextInStatefulSet(
   { pods }: Snapshot,
   owner: Owner,
   unhealthy: readonly TargetPod[],
-  isStarting: (pod: TargetPod) => boolean,
+  awaited: readonly TargetPod[],
 ): readonly TargetPod[] {
   const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
   if (first === undefined) return [];
@@ -61,18 +76,10 @@ function nextInStatefulSet(
   // For example, web-3 needs three earlier pods if the ordinals start at 0.
   const expectedCount = podOrdinal(first) - owner.firstOrdinal;
   const isEarlierMissing = earlier.length !== expectedCount;
-  return isEarlierMissing || earlier.some(isStarting) ? [] : [first];
+  const isEarlierStarting = awaited.some((pod) => podOrdinal(pod) < podOrdinal(first));
+  return isEarlierMissing || isEarlierStarting ? [] : [first];
 }
 
 function podOrdinal({ ordinal = 0 }: TargetPod): number {
   return ordinal;
-}
-
-/** Waiting is of no use: the pod's revision has failed or was superseded, or the pod is down. */
-function cannotRecover(snapshot: Snapshot, pod: TargetPod): boolean {
-  return (
-    isQuarantined(snapshot, pod.running?.revision ?? '') ||
-    isOnSuperseded(pod, snapshot) ||
-    isDown(pod, snapshot)
-  );
 }
