@@ -22,4 +22,4 @@ export {
   progressDeadline,
   recordCanaries,
 } from './wave-limits.ts';
-export { describeShortening } from './shorten-bake.ts';
+export { describeShortening, withShortestBakes } from './shorten-bake.ts';

@@ -7,7 +7,7 @@
 
 import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type { Gate, Millis, TargetPod, WaveRecord } from '../../../lib/model/situation.ts';
+import type { Gate, Millis, Policy, TargetPod, WaveRecord } from '../../../lib/model/situation.ts';
 import { type ActiveView, bakingSince, causeOf } from '../state/index.ts';
 import { startedPods } from '../pods/index.ts';
 import { ALL_AT_ONCE, findOpenWave, openBakeMs, reachesFurther } from '../waves/index.ts';
@@ -36,6 +36,16 @@ export function describeShortening(view: ActiveView): WaveRecord['shortened'] {
   if (isJudged) return { reason: 'GatesPassed', seconds };
   const hasRead = lastComparisons(view).some(({ signals = [] }) => signals.length > 0);
   return { reason: hasRead ? 'NothingToJudge' : 'NothingToRead', seconds };
+}
+
+/** The waves for `podCount` pods if each bake ends as early as it may. For `mode: Observe`. */
+export function withShortestBakes(waves: Policy['waves'], podCount: number) {
+  let savedMs = 0;
+  return waves.map(({ upTo, bakeMs, minBakeMs = bakeMs }) => {
+    const shortestMs = podCount < LARGE_FLEET_PODS ? Math.min(minBakeMs, bakeMs) : bakeMs;
+    savedMs += bakeMs - shortestMs;
+    return { upTo, bakeMs: upTo === '100%' ? shortestMs + savedMs : shortestMs };
+  });
 }
 
 function needsWholeBake(view: ActiveView): boolean {

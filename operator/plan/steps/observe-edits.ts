@@ -1,9 +1,11 @@
 /**
  * `mode: Observe` changes no pod. It records how the pods that start on an edit behave, and which
- * wave would have stopped the edit.
+ * wave would have stopped the edit:
+ * 1. `withNewEdit` adds an entry to `progress.edits` when the sources change.
+ * 2. `judgeLastEdit` judges the pods that have started since then, by the rules for canaries.
+ * 3. If a pod has failed, `waveThatStops` finds the wave that would still have been baking.
  */
 
-import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type {
   Millis,
@@ -24,7 +26,7 @@ import {
 import { countReached, isSince } from '../pods/index.ts';
 import { readAnswer, createFacts } from '../waves/index.ts';
 import { NO_EXEMPTIONS } from '../move/index.ts';
-import { weighFailures } from '../judge/index.ts';
+import { weighFailures, withShortestBakes } from '../judge/index.ts';
 
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
 const MAX_EDITS = 30;
@@ -71,7 +73,7 @@ function withNewEdit({ source, now }: PlanInput, edits: Progress['edits']): Prog
 function judgeLastEdit(situation: PlanInput, edits: Progress['edits']) {
   const edit = edits.at(-1);
   if (edit === undefined) return { edits, wakeAt: null };
-  const snapshot = imagineRollout(situation, edit);
+  const snapshot = snapshotAsRollout(situation, edit);
   const answers = snapshot.pods
     .filter((pod) => startedAfter(edit, pod))
     .toSorted((a, b) => (a.pin?.begunAt ?? 0) - (b.pin?.begunAt ?? 0))
@@ -89,8 +91,12 @@ function judgeLastEdit(situation: PlanInput, edits: Progress['edits']) {
   return { edits: [...earlier, judged].slice(-MAX_EDITS), wakeAt: earliest(deadlines) };
 }
 
-/** Builds the rollout that would have run, so that the usual code can judge the pods. */
-function imagineRollout(situation: PlanInput, edit: ObservedEdit): Snapshot {
+/**
+ * `readAnswer` and `weighFailures` judge the pods of a rollout, and this mode has none. So this
+ * snapshot presents the edit as the candidate. Pods that started after the edit run it, and all
+ * others run stable. The snapshot is only read: it is not stored, and no move is planned from it.
+ */
+function snapshotAsRollout(situation: PlanInput, edit: ObservedEdit): Snapshot {
   const pods = situation.pods.map((pod): TargetPod => {
     const revision = startedAfter(edit, pod) ? edit.revision : REVISION_BEFORE_EDIT;
     return { ...pod, managed: true, running: { revision, at: pod.bornAt, proof: 'Booted' } };
@@ -153,15 +159,11 @@ function waveThatStops(
   seen: { readonly size: number; readonly healthy: number; readonly lastedMs: Millis },
 ): number | null {
   let bakedMs = 0;
-  let savedMs = 0;
-  const index = waves.findIndex(({ upTo, bakeMs, minBakeMs = bakeMs }) => {
-    // A bake that may end early is assumed to. The last one gets the time saved.
-    const shortestMs = seen.size < LARGE_FLEET_PODS ? Math.min(minBakeMs, bakeMs) : bakeMs;
-    savedMs += bakeMs - shortestMs;
+  for (const [index, { upTo, bakeMs }] of withShortestBakes(waves, seen.size).entries()) {
     const includesFailedPod = countReached(upTo, seen.size) > seen.healthy;
-    if (!includesFailedPod) return false;
-    bakedMs += upTo === '100%' ? shortestMs + savedMs : shortestMs;
-    return seen.lastedMs <= bakedMs;
-  });
-  return index === -1 ? null : index + 1;
+    if (!includesFailedPod) continue;
+    bakedMs += bakeMs;
+    if (seen.lastedMs <= bakedMs) return index + 1;
+  }
+  return null;
 }
