@@ -23,7 +23,6 @@ import { withEffectiveSpec } from '../cluster/objects.ts';
 import { selectPods, readSidecarReport, withReports } from '../cluster/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { groupChanges, type GroupView, viewGroups } from '../show/change-groups.ts';
-import { withoutRequest } from '../terminal/outcome.ts';
 import { createGateLines } from './gate-lines.ts';
 import { stableIfAllPodsRunIt, type PolicyView, policyView } from './view.ts';
 import { Problem } from '../../lib/text/problem.ts';
@@ -119,7 +118,7 @@ export function watchCluster(
     const { policy } = target;
     const observed = pods.isSynced()
       ? logs.pods(target)
-      : new Problem(watchFailure(pods) ?? 'they are being listed');
+      : new Problem(pods.health().failing ?? 'they are being listed');
     return policyView({
       policy,
       reloads: reloads.list(policy.metadata.namespace),
@@ -128,23 +127,18 @@ export function watchCluster(
     });
   };
   return {
-    isKnown: () => policies.isSynced() || watchFailure(policies) !== null,
+    isKnown: () => policies.isSynced() || policies.health().failing !== null,
     currentView: () => ({
       policies: targets()
         .map(viewOf)
         .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)),
       changes: viewGroups(groupChanges(policies.list())),
-      failing: watchFailure(policies) ?? watchFailure(reloads),
+      failing: policies.health().failing ?? reloads.health().failing,
     }),
     policies: effectivePolicies,
     reloads: (reloadNamespace) => reloads.list(reloadNamespace).toSorted(byAge),
     changed: () => nextChange.promise,
   };
-}
-
-function watchFailure(store: Pick<Store<unknown>, 'health'>): string | null {
-  const { failing } = store.health();
-  return failing && withoutRequest(failing);
 }
 
 type PolicyPods = { readonly policy: ReloadPolicy; readonly pods: readonly Pod[] };

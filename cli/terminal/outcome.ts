@@ -1,6 +1,6 @@
 /** The result of a command (exit code, stdout and stderr), and the words for its errors. */
 
-import { KubeError } from '../../lib/kube/errors.ts';
+import { KubeError, sayNetworkError } from '../../lib/kube/errors.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 /**
@@ -46,14 +46,9 @@ export function describeError(error: unknown): string {
   if (!(error instanceof KubeError)) return error.message;
   if (error.reason === 'UnknownKind')
     return 'the API server does not know the kinds of Fleet Reload: install its CRDs, or choose another --context';
-  if (error.status === null)
-    return `the API server does not answer: ${error.message.replace(/^.*?: (no answer: )?/, '')}`;
-  return withoutRequest(error.message);
-}
-
-/** Shortens `GET /api/v1/pods: 403 Forbidden: pods is forbidden` to `pods is forbidden`. */
-export function withoutRequest(message: string): string {
-  return message.replace(/^[A-Z]+ \S+: (\d+ \w+: )?/, '');
+  if (error.status !== null) return error.summary;
+  const why = error.cause === undefined ? error.summary : sayNetworkError(error.cause);
+  return `the API server does not answer: ${why}`;
 }
 
 /** The largest edit distance of a suggestion. The limit is lower for short names. */

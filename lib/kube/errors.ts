@@ -42,6 +42,8 @@ const VERSION_TOO_LARGE = 'ResourceVersionTooLarge';
 const NAMESPACE_TERMINATING = 'NamespaceTerminating';
 
 type ErrorDetails = {
+  /** Begins the message, such as `GET /api/v1/pods: 403 Forbidden`. Only logs need it. */
+  readonly prefix?: string;
   readonly status: number | null;
   readonly reason: ErrorReason;
   readonly retryAfterMs?: number | null;
@@ -58,9 +60,12 @@ export class KubeError extends Error {
   readonly reason: ErrorReason;
   /** The server's Retry-After, in ms. */
   readonly retryAfterMs: number | null;
+  /** The message without its prefix, for users: `pods is forbidden`. */
+  readonly summary: string;
 
-  constructor(message: string, details: ErrorDetails) {
-    super(message, { cause: details.cause });
+  constructor(summary: string, details: ErrorDetails) {
+    super(details.prefix ? `${details.prefix}: ${summary}` : summary, { cause: details.cause });
+    this.summary = summary;
     this.kind =
       details.status === null || details.status === 429 || details.status >= 500
         ? 'outage'
@@ -112,7 +117,9 @@ export function refusalOf(
   const code = status?.code ?? httpStatus;
   const reason = reasonOf(code, status);
   const seconds = status?.details?.retryAfterSeconds ?? Number(retryAfter || Number.NaN);
-  return new KubeError(`${request}: ${code} ${reason}${safeMessage(request, code, status)}`, {
+  const message = safeMessage(request, code, status);
+  return new KubeError(message || `${code} ${reason}`, {
+    prefix: message ? `${request}: ${code} ${reason}` : request,
     // An ERROR line without a code of 400 or more says nothing, so it counts as an outage.
     status: code >= 400 ? code : null,
     reason,
@@ -133,9 +140,15 @@ function reasonOf(code: number, status: ApiStatus | null): ErrorReason {
 
 /** The network failed: refused, reset, timed out, or a wrong certificate. */
 export function outageOf(request: string, error: unknown): KubeError {
+  const reason = (error as { code?: string }).code ?? 'NoAnswer';
+  const details = { prefix: request, status: null, reason, cause: error };
+  return new KubeError(`no answer: ${sayNetworkError(error)}`, details);
+}
+
+/** The words for the `cause` of an outage, such as `connect ECONNREFUSED 127.0.0.1:1`. */
+export function sayNetworkError(error: unknown): string {
   const { code, message } = error as { code?: string; message?: string };
-  const details = { status: null, reason: code ?? 'NoAnswer', cause: error };
-  return new KubeError(`${request}: no answer: ${message || code || String(error)}`, details);
+  return message || code || String(error);
 }
 
 /** The part of a denial that names the webhook or policy. The rest may quote the object. */
@@ -146,19 +159,14 @@ const DENIAL =
 function safeMessage(request: string, code: number, status: ApiStatus | null): string {
   const message = status?.message ?? '';
   const isAboutSecret = /\/secrets(\/|\?|$)/.test(request);
-  if (!isAboutSecret) return message && `: ${message}`;
+  if (!isAboutSecret) return message;
   const denial = DENIAL.exec(message);
-  if (denial) return `: ${denial[0]}`;
+  if (denial) return denial[0];
   const isValidationError = code === 400 || code === 422;
-  if (!isValidationError) {
-    const withoutDetails = message.replace(
-      /(denied (?:the )?request|failed calling webhook).*$/s,
-      '$1',
-    );
-    return message && `: ${withoutDetails}`;
-  }
+  if (!isValidationError)
+    return message.replace(/(denied (?:the )?request|failed calling webhook).*$/s, '$1');
   const fields = (status?.details?.causes ?? []).flatMap((cause) => cause.field ?? []);
-  return fields.length > 0 ? `: ${fields.join(', ')}` : '';
+  return fields.join(', ');
 }
 
 /**

@@ -113,7 +113,7 @@ export function isJobForbidden({ status, message }: KubeError): boolean {
   return status === 403 && /cannot \w+ resource "jobs"/.test(message);
 }
 
-/** Returns the error's message without the prefix `POST /apis/…: 403 Forbidden: `, which users do not need. */
-export function messageForUser({ message }: KubeError): string {
-  return firstLine(message.replace(/^[A-Z]+ \S+: (\d{3} \w+: )?/, ''), MAX_MESSAGE_LENGTH);
+/** The error in one short line. */
+export function messageForUser({ summary }: KubeError): string {
+  return firstLine(summary, MAX_MESSAGE_LENGTH);
 }

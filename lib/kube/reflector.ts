@@ -63,7 +63,7 @@ function timeoutSeconds({ stallMs, random }: Tuning): number {
 }
 
 function interrupted(path: string, reason: string, message: string): KubeError {
-  return new KubeError(`WATCH ${path}: ${message}`, { status: null, reason });
+  return new KubeError(message, { prefix: `WATCH ${path}`, status: null, reason });
 }
 
 /** A copy of a collection. It follows the server, also after broken connections and restarts. */
@@ -297,7 +297,8 @@ export function reflect<R extends KubeObject, T>(
     const { reason, retryAfterMs } =
       error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
     failuresInARow += 1;
-    failing = error instanceof Error ? error.message : String(error);
+    const message = error instanceof Error ? error.message : String(error);
+    failing = error instanceof KubeError ? error.summary : message;
     if (reason === 'Garbled') counts.garbled += 1;
     if (reason === 'Stalled') counts.stalls += 1;
     if (isExpired(error)) version = null;
@@ -308,7 +309,7 @@ export function reflect<R extends KubeObject, T>(
         : retryAfterMs * (1 + random() / 10);
     log.warn(
       { path, reason, failures: failuresInARow, awayMs: waitMs },
-      `watch interrupted: ${failing}`,
+      `watch interrupted: ${message}`,
     );
     return waitMs;
   }

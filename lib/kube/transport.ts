@@ -180,7 +180,8 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
       : { headers: accept };
     options.signal?.throwIfAborted();
     const timeoutError = () =>
-      new KubeError(`${label}: no answer within ${timeoutMs} ms`, {
+      new KubeError(`no answer within ${timeoutMs} ms`, {
+        prefix: label,
         status: null,
         reason: 'Timeout',
       });
@@ -194,7 +195,8 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
       const json = parseJson(text);
       if (json !== undefined) return json as T;
       // The error does not quote the text, which may be a part of a Secret.
-      throw new KubeError(`${label}: the answer of ${text.length} characters is not valid JSON`, {
+      throw new KubeError(`the answer of ${text.length} characters is not valid JSON`, {
+        prefix: label,
         status: null,
         reason: 'Garbled',
       });
@@ -214,7 +216,8 @@ async function readUpTo(
 ): Promise<string> {
   const json = await readAtMost(body, maxSize);
   if (json !== null && sizeOfJson(json) <= maxSize) return json.toString();
-  throw new KubeError(`${label}: the answer is larger than ${maxSize} bytes`, {
+  throw new KubeError(`the answer is larger than ${maxSize} bytes`, {
+    prefix: label,
     status: null,
     reason: 'AnswerTooLarge',
   });

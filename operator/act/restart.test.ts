@@ -14,8 +14,8 @@ import { createLeaderCache, type Context } from '../runtime/context.ts';
 import { restart } from './restart.ts';
 
 const AGENT = workloadId('DaemonSet', 'agent');
-const DENIED =
-  'POST /api/v1/namespaces/shop/pods/web-1/eviction: 403 Forbidden: admission webhook "drain" denied the request';
+const PREFIX = 'POST /api/v1/namespaces/shop/pods/web-1/eviction: 403 Forbidden';
+const DENIED = 'admission webhook "drain" denied the request';
 
 for (const [error, recordedRefusal, why] of [
   [
@@ -36,7 +36,9 @@ for (const [error, recordedRefusal, why] of [
   [{ status: 409, reason: 'Conflict' }, undefined, 'another pod took its name'],
 ] as const)
   test(`a failed eviction is retried soon and does not block other evictions: ${why}`, async () => {
-    const { evict, evicted, cache } = aCluster({ 'web-1': new KubeError(DENIED, error) });
+    const { evict, evicted, cache } = aCluster({
+      'web-1': new KubeError(DENIED, { ...error, prefix: PREFIX }),
+    });
     // The clock is at 1 s, and the retry is due 5 s later.
     assert.equal(await evict('web-1', 'web-2'), 1_000 + 5_000);
     assert.deepEqual(evicted, ['web-2']);

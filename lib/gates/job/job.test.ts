@@ -250,7 +250,7 @@ const refusals: readonly [title: string, error: KubeError, message: string, mist
   ],
   [
     'nobody answers',
-    new KubeError('GET /x: no answer: reset', { status: null, reason: 'ECONNRESET' }),
+    new KubeError('no answer: reset', { prefix: 'GET /x', status: null, reason: 'ECONNRESET' }),
     'its Job cannot be read: no answer: reset',
     false,
   ],
@@ -398,10 +398,11 @@ function terminated(name: string, exitCode: number, message: string, reason = 'E
 }
 
 function refusal(status: number, reason: string, message: string): KubeError {
-  return new KubeError(
-    `POST /apis/batch/v1/namespaces/shop/jobs: ${status} ${reason}: ${message}`,
-    { status, reason },
-  );
+  return new KubeError(message, {
+    prefix: `POST /apis/batch/v1/namespaces/shop/jobs: ${status} ${reason}`,
+    status,
+    reason,
+  });
 }
 
 function envOf(job: object | undefined): Readonly<Record<string, string>> {
