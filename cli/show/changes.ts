@@ -32,6 +32,7 @@ export function renderChanges(
       return older?.digest === newer?.digest
         ? []
         : paint('bold', `${name}: changed, and its copy is no longer kept`);
+    const isSecret = (older ?? newer)?.kind === 'Secret';
     const [oldFiles, newFiles] = [older?.files ?? [], newer?.files ?? []];
     const keys = [...new Set([...oldFiles, ...newFiles].map(({ key }) => key))].toSorted();
     return keys.flatMap((key) => {
@@ -40,7 +41,7 @@ export function renderChanges(
       );
       if (before && after && before.bytes.equals(after.bytes)) return [];
       const head = paint('bold', `${name}, ${key}: ${describeSizes(before, after)}`);
-      return name.startsWith('Secret ') ? [head] : [head, ...diffLines(before, after, paint)];
+      return isSecret ? [head] : [head, ...diffLines(before, after, paint)];
     });
   });
   return lines.map((line) => `${line}\n`).join('');
