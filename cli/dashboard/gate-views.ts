@@ -64,11 +64,12 @@ const READINESS_FAILURES = ['PodRestarted', 'PodNotReady', 'Undecided'];
 /** Every policy has the gate `readiness`. The status has no verdict for it: a bake runs only while the gate passes. */
 function readinessView(status: Status): GateView {
   const failure = lastFailure(status);
+  const { podFailures } = rememberedIn(status);
   if (failure && READINESS_FAILURES.includes(failure.reason))
     return {
       name: 'readiness',
       verdict: 'Fail',
-      message: oneLine(toFailureProse(failure.message, status.memory)),
+      message: oneLine(toFailureProse(failure.message, podFailures, status.memory)),
       line: null,
     };
   const verdict = status.candidateRevision && status.bakeStartTime ? 'Pass' : null;

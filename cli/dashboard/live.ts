@@ -90,7 +90,7 @@ export function watchCluster(
     policies.list().map((policy) => withEffectiveSpec(policy, classes.get));
   const reloads = watch<Reload, Reload>(RELOADS, (reload) => reload);
   const pods = watch<RawPod, Pod>(PODS, stripPod);
-  // A failed list is ignored here: `watchFailure` reports it.
+  // A failed list is ignored here: `health()` reports it.
   for (const { synced } of [policies, reloads, pods]) synced.then(onChange, () => {});
 
   const logs = createReportCache(kube);

@@ -137,10 +137,11 @@ for (const [status, verdict, message] of [
   });
 
 test('the gate readiness names the probe that failed, and its answer', () => {
+  const podFailures = [{ pod: 'web-a', message: 'web-a failed' }];
   const failedProbe = { pod: 'web-a', kind: 'startup', answer: 'GET / answered 503' };
   const policy = aPolicy({
     ...failedFor('PodRestarted'),
-    memory: { ...remembering({}).memory, failedProbe },
+    memory: { ...remembering({ podFailures }).memory, failedProbe },
   });
   const { gates } = policyView({ policy, reloads: [], pods: [] });
   assert.equal(gates[0]?.message, 'web-a failed (its startup probe failed: GET / answered 503)');

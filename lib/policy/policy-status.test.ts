@@ -211,6 +211,9 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     noWaves: fc.constantFrom(null, 'GoingBack'),
     unhealthy: fc.array(textUpTo(60)),
     takenBack: fc.array(plainRecord({ revision, base: revision }), { maxLength: 3 }),
+    podFailures: fc.array(
+      fc.record({ pod: textUpTo(60), message: textUpTo(60) }, { noNullPrototype: true }),
+    ),
     stillFailing: fc.array(textUpTo(60)),
     canaries: fc.array(textUpTo(60)),
     releases: fc.array(

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../model/progress.ts';
-import { listReasons } from '../model/reasons.ts';
+import { listReasons, type PodFailure } from '../model/reasons.ts';
 import type { Progress } from '../model/situation.ts';
 import type { SourceContent } from '../sources/content.ts';
+import { cut } from '../text/cut.ts';
 import { buildStatus } from './policy-status.ts';
 import { summarizeChange, toProse, toStatusProse } from './prose.ts';
 
@@ -75,16 +76,23 @@ test('a revision without a letter is cut too', () => {
 
 test('a failure names its rollout, the change, the probe and its answer', () => {
   const failedProbe = { pod: 'web-1', kind: 'readiness', answer: 'GET / answered 503' };
-  const say = (text: string) => toStatusProse(text, aFailure(text), { ...NOTES, failedProbe });
+  const say = (failure: PodFailure, text = failure.message) =>
+    toStatusProse(text, { ...aFailure(text), podFailures: [failure] }, { ...NOTES, failedProbe });
   assert.equal(
-    say('web-1 failed its readiness probe after the reload'),
+    say({
+      pod: 'web-1',
+      message: 'web-1 failed its readiness probe after the reload',
+      probe: 'readiness',
+    }),
     'rollout 3 (ConfigMap web, a.conf): web-1 failed its readiness probe after the reload (GET / answered 503)',
   );
   assert.match(
-    say(`web-1 runs ${DIGEST}; more`),
+    say({ pod: 'web-1', message: `web-1 runs ${DIGEST}` }, `web-1 runs ${DIGEST}; more`),
     /runs f963294a \(its readiness probe failed: GET \/ answered 503\); more$/,
   );
-  assert.doesNotMatch(say('web-10 is not Ready'), /503/);
+  assert.doesNotMatch(say({ pod: 'web-10', message: 'web-10 is not Ready' }), /503/);
+  const long = 'any words; '.repeat(30);
+  assert.match(say({ pod: 'web-1', message: long }, cut(long, 180)), /503\)$/);
 });
 
 test('a message about something else does not name the last rollout', () => {
@@ -94,7 +102,8 @@ test('a message about something else does not name the last rollout', () => {
 
 test('a message that is read back from the status does not grow', () => {
   const once = toStatusProse('unknown', ROLLING, NOTES);
-  assert.equal(toStatusProse(once, ROLLING, NOTES), once);
+  const reasons = [{ reason: 'Unclassified', text: once }] as const;
+  assert.equal(toStatusProse(once, { ...ROLLING, reasons }, NOTES), once);
 });
 
 test('the subject never pushes the command out of a long message', () => {

@@ -3,7 +3,7 @@
  * the answer of a failed probe, and shortens digests. No decision depends on the result.
  */
 
-import { MESSAGE_MAX } from '../../crds/kind.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/kind.ts';
 import type { Memory } from '../../crds/memory.ts';
 import { isHealthFailure } from '../model/reasons.ts';
 import type { Progress } from '../model/situation.ts';
@@ -53,27 +53,24 @@ export function nameRollout(rollout: number, summary: string | undefined): strin
   return summary ? `rollout ${rollout} (${oneLine(summary)})` : `rollout ${rollout}`;
 }
 
-/** Completes a message. If it begins with `rollout 3`, that gets the summary. */
+/** Shortens digests. While the reasons report unhealthy pods, it adds the probe's answer. */
 export function toProse(message: string, progress: Progress, notes: RolloutNotes = {}): string {
-  const { rollout, stable, candidate, quarantined, reasons } = progress;
-  const failures = reasons.flatMap((it) =>
-    isHealthFailure(it.reason) && 'text' in it ? it.text : [],
-  );
-  const revisions = [stable, candidate, ...quarantined.map(({ revision }) => revision)];
-  return shortenDigests(withProbe(shortenDigests(message), failures, notes), revisions).replace(
-    new RegExp(`^rollout ${rollout}\\b(?! \\()`),
-    () => nameRollout(rollout, notes.summary),
-  );
+  const { stable, candidate, quarantined, reasons, podFailures } = progress;
+  const reportsPods = reasons.some(({ reason }) => isHealthFailure(reason));
+  const prose = reportsPods ? toFailureProse(message, podFailures, notes) : message;
+  return shortenDigests(prose, [stable, candidate, ...quarantined.map(({ revision }) => revision)]);
 }
 
 /** The policy's message. Additions that do not fit are left out, because its end says what to do. */
 export function toStatusProse(message: string, progress: Progress, notes: RolloutNotes): string {
   // The reason `Unclassified` quotes an earlier message, which has its subject already.
-  const needsSubject = isAboutRollout(progress) && !/^rollout \d/.test(message);
-  const subject = needsSubject ? `rollout ${progress.rollout}: ` : '';
-  const fitting = [notes, { ...notes, summary: '' }, {}]
-    .map((it) => toProse(subject + message, progress, it))
-    .find(({ length }) => length <= MESSAGE_MAX);
+  const needsSubject = isAboutRollout(progress) && progress.reasons[0]?.reason !== 'Unclassified';
+  const sayWith = (added: RolloutNotes) => {
+    const prose = toProse(message, progress, added);
+    return needsSubject ? `${nameRollout(progress.rollout, added.summary)}: ${prose}` : prose;
+  };
+  const longestFirst = [sayWith(notes), sayWith({ ...notes, summary: '' }), sayWith({})];
+  const fitting = longestFirst.find(({ length }) => length <= MESSAGE_MAX);
   return fitting ?? cut(shortenDigests(message), MESSAGE_MAX);
 }
 
@@ -87,22 +84,23 @@ function isAboutRollout({ rollout, candidate, quarantined, reasons }: Progress):
   return reasons.some((it) => it.reason === failure.reason && it.revision === failure.revision);
 }
 
-/** The message of a stored failure, with the answer of its probe. */
-export function toFailureProse(message: string, notes: RolloutNotes = {}): string {
-  return withProbe(shortenDigests(message), [message], notes);
-}
-
-/** Adds the probe's answer to the part of a failure that is about its pod. */
-function withProbe(
+/**
+ * Adds the probe's answer where the message quotes the failure of that pod. The planner cannot do
+ * this, because the answer is looked up after the failure. For example:
+ * `web-1 is not Ready (its startup probe failed: GET / answered 503); web-2 is not Ready`.
+ */
+export function toFailureProse(
   message: string,
-  failures: readonly string[],
-  { failedProbe }: RolloutNotes,
+  podFailures: Progress['podFailures'],
+  { failedProbe }: RolloutNotes = {},
 ): string {
-  if (failedProbe === undefined) return message;
-  const { pod, kind, answer } = failedProbe;
-  const part = failures.flatMap((it) => it.split('; ')).find((it) => it.startsWith(`${pod} `));
-  if (part === undefined) return message;
-  const probe = `${kind} probe`;
-  const detail = part.includes(probe) ? answer : `its ${probe} failed: ${answer}`;
-  return message.replace(shortenDigests(part), (it) => `${it} (${detail})`);
+  const prose = shortenDigests(message);
+  const failure = podFailures.find(({ pod }) => pod === failedProbe?.pod);
+  if (failedProbe === undefined || failure === undefined) return prose;
+  const { kind, answer } = failedProbe;
+  const detail = failure.probe === kind ? answer : `its ${kind} probe failed: ${answer}`;
+  const whole = shortenDigests(failure.message);
+  // The quarantine keeps only the beginning of a long message.
+  const quoted = prose.includes(whole) ? whole : cut(whole, LISTED_MESSAGE_MAX);
+  return prose.replace(quoted, () => `${quoted} (${detail})`);
 }

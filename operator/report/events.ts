@@ -9,6 +9,7 @@ import { emitEvent, type Event } from '../../lib/kube/kube-events.ts';
 import type { Acknowledged, Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import { sayAction, sayStart } from '../../lib/model/words.ts';
+import { nameRollout } from '../../lib/policy/prose.ts';
 import { sayRequest } from '../observe/policies/actions-and-requests.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutHash } from '../../crds/source.ts';
@@ -26,18 +27,23 @@ import { WORKLOADS } from '../../lib/kube/workloads.ts';
 /** A selector may match any number of workloads. */
 const MAX_WARNED_WORKLOADS = 10;
 
+/** `subject` begins a message: `rollout 3 (ConfigMap web-config, default.conf)`. */
+type NamedProgress = Progress & { readonly subject: string };
+
 /**
  * The most important change of one reconcile, as a list of at most one Event. A normal rollout has
  * an Event for its start, one for each wave, and one for its end. `answer` is the planner's answer
  * to a Retry or Undo, in which `reload` names the ReloadRequest. `changedBy` is the editor of the
- * candidate's sources.
+ * candidate's sources, and `summary` says what the rollout changes.
  */
 export function transitionsOf(
   before: Progress | null,
-  after: Progress,
+  progress: Progress,
   answer: Plan['answer'] = null,
   changedBy: string | null = null,
+  summary?: string,
 ): readonly Event[] {
+  const after = { ...progress, subject: nameRollout(progress.rollout, summary) };
   const last = before ?? INITIAL_PROGRESS;
   const event =
     rolloutEvent(last, after, changedBy) ??
@@ -118,25 +124,26 @@ export function newlyAcknowledged(
 }
 
 /** The Event for a rollout that started, opened a wave, or ended. */
-function rolloutEvent(before: Progress, after: Progress, changedBy: string | null): Event | null {
-  const { rollout, candidate, outcome } = after;
+function rolloutEvent(
+  before: Progress,
+  after: NamedProgress,
+  changedBy: string | null,
+): Event | null {
+  const { rollout, subject, candidate, outcome } = after;
   if (rollout > before.rollout && candidate !== null)
     return normal('RolloutStarted', describeStart(before, after, changedBy));
   if (candidate !== null && after.waves.length > before.waves.length)
-    return normal(
-      'WaveOpened',
-      `rollout ${rollout}: wave ${after.wave + 1} opened for ${candidate}`,
-    );
+    return normal('WaveOpened', `${subject}: wave ${after.wave + 1} opened for ${candidate}`);
   const wasInProgress = rollout > 0 && rollout === before.rollout && before.outcome === null;
   return wasInProgress && outcome !== null ? outcomeEvent(after, outcome) : null;
 }
 
 /** For example: `rollout 7: r2 is new (stable is r1); edited by helm`. */
-function describeStart(before: Progress, after: Progress, changedBy: string | null): string {
+function describeStart(before: Progress, after: NamedProgress, changedBy: string | null): string {
   const changesContent = after.candidate !== after.stable;
   const superseded =
     before.candidate === after.candidate ? `rollout ${before.rollout}` : before.candidate;
-  let message = `rollout ${after.rollout}: ${describeCause(after)}`;
+  let message = `${after.subject}: ${describeCause(after)}`;
   if (before.candidate !== null) message += `, and supersedes ${superseded}`;
   if (changesContent && changedBy !== null) message += `; edited by ${oneLine(changedBy)}`;
   if (after.phase === 'Paused') message += `; ${sayReasons(after.reasons)}`;
@@ -151,7 +158,7 @@ function describeCause({ startedBy, candidate, stable }: Progress): string {
 }
 
 /** The Event for a person's action or request. A pause gets its Event only when the rollout is paused. */
-function actionEvent(before: Progress, after: Progress, answer: Plan['answer']): Event | null {
+function actionEvent(before: Progress, after: NamedProgress, answer: Plan['answer']): Event | null {
   if (answer !== null && answer.refused !== null)
     return warning('RequestRefused', `${sayRequest(answer.reload)} is refused: ${answer.refused}`);
   const [acknowledged] = newlyAcknowledged(before, after);
@@ -166,7 +173,7 @@ function actionEvent(before: Progress, after: Progress, answer: Plan['answer']):
   if (removed?.refused === null)
     return normal(
       'TakenBack',
-      `rollout ${after.rollout}: ${sayAction(actionName(removed), removed)} is taken back`,
+      `${after.subject}: ${sayAction(actionName(removed), removed)} is taken back`,
     );
   if (answer === null || before.request === answer.reload) return null;
   return normal(
@@ -175,9 +182,12 @@ function actionEvent(before: Progress, after: Progress, answer: Plan['answer']):
   );
 }
 
-function acknowledgedEvent({ rollout, phase }: Progress, acknowledged: Acknowledged): Event | null {
+function acknowledgedEvent(
+  { subject, phase }: NamedProgress,
+  acknowledged: Acknowledged,
+): Event | null {
   const { verb, wave, refused } = acknowledged;
-  const say = (action: string) => `rollout ${rollout}: ${sayAction(action, acknowledged)}`;
+  const say = (action: string) => `${subject}: ${sayAction(action, acknowledged)}`;
   if (refused !== null)
     return warning('ActionRefused', `${say(actionName(acknowledged))} is refused: ${refused}`);
   switch (verb) {
@@ -207,8 +217,8 @@ function describeRequestEffect(before: Progress, after: Progress): string {
 }
 
 /** The Event for a failure, for a candidate that was dropped, or for the policy's first stable revision. */
-function failedEvent(before: Progress, after: Progress): Event | null {
-  const { rollout, candidate, stable, reasons, quarantined, failed } = after;
+function failedEvent(before: Progress, after: NamedProgress): Event | null {
+  const { subject, candidate, stable, reasons, quarantined, failed } = after;
   const message = sayReasons(reasons);
   const known = before.quarantined;
   const newlyQuarantined = quarantined.findLast(
@@ -219,16 +229,16 @@ function failedEvent(before: Progress, after: Progress): Event | null {
       newlyQuarantined.revision === stable ? 'the new pod template' : newlyQuarantined.revision;
     return warning(
       newlyQuarantined.reason,
-      `rollout ${rollout}: ${refused} will not reach any more pods: ${message}`,
+      `${subject}: ${refused} will not reach any more pods: ${message}`,
     );
   }
   if (failed !== null && before.failed === null)
-    return warning(failed.reason, `rollout ${rollout}: ${message}`);
+    return warning(failed.reason, `${subject}: ${message}`);
   // A failure that waits for a second try, or a failure during the rollback: neither is recorded in `failed`.
   if (candidate !== null && after.phase === 'Degraded' && before.phase !== 'Degraded')
-    return warning(codeOf(reasons), `rollout ${rollout}: ${message}`);
+    return warning(codeOf(reasons), `${subject}: ${message}`);
   if (before.candidate !== null && candidate === null)
-    return normal('CalledBack', `rollout ${rollout}: ${message}`);
+    return normal('CalledBack', `${subject}: ${message}`);
   const isFirstStable = stable !== null && before.stable === null;
   // Most policies begin with the content that their pods already run. That is no news.
   const isNews = !reasons.some(({ reason }) => reason === 'Adopted');
@@ -236,10 +246,10 @@ function failedEvent(before: Progress, after: Progress): Event | null {
 }
 
 /** The Event for a hold that began or ended, such as an approval, a window or a freeze. */
-function holdEvent(before: Progress, after: Progress): Event | null {
+function holdEvent(before: Progress, after: NamedProgress): Event | null {
   const [wasHeld, isHeld] = [before.phase === 'Paused', after.phase === 'Paused'];
   if (wasHeld === isHeld) return null;
-  const prefix = after.candidate === null ? '' : `rollout ${after.rollout}: `;
+  const prefix = after.candidate === null ? '' : `${after.subject}: `;
   return normal(
     isHeld ? codeOf(after.reasons) : 'Resumed',
     `${prefix}${sayReasons(after.reasons)}`,
@@ -247,24 +257,24 @@ function holdEvent(before: Progress, after: Progress): Event | null {
 }
 
 function outcomeEvent(
-  { rollout, stable, reasons }: Progress,
+  { subject, stable, reasons }: NamedProgress,
   outcome: NonNullable<Progress['outcome']>,
 ): Event {
   const message = sayReasons(reasons);
   switch (outcome) {
     case 'Succeeded':
-      return normal('RolloutSucceeded', `rollout ${rollout}: ${message}`);
+      return normal('RolloutSucceeded', `${subject}: ${message}`);
     case 'RolledBack':
       return warning(
         'RolledBack',
-        `rollout ${rollout}: all updated pods are back on ${stable}: ${message}`,
+        `${subject}: all updated pods are back on ${stable}: ${message}`,
       );
     case 'RollbackFailed':
-      return warning('RollbackFailed', `rollout ${rollout}: ${message}`);
+      return warning('RollbackFailed', `${subject}: ${message}`);
     case 'Aborted':
-      return warning('RolloutAborted', `rollout ${rollout} is over: ${message}`);
+      return warning('RolloutAborted', `${subject} is over: ${message}`);
     case 'Superseded':
-      return normal('Superseded', `rollout ${rollout}: ${message}`);
+      return normal('Superseded', `${subject}: ${message}`);
   }
 }
 

@@ -10,5 +10,5 @@ export function findNewFailure(before: Progress | null, after: Progress) {
     return null;
   const failure = failed ?? quarantined.findLast((it) => it.rollout === rollout);
   if (failure === undefined || isByPerson(failure.reason)) return null;
-  return { candidate: before.candidate, reason: failure.reason, message: failure.message };
+  return { candidate: before.candidate, reason: failure.reason };
 }

@@ -11,6 +11,7 @@ const ROLLING: Progress = { ...INITIAL_PROGRESS, rollout: 2, candidate: 'r2' };
 const FAILED: Progress = {
   ...ROLLING,
   failed: { reason: 'PodNotReady', message: 'web-1 is not Ready' },
+  podFailures: [{ pod: 'web-1', message: 'web-1 is not Ready' }],
 };
 const PROBE = { httpGet: {} };
 const POD = {

@@ -35,7 +35,7 @@ function begin(
 ): ProbeLookup | null {
   const failure = findNewFailure(situation.progress, progress);
   if (failure === null || !isHealthFailure(failure.reason)) return null;
-  const named = situation.pods.find(({ name }) => failure.message.startsWith(`${name} `));
+  const named = situation.pods.find(({ name }) => name === progress.podFailures[0]?.pod);
   const pod = named && pods.get(named.uid);
   if (!pod) return null;
 

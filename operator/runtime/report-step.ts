@@ -121,8 +121,9 @@ async function emitEvents(
     reason: codeOf(reasons),
     message: toProse(sayReasons(reasons), progress, status.memory),
   };
+  const editor = editorOfRevision(reading, candidate);
   const events = [
-    ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)).map((it) => ({
+    ...transitionsOf(before, progress, answer, editor, status.memory?.summary).map((it) => ({
       ...it,
       message: toProse(it.message, progress, status.memory),
     })),

@@ -7,6 +7,7 @@
  * canaries fail, 4 unhealthy pods of 8 on stable leave it undecided, and with 3 of 8 it fails.
  */
 
+import { isHealthFailure } from '../../../lib/model/reasons.ts';
 import type { Failure, Millis, Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { appendToMessage, joinFailures } from '../../../lib/model/words.ts';
 import { type AnsweredPod, causeOf, isActive, type Snapshot } from '../state/index.ts';
@@ -139,7 +140,11 @@ export function stableRecoveredAt(snapshot: Snapshot): Millis | null {
 }
 
 export function failureOfAnswers(answers: readonly AnsweredPod[]): Failure {
-  return joinFailures(
-    answers.flatMap(({ answer }) => (answer.kind === 'failed' ? answer.failure : [])),
-  );
+  const failures = answers.flatMap(({ pod, answer }) => {
+    if (answer.kind !== 'failed') return [];
+    const { failure, probe } = answer;
+    const part = { pod: pod.name, message: failure.message, ...(probe && { probe }) };
+    return isHealthFailure(failure.reason) ? { ...failure, pods: [part] } : failure;
+  });
+  return joinFailures(failures);
 }

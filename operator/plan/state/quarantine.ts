@@ -65,6 +65,11 @@ export function recallFailure(
   return recorded ?? reasonOfFailure(failed.revision, failed);
 }
 
-export function cutFailure({ reason, message, handle }: Failure): Failure {
-  return { reason, message: cut(message, MESSAGE_MAX), ...(handle && { handle }) };
+export function cutFailure({ reason, message, handle, pods }: Failure): Failure {
+  return {
+    reason,
+    message: cut(message, MESSAGE_MAX),
+    ...(handle && { handle }),
+    ...(pods && { pods }),
+  };
 }

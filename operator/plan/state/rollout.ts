@@ -25,6 +25,7 @@ export type State = {
   | 'repeats' // How often refused targets were applied again.
   | 'takenBack' // Changes that people have undone. An edit that brings one back needs an approval.
   | 'backlog' // Edits that come faster than they roll out.
+  | 'podFailures' // The pods that the latest failure names.
   | 'signals' // What the gates have read from the app.
   | 'renewedAt' // When the last renewal began.
   | 'usedMarks' // The values of the annotation `urgent` that were used already.

@@ -129,7 +129,8 @@ export type PodAnswer =
       /** The pod has served on the revision, and has then crashed or stopped being Ready. */
       readonly isSuspect?: true;
     }
-  | { readonly kind: 'failed'; readonly failure: Failure };
+  /** `probe`: the kind of probe that the failure's message names. */
+  | { readonly kind: 'failed'; readonly failure: Failure; readonly probe?: 'readiness' };
 
 /** A pod that was given the revision, and its answer. */
 export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer };

@@ -29,6 +29,7 @@ export function loadState(progress: Progress): State {
     releases,
     takenBack,
     backlog: progress.backlog,
+    podFailures: progress.podFailures,
     signals: progress.signals,
     renewedAt,
     usedMarks,

@@ -136,7 +136,8 @@ function judgeFailedProbe({ now, policy }: Snapshot, pod: TargetPod): PodAnswer 
   const until = isUnconfirmed(pod) ? readyDeadline(pod, policy) : probeRecoversBy(pod);
   if (until !== null && now < until)
     return { kind: 'awaited', until, message: `${pod.name} is not Ready after its reload` };
-  return failedAnswer('PodNotReady', `${pod.name} failed its readiness probe after the reload`);
+  const message = `${pod.name} failed its readiness probe after the reload`;
+  return { kind: 'failed', failure: { reason: 'PodNotReady', message }, probe: 'readiness' };
 }
 
 /** The policy's timeout is for a reload. A start may take much longer, unless the app crashes. */
