@@ -44,6 +44,14 @@ test('a status that a finding has stopped names a command', () => {
     assert.match(show([], { phase: 'Paused', findings: [{ reason, text: '' }] }), /kubectl/);
 });
 
+test('a message with a finding gets no second command', () => {
+  const finding = { reason: 'PodsFailing', text: '' } as const;
+  const status = { phase: 'Degraded', message: 'm', findings: [finding] } as const;
+  assert.equal(show([], { ...status, findings: [{ ...finding, hasCommand: true }] }), 'm');
+  assert.equal(show([{ ...FIELDS, reason: 'AwaitingNextStart' }], status), 'm');
+  assert.match(show([{ reason: 'Unmanaged' }], status), /reload doctor web/);
+});
+
 test('a long message is cut before its command', () => {
   assert.equal(show([FAILURE]).length, 512);
   assert.match(show([FAILURE]), /…; .* retry r2 --policy web -n shop --reason TEXT$/);

@@ -6,7 +6,7 @@
 import { cut } from '../text/cut.ts';
 import type { Revision } from './policy.ts';
 import type { Reason, StoppedCode } from './reasons.ts';
-import type { PublicStatus } from './public-status.ts';
+import type { Finding, PublicStatus } from './public-status.ts';
 
 /** The names that a command may need. */
 export type CommandArguments = {
@@ -108,7 +108,7 @@ export function withNextCommand(
 ): PublicStatus {
   const { phase, findings, conditions } = status;
   if (phase !== 'Paused' && phase !== 'Degraded') return status;
-  const hasBareFinding = findings.length > 0 && !status.message.includes('kubectl ');
+  const hasBareFinding = findings.length > 0 && !namesCommand(findings, reasons);
   const command =
     sayNextCommand(reasons, given) ?? (hasBareFinding ? DOCTOR({ ...given, name: '' }) : null);
   if (command === null) return status;
@@ -123,13 +123,25 @@ export function withNextCommand(
 
 /** The command of the first reason that has one. A retry comes last, because a hold would block it. */
 export function sayNextCommand(reasons: readonly Reason[], given: CommandArguments): string | null {
-  const table: Readonly<Partial<Record<string, Say | null>>> = COMMANDS;
   const entries = reasons.flatMap((it) => {
-    const say = table[it.reason];
+    const say = findCommand(it);
     return say ? { say, name: 'names' in it ? (it.names[0] ?? '') : '' } : [];
   });
   const first = entries.find(({ say }) => say !== RETRY && say !== REVERT_OR_RETRY) ?? entries[0];
   return first?.say({ ...given, name: first.name }) ?? null;
+}
+
+function findCommand({ reason }: Reason): Say | null {
+  const table: Readonly<Partial<Record<string, Say | null>>> = COMMANDS;
+  return table[reason] ?? null;
+}
+
+/** Whether a message with findings names a command already. */
+function namesCommand(findings: readonly Finding[], reasons: readonly Reason[]): boolean {
+  if (findings.some(({ hasCommand }) => hasCommand)) return true;
+  // Findings replace the words of `Unmanaged`: see operator/plan/status/check-phase.ts.
+  const areReasonsShown = reasons[0]?.reason !== 'Unmanaged';
+  return areReasonsShown && reasons.some((it) => findCommand(it) === IN_MESSAGE);
 }
 
 function sayReload(purpose: string, verb: string): Say {

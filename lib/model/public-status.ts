@@ -32,7 +32,12 @@ export const FINDINGS = [
   'WebhookDown',
   'Delivered',
 ] as const;
-export type Finding = { readonly reason: (typeof FINDINGS)[number]; readonly text: string };
+export type Finding = {
+  readonly reason: (typeof FINDINGS)[number];
+  readonly text: string;
+  /** The text names a command to run, so the message needs no other. This is not stored. */
+  readonly hasCommand?: boolean;
+};
 
 export type Condition = {
   readonly type: 'Ready' | 'Reconciling' | 'Stalled' | 'Protected';

@@ -79,7 +79,8 @@ export function buildStatus(
   const message = toStatusProse(publicStatus.message, progress, facts.memory);
   const { reasons = [] } = stored;
   // Findings change the public phase and reasons. The planner's own are then kept in the memory.
-  const hasFindings = publicStatus.phase !== phase || publicStatus.findings.length > 0;
+  const findings = publicStatus.findings.map(({ reason, text }) => ({ reason, text }));
+  const hasFindings = publicStatus.phase !== phase || findings.length > 0;
   const nonEmptyMemory = Object.entries(facts.memory).filter(
     ([, value]) => typeof value !== 'object' || Object.keys(value).length > 0,
   );
@@ -89,7 +90,7 @@ export function buildStatus(
     ...stored,
     phase: publicStatus.phase,
     message,
-    reasons: [...cutTexts(publicStatus.findings), ...reasons].slice(0, REASONS_MAX),
+    reasons: [...cutTexts(findings), ...reasons].slice(0, REASONS_MAX),
     ...(facts.sourceRevision !== undefined && { sourceRevision: facts.sourceRevision }),
     revisions: facts.revisions.map(revisionInStatus),
     pods: countPods(facts),

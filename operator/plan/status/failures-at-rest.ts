@@ -52,10 +52,11 @@ function sayFailing(
   const example = `${first.name}: ${first.message}`;
   // After an undo, pods may still be recovering from the undone revision.
   const isStableSuspect = hasChangeSucceeded(progress) && progress.startedBy?.kind !== 'Undo';
+  const advisesUndo = isStableSuspect && acceptsUndo();
   const text = isStableSuspect
-    ? `${failing.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, ${sayWayBack(acceptsUndo())}`
+    ? `${failing.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, ${sayWayBack(advisesUndo)}`
     : `${failing.length} of ${total} pods fail (${example})`;
-  return [{ reason: 'PodsFailing', text }];
+  return [{ reason: 'PodsFailing', text, hasCommand: advisesUndo }];
 }
 
 function sayWayBack(isUndoAccepted: boolean): string {

@@ -11,6 +11,7 @@ import {
   HARMS,
   type SourceDelivery,
 } from '../../../lib/model/delivery.ts';
+import type { Finding } from '../../../lib/model/public-status.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { followsLiveSources } from '../pods/index.ts';
@@ -40,7 +41,9 @@ export const GAP_EFFECTS = {
   NoReadinessProbe: 'none',
 } as const;
 
-export type Gap = { readonly reason: keyof typeof GAP_EFFECTS; readonly text: string };
+export type Gap = Advice & { readonly reason: keyof typeof GAP_EFFECTS };
+
+type Advice = Pick<Finding, 'text' | 'hasCommand'>;
 
 /** Observations that only the status needs. No step of a rollout reads them. */
 export type StatusInput = {
@@ -154,8 +157,8 @@ function findUnusableHandles(
   const affected = pods.filter(({ uid }) => handleFaults?.has(uid));
   const [fault] = affected.flatMap(({ uid }) => handleFaults?.get(uid) ?? []).toSorted();
   if (fault === undefined) return [];
-  const text = sayPods(affected, pods, 'cannot be reloaded with spec.handle', fault);
-  return [{ reason: 'HandleUnusable', text }];
+  const problem = 'cannot be reloaded with spec.handle';
+  return [{ reason: 'HandleUnusable', ...sayPods(affected, pods, problem, { text: fault }) }];
 }
 
 function findMissingSidecars(situation: Situation, input: StatusInput): readonly Gap[] {
@@ -163,19 +166,31 @@ function findMissingSidecars(situation: Situation, input: StatusInput): readonly
   const affected = pods.filter((pod) => followsLiveSources(situation, pod));
   const first = affected.find((pod) => input.whyLeftOut(pod) !== null) ?? affected[0];
   if (first === undefined) return [];
-  // A managed pod has the sidecar, but that sidecar is cut off. Any other pod has no sidecar.
-  const why = first.managed
-    ? 'it does not reach the operator, so check the NetworkPolicies with kubectl reload doctor'
-    : (input.whyLeftOut(first) ?? sayHowToAddSidecar(first, input));
+  const why = explainMissingSidecar(first, input);
   const problem = 'have no working sidecar, and get edits as without Fleet Reload';
-  return [{ reason: 'SidecarMissing', text: sayPods(affected, pods, problem, why) }];
+  return [{ reason: 'SidecarMissing', ...sayPods(affected, pods, problem, why) }];
 }
 
-function sayHowToAddSidecar({ uid }: TargetPod, input: StatusInput): string {
+function explainMissingSidecar(pod: TargetPod, input: StatusInput): Advice {
+  // A managed pod has the sidecar, but that sidecar is cut off. Any other pod has no sidecar.
+  if (pod.managed)
+    return {
+      text: 'it does not reach the operator, so check the NetworkPolicies with kubectl reload doctor',
+      hasCommand: true,
+    };
+  const text = input.whyLeftOut(pod);
+  return text === null ? sayHowToAddSidecar(pod, input) : { text };
+}
+
+function sayHowToAddSidecar({ uid }: TargetPod, input: StatusInput): Advice {
   const harm = input.unsafeToRestart?.get(uid);
   if (harm !== undefined)
-    return `a restart could harm the workload, because ${HARMS[harm]}. Delete each pod when that is safe`;
-  return input.awaitingSidecar?.has(uid) ? sayHowToPin(input) : 'their successors will get it';
+    return {
+      text: `a restart could harm the workload, because ${HARMS[harm]}. Delete each pod when that is safe`,
+    };
+  return input.awaitingSidecar?.has(uid)
+    ? sayHowToPin(input)
+    : { text: 'their successors will get it' };
 }
 
 function findUnknownStrategies({ workloads }: Situation): readonly Gap[] {
@@ -208,25 +223,30 @@ function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): read
   const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
   const isOlderThanPolicy = ({ uid }: TargetPod) =>
     input.awaitingSidecar?.has(uid) || input.unsafeToRestart?.has(uid);
-  const byRemedy = Map.groupBy(leftOut.filter(isOlderThanPolicy), (pod) =>
-    sayHowToAddSidecar(pod, input),
+  const byRemedy = Map.groupBy(
+    leftOut.filter(isOlderThanPolicy),
+    (pod) => sayHowToAddSidecar(pod, input).text,
   );
-  const texts = [...byRemedy].map(([remedy, older]) =>
-    sayPods(older, pods, 'have no sidecar yet', remedy),
+  const advice = [...byRemedy.values()].flatMap((older) =>
+    older[0]
+      ? sayPods(older, pods, 'have no sidecar yet', sayHowToAddSidecar(older[0], input))
+      : [],
   );
   const others = leftOut.filter((pod) => !isOlderThanPolicy(pod));
   if (others.length > 0)
-    texts.push(sayPods(others, pods, 'are not protected', explainLeftOut(others, input)));
-  return texts.map((text) => ({ reason: 'Unmanaged', text }));
+    advice.push(sayPods(others, pods, 'are not protected', explainLeftOut(others, input)));
+  return advice.map((it) => ({ reason: 'Unmanaged', ...it }));
 }
 
 /** The webhook's reason. It names a pod unless all these pods have the same one. */
-function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput): string {
+function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput): Advice {
   const explained = pods.filter((pod) => whyLeftOut(pod) !== null);
   const [first] = explained.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  if (first === undefined) return `kubectl reload doctor ${sortedNames(pods)[0]} says why`;
+  if (first === undefined)
+    return { text: `kubectl reload doctor ${sortedNames(pods)[0]} says why`, hasCommand: true };
   const reason = whyLeftOut(first) ?? '';
-  return pods.every((pod) => whyLeftOut(pod) === reason) ? reason : `in ${first.name}, ${reason}`;
+  const isShared = pods.every((pod) => whyLeftOut(pod) === reason);
+  return { text: isShared ? reason : `in ${first.name}, ${reason}` };
 }
 
 function findUnseenSecrets({ unseen }: StatusInput): readonly Gap[] {
@@ -241,7 +261,7 @@ function findOlderPods(pods: readonly TargetPod[], input: StatusInput): readonly
   // With NextStart it is expected that a pod runs older content, so the policy is not paused.
   const reason = usesNextStart(input) ? 'PodsUnpinned' : 'PodsMayBeOlder';
   const problem = 'may run older content, since they started before the last edit';
-  return [{ reason, text: sayPods(older, pods, problem, sayHowToPin(input)) }];
+  return [{ reason, ...sayPods(older, pods, problem, sayHowToPin(input)) }];
 }
 
 function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
@@ -250,8 +270,8 @@ function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): reado
     ({ uid, managed, pin }) => managed && input.unguarded.has(uid) && !pin?.mayBeOlder,
   );
   if (unpinned.length === 0) return [];
-  const text = sayPods(unpinned, pods, 'read the live objects', sayHowToPin(input));
-  return [{ reason: 'PodsUnpinned', text }];
+  const advice = sayPods(unpinned, pods, 'read the live objects', sayHowToPin(input));
+  return [{ reason: 'PodsUnpinned', ...advice }];
 }
 
 /** A detached pod is in no wave, but it serves until its successor is Ready. */
@@ -273,7 +293,7 @@ function findUnprobedPods(pods: readonly TargetPod[], { unprobed }: StatusInput)
   const affected = pods.filter(({ uid }) => unprobed?.has(uid));
   if (affected.length === 0) return [];
   const remedy = 'add one, because they stay Ready if an edit stops the app from serving';
-  const text = sayPods(affected, pods, 'have no readiness probe', remedy);
+  const { text } = sayPods(affected, pods, 'have no readiness probe', { text: remedy });
   return [{ reason: 'NoReadinessProbe', text }];
 }
 
@@ -281,20 +301,21 @@ function usesNextStart({ deliveries = [] }: StatusInput): boolean {
   return deliveries.some(({ delivery }) => delivery === 'NextStart');
 }
 
-function sayHowToPin(input: StatusInput): string {
+function sayHowToPin(input: StatusInput): Advice {
   return usesNextStart(input)
-    ? 'their successors will be pinned'
-    : `${input.pinCommand} restarts them in waves`;
+    ? { text: 'their successors will be pinned' }
+    : { text: `${input.pinCommand} restarts them in waves`, hasCommand: true };
 }
 
 function sayPods(
   affected: readonly TargetPod[],
   all: readonly TargetPod[],
   problem: string,
-  remedy: string,
-): string {
+  remedy: Advice,
+): Advice {
   const names = firstThree(sortedNames(affected));
-  return `${affected.length} of ${all.length} pods ${problem} (${names}): ${remedy}`;
+  const text = `${affected.length} of ${all.length} pods ${problem} (${names}): ${remedy.text}`;
+  return { ...remedy, text };
 }
 
 function sortedNames(pods: readonly TargetPod[]): readonly string[] {
