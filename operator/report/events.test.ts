@@ -295,3 +295,9 @@ test('a rollout that keeps the revision names no editor, and does not say that s
     /^rollout 1: the new pod template will not reach any more pods: /,
   );
 });
+
+test('an Event says what its rollout changes', () => {
+  const approved = withAction(rolling, 'approve');
+  const [event] = transitionsOf(rolling, approved, null, null, 'ConfigMap web');
+  assert.match(event?.message ?? '', /^rollout \d+ \(ConfigMap web\): /);
+});

@@ -202,3 +202,14 @@ test('the hold of a release does not expire while its canary fails in an outage'
   await fleet.runs(60);
   assert.deepEqual(isMoving(), [false], timeline(fleet));
 });
+
+for (const onFailure of ['Rollback', 'Pause'] as const)
+  test(`the progress names the failed canary, with onFailure: ${onFailure}`, async () => {
+    const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', { waves, onFailure });
+    fleet.text = 'bad';
+    assert.ok(await fleet.runs(300, () => fleet.progress?.phase === 'Degraded'), timeline(fleet));
+    await fleet.runs(1);
+    const [failure] = fleet.progress?.podFailures ?? [];
+    assert.ok(failure && fleet.message.startsWith(failure.message), fleet.message);
+    assert.equal(failure.pod, 'web-2');
+  });
