@@ -146,7 +146,6 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingArgo: 'If the Rollout is paused, promote or abort it with `kubectl argo rollouts`.',
   AwaitingFleetTurn: FOLLOW_FLEET,
   AwaitingFleetLimit: FOLLOW_FLEET,
-  AwaitingStage: FOLLOW_FLEET,
   AwaitingArrival: FOLLOW_FLEET,
   AwaitingTurn: 'If this persists, check the other policy.',
   PromotionHeld: 'Promote does not skip a pause, a freeze or a closed window.',

@@ -44,7 +44,7 @@ export type SharedChange = {
 };
 
 /** What a policy can wait for. `Stop` ends only with a fix or a person's command. */
-export type FleetRule = 'Limit' | 'Order' | 'Stop';
+export type FleetRule = 'Queue' | 'Stop';
 
 /** What a policy tells the other policies of its fleet. It says nothing about any other namespace. */
 export type FleetRecord = {
@@ -58,7 +58,12 @@ export type FleetRecord = {
   readonly sources: Readonly<Record<string, string>>;
   /** Since when the rollout counts against `maxConcurrent`. */
   readonly replacesSince: Millis | null;
-  readonly waits: { readonly rule: FleetRule; readonly since: Millis } | null;
+  /** `needsRoom`: the waiting rollout will count against `maxConcurrent`. */
+  readonly waits: {
+    readonly rule: FleetRule;
+    readonly since: Millis;
+    readonly needsRoom: boolean;
+  } | null;
   /** The policy waits for something outside the fleet, such as an approval or the end of a freeze. */
   readonly isHeld: boolean;
   /** False if no rollout would reach a pod now, as at zero replicas. Nobody waits for such a policy. */

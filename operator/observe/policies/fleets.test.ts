@@ -13,7 +13,7 @@ const changesIn = (state: SharedChange['state']) => ({
   changes: [{ source: 'ConfigMap/base', id: 'c1', name: null, state, since: 0 } as SharedChange],
 });
 const RUNNING = { ...changesIn('Passed'), replacesSince: 0 };
-const queuedAt = (since: number) => ({ waits: { rule: 'Limit', since } as const });
+const queuedAt = (since: number) => ({ waits: { rule: 'Queue', needsRoom: true, since } as const });
 
 /** `records` is keyed by `namespace/name`. The namespace `outside` has no label. */
 function setUp(fleet: object, records: Record<string, Partial<FleetRecord>>) {

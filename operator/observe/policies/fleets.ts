@@ -5,10 +5,14 @@
  * `withAnswers`, plans, and calls `claim` without yielding. The next reconcile then sees the claim.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { keyOf } from '../../../lib/kube/cache.ts';
-import type { FleetMember, FleetRecord } from '../../../lib/model/fleet.ts';
+import {
+  type FleetMember,
+  type FleetRecord,
+  hasFailed,
+  isUnderWay,
+} from '../../../lib/model/fleet.ts';
 import type { Millis, Plan, Situation } from '../../../lib/model/situation.ts';
 import { type FleetLabels, readMembership } from '../../../lib/policy/fleet-membership.ts';
 import type { ClassLookup } from '../../../lib/policy/read-policy.ts';
@@ -33,7 +37,7 @@ export function createFleets(context: FleetsContext) {
   /** By policy uid: a record that is planned, and not written yet. */
   const claims = new Map<string, FleetRecord>();
   /** By policy key: the last question of a policy that depends on others, and the answer to it. */
-  const questions = new Map<string, { member: FleetMember; answer: ReturnType<Judge> }>();
+  const questions = new Map<string, { member: FleetMember; summary: string }>();
 
   return {
     /** Adds what the other policies say to the planner's input. */
@@ -45,7 +49,7 @@ export function createFleets(context: FleetsContext) {
       const member = toMember(policy, fleet.record);
       const answer = createJudge(fleet.record.name, claims, context)?.(member);
       if (answer === undefined) return situation;
-      questions.set(keyOf(policy), { member, answer });
+      questions.set(keyOf(policy), { member, summary: summarizeAnswer(member, answer) });
       return { ...situation, fleet: { ...fleet, ...answer } };
     },
     /** Shows the plan to other reconciles, until `release` is called. */
@@ -61,11 +65,10 @@ export function createFleets(context: FleetsContext) {
       const byFleet = Map.groupBy(questions, ([, { member }]) => member.record.name);
       const outdated = [...byFleet].flatMap(([name, asked]) => {
         const judge = createJudge(name, claims, context);
-        return asked.filter(([, { member, answer }]) => {
-          const { answers, hasRoom } = judge?.(member) ?? {};
-          const hasGotRoom = hasRoom === true && member.record.waits?.rule === 'Limit';
-          return (hasGotRoom && !answer.hasRoom) || !isDeepStrictEqual(answers, answer.answers);
-        });
+        return asked.filter(
+          ([, { member, summary }]) =>
+            judge === null || summarizeAnswer(member, judge(member)) !== summary,
+        );
       });
       for (const [key] of outdated) questions.delete(key);
       return outdated.map(([key]) => key);
@@ -81,24 +84,40 @@ function createJudge(
 ) {
   const rules = readMembership({ name, stage: '' }, context.classOf)?.rules;
   if (!rules) return null;
-  const members = context.listPolicies().flatMap((policy) => {
+  const members: FleetMember[] = [];
+  for (const policy of context.listPolicies()) {
     const { uid, namespace } = policy.metadata;
     const claim = claims.get(uid);
     const record = claim ?? policy.status?.memory?.fleet;
     // Only the label makes a member. A record may be left from before it was removed.
-    if (record?.name !== name || context.fleetLabelsOf(namespace).name !== name) return [];
+    if (record?.name !== name || context.fleetLabelsOf(namespace).name !== name) continue;
     const isStalled = claim === undefined && context.isStalled(policy);
-    return toMember(policy, isStalled ? { ...record, waits: null, isHeld: true } : record);
-  });
+    members.push(toMember(policy, isStalled ? { ...record, waits: null, isHeld: true } : record));
+  }
   const snapshot = { members, rules, leaderSince: context.leaderSince, now: context.now() };
   const judgeChange = createChangeJudge(snapshot);
-  const hasRoom = createLimitJudge(snapshot);
+  const hasRoom = createLimitJudge(snapshot, (member) =>
+    member.record.changes.every((change) => judgeChange(member, change).kind === 'go'),
+  );
   const pods = members.reduce((sum, member) => sum + member.pods, 0);
   return (member: FleetMember) => ({
     answers: member.record.changes.map((change) => judgeChange(member, change)),
     hasRoom: hasRoom(member),
     pods,
   });
+}
+
+/** The summary stays the same while the member only moves through the queue. */
+function summarizeAnswer({ record }: FleetMember, { answers, hasRoom }: ReturnType<Judge>): string {
+  const byLimit = record.waits?.needsRoom === true && !hasRoom ? 'queued' : 'go';
+  const byChange = record.changes.map((change, i) => {
+    const answer = answers[i];
+    if (!isUnderWay(change) && !hasFailed(change)) return '';
+    if (answer?.kind === 'stageBusy' || answer?.kind === 'turn') return 'queued';
+    return answer?.kind === 'go' ? byLimit : JSON.stringify(answer);
+  });
+  const isSharedChangeWaiting = record.changes.some(({ state }) => state === 'Waiting');
+  return [isSharedChangeWaiting ? '' : byLimit, ...byChange].join();
 }
 
 function toMember({ metadata, status }: ReloadPolicy, record: FleetRecord): FleetMember {

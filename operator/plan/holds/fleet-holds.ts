@@ -81,7 +81,10 @@ function holdRevision(
   const [wait] = answers.flatMap(toReason);
   if (wait !== undefined) return holdIndefinitely(wait);
   const lacksRoom = !fleet.hasRoom && replacesPodsFor(snapshot, revision);
-  return lacksRoom ? holdIndefinitely({ reason: 'AwaitingFleetLimit' }) : null;
+  if (!lacksRoom) return null;
+  return holdIndefinitely({
+    reason: answers.length > 0 ? 'AwaitingFleetTurn' : 'AwaitingFleetLimit',
+  });
 }
 
 function listChangedSecrets(
@@ -157,12 +160,11 @@ function toReason(answer: ChangeAnswer): Reason | [] {
       return [];
     case 'stopped':
       return { reason: 'FleetStopped', text: String(answer.failures) };
-    case 'stageBusy':
-      return { reason: 'AwaitingStage', text: String(answer.stage) };
     case 'stageHeld':
       return { reason: 'StageHeld', text: String(answer.stage) };
     case 'notArrived':
       return { reason: 'AwaitingArrival', text: String(answer.stage) };
+    case 'stageBusy':
     case 'turn':
       return { reason: 'AwaitingFleetTurn' };
   }

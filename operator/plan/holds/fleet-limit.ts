@@ -9,7 +9,10 @@ import type { Millis } from '../../../lib/model/situation.ts';
 import { type FleetSnapshot, STRAGGLER_MS } from './fleet-order.ts';
 
 /** The returned function says whether there is room for a member, which need not be queued yet. */
-export function createLimitJudge({ members, rules, now }: FleetSnapshot) {
+export function createLimitJudge(
+  { members, rules, now }: FleetSnapshot,
+  hasItsTurn: (member: FleetMember) => boolean,
+) {
   const running = members.filter(({ record }) => isCounted(record, now));
   const free = rules.maxConcurrent - running.length;
   const byNamespace = Map.groupBy(running, ({ namespace }) => namespace);
@@ -23,11 +26,17 @@ export function createLimitJudge({ members, rules, now }: FleetSnapshot) {
     waitsSince(a) - waitsSince(b) ||
     Number(a.uid > b.uid) - Number(a.uid < b.uid);
 
-  const queue = free > 0 ? members.filter(({ record }) => record.waits?.rule === 'Limit') : [];
-  const lastAdmitted = queue.toSorted(byPriority)[free - 1];
+  const listQueue = () =>
+    members
+      .filter(({ record: { waits } }) => waits?.rule === 'Queue' && waits.needsRoom)
+      .filter(hasItsTurn)
+      .toSorted(byPriority);
+  let queue: readonly FleetMember[] | undefined;
   return (member: FleetMember): boolean => {
     if (isCounted(member.record, now)) return true;
     if (free <= 0) return false;
+    queue ??= listQueue();
+    const lastAdmitted = queue[free - 1];
     if (lastAdmitted === undefined || lastAdmitted.uid === member.uid) return true;
     return byPriority(member, lastAdmitted) < 0;
   };

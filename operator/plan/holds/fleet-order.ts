@@ -33,11 +33,11 @@ export type FleetSnapshot = {
 };
 
 /** One policy's record of a change. */
-type Trial = FleetMember & { readonly change: SharedChange };
+type Trial = Pick<FleetMember, 'namespace' | 'record'> & { readonly change: SharedChange };
 
 /** How far a stage has come with a change. */
 type StageSummary = {
-  readonly failed: readonly FleetMember[];
+  readonly failed: readonly Trial[];
   /** Why later stages wait, or null. */
   readonly delay: 'stageBusy' | 'stageHeld' | 'notArrived' | null;
   /** `wanted`: nobody has begun, but a policy with pods is about to. */
@@ -92,10 +92,12 @@ function summarizeStage(
   wanted: SharedChange,
   now: Millis,
 ): StageSummary {
-  const trials = members.flatMap((member): Trial | [] => {
-    const change = member.record.changes.findLast((it) => isSameChange(it, wanted));
-    return change === undefined || provesNothing(member, change, now) ? [] : { ...member, change };
-  });
+  const trials: Trial[] = [];
+  for (const member of members) {
+    const { namespace, record } = member;
+    const change = record.changes.findLast((it) => isSameChange(it, wanted));
+    if (change && !provesNothing(member, change, now)) trials.push({ namespace, record, change });
+  }
   const hasReaders = members.some(
     ({ record }) => record.canProve && wanted.source in record.sources,
   );
@@ -131,8 +133,9 @@ function findDelay(trials: readonly Trial[], now: Millis): StageSummary['delay']
 function findTurn(trials: readonly Trial[], now: Millis): StageSummary['turn'] {
   if (trials.some(({ change }) => change.state === 'Passed' || change.state === 'Done'))
     return 'free';
-  const isMoving = ({ record: { isHeld, waits } }: Trial) =>
-    !isHeld && (waits === null || waits.rule === 'Limit');
+  // A rollout that waits for its next change may be waiting for the policy that asks.
+  const isMoving = ({ record: { isHeld, waits, changes } }: Trial) =>
+    !isHeld && (waits === null || changes.filter(isUnderWay).length === 1);
   const keepsTurn = (trial: Trial) =>
     isRecent(trial.change, now) || (isRollingOut(trial.change) && isMoving(trial));
   const underWay = listUnderWay(trials);

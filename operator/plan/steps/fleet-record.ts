@@ -39,11 +39,12 @@ export function recordForFleet(view: View, reasons: readonly Reason[]): FleetRec
   const { record } = fleet;
   const rule = findFleetRule(reasons);
   const since = record.waits?.since ?? view.edited?.first ?? now;
+  const needsRoom = fleet.live !== null && replacesPodsFor(view, fleet.live);
   return {
     ...record,
     changes: dropOldChanges(record.changes.flatMap((it) => followChange(view, fleet, it))),
     replacesSince: findReplacesSince(view, fleet),
-    waits: rule === undefined ? null : { rule, since },
+    waits: rule === undefined ? null : { rule, since, needsRoom },
     isHeld: ['Paused', 'Degraded'].includes(phaseOf(reasons)),
     canProve: canProve(view),
     skippedStage: findSkippedStage(view, fleet),

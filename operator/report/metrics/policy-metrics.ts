@@ -237,7 +237,7 @@ function policyGauges(
   register(
     'fleetreload_fleet_wait_seconds',
     ['fleet', 'rule'],
-    'For how long a policy has been waiting for its fleet. The rule is Limit, Order or Stop. Absent unless it waits.',
+    'For how long a policy has been waiting for its fleet. The rule is Queue, or Stop if a person has to act. Absent unless it waits.',
     ({ fleet }) => {
       if (!fleet?.waits) return [];
       const { rule, since } = fleet.waits;

@@ -381,3 +381,12 @@ test("a mistake in staging's label does not let production go first", async () =
   assert.match(a.message, /is "first": write a whole number/);
   assertSays(b, 'StageHeld');
 });
+
+test('a queued policy writes nothing on its way through the stages, the turn and the limit', async () => {
+  const { shops, c, expect } = await createShops({ maxConcurrent: 1 }, ['1', '2', '2']);
+  shops.edit('good 2');
+  await shops.runs(8);
+  const { writes } = c;
+  shops.check = () => assert.ok(c.progress?.rollout === 1 || c.writes === writes);
+  await expect(120, 'good 2', 3, 3, 3);
+});
