@@ -17,6 +17,7 @@ import { countReached, runsCandidate } from '../../../operator/plan/pods/index.t
 import { type Fleet, measureGates, recordMeasurement } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import type { Random } from './random.ts';
+import type { Script } from './script.ts';
 import { causeOf } from '../../../operator/plan/state/index.ts';
 import { viewOf } from '../../../operator/plan/steps/index.ts';
 
@@ -73,13 +74,16 @@ export function assertReached(reached: Reached, states: readonly string[]): void
  */
 export function playActionsAndGates(
   fleet: Fleet,
+  script: Script,
   random: Random,
   promise: AssertPromise,
   reached: Reached,
 ) {
   const { check, checkPlan } = fleet;
-  const onFailure = random.chance(0.4) ? 'Pause' : 'Rollback';
-  fleet.policy = { ...fleet.policy, gates: [random.pick(GATES)], onFailure, deadlineMs: 90_000 };
+  const onFailure = script.value('onFailure', () => (random.chance(0.4) ? 'Pause' : 'Rollback'));
+  const gateKind = script.value('gate', () => random.pick(GATES).kind);
+  const gates = GATES.filter(({ kind }) => kind === gateKind);
+  fleet.policy = { ...fleet.policy, gates, onFailure, deadlineMs: 90_000 };
   const usesErrorsGate = fleet.policy.gates[0]?.kind === 'errors';
   const stables = new Set<Revision>();
   /** Aborted revisions for which nobody has asked a retry since. */
@@ -123,8 +127,13 @@ export function playActionsAndGates(
       case 'retry':
         for (const it of quarantined) if (it.rollout === rollout) aborted.delete(it.revision);
         return ask('retry', '', rollout);
-      case 'undo':
-        if (stables.size > 0) ask('goTo', random.pick([...stables]), null);
+      case 'undo': {
+        const position = script.thisSecond('undo to', () =>
+          stables.size > 0 ? random.below(stables.size) : null,
+        );
+        const revision = [...stables][(position ?? 0) % stables.size];
+        if (revision !== undefined) ask('goTo', revision, null);
+      }
     }
   }
 
@@ -147,8 +156,13 @@ export function playActionsAndGates(
       if (hasReason(progress, 'CannotRollBack') && arePodsWell) act('promote fully');
       if (hasReason(progress, 'AwaitingDecision')) act('abort');
     } else {
-      if (random.chance(progress.candidate === null ? 0.02 : 0.06)) act(random.pick(ACTIONS));
-      if (random.chance(0.03)) result = random.pick(RESULTS);
+      const share = progress.candidate === null ? 0.02 : 0.06;
+      const action = script.thisSecond('action', () =>
+        random.chance(share) ? random.pick(ACTIONS) : null,
+      );
+      if (action !== null) act(action);
+      const drawResult = () => (random.chance(0.03) ? random.pick(RESULTS) : null);
+      result = script.thisSecond('gate', drawResult) ?? result;
     }
     if (!fleet.last?.measure?.canary.length) return;
     if (result !== 'no answer') {

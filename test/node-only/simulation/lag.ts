@@ -6,6 +6,7 @@
 import type { Policy } from '../../../lib/model/situation.ts';
 import type { Fleet, ReadinessProbe } from '../fleet/index.ts';
 import { seeded } from './random.ts';
+import type { Script } from './script.ts';
 
 export type Lag = {
   readonly probe: ReadinessProbe;
@@ -37,9 +38,16 @@ export function drawLag(seed: number): Lag {
   };
 }
 
-/** Half of all seeds have lag. The seeds in `without` need an instant kubelet for their story. */
-export function hasLag(seed: number, without: readonly number[] = []): boolean {
-  return !without.includes(seed) && seeded(seed + 5_000_000).chance(0.5);
+/** Half of all seeds have lag. */
+export function hasLag(seed: number): boolean {
+  return seeded(seed + 5_000_000).chance(0.5);
+}
+
+/** Applies the story's lag, if it has any. */
+export function playLag(fleet: Fleet, script: Script): void {
+  const { seed } = script;
+  const lag = script.optional('lag', () => (hasLag(seed) ? drawLag(seed) : null));
+  if (lag !== null) applyLag(fleet, lag);
 }
 
 /** Call this before the fleet has pods. */

@@ -3,6 +3,7 @@
 import { type Fleet, WRITES } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { seeded } from './random.ts';
+import type { Script } from './script.ts';
 
 /** Refused deletes come most often, because only they can make pods pile up. */
 const LASTING = [...WRITES, 'delete', 'delete'] as const;
@@ -11,20 +12,24 @@ const LASTING = [...WRITES, 'delete', 'delete'] as const;
  * Most refusals last for about half a minute. One lasts until the returned function ends them
  * all. In 24 seeds in a row, each write has that turn with each of the three kinds of workload.
  */
-export function playRefusedWrites(fleet: Fleet, seed: number): () => void {
+export function playRefusedWrites(fleet: Fleet, script: Script): () => void {
+  const { seed } = script;
   // A separate generator, so that the other events of a seed stay the same.
   const random = seeded(seed + 3_000_000);
   const lasting = LASTING[Math.floor(seed / 3) % LASTING.length];
   let isOutage = false;
   const { check, cluster } = fleet;
   let isOver = false;
+  const drawRefused = () => {
+    if (!random.chance(0.03)) return null;
+    isOutage = !isOutage;
+    return WRITES.filter((write) => write === lasting || (isOutage && random.chance(0.3)));
+  };
   fleet.check = () => {
     check();
-    if (isOver || !random.chance(0.03)) return;
-    isOutage = !isOutage;
-    cluster.refused = WRITES.filter(
-      (write) => write === lasting || (isOutage && random.chance(0.3)),
-    );
+    const refused = isOver ? null : script.thisSecond('refuse', drawRefused);
+    if (refused === null) return;
+    cluster.refused = refused;
     fleet.log(`> refuse ${cluster.refused.join(' ') || 'nothing'}`);
   };
   return () => {

@@ -2,7 +2,8 @@
  * Plays random releases, edits, undos and faults, for each kind of workload, with pins and with
  * sidecars. Checks the promises of docs/design/promises.md after every simulated second.
  *
- * A story is the run of one seed. `fleet` is the real planner with a simulated cluster.
+ * A story is the run of one seed, or of a file in regressions/.
+ * `fleet` is the real planner with a simulated cluster.
  * `fleet.text` is the config in the source, and `fleet.runs(n)` simulates n seconds. Codes such as
  * I14 are the numbers of the promises.
  */
@@ -12,60 +13,17 @@ import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
 import { type AssertPromise, promisesOf } from './fleet-report.ts';
-import { applyLag, drawLag, hasLag } from './lag.ts';
+import { playLag } from './lag.ts';
 import { checkOldCode } from './old-code.ts';
 import { seeded } from './random.ts';
+import type { Script } from './script.ts';
 import { checkAvailability, checkReach } from './release-promises.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { armed, ROLLOUT_ENDS } from './release-floors.ts';
 import { checkReloadBudget } from './slow-reloads.ts';
 
-/**
- * These seeds reach rare states.
- * - 1025, 1064: a drain during a hold in the last bake started old code.
- * - 1132: the next template came just before the last bake, and old code started.
- * - 100000: a wave adds no pod, under a gate that compares.
- * - 100005: a StatefulSet gets a new pod spec in the second wave of an edit.
- * - 100017: a StatefulSet grows during a release.
- * - 100041: the next template comes in the last bake of a frozen rollout.
- * - 100179: drained pods of a StatefulSet have the candidate in earlier pod specs.
- * - 9120091: with `onFailure: Pause`, the pods on stable never recover.
- * - 596283057: a StatefulSet's failed template blocks an undo.
- * - 720000120: an edit crashes the only pod of a template that has passed.
- * - 1065864666: a pod is waiting for its first files when the next template passes.
- * - 283858786, 720000977: the next template ends the last bake before its gate has a result.
- * - 730000847, 730001336: a pause arrives together with that template.
- * - 385418050, 730000030, 730000584, 730001280: a canary reloads while other pods are not Ready.
- * - 596282612: an abort sends the last serving pod back to a stable revision that crashes.
- * - 730000055: a ReplicaSet has to shrink while another pod is due.
- * - 751000354, 751001542: a release is rolled back to a stable target that crashes.
- * - 753000584: a scale-up comes just after a ReplicaSet was scaled to zero.
- * - 753001028: the sources go back to an edit that a pod of an older template still has.
- * - 773001972: a drain gives the template of a frozen StatefulSet a Ready pod.
- * - 782000514, 782000922: a StatefulSet recovers by a rollback, so its next release needs waves.
- * - 782001238: a new template comes while only the pods of an undone release serve.
- * - 785000001: a StatefulSet returns to its stable spec beside the canaries of another spec.
- * - 785000904: failing canaries that had not reported to a new leader counted against stable.
- * - 785001572: a scale-up comes just after a ReplicaSet was lowered.
- * - 793000246, 793000262: the next change came just as an undo or a release was complete.
- * - 796000562, 796001698: an edit supersedes a failed last bake within the same second.
- * - 796000857: a template blocks an undo while stable crashes.
- * - 796001122: a new template comes in a freeze, during a `kubectl rollout undo` that has failed.
- * - 811000209: a failing pod gets content that the canaries of an earlier rollout still have.
- * - 811000466: pods get Ready just after an abort has lowered their ReplicaSet.
- * - 811000594: a scale from zero comes in a paused last bake, while the next template waits.
- * - 811001664: a failing canary that had not reported to a new leader was excused as unhealthy.
- * - 489659962: a template that an undo holds back ended the undo's last bake.
- */
-const REGRESSIONS = [
-  1025, 1064, 1132, 100000, 100005, 100017, 100041, 100179, 9120091, 596283057, 720000120,
-  1065864666, 283858786, 385418050, 596282612, 720000977, 730000030, 730000055, 730000584,
-  730000847, 730001280, 730001336, 751000354, 751001542, 753000584, 753001028, 773001972, 782000514,
-  782000922, 782001238, 785000001, 785000904, 785001572, 793000246, 793000262, 796000562, 796000857,
-  796001122, 796001698, 811000209, 811000466, 811000594, 811001664, 489659962,
-];
-const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24));
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
 
 /**
@@ -92,11 +50,11 @@ const HAPPENINGS = [
 ];
 
 test('releases keep every promise', (t) =>
-  playSeeds(t, stories('without actions'), (seed) => playStory(seed, null)));
+  playSeeds(t, stories('without actions'), (_, script) => playStory(script, null)));
 
 test('releases keep every promise with actions and gate results', async (t) => {
   const reached: Reached = new Map();
-  await playSeeds(t, stories('with actions'), (seed) => playStory(seed, reached));
+  await playSeeds(t, stories('with actions'), (_, script) => playStory(script, reached));
   const accepted = ['pause', 'promote', 'abort', 'retry', 'goTo'].map(
     (action) => `${action} accepted`,
   );
@@ -106,11 +64,7 @@ test('releases keep every promise with actions and gate results', async (t) => {
 });
 
 test('releases keep every promise while writes are refused', (t) =>
-  playSeeds(
-    t,
-    { ...stories('with refused writes'), seeds: chooseSeeds(Number(process.env['STORIES'] ?? 24)) },
-    (seed) => playStory(seed, null, true),
-  ));
+  playSeeds(t, stories('with refused writes'), (_, script) => playStory(script, null, true)));
 
 testFloors(armed, seeds);
 
@@ -118,7 +72,8 @@ testFloors(armed, seeds);
  * The seed selects the workload: a StatefulSet, or a Deployment with or without a surge. Even seeds
  * use sidecars, and odd seeds use pins.
  */
-async function createFleet(seed: number, randomBelow: (below: number) => number): Promise<Fleet> {
+async function createFleet(script: Script, randomBelow: (below: number) => number): Promise<Fleet> {
+  const { seed } = script;
   const waves = ([1, '50%', '100%'] as const).map((upTo) => ({
     upTo,
     bakeMs: 8_000,
@@ -128,20 +83,22 @@ async function createFleet(seed: number, randomBelow: (below: number) => number)
   const policy = {
     waves,
     timeoutMs: 10_000,
-    releases: randomBelow(4) === 0 ? 'All' : 'WithConfig',
+    releases: script.value('releases', () => (randomBelow(4) === 0 ? 'All' : 'WithConfig')),
   } as const;
   const fleet = createRestartingFleet(
-    2 + randomBelow(6),
+    script.value('replicas', () => 2 + randomBelow(6)),
     'good 0',
-    seed % 3 === 0 ? 'StatefulSet' : 'Deployment',
+    script.value('kind', () => (seed % 3 === 0 ? 'StatefulSet' : 'Deployment')),
     policy,
   );
-  if (seed % 3 === 1)
-    fleet.workload = { ...fleet.workload, surge: 1 + randomBelow(3), unavailable: randomBelow(2) };
-  if (seed % 3 === 2) fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 };
-  fleet.hasRestartOn = fleet.onlyReloads = seed % 2 === 0;
-  fleet.app.startsInMs = 1_000 * randomBelow(4);
-  if (hasLag(seed, REGRESSIONS)) applyLag(fleet, drawLag(seed));
+  const strategy = script.optional('strategy', () => {
+    if (seed % 3 === 1) return { surge: 1 + randomBelow(3), unavailable: randomBelow(2) };
+    return seed % 3 === 2 ? { surge: 0, unavailable: 1 } : null;
+  });
+  fleet.workload = { ...fleet.workload, ...strategy };
+  fleet.hasRestartOn = fleet.onlyReloads = script.value('hasSidecars', () => seed % 2 === 0);
+  fleet.app.startsInMs = script.value('startsInMs', () => 1_000 * randomBelow(4));
+  playLag(fleet, script);
   fleet.reconcile();
   await fleet.runs(20 + (fleet.app.probe?.periodSeconds ?? 0));
   return fleet;
@@ -149,12 +106,12 @@ async function createFleet(seed: number, randomBelow: (below: number) => number)
 
 /** `reached` collects the states that actions and gates have reached. Null plays without them. */
 async function playStory(
-  seed: number,
+  script: Script,
   reached: Reached | null,
   refusesWrites = false,
 ): Promise<void> {
-  const { below: randomBelow } = seeded(seed);
-  const fleet = await createFleet(seed, randomBelow);
+  const { below: randomBelow } = seeded(script.seed);
+  const fleet = await createFleet(script, randomBelow);
   const assertPromise = promisesOf(fleet);
   const checks = [
     checkReach,
@@ -168,10 +125,11 @@ async function playStory(
     for (const check of checks) check();
   };
   const actions =
-    reached && playActionsAndGates(fleet, seeded(seed + 2_000_000), assertPromise, reached);
+    reached &&
+    playActionsAndGates(fleet, script, seeded(script.seed + 2_000_000), assertPromise, reached);
 
-  const endRefusals = refusesWrites ? playRefusedWrites(fleet, seed) : null;
-  await playRandomEvents(fleet, randomBelow);
+  const endRefusals = refusesWrites ? playRefusedWrites(fleet, script) : null;
+  await playEvents(fleet, script, randomBelow);
   endRefusals?.();
 
   fleet.log('> rest');
@@ -182,8 +140,9 @@ async function playStory(
   await checkGoodRelease(fleet, assertPromise);
 }
 
-async function playRandomEvents(
+async function playEvents(
   fleet: Fleet,
+  script: Script,
   randomBelow: (below: number) => number,
 ): Promise<void> {
   /** What the pipeline has applied, oldest first. */
@@ -191,12 +150,17 @@ async function playRandomEvents(
   const apply = async (hash: string, text: string) => {
     fleet.text = text;
     // The template comes with its config, or after it.
-    await fleet.runs(randomBelow(3) === 0 ? randomBelow(5) : 0);
+    const delay = script.optional('templateDelaySeconds', () =>
+      randomBelow(3) === 0 ? randomBelow(5) : null,
+    );
+    await fleet.runs(delay ?? 0);
     fleet.release(hash);
     applied.push({ hash, text });
   };
-  for (let step = 2; step < 16; step++) {
-    const happening = HAPPENINGS[randomBelow(HAPPENINGS.length)] ?? 'wait';
+  const drawHappening = () => HAPPENINGS[randomBelow(HAPPENINGS.length)] ?? 'wait';
+  let step = 1;
+  for (const happening of script.events(fleet, 14, drawHappening)) {
+    step++;
     const text = `${happening.startsWith('bad') ? 'bad' : 'good'} ${step}`;
     const before = applied.at(-2);
     fleet.log(`> ${happening} ${step}`);
@@ -211,10 +175,14 @@ async function playRandomEvents(
       fleet.freeze = fleet.freeze === null ? 'the namespace is frozen' : null;
     else if (happening === 'die') fleet.reconcile(true);
     else if (happening === 'drain')
-      fleet.drain(fleet.pods[randomBelow(fleet.pods.length)]?.uid ?? '');
-    else if (happening === 'scale') fleet.workload = { ...fleet.workload, wanted: randomBelow(8) };
+      fleet.drain(script.pick('pod', fleet.pods, randomBelow)?.uid ?? '');
+    else if (happening === 'scale')
+      fleet.workload = {
+        ...fleet.workload,
+        wanted: script.value('replicas', () => randomBelow(8)),
+      };
     if (happening === 'die' || happening === 'leader') fleet.takeOver();
-    await fleet.runs(1 + randomBelow(40));
+    await fleet.runs(script.value('seconds', () => 1 + randomBelow(40)));
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * Plays random edits and faults on a workload whose pods are replaced in waves, and checks the
- * promises of docs/design/promises.md. A story is the run of one seed.
+ * promises of docs/design/promises.md. A story is the run of one seed, or of a file in
+ * regressions/.
  *
  * `fleet` is the real planner with a simulated cluster. `fleet.text` is the config in the source,
  * and `fleet.runs(n)` simulates n seconds. Codes such as I14 are the numbers of the promises.
@@ -11,14 +12,15 @@ import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken, trackEditAtZero } from './broken-stable.ts';
 import { type AssertPromise, promisesOf } from './fleet-report.ts';
-import { applyLag, drawLag, hasLag } from './lag.ts';
+import { playLag } from './lag.ts';
 import { type Random, seeded } from './random.ts';
+import type { Script } from './script.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { createArmedChecks } from '../../support/armed-checks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { isTargetPod } from '../../../operator/observe/pods/selected-pods.ts';
-import type { Progress, Situation } from '../../../lib/model/situation.ts';
+import type { Policy, Progress, Situation } from '../../../lib/model/situation.ts';
 import { allowedUnavailable, countReached, timeoutMs } from '../../../operator/plan/pods/index.ts';
 import { judgeStatus } from '../../../operator/plan/status/index.ts';
 
@@ -29,6 +31,7 @@ import { judgeStatus } from '../../../operator/plan/status/index.ts';
  * - `leader` changes the leader. With `die`, the old one first crashes between recording and
  *   acting.
  * - `webhook`, `quota`, `node`, `dependency` and `budget` each turn an obstacle on or off.
+ * - `autoscaler` turns an autoscaler on or off, which may add or remove a replica every 5 s.
  */
 const HAPPENINGS = [
   'edit',
@@ -63,54 +66,14 @@ const OBSTACLES = new Set(['webhook', 'quota', 'node', 'dependency', 'freeze']);
 const KINDS = ['Deployment', 'Deployment without a surge', 'StatefulSet'] as const;
 type Kind = (typeof KINDS)[number];
 
-const wave = (upTo: number | `${number}%`) => ({
-  upTo,
-  bakeMs: 3_000,
-  approval: false,
-  spread: null,
-});
-const WAVES = [
-  [wave(1), wave('50%'), wave('100%')],
-  [wave('25%'), wave('100%')],
-  [wave('100%')],
-  [wave(1), wave(2), wave(3), wave('100%')],
+const WAVES: readonly (readonly (number | `${number}%`)[])[] = [
+  [1, '50%', '100%'],
+  ['25%', '100%'],
+  ['100%'],
+  [1, 2, 3, '100%'],
 ];
 
-/**
- * These once found a fault.
- * - 66: a detached pod had the candidate from an earlier rollout.
- * - 95: an edit and a renewal waited for each other.
- * - 70023: a pod that one renewal had not cured was left out of the next one.
- * - 70024: a policy without a status adopted an edit on which no pod was ever Ready.
- * - 70041: failing pods blocked the replacement that tests whether the webhook is back.
- * - 9101022, 9120009: a retry began beside a detached canary that was not Ready.
- * - 9100122, 740000775: stable is broken, and only a fix ends the rollback or the renewal.
- * - 740000014: a StatefulSet grows to 20 slow pods.
- * - 740000015: an edit with a renewal waited for approval, and the status changed in each reconcile.
- * - 740000315, 740000788: a failing pod blocked the rollout after an outage of the webhook.
- * - 740000479: a gate was measured during an outage of all pods.
- * - 775000367: the crashing pod of a failed edit blocked the test of the webhook.
- * - 775001211: a long story, with two rollouts and two rollbacks of slow pods.
- * - 775001451: a stuck renewal and an edit superseded each other for ever.
- * - 783001106: detached pods that served were deleted while most pods failed without a pin.
- * - 786000237: a fast clock made a superseded canary seem new, so a second pod got its Secret.
- * - 786000336: a rollout without a way back needs a fix, although enough pods serve.
- * - 796000370: pods that never got Ready on stable blocked every fix.
- * - 796000709: a pod beyond a StatefulSet's new size hid a missing pod.
- * - 796000866: a detached pod that served was deleted before two that did not.
- * - 811000014: three rollouts and three rollbacks of slow pods.
- * - 811000856: a renewal superseded the fix, which was waiting for pods that failed on stable.
- * - 489659733: a successor within its `minReadySeconds` did not count against the surge.
- * - 489659745, 489659783, 489659886: slow clocks made a new successor seem down, so it used no surge.
- * - 489659985, with refused writes: a rollback detached a pod beside two that could not be deleted.
- */
-const REGRESSIONS = [
-  66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
-  740000479, 740000775, 740000788, 775000367, 775001211, 775001451, 783001106, 786000237, 786000336,
-  796000370, 796000709, 796000866, 811000014, 811000856, 489659733, 489659745, 489659783, 489659886,
-];
-const REFUSED_WRITE_REGRESSIONS = [489659985];
-const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40));
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
 
 const ONE_POD = 'a revision that every pod refuses reaches only one pod (I1)';
@@ -127,12 +90,12 @@ const armed = createArmedChecks({
 
 for (const kind of KINDS)
   test(`pods of a ${kind} that restart in waves keep every promise`, (t) =>
-    playSeeds(t, stories(`of a ${kind}`), (seed) => playStory(seed, kind, null)));
+    playSeeds(t, stories(`of a ${kind}`), (_, script) => playStory(script, kind, null)));
 
 test('pods that restart in waves keep every promise with actions and gate results', async (t) => {
   const reached: Reached = new Map();
-  await playSeeds(t, stories('with actions'), (seed) =>
-    playStory(seed, KINDS[seed % KINDS.length] ?? 'Deployment', reached),
+  await playSeeds(t, stories('with actions'), (_, script) =>
+    playStory(script, chooseKind(script), reached),
   );
   // Other seeds may miss a rare state by chance.
   if (!areSeedsFixed) return;
@@ -155,29 +118,45 @@ test('pods that restart in waves keep every promise while writes are refused', (
     t,
     {
       ...stories('with refused writes'),
-      seeds: chooseSeeds(Number(process.env['STORIES'] ?? 24), REFUSED_WRITE_REGRESSIONS),
+      seeds: chooseSeeds(Number(process.env['STORIES'] ?? 24)),
     },
-    (seed) => playStory(seed, KINDS[seed % KINDS.length] ?? 'Deployment', null, true),
+    (_, script) => playStory(script, chooseKind(script), null, true),
   ));
 
 testFloors(armed, seeds);
 
+function chooseKind(script: Script): Kind {
+  return script.value('kind', () => KINDS[script.seed % KINDS.length] ?? 'Deployment');
+}
+
 /** `reached` collects the states that actions and gates have reached. Null plays without them. */
 async function playStory(
-  seed: number,
+  script: Script,
   kind: Kind,
   reached: Reached | null,
   refusesWrites = false,
 ): Promise<void> {
+  const { seed } = script;
   const { below: randomBelow } = seeded(seed);
-  // Separate generators, so that their draws do not change the stories of the regression seeds.
+  // Separate generators, so that their draws do not change the other events of a seed.
   const { below: takeoverBelow } = seeded(seed + 1_000_000);
   const actionRandom = seeded(seed + 2_000_000);
-  const withApprovals = (list: (typeof WAVES)[number] = []) =>
-    list.map((it) => ({ ...it, approval: reached !== null && actionRandom.chance(0.3) }));
-  const waves = withApprovals(WAVES[0]);
-  const fleet = createRandomFleet(kind, waves, randomBelow);
-  if (hasLag(seed, [...REGRESSIONS, ...REFUSED_WRITE_REGRESSIONS])) applyLag(fleet, drawLag(seed));
+  const chooseWaves = (drawPosition: () => number) => {
+    const sizes = script.value('waves', () => WAVES[drawPosition()] ?? []);
+    const approvals = script.optional(
+      'approvals',
+      () => reached && sizes.filter(() => actionRandom.chance(0.3)),
+    );
+    return sizes.map((upTo) => ({
+      upTo,
+      bakeMs: 3_000,
+      approval: approvals?.includes(upTo) ?? false,
+      spread: null,
+    }));
+  };
+  const waves = chooseWaves(() => 0);
+  const fleet = createFleet(kind, waves, script, randomBelow);
+  playLag(fleet, script);
   const assertPromise = promisesOf(fleet);
 
   const faults: Faults = { isDisturbed: false };
@@ -186,18 +165,21 @@ async function playStory(
 
   fleet.reconcile();
   await fleet.runs(5 + (fleet.app.probe?.periodSeconds ?? 0));
-  const actions = reached && playActionsAndGates(fleet, actionRandom, assertPromise, reached);
-  const endRefusals = refusesWrites ? playRefusedWrites(fleet, seed) : null;
-  fleet.app.startsInMs = 1_000 * randomBelow(9);
+  const actions =
+    reached && playActionsAndGates(fleet, script, actionRandom, assertPromise, reached);
+  const endRefusals = refusesWrites ? playRefusedWrites(fleet, script) : null;
+  fleet.app.startsInMs = script.value('startsInMs', () => 1_000 * randomBelow(9));
   const happenings = HAPPENINGS.filter((it) => !refusesWrites || !OBSTACLES.has(it));
   let edits = 0;
   let isScaling = false;
-  for (let step = 0; step < 25; step++) {
+  const drawHappening = () => {
     // Actions and gates need rollouts that come as far as a bake, so their stories have fewer faults.
     const isQuiet = actions !== null && actionRandom.chance(0.6);
-    const happening = isQuiet
+    return isQuiet
       ? actionRandom.pick(['edit', 'wait', 'wait'] as const)
       : (happenings[randomBelow(happenings.length)] ?? 'wait');
+  };
+  for (const happening of script.events(fleet, 25, drawHappening)) {
     fleet.log(`> ${happening}`);
     switch (happening) {
       case 'edit':
@@ -221,24 +203,27 @@ async function playStory(
         fleet.takeOver();
         break;
       case 'kill': {
-        const pod = fleet.pods[randomBelow(fleet.pods.length)];
+        const pod = script.pick('pod', fleet.pods, randomBelow);
         faults.isDisturbed = true;
         if (pod) fleet.change(pod.uid, { terminating: true });
         break;
       }
       case 'scale':
         faults.isDisturbed = true;
-        fleet.workload = { ...fleet.workload, wanted: randomBelow(9) };
+        fleet.workload = {
+          ...fleet.workload,
+          wanted: script.value('replicas', () => randomBelow(9)),
+        };
         break;
       case 'die':
         fleet.reconcile(true);
-        fleet.takeOver(takeoverBelow(2) === 0);
+        fleet.takeOver(script.value('isCaughtUp', () => takeoverBelow(2) === 0));
         break;
       case 'leader':
         // New pods appear late, so the next leader may not yet see pods that already hold a slot.
-        fleet.cluster.lateMs = 1_000 * takeoverBelow(5);
-        await fleet.runs(takeoverBelow(4));
-        fleet.takeOver(takeoverBelow(2) === 0);
+        fleet.cluster.lateMs = script.value('podsLateMs', () => 1_000 * takeoverBelow(5));
+        await fleet.runs(script.value('delaySeconds', () => takeoverBelow(4)));
+        fleet.takeOver(script.value('isCaughtUp', () => takeoverBelow(2) === 0));
         fleet.cluster.lateMs = 0;
         break;
       case 'webhook':
@@ -255,13 +240,16 @@ async function playStory(
         fleet.app.dependency = !fleet.app.dependency;
         break;
       case 'budget':
-        fleet.cluster.minAvailable = fleet.cluster.minAvailable === null ? randomBelow(9) : null;
+        fleet.cluster.minAvailable =
+          fleet.cluster.minAvailable === null
+            ? script.value('minAvailable', () => randomBelow(9))
+            : null;
         break;
       case 'waves':
         fleet.policy = {
           ...fleet.policy,
-          waves: withApprovals(WAVES[randomBelow(WAVES.length)]),
-          maxUnavailable: `${1 + randomBelow(99)}%`,
+          waves: chooseWaves(() => randomBelow(WAVES.length)),
+          maxUnavailable: script.value('maxUnavailable', () => `${1 + randomBelow(99)}%` as const),
         };
         break;
       case 'autoscaler':
@@ -273,44 +261,56 @@ async function playStory(
       case 'wait':
         break;
     }
-    for (let seconds = 1 + randomBelow(25); seconds > 0; seconds -= 5) {
+    const duration = script.value('seconds', () => 1 + randomBelow(25));
+    for (let seconds = duration; seconds > 0; seconds -= 5) {
       faults.isDisturbed ||= isScaling;
-      if (isScaling)
-        fleet.workload = {
-          ...fleet.workload,
-          wanted: Math.max(1, fleet.workload.wanted + randomBelow(3) - 1),
-        };
+      if (isScaling) {
+        const added = script.thisSecond('add', () => randomBelow(3) - 1 || null) ?? 0;
+        fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted + added) };
+      }
       await fleet.runs(Math.min(5, seconds));
     }
   }
 
   endRefusals?.();
-  await checkRecovery(fleet, actions, actionRandom, assertPromise);
+  await checkRecovery(fleet, script, actions, actionRandom, assertPromise);
 }
 
-function createRandomFleet(
+function createFleet(
   kind: Kind,
-  waves: (typeof WAVES)[number],
+  waves: Policy['waves'],
+  script: Script,
   randomBelow: Random['below'],
 ): Fleet {
-  const policy = { waves, maxUnavailable: `${1 + randomBelow(99)}%`, timeoutMs: 10_000 } as const;
+  const policy = {
+    waves,
+    maxUnavailable: script.value('maxUnavailable', () => `${1 + randomBelow(99)}%` as const),
+    timeoutMs: 10_000,
+  } as const;
   const fleet = createRestartingFleet(
-    1 + randomBelow(8),
+    script.value('replicas', () => 1 + randomBelow(8)),
     'good 0',
     kind === 'StatefulSet' ? kind : 'Deployment',
     policy,
   );
   if (kind === 'Deployment without a surge')
-    fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 + randomBelow(4) };
-  fleet.app.endsAlone = randomBelow(2) === 0;
-  if (randomBelow(3) === 0)
-    fleet.workload = { ...fleet.workload, minReadyMs: 1_000 * randomBelow(20) };
+    fleet.workload = {
+      ...fleet.workload,
+      surge: 0,
+      unavailable: script.value('unavailable', () => 1 + randomBelow(4)),
+    };
+  fleet.app.endsAlone = script.value('endsAlone', () => randomBelow(2) === 0);
+  const minReadyMs = script.optional('minReadyMs', () =>
+    randomBelow(3) === 0 ? 1_000 * randomBelow(20) : null,
+  );
+  if (minReadyMs !== null) fleet.workload = { ...fleet.workload, minReadyMs };
   // Kubernetes tells times in whole seconds, and nodes have clocks of their own.
-  fleet.now += randomBelow(1_000);
-  if (randomBelow(2) === 0) fleet.cluster.nodesAheadMs = randomBelow(60_000) - 30_000;
-  if (randomBelow(2) === 0) fleet.cluster.serverAheadMs = randomBelow(60_000) - 30_000;
+  fleet.now += script.value('clockOffsetMs', () => randomBelow(1_000));
+  const drawAheadMs = () => (randomBelow(2) === 0 ? randomBelow(60_000) - 30_000 : null);
+  fleet.cluster.nodesAheadMs = script.optional('nodesAheadMs', drawAheadMs) ?? 0;
+  fleet.cluster.serverAheadMs = script.optional('serverAheadMs', drawAheadMs) ?? 0;
   // A machine renews a Secret that the apps read as they start.
-  if (randomBelow(2) === 0) fleet.secret = 'p0';
+  if (script.value('hasSecret', () => randomBelow(2) === 0)) fleet.secret = 'p0';
   fleet.policy = {
     ...fleet.policy,
     trigger: { ...fleet.policy.trigger, renewalIntervalMs: 20_000 },
@@ -459,12 +459,17 @@ function installPlanChecks(fleet: Fleet, assertPromise: AssertPromise): void {
 /** Ends the faults. The fleet must then settle on stable, and a good edit must reach all pods. */
 async function checkRecovery(
   fleet: Fleet,
+  script: Script,
   actions: ReturnType<typeof playActionsAndGates> | null,
   actionRandom: Random,
   assertPromise: AssertPromise,
 ): Promise<void> {
   fleet.log('> rest');
-  let gateResult = actions ? actionRandom.pick(['pass', 'fail', 'no answer'] as const) : 'pass';
+  let gateResult = actions
+    ? script.value('lastGateResult', () =>
+        actionRandom.pick(['pass', 'fail', 'no answer'] as const),
+      )
+    : 'pass';
   actions?.calmDown(gateResult);
   const isUndoOpen = fleet.requests.some(({ kind }) => kind === 'goTo');
   if (fleet.secret !== null) fleet.secret = 'last';

@@ -2,7 +2,7 @@
  * Which seeds a simulation plays, and how their results are judged.
  *
  * `make unit` plays fixed seeds, so that only a change of the code can fail it. `make suite NAME=simulate`
- * sets FROM to a new number each time. SEED replays one seed.
+ * sets FROM to a new number each time. SEED replays one seed, or one stored story.
  */
 
 import assert from 'node:assert/strict';
@@ -13,20 +13,25 @@ import { inspect } from 'node:util';
 import { SIMULATIONS } from '../../known-failures.ts';
 import type { ArmedChecks } from '../../support/armed-checks.ts';
 import { compareWithKnown } from '../../support/expected-failures.ts';
+import { formatStory, isRegression, readRegressions } from './regressions.ts';
+import { Script } from './script.ts';
 
 const { SEED, FROM, FAILED_SEEDS } = process.env;
 const PROGRESS_MS = 5_000;
 
 export const areSeedsFixed = SEED === undefined && FROM === undefined;
 
-/** `count` seeds in a row. The fixed ones also have `regressions`, which once found a fault. */
-export function chooseSeeds(count: number, regressions: readonly number[] = []): readonly number[] {
+/** `count` seeds in a row. */
+export function chooseSeeds(count: number): readonly number[] {
+  if (SEED !== undefined && isRegression(SEED)) return [];
   const first = Number(SEED ?? FROM ?? 1);
-  assert.ok(Number.isInteger(first), 'SEED and FROM must be whole numbers');
+  assert.ok(
+    Number.isInteger(first),
+    'SEED and FROM must be whole numbers. SEED can also name a stored story',
+  );
   assert.ok(count >= 1, 'a simulation needs at least one story');
   if (SEED !== undefined) return [first];
-  const seeds = Array.from({ length: count }, (_, i) => first + i);
-  return areSeedsFixed ? [...new Set([...seeds, ...regressions])] : seeds;
+  return Array.from({ length: count }, (_, i) => first + i);
 }
 
 /** Ends a story. */
@@ -47,35 +52,46 @@ type Stories = {
   readonly seeds: readonly number[];
 };
 
-/** Plays all seeds, also after a failure. Each one that fails is a subtest. */
+/** Plays all seeds and stored stories, also after a failure. Each one that fails is a subtest. */
 export async function playSeeds(
   t: TestContext,
   { simulation, variant, seeds }: Stories,
-  play: (seed: number) => Promise<void>,
+  play: (seed: number, script: Script) => Promise<void>,
 ): Promise<void> {
+  const regressions = FROM === undefined ? readRegressions(simulation, variant, SEED) : [];
+  const stories = [
+    ...seeds.map((seed) => ({ id: seed, title: `seed ${seed}`, source: seed })),
+    ...regressions.map(({ name, story }) => ({ id: name, title: name, source: story })),
+  ];
   let reportedAt = performance.now();
-  for (const [index, seed] of seeds.entries()) {
-    const name = `${simulation} ${variant}, seed ${seed}`;
+  for (const [index, { id, title, source }] of stories.entries()) {
+    const name = `${simulation} ${variant}, ${title}`;
     if (!areSeedsFixed && performance.now() > reportedAt + PROGRESS_MS) {
       console.log(`${name} (${index + 1} of ${seeds.length})`);
       reportedAt = performance.now();
     }
     // A story never yields to the event loop, which has to write the output.
     await setImmediate();
-    const broken = await play(seed).then(() => null, asBrokenPromise);
+    const script = new Script(source);
+    const broken = await play(script.seed, script)
+      .then(() => script.assertNamesAreKnown())
+      .then(() => null, asBrokenPromise);
+    const hasWholeStory = broken === null && script.story.events.length > 0;
+    if (SEED !== undefined && hasWholeStory) console.log(formatStory(variant, script.story));
     const verdict = compareWithKnown(SIMULATIONS, name, broken === null ? [] : [broken.rule]);
     if (verdict.kind === 'known') {
       t.diagnostic(`known failure: ${name}: ${verdict.message}`);
       if (SEED !== undefined) console.log(broken?.message);
     }
     if (verdict.kind === 'failed') {
-      const replay = `Replay: ONLY=${simulation} SEED=${seed} make suite NAME=simulate`;
+      const replay = `Replay: ONLY=${simulation} SEED=${id} make suite NAME=simulate`;
       // `make suite NAME=simulate` prints this file last.
       if (FAILED_SEEDS) appendFileSync(FAILED_SEEDS, `${verdict.message}. ${replay}\n`);
       await t.test(name, () => assert.fail([verdict.message, broken?.message, replay].join('\n')));
     }
   }
-  if (!areSeedsFixed) t.diagnostic(`${seeds.length} seeds from ${seeds[0]} to ${seeds.at(-1)}`);
+  if (regressions.length > 0) t.diagnostic(`stored stories: ${regressions.length}`);
+  if (FROM !== undefined) t.diagnostic(`${seeds.length} seeds from ${seeds[0]} to ${seeds.at(-1)}`);
 }
 
 /** In fewer stories, a check may miss its floor by chance. */

@@ -19,7 +19,7 @@ export function simulate(isOurs: (seed: number) => boolean): void {
   const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40)).filter(isOurs);
   if (seeds.length === 0) return;
   test('pods that reload keep every promise', (t) =>
-    playSeeds(t, { simulation: 'reloads', variant: 'by sidecars', seeds }, play));
+    playSeeds(t, { simulation: 'reloads', variant: 'by sidecars', seeds }, (seed) => play(seed)));
   const fewSeeds = seeds.slice(0, Math.ceil(seeds.length / 8));
   test('pods that reload keep every promise while writes are refused', (t) =>
     playSeeds(

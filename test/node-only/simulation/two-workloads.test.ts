@@ -11,15 +11,14 @@ import {
   type Policies,
 } from '../fleet/index.ts';
 import { promisesOf } from './fleet-report.ts';
-import { applyLag, drawLag, hasLag } from './lag.ts';
+import { playLag } from './lag.ts';
 import { type Random, seeded } from './random.ts';
+import type { Script } from './script.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { checkAvailability } from './release-promises.ts';
 import { chooseSeeds, playSeeds } from './seeds.ts';
 
-/** A workload grew while its first canary was crashing, and the new pods got the edit. */
-const REGRESSIONS = [489659895, 489659962];
-const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 12), REGRESSIONS);
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 12));
 
 /** `bad` crashes both apps, and `only web` crashes `api`. */
 const TEXTS = ['good', 'good', 'good', 'bad', 'only web'] as const;
@@ -38,11 +37,12 @@ const HAPPENINGS = [
 
 for (const variant of ['one policy', 'two policies'] as const)
   test(`two workloads under ${variant} keep every promise`, (t) =>
-    playSeeds(t, { simulation: 'two-workloads', variant: `under ${variant}`, seeds }, (seed) =>
-      playStory(seed, variant),
+    playSeeds(t, { simulation: 'two-workloads', variant: `under ${variant}`, seeds }, (_, script) =>
+      playStory(script, variant),
     ));
 
-async function playStory(seed: number, policies: Policies): Promise<void> {
+async function playStory(script: Script, policies: Policies): Promise<void> {
+  const { seed } = script;
   const random = seeded(seed);
   const waves = ([1, '50%', '100%'] as const).map((upTo) => ({
     upTo,
@@ -50,15 +50,18 @@ async function playStory(seed: number, policies: Policies): Promise<void> {
     approval: false,
     spread: null,
   }));
-  const kind = random.pick(['Deployment', 'StatefulSet'] as const);
-  const web = createRestartingFleet(1 + random.below(5), 'good 0', kind, {
+  const kind = script.value('kind', () => random.pick(['Deployment', 'StatefulSet'] as const));
+  const replicas = script.value('replicas', () => 1 + random.below(5));
+  const web = createRestartingFleet(replicas, 'good 0', kind, {
     waves,
     timeoutMs: 10_000,
   });
-  web.app.startsInMs = 1_000 * random.below(4);
-  if (hasLag(seed, REGRESSIONS)) applyLag(web, drawLag(seed));
-  const api = addSecondWorkload(web, 'Deployment', 1 + random.below(5), policies);
-  if (random.chance(0.3)) api.workload = { ...api.workload, surge: 0, unavailable: 1 };
+  web.app.startsInMs = script.value('startsInMs', () => 1_000 * random.below(4));
+  playLag(web, script);
+  const apiReplicas = script.value('apiReplicas', () => 1 + random.below(5));
+  const api = addSecondWorkload(web, 'Deployment', apiReplicas, policies);
+  if (script.value('apiLacksSurge', () => random.chance(0.3)))
+    api.workload = { ...api.workload, surge: 0, unavailable: 1 };
   api.app.fits = (text) => !text.startsWith('only web');
   await web.runs(20 + (web.app.probe?.periodSeconds ?? 0));
 
@@ -71,11 +74,9 @@ async function playStory(seed: number, policies: Policies): Promise<void> {
   web.check = () => {
     for (const check of checks) check();
   };
-  const endRefusals = seed % 2 === 0 ? playRefusedWrites(web, seed) : null;
-  for (let step = 2; step < 12; step++) {
-    happen(web, api, policies, random, step);
-    await web.runs(1 + random.below(50));
-  }
+  const refusesWrites = script.value('refusesWrites', () => seed % 2 === 0);
+  const endRefusals = refusesWrites ? playRefusedWrites(web, script) : null;
+  await playEvents(web, api, policies, script, random);
   endRefusals?.();
 
   web.log('> a good edit');
@@ -88,19 +89,33 @@ async function playStory(seed: number, policies: Policies): Promise<void> {
     );
 }
 
-function happen(web: Fleet, api: Fleet, policies: Policies, random: Random, step: number): void {
-  const happening = random.pick(HAPPENINGS);
-  const one = random.pick([web, api]);
-  const release = (fleet: Fleet) => fleet.release(`${fleet === web ? 'v' : 'a'}${step}`);
-  if (happening === 'edit' || happening.startsWith('release'))
-    web.text = `${random.pick(TEXTS)} ${step}`;
-  if (happening === 'release one' || happening === 'template alone') release(one);
-  if (happening === 'release both') for (const fleet of [web, api]) release(fleet);
-  if (happening === 'drain') one.drain(one.pods[random.below(one.pods.length)]?.uid ?? '');
-  if (happening === 'scale') one.workload = { ...one.workload, wanted: 1 + random.below(5) };
-  if (happening === 'leader')
-    for (const fleet of policies === 'one policy' ? [web] : [web, api]) fleet.takeOver();
-  web.log(`> ${happening} ${step} (${one.workload.owner.name}, ${web.text})`);
+async function playEvents(
+  web: Fleet,
+  api: Fleet,
+  policies: Policies,
+  script: Script,
+  random: Random,
+): Promise<void> {
+  let step = 1;
+  for (const happening of script.events(web, 10, () => random.pick(HAPPENINGS))) {
+    step++;
+    const one = script.value('workload', () => random.pick(['web', 'api'])) === 'web' ? web : api;
+    const release = (fleet: Fleet) => fleet.release(`${fleet === web ? 'v' : 'a'}${step}`);
+    if (happening === 'edit' || happening.startsWith('release'))
+      web.text = `${script.value('text', () => random.pick(TEXTS))} ${step}`;
+    if (happening === 'release one' || happening === 'template alone') release(one);
+    if (happening === 'release both') for (const fleet of [web, api]) release(fleet);
+    if (happening === 'drain') one.drain(script.pick('pod', one.pods, random.below)?.uid ?? '');
+    if (happening === 'scale')
+      one.workload = {
+        ...one.workload,
+        wanted: script.value('replicas', () => 1 + random.below(5)),
+      };
+    if (happening === 'leader')
+      for (const fleet of policies === 'one policy' ? [web] : [web, api]) fleet.takeOver();
+    web.log(`> ${happening} ${step} (${one.workload.owner.name}, ${web.text})`);
+    await web.runs(script.value('seconds', () => 1 + random.below(50)));
+  }
 }
 
 function checkBadConfig(fleet: Fleet): void {
