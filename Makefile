@@ -1,6 +1,6 @@
 # The targets are scripts in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: help demo install cli images unit test suite check generate fmt cluster cluster-down docs release picture fmt-shell demo-model demo-fleet
+.PHONY: help demo install cli images unit test coverage suite check generate fmt cluster cluster-down docs release picture fmt-shell demo-model demo-fleet
 
 help:
 	@echo 'Fleet Reload: a ConfigMap edit reaches pods in canary waves, and a bad one stops at the canary.'
@@ -31,6 +31,9 @@ unit: ## Run the tests that need no cluster
 
 test: ## Run the unit tests, and the main rollouts on a real Kubernetes
 	@hack/make/test.sh
+
+coverage: ## Measure which code the unit tests run (ONLY=lib/text)
+	@hack/make/coverage.sh
 
 suite: ## Run a long suite (NAME=twin). Without NAME, list them
 	@hack/make/suite.sh

@@ -10,6 +10,12 @@ const LINGER_MS = 30_000;
 // With a fixed seed, only a change of the code can fail a property test. SEED=… tries other inputs.
 configureGlobal({ seed: Number(process.env['SEED'] ?? 1) });
 
+// Coverage is recorded only in this process. The programs that tests start have tight memory limits.
+if (process.env['NODE_V8_COVERAGE']) {
+  delete process.env['NODE_V8_COVERAGE'];
+  delete process.env['NODE_DISABLE_COMPILE_CACHE'];
+}
+
 // Worker threads and forked processes of the code under test inherit `--import`.
 if (isMainThread && process.send === undefined) {
   let isOver = false;

@@ -35,7 +35,9 @@ fi
 
 binaries
 start_tier local_story
+begin_coverage
 tiers units simulations
+report_coverage || failed=1
 finish_tier local_story || failed=1
 tiers local_api
 trade_memory_for_cpu

@@ -113,6 +113,18 @@ select_files() {
   read -ra FILES <<<"$(tr '\n' ' ' <<<"$portable")"
 }
 
+# begin_coverage: from now on the tier `units` records which code it runs. Other tiers never do, because some measure memory.
+begin_coverage() {
+  COVERAGE_DATA=$(mktemp -d)
+  on_exit "rm -rf '$COVERAGE_DATA'"
+}
+# report_coverage: prints the totals, and writes the report. .c8rc.json says which files count.
+report_coverage() {
+  rm -rf dist/coverage
+  c8 report --temp-directory="$COVERAGE_DATA" ${UNIT_FOLDER:+"--include=$UNIT_FOLDER/**"} &&
+    echo 'The coverage of each file is in dist/coverage/index.html.'
+}
+
 PROGRAMS_WITH_TESTS='crds,lib,operator,sidecar,external,cli,hack'
 
 # Most unit tests take less time than a process needs to start, so many files share a process. Many tests wait, so each core gets two processes.
@@ -120,6 +132,9 @@ units() {
   local shards=$((2 * JOBS)) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
   select_files "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" \
     "test/node-only/{fleet,old-sidecars,outages,scenarios}/**/$name" "test/{support,on-cluster/twin,third-party/apps}/**/$name"
+  [ -z "${UNIT_FOLDER:-}" ] || { select_files "$UNIT_FOLDER/**/$name" && shards=1; }
+  # V8 reports no branches for code from the compile cache.
+  [ -z "${COVERAGE_DATA:-}" ] || local -x NODE_V8_COVERAGE=$COVERAGE_DATA NODE_DISABLE_COMPILE_CACHE=1
   for shard in $(seq $shards); do
     node_test --test-isolation=none --test-shard="$shard/$shards" "${FILES[@]}" 8>&- &
     pids+=($!)
