@@ -27,6 +27,7 @@ diff <(echo "$before") <(generated) || {
 step tsc --noEmit
 step tsc --project cli/dashboard/tsconfig.page.json
 step oxlint --type-aware
+step knip --no-progress
 step biome format
 echo "── shellcheck, shfmt and the audit"
 finish_job shell
