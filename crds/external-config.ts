@@ -38,8 +38,7 @@ const RefreshOn = ruled(
   exactlyOne('each refreshOn entry', triggerKinds),
 );
 
-export type ExternalConfigSpec = z.output<typeof ExternalConfigSpec>;
-export const ExternalConfigSpec = z.object({
+const ExternalConfigSpec = z.object({
   from: From.describe(
     `The server to copy config from. Specify exactly one of ${serverNames.join(', ')}.`,
   ),
@@ -62,8 +61,7 @@ const Ready = conditionOf(
   z.enum(['Ready']).describe('Whether the ConfigMap or Secret is in sync with the server.'),
 );
 
-export type ExternalConfigStatus = z.output<typeof ExternalConfigStatus>;
-export const ExternalConfigStatus = z.object({
+const ExternalConfigStatus = z.object({
   version: z
     .string()
     .max(256)

@@ -38,7 +38,7 @@ export type ObjectRule = {
 };
 
 /** A column of `kubectl get`. A column with priority 1 appears only with `-o wide`. */
-export type Column = {
+type Column = {
   readonly name: string;
   readonly type: 'string' | 'integer' | 'date';
   readonly jsonPath: string;
@@ -61,8 +61,7 @@ export function objectOf<K extends string, Spec extends z.ZodType, Status extend
 }
 
 /** The metadata fields that the operator reads. Parsing keeps all other fields. */
-export type ObjectMeta = z.output<typeof ObjectMeta>;
-export const ObjectMeta = z.looseObject({
+const ObjectMeta = z.looseObject({
   name: z.string(),
   namespace: z.string(),
   uid: z.string(),
@@ -119,7 +118,6 @@ export function timeOf(at: number): string {
   return new Date(at).toISOString();
 }
 
-export type Condition = z.output<typeof Condition>;
 const Condition = conditionOf(
   z
     .enum(['Ready', 'Reconciling', 'Stalled', 'Protected'])

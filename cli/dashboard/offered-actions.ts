@@ -26,7 +26,7 @@ export type OfferedAction = {
 };
 
 /** The rollout and the revision that the person saw. A policy that is made anew counts its rollouts from 1 again, and has another `uid`. */
-export type ActionTarget = {
+type ActionTarget = {
   readonly uid: string;
   readonly rollout: number;
   readonly revision: string;

@@ -60,7 +60,7 @@ const VerifyHttp = ruled(VerifyHttpFields, caNeedsHttps, certificateNeedsHttps, 
 });
 
 /** `spec.handle.verify`: how the sidecar checks that the app has really loaded the new config. */
-export const Verify = ruled(
+const Verify = ruled(
   z.object({
     workers: z
       .enum(['Renewed'])

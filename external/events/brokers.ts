@@ -64,7 +64,7 @@ const ErrorResponse = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
 const MESSAGE_ERRORS = /(^|[#.])(InvalidMessageContents|InvalidParameterValue(Exception)?)$/;
 
 /** Amazon SQS speaks HTTP, so it needs no client library and no worker thread. */
-export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
+const sqs: EventKind<typeof BROKERS.sqs.schema> = {
   open: (spec) => {
     const access = { address: new URL(spec.queue).origin, ...awsLogin(spec), ca: spec.ca };
     const server = createSqsReader(spec, access);

@@ -44,7 +44,7 @@ export type RunJob = (
 ) => Promise<void>;
 
 /** The context for publishing one message. Aborting `signal` closes its connections. */
-export type PublishContext = Pick<ListenContext, 'login' | 'findAddress' | 'runJob' | 'signal'> & {
+type PublishContext = Pick<ListenContext, 'login' | 'findAddress' | 'runJob' | 'signal'> & {
   readonly post: (
     request: Pick<HttpRequest, 'origin' | 'path' | 'headers' | 'body'>,
   ) => Promise<HttpAnswer>;

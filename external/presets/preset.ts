@@ -64,7 +64,7 @@ type SocketProtocol = {
 
 type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
 
-export type Request = {
+type Request = {
   /** The path and the query. They are appended to the path of the address. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;

@@ -234,7 +234,7 @@ function openZooKeeper(socket: Socket) {
 }
 
 /** The limit for one message, and for all answers of a session. */
-export const MAX_BYTES = 2 * 1024 * 1024;
+const MAX_BYTES = 2 * 1024 * 1024;
 
 const LENGTH_PREFIX_BYTES = 4;
 

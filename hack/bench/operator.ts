@@ -24,7 +24,7 @@ export type Operator = {
 };
 
 /** Pass the old ports to `startOperator` after a restart, so that the sidecars find the new process. */
-export type Ports = { readonly link: number; readonly http: number; readonly metrics: number };
+type Ports = { readonly link: number; readonly http: number; readonly metrics: number };
 
 const FOLDER = 'dist/bench';
 const NAMESPACE = 'fleet-reload-system';

@@ -64,7 +64,11 @@ export function startLoad(
   };
 }
 
-/** Answers each request with a report. The first request starts the load, so the server can start before the app. */
+/**
+ * Answers each request with a report. The first request starts the load, so the server can start
+ * before the app.
+ * @public load-pod.ts calls this function in a string, which knip cannot see.
+ */
 export function createLoadServer(start: () => Load): Server {
   let load: Load | undefined;
   return createServer((_, response) => {

@@ -62,7 +62,7 @@ export type SourceUse = {
   readonly isRestartedByReloader: boolean;
 };
 
-export type Directory = { readonly container: string; readonly path: string };
+type Directory = { readonly container: string; readonly path: string };
 
 type Annotations = Readonly<Record<string, string>>;
 

@@ -280,7 +280,7 @@ export type Lease = {
   readonly spec?: LeaseSpec;
 };
 
-export type LeaseSpec = ApiJson<Omit<V1LeaseSpec, 'holderIdentity'>> & {
+type LeaseSpec = ApiJson<Omit<V1LeaseSpec, 'holderIdentity'>> & {
   /** Null or absent if the Lease was released. */
   readonly holderIdentity?: string | null;
 };

@@ -187,7 +187,7 @@ export function boundVariables(variables: readonly string[]): readonly string[] 
 }
 
 /** A text with a character that is not Latin-1 takes two bytes for each character. */
-export function sizeOfText(text: string): number {
+function sizeOfText(text: string): number {
   return /[\u0100-\uffff]/.test(text) ? 2 * text.length : text.length;
 }
 

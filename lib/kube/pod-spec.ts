@@ -4,7 +4,6 @@ import type {
   V1ConfigMapEnvSource,
   V1ConfigMapProjection,
   V1Container,
-  V1EnvFromSource,
   V1EnvVar,
   V1KeyToPath,
   V1PodSpec,
@@ -32,8 +31,6 @@ export type Resources = ApiJson<V1ResourceRequirements>;
 
 export type EnvVar = ApiJson<V1EnvVar>;
 type Ref = ApiJson<V1ConfigMapEnvSource>;
-
-export type EnvFrom = ApiJson<V1EnvFromSource>;
 
 export type Mount = ApiJson<V1VolumeMount>;
 

@@ -23,8 +23,6 @@ type Watched<R, T> = Pick<
   readonly ifRefused?: 'wait' | 'skip namespace' | 'do without';
 };
 
-export type Reflectors = ReturnType<typeof createReflectors>;
-
 type StartedReflector = {
   readonly name: string;
   readonly scope: Scope;

@@ -99,7 +99,7 @@ export const WORKLOADS = [...BUILT_IN_WORKLOADS, ARGO_ROLLOUTS] as const;
 export type WorkloadKind = (typeof WORKLOADS)[number]['kind'];
 
 /** Which template a new pod gets, in a workload that leaves pods of older templates running. */
-export type KeepsPods = {
+type KeepsPods = {
   /** The newest template. Null if the workload's status does not name it. */
   readonly updateRevision: string | null;
   readonly currentRevision: string | null;

@@ -140,8 +140,6 @@ const KEEP_BUCKET_MS = 60_000;
 
 type Sender = { readonly uid: string; readonly namespace: string };
 
-export type Allowance = ReturnType<typeof createAllowance>;
-
 /**
  * Rate-limits the sidecars. A pod's own limit is checked first, so that its excess traffic does not
  * use up the tokens of its namespace.

@@ -162,7 +162,7 @@ export type Pin = {
  * The state of the sidecar's connection to the operator. `unreported` means that the sidecar has
  * not reported to this leader yet, and `away` that it has disconnected.
  */
-export type Link =
+type Link =
   | { readonly kind: 'unreported' }
   | { readonly kind: 'connected' }
   | { readonly kind: 'away'; readonly since: Millis };
@@ -179,10 +179,10 @@ export type Running = {
 };
 
 /** The assignment that the pod has not answered yet. */
-export type Asked = { readonly revision: Revision; readonly attempt: Attempt; readonly at: Millis };
+type Asked = { readonly revision: Revision; readonly attempt: Attempt; readonly at: Millis };
 
 /** The last assignment that the pod's sidecar reported as failed. */
-export type Refused = {
+type Refused = {
   readonly revision: Revision;
   readonly attempt: Attempt;
   readonly at: Millis;

@@ -33,7 +33,7 @@ const MAX_WRITE = 4096;
  * The flag is set at run time. On the command line it would also limit the young generation to 1 MB, whatever --max-semi-space-size says.
  * An assignment to 10,000 pods would then cause 250 collections.
  */
-export function keepHeapSmall(): void {
+function keepHeapSmall(): void {
   setFlagsFromString('--optimize-for-size');
 }
 

@@ -229,7 +229,7 @@ export type Hello = {
 };
 
 /** The CA that will sign the operator's next certificate travels over the open stream. PEM, one or more. */
-export type TrustCa = { readonly type: 'ca'; readonly pem: string };
+type TrustCa = { readonly type: 'ca'; readonly pem: string };
 
 /** Makes the sidecar send a request to its app, for a gate whose login only the sidecar has. The request goes to the pod's loopback. */
 export type GateQuestion = {

@@ -49,7 +49,7 @@ export function reasonOf(error: unknown): string {
 }
 
 /** The part of a policy's status that lists the sources of stable and the candidate. */
-export type QuotedStatus = {
+type QuotedStatus = {
   readonly revisions?:
     | readonly { readonly sources: readonly { readonly kind: string }[] }[]
     | undefined;

@@ -10,7 +10,7 @@ import { signal } from './signal/signal.ts';
 import { failed } from '../state/work.ts';
 
 /** The reload method for an app that watches its files. `reloadsOnSwap` means that the swap of the files starts the reload. */
-export const fileWatch = handleRunner({
+const fileWatch = handleRunner({
   reloadsOnSwap: true,
   read: () => ({}),
   name: () => 'the swap of its files',

@@ -9,7 +9,7 @@ export type Log = (
 ) => void;
 
 /** The values of the log field `event`. Programs such as `kubectl reload get` read this field, and not the message. */
-export type LogEvent = 'Connected' | 'Disconnected' | 'Assigned' | 'Applied' | 'Refused' | 'Held';
+type LogEvent = 'Connected' | 'Disconnected' | 'Assigned' | 'Applied' | 'Refused' | 'Held';
 
 /** Writes one JSON object per line. Control characters are escaped, so a message cannot add lines or control a terminal. */
 export function createJsonLog(write: (line: string) => void): Log {

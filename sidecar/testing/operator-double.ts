@@ -9,14 +9,12 @@ import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
 import {
-  type Ack,
   type Assign,
   CHUNK_BYTES,
   contentOf,
   type FileEntry,
   type FromSidecar,
   type Handle,
-  type Hello,
   inOrder,
   LINK_PATH,
   type SourcePath,
@@ -176,5 +174,3 @@ export function anAssignment(bytes: Bytes, overrides: Partial<Assign> = {}): Ass
     ...overrides,
   };
 }
-
-export type { Ack, Hello };

@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { applyDefinitions } from './definitions.ts';
 import { HANG_MS } from './until.ts';
 
-export type Ran = { readonly stdout: string; readonly stderr: string; readonly code: number };
+type Ran = { readonly stdout: string; readonly stderr: string; readonly code: number };
 
 /** Runs kubectl in one namespace of a real cluster that has our CRDs. Needs KUBECONFIG and KUBECTL. */
 export type ApiUser = {

@@ -74,8 +74,8 @@ export type Fleet = {
 /** How many times each app was told to reload, by pod name. */
 export type ReloadCounts = Readonly<Record<string, number>>;
 /** The version that each app serves, by pod name. */
-export type Serving = Readonly<Record<string, string>>;
-export type Event = { readonly type: string; readonly reason: string; readonly message: string };
+type Serving = Readonly<Record<string, string>>;
+type Event = { readonly type: string; readonly reason: string; readonly message: string };
 
 /** Describes a test app: its manifests, and how to query it. */
 export type Kind = {

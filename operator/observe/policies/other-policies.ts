@@ -96,7 +96,7 @@ async function sourcesOfSelectingPolicies(
  * A policy's claim to go first with an edit lasts this long, which covers the time until its status shows the rollout. A held policy does not begin, and
  * so loses its turn.
  */
-export const CLAIM_MS: Millis = 5_000;
+const CLAIM_MS: Millis = 5_000;
 
 /**
  * Policies that share a source take turns with an edit of it: see plan/turns.ts. Returns null if

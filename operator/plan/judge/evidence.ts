@@ -139,7 +139,7 @@ export function stableRecoveredAt(snapshot: Snapshot): Millis | null {
   return readyTimes.reduce((last, at) => Math.max(last, at), 0) + UNREADY_MS;
 }
 
-export function failureOfAnswers(answers: readonly AnsweredPod[]): Failure {
+function failureOfAnswers(answers: readonly AnsweredPod[]): Failure {
   const failures = answers.flatMap(({ pod, answer }) => {
     if (answer.kind !== 'failed') return [];
     const { failure, probe } = answer;

@@ -32,7 +32,7 @@ export function isSameTarget(a: Target, b: Target): boolean {
   return a.revision === b.revision && a.specs === b.specs;
 }
 
-export function currentTemplates(
+function currentTemplates(
   workloads: readonly Owner[],
   heldBack: readonly Release[] = [],
 ): readonly Template[] {

@@ -27,7 +27,7 @@ import { currentHold } from '../holds/index.ts';
  * How many pods of the workload the open wave reaches. Workloads whose templates change together
  * each have their own share. An unbounded release has no waves, so it reaches all pods.
  */
-export function reachOfRelease({ rollout }: Snapshot, release: Release): number {
+function reachOfRelease({ rollout }: Snapshot, release: Release): number {
   const upTo = rollout.waves.at(-1)?.upTo ?? 0;
   return countReached(isUnbounded(release, rollout) ? '100%' : upTo, release.owner.wanted);
 }

@@ -116,7 +116,7 @@ export async function collectRevisions(
   }
 }
 
-export async function collectNamespace(
+async function collectNamespace(
   namespace: string,
   context: Collecting,
   requeue: Requeue = () => {},

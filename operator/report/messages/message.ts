@@ -169,7 +169,7 @@ const TEMPLATE_FIELDS = Object.keys(Message.shape);
 const PLACEHOLDER = /\{\{\s*([^{}]*?)\s*\}\}/g;
 
 /** Names in the template that no message has. */
-export function unknownFields(template: string): readonly string[] {
+function unknownFields(template: string): readonly string[] {
   return [...template.matchAll(PLACEHOLDER)].flatMap(([, name = '']) =>
     TEMPLATE_FIELDS.includes(name) ? [] : [name],
   );

@@ -99,7 +99,7 @@ export type MessengerContext = Pick<ReportContext, 'reloads' | 'policies' | 'now
 };
 
 /** The result of sending one message. `refused` applies to this message only. `away` means that the receiver takes no messages now. */
-export type Delivery =
+type Delivery =
   | { readonly kind: 'accepted' }
   | { readonly kind: 'refused'; readonly reason: string }
   | { readonly kind: 'away'; readonly reason: string; readonly retryAfterMs: number | null };

@@ -46,7 +46,7 @@ export type Offer = {
   readonly known: ReadonlySet<string> | null;
 };
 
-export type OfferedRevision = { readonly revision: string; readonly sources: readonly SourceRef[] };
+type OfferedRevision = { readonly revision: string; readonly sources: readonly SourceRef[] };
 
 /** The leader gives each new pod a slot. So a hundred pods that are created at once cannot get the candidate beyond the wave's size. */
 export type Slots = ReturnType<typeof createSlots>;

@@ -78,7 +78,7 @@ export function nearly(frame: fc.Arbitrary<object>): fc.Arbitrary<Buffer> {
     });
 }
 
-export function corrupt(bytes: Buffer, { how, at: place, byte }: ByteMutation): Buffer {
+function corrupt(bytes: Buffer, { how, at: place, byte }: ByteMutation): Buffer {
   const i = bytes.length === 0 ? 0 : place % bytes.length;
   const [head, tail] = [bytes.subarray(0, i), bytes.subarray(i)];
   switch (how) {

@@ -21,7 +21,7 @@ const [CONTINUATION, TEXT, BINARY, CLOSE, PING, PONG] = [0, 1, 2, 8, 9, 10] as c
 const MASK = Buffer.from([0x5a, 0x01, 0xff, 0x80]);
 
 /** Encodes one frame. */
-export function wire(speaker: Speaker, frame: Frame): Buffer {
+function wire(speaker: Speaker, frame: Frame): Buffer {
   const {
     opcode,
     payload = Buffer.alloc(0),
@@ -54,7 +54,7 @@ function lengthOf(length: bigint, isMasked: boolean): Buffer {
 export type Message = { readonly bytes: Buffer; readonly isBinary: boolean };
 
 /** Splits the message into fragments at `cuts`, with a ping between each two. */
-export function encodeMessage(
+function encodeMessage(
   speaker: Speaker,
   { bytes, isBinary }: Message,
   cuts: readonly number[],
@@ -76,10 +76,10 @@ export function encodeMessage(
 }
 
 /** A protocol violation: its description and its bytes. */
-export type Fault = { readonly what: string; readonly bytes: Buffer };
+type Fault = { readonly what: string; readonly bytes: Buffer };
 
 /** Violations that must close the stream. `limit` is the receiver's maximum message size. */
-export function aFault(speaker: Speaker, limit: number): fc.Arbitrary<Fault> {
+function aFault(speaker: Speaker, limit: number): fc.Arbitrary<Fault> {
   const fault = (what: string, ...frames: readonly Frame[]) => ({
     what,
     bytes: Buffer.concat(frames.map((frame) => wire(speaker, frame))),
@@ -142,7 +142,7 @@ export function aFault(speaker: Speaker, limit: number): fc.Arbitrary<Fault> {
   );
 }
 
-export type Ending =
+type Ending =
   | { readonly how: 'fault'; readonly fault: Fault }
   /** Sends a close frame. */
   | { readonly how: 'close' }

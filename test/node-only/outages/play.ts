@@ -9,7 +9,7 @@ import { compareWithStable } from '../../../lib/preflight/content-faults.ts';
 import { aFleet, apply, askedPods, change, type Fleet, measureGates } from '../fleet/index.ts';
 
 /** What the edit does to a pod that has run it for `afterMinutes`. */
-export type Harm = {
+type Harm = {
   readonly afterMinutes: number;
   /**
    * - `crashes`: the container exits.

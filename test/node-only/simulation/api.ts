@@ -34,7 +34,7 @@ export const TABLES = [
 ] as const satisfies readonly Table[];
 
 /** One watch event. `object` is null for a deletion. */
-export type Change = { readonly key: string; readonly object: Objects[Table] | null };
+type Change = { readonly key: string; readonly object: Objects[Table] | null };
 
 export type Api = {
   readonly tables: { readonly [T in Table]: Map<string, Objects[T]> };

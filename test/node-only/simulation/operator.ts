@@ -67,13 +67,13 @@ export type Operator = {
   lastWrittenPolicy: ReloadPolicy | null;
 };
 
-export type Call = { readonly description: string; readonly end: (how: Answer) => void };
+type Call = { readonly description: string; readonly end: (how: Answer) => void };
 /**
  * How a write ends. `outage`: it is not applied. `lost`: it is applied, but the response is lost.
  */
 export type Answer = 'ok' | 'outage' | 'lost' | 'denied';
 
-export const KEY = `${NAMESPACE}/${POLICY}`;
+const KEY = `${NAMESPACE}/${POLICY}`;
 const BACKOFF_MS = 1_000;
 
 /** Creates a process that has just taken the Lease. Its watches start up to date. */

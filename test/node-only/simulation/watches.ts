@@ -7,7 +7,7 @@ import { type Api, type Objects, TABLES, type Table } from './api.ts';
 
 export type Watches = { readonly [T in Table]: Watch<Objects[T]> };
 /** `known` is the cache. `seen` is the position in the log of changes. */
-export type Watch<O> = { readonly known: Map<string, O>; seen: number };
+type Watch<O> = { readonly known: Map<string, O>; seen: number };
 
 /** Watches that have just finished their initial lists, and so are up to date. */
 export function createWatches(api: Api): Watches {

@@ -134,7 +134,7 @@ const Vllm: ModelServer = {
 };
 
 /** A custom server. The policy defines a request for each step, with the placeholders `{{name}}`, `{{version}}` and `{{uri}}`. */
-export const CustomHttp: ModelServer = {
+const CustomHttp: ModelServer = {
   state: async (model, connection) => {
     const versions = [model, ...connection.known.filter(({ name }) => name === model.name)];
     const loaded = new Set<string>();
@@ -218,7 +218,7 @@ const RAY_APPLICATIONS = '/api/serve/applications/';
  * the other. So only one version is loaded at a time.
  * All applications must have been deployed from a config.
  */
-export const RayServe: ModelServer = {
+const RayServe: ModelServer = {
   state: async (model, connection) => {
     const { deployment } = await fetchDeployment(model, connection);
     const { version } = record(record(deployment['deployment_config'])['user_config']);

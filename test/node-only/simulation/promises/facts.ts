@@ -155,7 +155,7 @@ export function openReach({ waves = [] }: ReloadPolicyStatus, size: number): num
   return last === undefined ? 0 : countReached(shareIn(last.upTo), size);
 }
 
-export function shareIn(upTo: string): Share {
+function shareIn(upTo: string): Share {
   return shareOf(upTo);
 }
 

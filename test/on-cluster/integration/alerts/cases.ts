@@ -4,7 +4,7 @@
  * One sample a minute in promtool's notation: `1x60` is 1 for an hour, and `0+5x60` rises by 5 each
  * minute. Time starts at 0.
  */
-export type Series = Readonly<Record<string, string>>;
+type Series = Readonly<Record<string, string>>;
 
 export type Case = {
   readonly alert: string;
