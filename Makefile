@@ -50,8 +50,8 @@ generate: ## Update the CRDs, the reference pages and the other generated files
 	@hack/make/npm.sh node hack/generate/labels-page.ts
 	@hack/make/npm.sh node hack/demo/picture.ts
 
-fmt: ## Format the code
-	@hack/make/npm.sh biome format --write
+fmt: ## Format the code, and sort its imports
+	@hack/make/npm.sh biome check --write
 
 check: ## Run what CI runs: the static checks, `make test` and the slow stories (Debian, root)
 	@hack/make/check.sh

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { spawnSync } from 'node:child_process';
 
 /** What the plugin prints on stderr if Node has this version, or null. */
 function nodeTooOld(version: string): string | null {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createProgram, completions } from './program.ts';
+import { completions, createProgram } from './program.ts';
 
 const names = async (argument: string) => (argument === 'name' ? ['web', 'checkout'] : null);
 

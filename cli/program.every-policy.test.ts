@@ -10,23 +10,23 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import { API_VERSION } from '../crds/kind.ts';
-import type { ReloadPolicyStatus } from '../crds/reload-policy-status.ts';
 import { ReloadPolicySpec } from '../crds/reload-policy.ts';
+import type { ReloadPolicyStatus } from '../crds/reload-policy-status.ts';
+import type { ReloadRequest } from '../crds/reload-request.ts';
 import { type Structural, structural } from '../crds/structural.ts';
 import type { Kube } from '../lib/kube/client.ts';
 import { commands, createProgram } from './program.ts';
 import type { Outcome } from './terminal/outcome.ts';
-import type { ReloadRequest } from '../crds/reload-request.ts';
 import {
+  anAction,
+  anAnswer,
   aReload,
   CANDIDATE,
   counts,
   healthy,
+  remembering,
   rolling,
   STABLE,
-  anAction,
-  remembering,
-  anAnswer,
 } from './testing/objects.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'every-policy-'));

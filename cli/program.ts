@@ -1,32 +1,32 @@
 /** Builds the command line of `kubectl reload` from its commands, and completes words for the shell. */
 
 import { Command, type Option } from 'commander';
-import { createCluster, allContexts, type Cluster, type ClusterFlags } from './cluster/cluster.ts';
-import type { CommandEntry, CommandContext } from './commands/command.ts';
+import type { KubeObject } from '../lib/kube/client.ts';
+import { allContexts, type Cluster, type ClusterFlags, createCluster } from './cluster/cluster.ts';
+import { listPolicies, readRevisions } from './cluster/objects.ts';
+import { formatWorkload, listWorkloads, releaseOf } from './cluster/workloads.ts';
+import type { CommandContext, CommandEntry } from './commands/command.ts';
 import { doctor, version } from './commands/doctor.ts';
+import { get, status } from './commands/get-status.ts';
 import { diff, history } from './commands/history-diff.ts';
 import { init, lint } from './commands/manifests.ts';
-import { get, status } from './commands/get-status.ts';
-import { leave, pin, uninstall } from './commands/pin-leave.ts';
 import { off, on } from './commands/off-on.ts';
+import { leave, pin, uninstall } from './commands/pin-leave.ts';
 import { plan } from './commands/plan.ts';
 import {
   abort,
   approve,
+  freeze,
   pause,
   promote,
   resume,
-  freeze,
-  unfreeze,
   retry,
   undo,
+  unfreeze,
 } from './commands/steer.ts';
 import { wait } from './commands/wait.ts';
 import { dashboard } from './dashboard/dashboard-command.ts';
 import type { Outcome } from './terminal/outcome.ts';
-import type { KubeObject } from '../lib/kube/client.ts';
-import { formatWorkload, listWorkloads, releaseOf } from './cluster/workloads.ts';
-import { listPolicies, readRevisions } from './cluster/objects.ts';
 
 /** The sections of --help. */
 const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {

@@ -1,9 +1,9 @@
 // The ExternalConfig kind: it copies config from a server outside Kubernetes into a ConfigMap or Secret.
 
 import { z } from 'zod';
-import { conditionOf, time, type Kind, objectOf } from './kind.ts';
 import { durationField } from './duration.ts';
 import { BROKERS, contains, SERVERS } from './external/servers.ts';
+import { conditionOf, type Kind, objectOf, time } from './kind.ts';
 import { objectRef } from './names.ts';
 import { exactlyOneOf, fieldsOfKinds, mapOf, ruled } from './rule.ts';
 

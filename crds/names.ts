@@ -1,7 +1,7 @@
 /** Schemas for names that Kubernetes restricts (objects, containers, data keys and labels), and for a label selector. */
 
 import { z } from 'zod';
-import { matches, ruled, celText, type Rule, setOf } from './rule.ts';
+import { celText, matches, type Rule, ruled, setOf } from './rule.ts';
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 export const DNS_LABEL = new RegExp(`^${LABEL}$`);

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { durationField } from './duration.ts';
-import { matches, ruled, setOf, exactlyOneOf } from './rule.ts';
+import { exactlyOneOf, matches, ruled, setOf } from './rule.ts';
 
 /** Changes that preflight rejects unless the policy lists them in `preflight.allow`. */
 const ALLOWABLE_CHANGES = ['Empty'] as const;

@@ -1,21 +1,21 @@
 // The schema of a ReloadPolicy's status. Each `describe` text becomes the field's description in the CRD.
 
 import { z } from 'zod';
+import { DECIMAL_MAX } from './decimal.ts';
+import { GATES_MAX } from './gates/gates.ts';
+import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './kind.ts';
 import { UncheckedMemory } from './memory.ts';
 import { changeName } from './names.ts';
-import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './kind.ts';
-import { GATES_MAX } from './gates/gates.ts';
 import {
+  BY_MAX,
   Outcome,
-  revisionName,
   RevisionSources,
+  revisionName,
   rolloutNumber,
   SourceKind,
   WaveRecords,
-  BY_MAX,
 } from './rollout.ts';
 import { SOURCES_MAX } from './source.ts';
-import { DECIMAL_MAX } from './decimal.ts';
 
 /** The API server rejects longer lists. The operator keeps the newest entries of `quarantined`, and any entries of `failedPods`. */
 export const QUARANTINED_MAX = 20;

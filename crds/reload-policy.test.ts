@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { BAD_POLICIES, GOOD_SPEC } from './fixtures/bad-policies.ts';
+import { checkExpressions } from './re2.ts';
 import { ReloadPolicy, ReloadPolicySpec } from './reload-policy.ts';
 import { sourcesOf } from './source.ts';
-import { checkExpressions } from './re2.ts';
 
 const CheckedSpec = ReloadPolicySpec.superRefine(checkExpressions);
 

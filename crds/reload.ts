@@ -2,24 +2,24 @@
 
 import { z } from 'zod';
 import {
+  conditionOf,
+  type Kind,
+  MESSAGE_MAX,
+  messageField,
+  type ObjectRule,
+  objectOf,
+  time,
+} from './kind.ts';
+import { changeName, objectName } from './names.ts';
+import {
   AcknowledgedActions,
   Outcome,
-  revisionName,
   RevisionSources,
+  revisionName,
   rolloutNumber,
   WaveRecords,
 } from './rollout.ts';
-import {
-  type Kind,
-  objectOf,
-  type ObjectRule,
-  MESSAGE_MAX,
-  messageField,
-  time,
-  conditionOf,
-} from './kind.ts';
-import { changeName, objectName } from './names.ts';
-import { ruled, IMMUTABLE_SPEC, mapOf } from './rule.ts';
+import { IMMUTABLE_SPEC, mapOf, ruled } from './rule.ts';
 
 const CEL_NAME_HAS_POLICY_PREFIX = "self.metadata.name.startsWith(self.spec.policy + '-')";
 const CEL_NAME_SUFFIX = 'self.metadata.name.substring(self.spec.policy.size() + 1)';

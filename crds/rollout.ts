@@ -1,7 +1,7 @@
 /** Fields that describe a rollout, in a policy's status and in a Reload: the actions of people, revisions, waves and pod templates. */
 
 import { z } from 'zod';
-import { time, LISTED_MESSAGE_MAX, messageField } from './kind.ts';
+import { LISTED_MESSAGE_MAX, messageField, time } from './kind.ts';
 import { matches, ruled } from './rule.ts';
 import { SOURCES_MAX } from './source.ts';
 

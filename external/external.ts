@@ -5,16 +5,16 @@
  */
 
 import { ExternalConfig } from '../crds/external-config.ts';
+import { createLocate, type EgressLists, type Locate } from '../lib/http/egress.ts';
 import { createHttpClient } from '../lib/http/http-client.ts';
-import { type Kube, pathIn, type KubeObject } from '../lib/kube/client.ts';
-import { type Log, machineClock } from '../lib/process/process.ts';
-import { createReflectors } from '../lib/kube/reflector-group.ts';
 import { createTokenCache } from '../lib/http/oauth2.ts';
+import { type Kube, type KubeObject, pathIn } from '../lib/kube/client.ts';
+import { createReflectors } from '../lib/kube/reflector-group.ts';
+import { type Log, machineClock } from '../lib/process/process.ts';
 import { createAssumeRole } from './client/aws-roles.ts';
-import { MAX_CONCURRENT_POLLS, type Poller, createPoller } from './copy/copying.ts';
-import { createBrokerListeners } from './events/listening.ts';
-import { type Locate, createLocate, type EgressLists } from '../lib/http/egress.ts';
+import { createPoller, MAX_CONCURRENT_POLLS, type Poller } from './copy/copying.ts';
 import { EXTERNAL_CONFIGS } from './copy/poll.ts';
+import { createBrokerListeners } from './events/listening.ts';
 
 type Options = EgressLists & {
   readonly kube: Kube;

@@ -1,29 +1,29 @@
 /** The entry point of `fleet-reload external`. It copies config from servers outside Kubernetes into ConfigMaps and Secrets. */
 
-import type { Registry } from 'prom-client';
 import { once } from 'node:events';
+import type { Registry } from 'prom-client';
+import type { ExternalConfig } from '../crds/external-config.ts';
+import { EGRESS_FLAGS } from '../lib/http/egress.ts';
+import { readEgressProxy } from '../lib/http/egress-proxy.ts';
+import { createRegistry, serveMonitoring, watchMetrics } from '../lib/http/endpoints.ts';
+import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
+import type { WatchCache } from '../lib/kube/reflector-group.ts';
 import {
-  flag,
-  port,
-  namespacesOrAll,
   COMMON_FLAGS,
-  parseFlags,
+  createLog,
   type FlagValues,
+  flag,
+  machineClock,
+  namespacesOrAll,
+  parseFlags,
+  port,
   readEnvironment,
   runProgram,
   VERSION,
-  createLog,
-  machineClock,
 } from '../lib/process/process.ts';
-import { parseBrokers, serveRelay } from './endpoints/relay.ts';
-import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
-import { EGRESS_FLAGS } from '../lib/http/egress.ts';
-import { readEgressProxy } from '../lib/http/egress-proxy.ts';
-import { createExternal } from './external.ts';
 import { serveHints } from './endpoints/hints.ts';
-import { serveMonitoring, createRegistry, watchMetrics } from '../lib/http/endpoints.ts';
-import type { ExternalConfig } from '../crds/external-config.ts';
-import type { WatchCache } from '../lib/kube/reflector-group.ts';
+import { parseBrokers, serveRelay } from './endpoints/relay.ts';
+import { createExternal } from './external.ts';
 
 const FLAGS = {
   namespaces: flag(

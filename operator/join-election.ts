@@ -1,17 +1,17 @@
 /** Competes for the Lease, and runs the leader's parts while this replica holds it. */
 
-import { keepWebhookKeys, type Syncer } from './runtime/leader/ca.ts';
-import { keepWebhookConfiguration } from './runtime/leader/webhook-configuration.ts';
 import { type Election, elect } from '../lib/kube/lease.ts';
-import { writeTerminationMessage, watchEndedProcesses } from './runtime/leader/own-pods.ts';
 import { machineClock } from '../lib/process/process.ts';
-import type { Link } from './link/link.ts';
 import { deriveDigestKeys } from '../lib/sources/content.ts';
 import { sourceReader } from '../lib/sources/read.ts';
 import { createRevisions } from '../lib/sources/revisions.ts';
 import { createStables } from '../lib/sources/stable.ts';
-import type { Watches } from './runtime/watches/watches.ts';
+import type { Link } from './link/link.ts';
 import { type Certificates, type Lead, type Replica, serviceNames } from './replica.ts';
+import { keepWebhookKeys, type Syncer } from './runtime/leader/ca.ts';
+import { watchEndedProcesses, writeTerminationMessage } from './runtime/leader/own-pods.ts';
+import { keepWebhookConfiguration } from './runtime/leader/webhook-configuration.ts';
+import type { Watches } from './runtime/watches/watches.ts';
 
 type LeaderParts = { readonly lead: Lead; readonly watches: Watches; readonly link: Link };
 

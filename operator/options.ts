@@ -1,25 +1,25 @@
 /** The command lines of the operator and of the webhook. */
 
 import { millis } from '../crds/duration.ts';
+import { EGRESS_FLAGS } from '../lib/http/egress.ts';
+import { type EgressProxy, readEgressProxy } from '../lib/http/egress-proxy.ts';
+import type { BoundRole } from '../lib/kube/role-bindings.ts';
 import {
   COMMON_FLAGS,
-  flag,
   type FlagValues,
+  flag,
   isUsage,
   list,
   namespacesOrAll,
   parseFlags,
   port,
+  readEnvironment,
   textOrNull,
   type Usage,
-  readEnvironment,
 } from '../lib/process/process.ts';
-import { EGRESS_FLAGS } from '../lib/http/egress.ts';
-import { type EgressProxy, readEgressProxy } from '../lib/http/egress-proxy.ts';
-import { parseMessages } from './report/messages/message.ts';
-import type { BoundRole } from '../lib/kube/role-bindings.ts';
-import { boundRoles, type Rights } from './observe/installation/rights.ts';
 import { GROUPS } from '../lib/protocol/protocol.ts';
+import { boundRoles, type Rights } from './observe/installation/rights.ts';
+import { parseMessages } from './report/messages/message.ts';
 
 const FLAGS = {
   linkPort: flag('--link-port', '8443', port, 'the port for sidecars (TLS)'),

@@ -1,26 +1,26 @@
 /** The parts that every replica of the operator runs, whether it leads or not. */
 
 import { EventEmitter } from 'node:events';
-import type { Serving } from '../lib/pki/certificates.ts';
-import { createCa } from './runtime/leader/ca.ts';
-import { startInstallCheck } from './runtime/leader/install-check.ts';
+import { serveMonitoring } from '../lib/http/endpoints.ts';
 import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
-import { createLead } from './runtime/leader/lead.ts';
-import { machineClock, createHeapTuner, createLog, VERSION } from '../lib/process/process.ts';
+import type { Serving } from '../lib/pki/certificates.ts';
+import { policyWithUid } from '../lib/policy/read-policy.ts';
+import { createHeapTuner, createLog, machineClock, VERSION } from '../lib/process/process.ts';
+import { digestKeyOf } from '../lib/sources/content.ts';
+import { Problem } from '../lib/text/problem.ts';
 import { createLink, type SeenPod } from './link/link.ts';
 import { tokenReview } from './link/token-review.ts';
 import { keysReader } from './link/token-signatures.ts';
-import { createMetrics } from './report/metrics/registry.ts';
 import type { Options } from './options.ts';
-import { digestKeyOf } from '../lib/sources/content.ts';
+import { createMetrics } from './report/metrics/registry.ts';
+import { createTraces, endpointIn } from './report/traces/traces.ts';
+import { createCa } from './runtime/leader/ca.ts';
+import { startInstallCheck } from './runtime/leader/install-check.ts';
+import { createLead } from './runtime/leader/lead.ts';
 import { createRedactor } from './runtime/redactor.ts';
-import { serveSlots } from './webhook/slots/serve-slots.ts';
-import { webhookToken } from './webhook/keys.ts';
-import { endpointIn, createTraces } from './report/traces/traces.ts';
-import { policyWithUid } from '../lib/policy/read-policy.ts';
 import { createWatches, type Watches } from './runtime/watches/watches.ts';
-import { serveMonitoring } from '../lib/http/endpoints.ts';
-import { Problem } from '../lib/text/problem.ts';
+import { webhookToken } from './webhook/keys.ts';
+import { serveSlots } from './webhook/slots/serve-slots.ts';
 
 const TUNE_HEAP_MS = 30_000;
 /** The first list of pods fills the heap within seconds. */

@@ -2,18 +2,11 @@
 
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { serveMonitoring } from '../lib/http/endpoints.ts';
 import { injectEach } from '../lib/inject/inject.ts';
-import { createLeaderClient } from './webhook/slots/ask-slot.ts';
-import { answerProbe } from './webhook/admission-review.ts';
-import { createDeferrals } from './webhook/defer-pods.ts';
-import { createPolicyFinder } from './webhook/find-policies.ts';
-import { endBounds } from './webhook/end-bounds.ts';
-import { createHolding } from './webhook/hold-workloads.ts';
-import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
+import { connect, type Kube, type KubeObject, POLICIES, pathIn } from '../lib/kube/client.ts';
+import { createReflectors, type WatchCache } from '../lib/kube/reflector-group.ts';
 import type { SecretTexts } from '../lib/kube/secret-keys.ts';
-import { createWebhook } from './webhook/webhook.ts';
-import { type WebhookServer, serveWebhook } from './webhook/serve.ts';
-import { connect, type Kube, pathIn, POLICIES, type KubeObject } from '../lib/kube/client.ts';
 import {
   entriesByPath,
   selectConfiguration,
@@ -21,23 +14,30 @@ import {
   type WebhookEntry,
 } from '../lib/kube/webhook-entries.ts';
 import type { Serving } from '../lib/pki/certificates.ts';
-import { type Log, machineClock, createLog, VERSION, runProgram } from '../lib/process/process.ts';
-import { createWebhookMetrics } from './report/metrics/registry.ts';
 import {
   CLASS_WATCH,
   type ClassEntry,
   inheritAgain,
   listPolicies,
   type PolicyEntry,
-  readPolicy,
   policiesIn,
+  readPolicy,
 } from '../lib/policy/read-policy.ts';
-import { createReflectors, type WatchCache } from '../lib/kube/reflector-group.ts';
-import { serveMonitoring } from '../lib/http/endpoints.ts';
+import { createLog, type Log, machineClock, runProgram, VERSION } from '../lib/process/process.ts';
 import { parseWebhookOptions, type WebhookOptions } from './options.ts';
+import { createWebhookMetrics } from './report/metrics/registry.ts';
+import { answerProbe } from './webhook/admission-review.ts';
+import { createDeferrals } from './webhook/defer-pods.ts';
+import { endBounds } from './webhook/end-bounds.ts';
+import { createPolicyFinder } from './webhook/find-policies.ts';
+import { createHolding } from './webhook/hold-workloads.ts';
+import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
 import { createPinning } from './webhook/pinning.ts';
 import { createSpecReader } from './webhook/read-spec.ts';
 import { createRefusalGuard } from './webhook/refused-pods.ts';
+import { serveWebhook, type WebhookServer } from './webhook/serve.ts';
+import { createLeaderClient } from './webhook/slots/ask-slot.ts';
+import { createWebhook } from './webhook/webhook.ts';
 
 runProgram('fleet-reload webhook', parseWebhookOptions(process.argv.slice(2), process.env), run);
 

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import type { Ack, Assign } from '../lib/protocol/protocol.ts';
 import { anAssignment, type Bytes } from './testing/operator-double.ts';
 import { aPod, type Pod } from './testing/pod.ts';

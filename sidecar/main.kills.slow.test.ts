@@ -9,11 +9,11 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { after, before, describe, test, type TestContext } from 'node:test';
+import { after, before, describe, type TestContext, test } from 'node:test';
 import { build } from 'esbuild';
-import { until } from '../test/support/until.ts';
 import { bundle } from '../hack/images/programs.ts';
 import type { Ack, Assign, Handle } from '../lib/protocol/protocol.ts';
+import { until } from '../test/support/until.ts';
 import { anAssignment, type Bytes, HUP } from './testing/operator-double.ts';
 import { aPod, type Pod } from './testing/pod.ts';
 

@@ -6,47 +6,47 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { awaitFiles, bootstrap, recoverJournal, serveHealth } from './runtime/boot.ts';
-import { createDriver, type Driver, withFailpoint } from './runtime/drive.ts';
-import { createEffectRunner } from './runtime/effects.ts';
-import {
-  createFolders,
-  type Folders,
-  makeMountPoints,
-  deleteReplacedFiles,
-  readText,
-} from './files/volume-folders.ts';
 import { createTokenCache } from '../lib/http/oauth2.ts';
-import { askApp } from './handles/loopback.ts';
-import { createLiveFollower, readLiveVersion } from './runtime/follow-live.ts';
-import { createHandleChecker } from './runtime/handle-checker.ts';
-import { freeMemoryWhenIdle, createKeeper } from './runtime/idle-tasks.ts';
-import {
-  storeCa,
-  readStoredCaDigest,
-  readTrustedCas,
-  type OperatorStream,
-  createStream,
-} from './link/operator-stream.ts';
-import { buildHello, createFileListReceiver } from './link/operator-frames.ts';
-import { createJsonLog, type Log } from './log/json-log.ts';
-import { mayStart, resume } from './decide/decide.ts';
-import { readOptions } from './options.ts';
 import type {
   Ack,
-  GateAnswer,
   Assign,
   FromOperator,
+  GateAnswer,
   GateQuestion,
   Want,
 } from '../lib/protocol/protocol.ts';
 import { errorSummary } from '../lib/text/one-line.ts';
+import { mayStart, resume } from './decide/decide.ts';
+import { withVolumeErrors } from './files/folder.ts';
+import { volumesByHand } from './files/read-volumes.ts';
+import {
+  createFolders,
+  deleteReplacedFiles,
+  type Folders,
+  makeMountPoints,
+  readText,
+} from './files/volume-folders.ts';
+import type { PodContext } from './handles/kind.ts';
+import { askApp } from './handles/loopback.ts';
+import { buildHello, createFileListReceiver } from './link/operator-frames.ts';
+import {
+  createStream,
+  type OperatorStream,
+  readStoredCaDigest,
+  readTrustedCas,
+  storeCa,
+} from './link/operator-stream.ts';
+import { createJsonLog, type Log } from './log/json-log.ts';
+import { readOptions } from './options.ts';
+import { awaitFiles, bootstrap, recoverJournal, serveHealth } from './runtime/boot.ts';
+import { createDriver, type Driver, withFailpoint } from './runtime/drive.ts';
+import { createEffectRunner } from './runtime/effects.ts';
+import { createLiveFollower, readLiveVersion } from './runtime/follow-live.ts';
+import { createHandleChecker } from './runtime/handle-checker.ts';
+import { createKeeper, freeMemoryWhenIdle } from './runtime/idle-tasks.ts';
 import { createProbeRepeater, passesProbe } from './runtime/repeat-probes.ts';
 import { answerStartup } from './runtime/startup-probe.ts';
-import { volumesByHand } from './files/read-volumes.ts';
-import type { PodContext } from './handles/kind.ts';
-import { storedRevisions, readJournal, writeJournal } from './state/journal.ts';
-import { withVolumeErrors } from './files/folder.ts';
+import { readJournal, storedRevisions, writeJournal } from './state/journal.ts';
 
 /**
  * The sidecar owns the files that the app reads, and reloads the app when they change. It starts in this order:

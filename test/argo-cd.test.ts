@@ -1,5 +1,5 @@
 import { test } from 'node:test';
-import { argoCdConfigMap, ARGO_CD_FILE } from '../hack/generate/charts.ts';
+import { ARGO_CD_FILE, argoCdConfigMap } from '../hack/generate/charts.ts';
 import { isGolden } from './support/golden.ts';
 
 test('argocd-cm.yaml is made of the scripts beside it', () =>

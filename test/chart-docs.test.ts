@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { INSTALL_FILE } from '../hack/generate/deploy.ts';
 import { README, readme, values } from '../hack/generate/charts.ts';
+import { INSTALL_FILE } from '../hack/generate/deploy.ts';
 
 test('every value of the chart is documented', () => {
   assert.deepEqual(

@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lintFiles } from '../cli/manifests/lint.ts';
 import { parseAllDocuments } from 'yaml';
-import { ExternalConfig } from '../crds/external-config.ts';
-import { ReloadRequest } from '../crds/reload-request.ts';
-import { ReloadClassSpec } from '../crds/reload-policy.ts';
 import { z } from 'zod';
-import { examples } from './support/pages.ts';
 import { unknownFields } from '../cli/manifests/files.ts';
+import { lintFiles } from '../cli/manifests/lint.ts';
+import { ExternalConfig } from '../crds/external-config.ts';
+import { ReloadClassSpec } from '../crds/reload-policy.ts';
+import { ReloadRequest } from '../crds/reload-request.ts';
+import { examples } from './support/pages.ts';
 
 const manifests = examples();
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { accessToWire } from '../crds/access.ts';
 import { aConfig, aPoller } from '../external/testing/a-shop.ts';
 import { aServer } from '../lib/gates/testing/a-bake.ts';

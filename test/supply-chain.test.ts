@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 
 /** `run` runs a command in a new folder, with this shell script as `npm`. */

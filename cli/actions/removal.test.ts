@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import type { Outcome } from '../terminal/outcome.ts';
 import { createProgram } from '../program.ts';
+import type { Outcome } from '../terminal/outcome.ts';
 
 const CHART_LABELS = {
   'app.kubernetes.io/name': 'fleet-reload',

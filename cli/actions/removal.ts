@@ -8,12 +8,12 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import {
   type Kube,
   type KubeObject,
+  NAMESPACES,
+  PODS,
+  POLICIES,
   pathIn,
   pathOf,
-  POLICIES,
   type Resource,
-  PODS,
-  NAMESPACES,
   SECRETS,
 } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
@@ -21,8 +21,8 @@ import { hasUsersSafeToEvict } from '../../lib/kube/pod-config.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
-import { BUILT_IN_WORKLOADS } from '../../lib/kube/workloads.ts';
 import { type RawTemplate, stripTemplate } from '../../lib/kube/templates.ts';
+import { BUILT_IN_WORKLOADS } from '../../lib/kube/workloads.ts';
 import { COPY_LABEL } from '../../lib/sources/revisions.ts';
 import { MANAGER, poll } from '../cluster/cluster.ts';
 import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/operators.ts';

@@ -6,20 +6,20 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { API_VERSION } from '../../crds/kind.ts';
 import type { Kube } from '../../lib/kube/client.ts';
+import { previousStable } from '../../lib/policy/undo-target.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import {
-  aPolicy,
-  rolling,
-  healthy,
-  CANDIDATE,
-  aReload,
-  STABLE,
   anAnswer,
+  aPolicy,
+  aReload,
+  CANDIDATE,
+  healthy,
+  rolling,
+  STABLE,
 } from '../testing/objects.ts';
-import { requestAction, describeRemainingHolds } from './request.ts';
-import { previousStable } from '../../lib/policy/undo-target.ts';
-import { API_VERSION } from '../../crds/kind.ts';
+import { describeRemainingHolds, requestAction } from './request.ts';
 
 /**
  * A fake API server that records new ReloadRequests, and returns `storedRequest` for each read.

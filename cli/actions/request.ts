@@ -2,17 +2,17 @@
 // the request's status. This file submits these requests. It also has the checks that the commands
 // and the dashboard use to decide whether an action, such as a retry, is possible.
 
-import { hasReason } from '../../lib/inject/claim.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { readReason, type ReasonCode, sayReasons } from '../../lib/model/reasons.ts';
-import { readUserField, type Cluster, MANAGER, poll } from '../cluster/cluster.ts';
-import { done, type Outcome, refused } from '../terminal/outcome.ts';
-import { requestsAt } from '../../lib/kube/client.ts';
-import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import type { ReloadRequest, ReloadRequestSpec, RequestAction } from '../../crds/reload-request.ts';
 import { API_VERSION } from '../../crds/kind.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { ReloadRequest, ReloadRequestSpec, RequestAction } from '../../crds/reload-request.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
+import { requestsAt } from '../../lib/kube/client.ts';
+import { type ReasonCode, readReason, sayReasons } from '../../lib/model/reasons.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { readAnswer } from '../../lib/policy/request-answer.ts';
+import { type Cluster, MANAGER, poll, readUserField } from '../cluster/cluster.ts';
+import { done, type Outcome, refused } from '../terminal/outcome.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };
 

@@ -2,12 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { V1SelfSubjectAccessReview, V1SelfSubjectReview } from '@kubernetes/client-node';
-import type { ApiJson } from '../../lib/kube/api-types.ts';
 import { BY_MAX } from '../../crds/rollout.ts';
+import type { ApiJson } from '../../lib/kube/api-types.ts';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/transport.ts';
 import { VERSION } from '../../lib/process/process.ts';
-import { KubeError } from '../../lib/kube/errors.ts';
 
 /** The field manager of our writes. In `managedFields`, it tells the plugin's writes from the operator's. */
 export const MANAGER = { fieldManager: 'kubectl-reload' };

@@ -4,14 +4,15 @@
  */
 
 import type { CoreV1Event } from '@kubernetes/client-node';
-import type { ApiJson } from '../../lib/kube/api-types.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
+import type { ApiJson } from '../../lib/kube/api-types.ts';
 import { type Metadata, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { type AppLog, readFailedLog } from '../../lib/kube/pod-log.ts';
+import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { hasReason } from '../../lib/inject/claim.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
 import { decryptLog, type EncryptedLog } from '../../lib/policy/encrypted-log.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
@@ -23,7 +24,6 @@ import type { Cluster } from './cluster.ts';
 import { findReload } from './objects.ts';
 import { isReady, listPods } from './pods.ts';
 import { findWorkload, formatWorkload, HELM_RELEASE } from './workloads.ts';
-import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
 
 export type Failure = {
   /** A Problem says why the user does not get the log. */

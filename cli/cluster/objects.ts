@@ -3,25 +3,23 @@
  * At the end are the warnings about a policy that several commands show.
  */
 
+import { gatesIn } from '../../crds/gates/gates.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import {
-  pathOf,
+  CLASSES,
+  type KubeObject,
   POLICIES,
+  pathIn,
+  pathOf,
   policiesAt,
   RELOADS,
   reloadsAt,
-  CLASSES,
-  pathIn,
-  type KubeObject,
 } from '../../lib/kube/client.ts';
-import type { Cluster, ContextCluster } from './cluster.ts';
-import { type SourceRef, keptName } from '../../lib/sources/revisions.ts';
+import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
-import type { SourceContent } from '../../lib/sources/content.ts';
-import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
-import { describeError, suggestName } from '../terminal/outcome.ts';
+import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import {
   type ClassLookup,
   inherit,
@@ -29,11 +27,13 @@ import {
   readClass,
   splitOwnSpec,
 } from '../../lib/policy/read-policy.ts';
-import { isKube, nullIf } from '../../lib/kube/errors.ts';
-import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
-import { findWorkload, formatWorkload, parseWorkload, requireAtMostOne } from './workloads.ts';
-import { gatesIn } from '../../crds/gates/gates.ts';
+import type { SourceContent } from '../../lib/sources/content.ts';
+import { keptName, type SourceRef } from '../../lib/sources/revisions.ts';
+import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import { describeError, suggestName } from '../terminal/outcome.ts';
+import type { Cluster, ContextCluster } from './cluster.ts';
+import { findWorkload, formatWorkload, parseWorkload, requireAtMostOne } from './workloads.ts';
 
 /**
  * The default spec. A stored policy lacks the defaults for `handle` and for the fields that a class

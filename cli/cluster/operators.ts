@@ -12,10 +12,10 @@ import type {
   V1PodSpec,
 } from '@kubernetes/client-node';
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
+import { type Metadata, NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { type Metadata, pathOf, NAMESPACES, pathIn } from '../../lib/kube/client.ts';
-import { type Cluster, MANAGER } from './cluster.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
+import { type Cluster, MANAGER } from './cluster.ts';
 
 /** Where to look for the operator if the user may not list Deployments in all namespaces. */
 const DEFAULT_NAMESPACE = 'fleet-reload-system';

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { aPolicy, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
 import { observePods } from './pods.ts';
 import { parseSidecarLog } from './sidecar-log.ts';
-import { aPolicy, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
-import { Problem } from '../../lib/text/problem.ts';
 
 const sources = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'web', digest }];
 const [OLD, NEW] = ['0'.repeat(16), '1'.repeat(16)];

@@ -4,17 +4,17 @@
 import { text } from 'node:stream/consumers';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods, sidecarOf } from '../../lib/inject/claim.ts';
-import { type Kube, pathOf, PODS } from '../../lib/kube/client.ts';
+import { type Kube, PODS, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
+import { Problem } from '../../lib/text/problem.ts';
 import { toProblem } from '../terminal/outcome.ts';
 import type { Cluster } from './cluster.ts';
 import { DEPLOYMENTS } from './operators.ts';
-import { Problem } from '../../lib/text/problem.ts';
-import { type PodReport, EMPTY_REPORT, parseSidecarLog } from './sidecar-log.ts';
+import { EMPTY_REPORT, type PodReport, parseSidecarLog } from './sidecar-log.ts';
 
 export type ObservedPod = {
   readonly name: string;

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import type { Cluster } from './cluster.ts';
 import { aPolicy, counts, healthy } from '../testing/objects.ts';
+import type { Cluster } from './cluster.ts';
 import { judgeProgress, readSourceVersions } from './progress.ts';
 
 /** The resourceVersion of each source in the cluster. */

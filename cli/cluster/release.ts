@@ -8,8 +8,9 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
-import { stripWorkload } from '../../lib/kube/workloads.ts';
 import { type RawTemplate, stripTemplate } from '../../lib/kube/templates.ts';
+import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
+import { stripWorkload } from '../../lib/kube/workloads.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import type { Cluster } from './cluster.ts';
@@ -18,7 +19,6 @@ import { getNamespace } from './operators.ts';
 import { listPods } from './pods.ts';
 import { judgeProgress, type Progress, readSourceVersions } from './progress.ts';
 import { formatWorkload, listWorkloads, type NamedWorkload, releaseOf } from './workloads.ts';
-import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
 
 export type WorkloadProgress = {
   readonly name: string;

@@ -8,8 +8,8 @@ import type { Cluster } from './cluster.ts';
 import {
   findOperators,
   getNamespace,
-  type Lease,
   LEASES,
+  type Lease,
   leaderMissing,
   type Namespace,
   type Operator,

@@ -1,6 +1,6 @@
 /** Finds the workloads whose pods get no config edits without the operator, and says how to restart them. */
 
-import { type Kube, listInPages, pathIn, pathOf, PODS } from '../../lib/kube/client.ts';
+import { type Kube, listInPages, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { isJob } from '../../lib/kube/pod-config.ts';
 import { isSidecarContainer, PIN_SUFFIX, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { ownerOf } from '../../lib/kube/pod-owner.ts';

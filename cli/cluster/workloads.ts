@@ -1,11 +1,11 @@
 /** Finds workloads by the names that users type, and by their release. */
 
+import { ARGO_ROLLOUTS, findReferredDeployment } from '../../lib/kube/argo-rollouts.ts';
 import { pathOf } from '../../lib/kube/client.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 import { type RawWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
 import { Misuse } from '../terminal/outcome.ts';
 import type { Cluster } from './cluster.ts';
-import { ARGO_ROLLOUTS, findReferredDeployment } from '../../lib/kube/argo-rollouts.ts';
-import { nullIf } from '../../lib/kube/errors.ts';
 
 type WorkloadType = (typeof WORKLOADS)[number];
 export type NamedWorkload = RawWorkload & Pick<WorkloadType, 'kind'>;

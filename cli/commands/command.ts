@@ -1,24 +1,24 @@
 // Defines subcommands for commander. The helpers add the help text and the cluster flags, and turn errors into exit codes.
 
-import { type Command, Option, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { DURATION } from '../../crds/duration.ts';
+import { Problem } from '../../lib/text/problem.ts';
 import {
   allContexts,
   type Cluster,
   type ClusterFlags,
   type ContextCluster,
 } from '../cluster/cluster.ts';
-import { type Screen, createScreen } from '../show/screen.ts';
+import { createScreen, type Screen } from '../show/screen.ts';
 import {
+  describeError,
   done,
   Misuse,
   misused,
   type Outcome,
   refused,
-  describeError,
   toProblem,
 } from '../terminal/outcome.ts';
-import { DURATION } from '../../crds/duration.ts';
-import { Problem } from '../../lib/text/problem.ts';
 
 export type Help = {
   /** `approve <name>` */

@@ -1,33 +1,33 @@
 /** The commands `doctor` and `version`. The checks of `doctor` are in cli/doctor/. */
 
 import { Option } from 'commander';
-import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
+import { PODS, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { pathOf, PODS } from '../../lib/kube/client.ts';
 import { hasOptInLabel, isSidecar } from '../../lib/kube/pod-marks.ts';
+import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
+import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
+import { VERSION } from '../../lib/process/process.ts';
+import { Problem } from '../../lib/text/problem.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies } from '../cluster/objects.ts';
+import { findOperators, getNamespace, type Namespace } from '../cluster/operators.ts';
+import { isReady, listPods, readSidecarReport } from '../cluster/pods.ts';
 import { describeServiceState } from '../cluster/service-state.ts';
 import { findWorkload } from '../cluster/workloads.ts';
-import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { isReady, listPods, readSidecarReport } from '../cluster/pods.ts';
 import {
-  type Finding,
-  renderFinding,
   checkOtherTools,
   checkPolicies,
   checkRights,
+  type Finding,
+  renderFinding,
 } from '../doctor/checks.ts';
 import { checkInstallation } from '../doctor/installation.ts';
 import { checkLeftBehind } from '../doctor/left-behind.ts';
 import { checkNetworkPolicies } from '../doctor/network-policies.ts';
 import { checkPod } from '../doctor/pod.ts';
 import { checkProtection } from '../doctor/protection.ts';
-import { clusterCommand } from './command.ts';
-import { VERSION } from '../../lib/process/process.ts';
-import { findOperators, getNamespace, type Namespace } from '../cluster/operators.ts';
 import { describeError, done } from '../terminal/outcome.ts';
-import { Problem } from '../../lib/text/problem.ts';
+import { clusterCommand } from './command.ts';
 
 export const doctor = clusterCommand<{ readonly system?: string }>(
   {

@@ -6,36 +6,39 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'commander';
 import { isKube } from '../../lib/kube/errors.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import type { Problem } from '../../lib/text/problem.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { readFailure } from '../cluster/failure.ts';
 import {
   type ContextPolicies,
+  findReload,
+  getPolicy,
   listPolicies,
   listPoliciesIn,
-  getPolicy,
-  findReload,
 } from '../cluster/objects.ts';
-import { previewProtection } from '../doctor/preview-protection.ts';
-import type { ProtectionRow } from '../doctor/protection-row.ts';
-import { needsLabel, readProtection } from '../doctor/protection.ts';
-import { readFailure } from '../cluster/failure.ts';
-import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
-import { renderFailure } from '../show/failure.ts';
 import { getNamespace } from '../cluster/operators.ts';
-import { describeServiceState } from '../cluster/service-state.ts';
 import { observePods } from '../cluster/pods.ts';
-import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
+import { describeServiceState } from '../cluster/service-state.ts';
+import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
 import { describeLeftBehind } from '../doctor/left-behind.ts';
+import { previewProtection } from '../doctor/preview-protection.ts';
+import { needsLabel, readProtection } from '../doctor/protection.ts';
+import type { ProtectionRow } from '../doctor/protection-row.ts';
+import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
+import { groupChanges, renderGroups, viewGroups } from '../show/change-groups.ts';
+import { renderFailure } from '../show/failure.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
 import {
-  createRedrawer,
-  createLineWriter,
-  type Screen,
-  type Format,
   asList,
+  createLineWriter,
+  createRedrawer,
+  type Format,
   outputOption,
   renderStructured,
   renderTable,
   renderTree,
+  type Screen,
 } from '../show/screen.ts';
 import { done, Misuse, misused, type Outcome, toProblem } from '../terminal/outcome.ts';
 import {
@@ -44,10 +47,7 @@ import {
   filesOrClusterCommand,
   multiClusterCommand,
 } from './command.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import type { Problem } from '../../lib/text/problem.ts';
-import { renderPolicies, renderContexts, renderSummary } from './policy-table.ts';
-import { groupChanges, renderGroups, viewGroups } from '../show/change-groups.ts';
+import { renderContexts, renderPolicies, renderSummary } from './policy-table.ts';
 import { listVisiblePolicies, namesChange, showChange } from './shared-change.ts';
 
 type ListOptions = { readonly allNamespaces?: boolean; readonly output?: Format };

@@ -1,33 +1,33 @@
 /** The commands `history` and `diff`. A Reload is the object that records one rollout. */
 
 import { Option } from 'commander';
+import { timeOf } from '../../crds/kind.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import {
-  getPolicy,
   expandRevision,
+  getPolicy,
   indexRevisions,
   listReloads,
-  readRemainingContents,
   readLiveContents,
+  readRemainingContents,
   readRevisions,
   rolloutsOf,
 } from '../cluster/objects.ts';
-import type { Cluster } from '../cluster/cluster.ts';
 import { renderChanges } from '../show/changes.ts';
 import { renderObservedEdits, renderRollouts } from '../show/history.ts';
-import { done, type Outcome, refused } from '../terminal/outcome.ts';
-import { clusterCommand } from './command.ts';
 import {
-  type Format,
-  type Screen,
   asList,
+  type Format,
   outputOption,
   renderStructured,
+  type Screen,
 } from '../show/screen.ts';
-import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import type { SourceRef } from '../../lib/sources/revisions.ts';
-import { timeOf } from '../../crds/kind.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { shortenDigests } from '../../lib/text/cut.ts';
+import { done, type Outcome, refused } from '../terminal/outcome.ts';
+import { clusterCommand } from './command.ts';
 
 export const history = clusterCommand<{
   readonly output?: Format;

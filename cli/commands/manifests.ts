@@ -1,20 +1,20 @@
 /** The commands that check or print manifests: `lint` and `init`. */
 
 import { InvalidArgumentError, Option } from 'commander';
+import { stringify } from 'yaml';
+import { API_VERSION } from '../../crds/kind.ts';
 import type { DeliveryFields } from '../../lib/delivery/delivery-fields.ts';
 import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import type { RawWorkload, WorkloadKind } from '../../lib/kube/workloads.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
 import { isObject } from '../../lib/text/json.ts';
+import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
 import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { lintFiles } from '../manifests/lint.ts';
 import { type AnnotatedObject, migrateObjects, readNamespace } from '../migrate/migrate.ts';
 import { previewLabel, readSurroundings, type Surroundings } from '../preview/label.ts';
-import { filesOrClusterCommand, offlineCommand } from './command.ts';
-import { stringify } from 'yaml';
-import { API_VERSION } from '../../crds/kind.ts';
-import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
-import type { RawWorkload, WorkloadKind } from '../../lib/kube/workloads.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
+import { filesOrClusterCommand, offlineCommand } from './command.ts';
 
 export const lint = offlineCommand<{ readonly filename: readonly string[] }>(
   {

@@ -7,7 +7,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { DETACHED_PREFIX } from '../../lib/kube/pod-marks.ts';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
 import { plan } from './plan.ts';
-import { renderPlan, type PlanFacts } from './render-plan.ts';
+import { type PlanFacts, renderPlan } from './render-plan.ts';
 
 const FACTS: PlanFacts = {
   policy: aPolicy(healthy),

@@ -4,34 +4,34 @@
 import { Option } from 'commander';
 import { stringify } from 'yaml';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isOlder, conflictWith } from '../../lib/inject/claim.ts';
+import { conflictWith, isOlder } from '../../lib/inject/claim.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
-import { faultsBySchema, buildSchemaInput } from '../../lib/preflight/schema-faults.ts';
+import { buildSchemaInput, faultsBySchema } from '../../lib/preflight/schema-faults.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import {
+  indexRevisions,
   listPolicies,
   listReloads,
   readRemainingContents,
-  indexRevisions,
   rolloutsOf,
 } from '../cluster/objects.ts';
 import { readFreeze } from '../cluster/operators.ts';
-import { managedBy, listPods, withoutSurge } from '../cluster/pods.ts';
+import { listPods, managedBy, withoutSurge } from '../cluster/pods.ts';
 import { collectValues, fileOption } from '../manifests/files.ts';
 import {
+  type ProposalArguments,
+  readComparison,
   readProposal,
   runChecker,
-  readComparison,
-  type ProposalArguments,
 } from '../preview/proposal.ts';
-import { renderChanges, type Comparable } from '../show/changes.ts';
+import { type Comparable, renderChanges } from '../show/changes.ts';
 import { plain } from '../show/screen.ts';
 import { done, Misuse } from '../terminal/outcome.ts';
 import { clusterCommand } from './command.ts';
-import { nullIf } from '../../lib/kube/errors.ts';
 import { renderPlan } from './render-plan.ts';
 
 type Options = Omit<ProposalArguments, 'name'> & { readonly check?: true };

@@ -1,9 +1,9 @@
 /** Renders policies for `kubectl reload get`, one line for each. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { ContextPolicies } from '../cluster/objects.ts';
-import { renderTable, formatDuration } from '../show/screen.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import type { ContextPolicies } from '../cluster/objects.ts';
+import { formatDuration, renderTable } from '../show/screen.ts';
 
 type TableOptions = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 

@@ -1,14 +1,14 @@
 /** Renders the output of `kubectl reload plan`: the diff, the waves, anything that would delay the rollout, and the gates. */
 
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Reload } from '../../crds/reload.ts';
-import { sourcesOfPolicy } from '../../crds/source.ts';
 import { timeOf } from '../../crds/kind.ts';
-import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
+import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sourcesOfPolicy } from '../../crds/source.ts';
 import type { Millis } from '../../lib/model/situation.ts';
+import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
+import { allowedUnavailable, countReached } from '../../operator/plan/pods/index.ts';
 import { estimateRollout } from '../show/estimate.ts';
 import { formatDuration, renderTable } from '../show/screen.ts';
-import { allowedUnavailable, countReached } from '../../operator/plan/pods/index.ts';
 
 /** All that `renderPlan` prints. */
 export type PlanFacts = {

@@ -12,8 +12,8 @@ import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { listPolicies, listReloads } from '../cluster/objects.ts';
 import {
   CHANGE_PREFIX,
-  groupChanges,
   type GroupMember,
+  groupChanges,
   renderGroups,
   viewGroups,
 } from '../show/change-groups.ts';

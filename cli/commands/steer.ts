@@ -1,38 +1,38 @@
 /** The commands that steer rollouts. `freeze` and `unfreeze` annotate a Namespace. The others create a ReloadRequest. */
 
-import { Option, InvalidArgumentError } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { WAVES_MAX } from '../../crds/rollout.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
+import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
+import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import { causeOf } from '../../operator/plan/state/index.ts';
 import {
   describeNoRollout,
-  requestAction,
   describeRemainingHolds,
-  openReloadName,
-  retryableRevisions,
   isRolloutPaused,
+  openReloadName,
+  requestAction,
   requestRevision,
+  retryableRevisions,
 } from '../actions/request.ts';
-import { hasReason } from '../../lib/inject/claim.ts';
-import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import {
-  getPolicy,
   expandRevision,
+  getPolicy,
   listPolicies,
   listReloads,
   readRevisions,
   resolvePolicy,
 } from '../cluster/objects.ts';
-import { done, refused, type Outcome } from '../terminal/outcome.ts';
+import { annotateFreeze } from '../cluster/operators.ts';
+import { estimateRollout } from '../show/estimate.ts';
+import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { clusterCommand, multiClusterCommand } from './command.ts';
 import { namesChange, steerChange, YES } from './shared-change.ts';
-import { annotateFreeze } from '../cluster/operators.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
-import type { Cluster } from '../cluster/cluster.ts';
-import { estimateRollout } from '../show/estimate.ts';
-import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
-import { WAVES_MAX } from '../../crds/rollout.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import { causeOf } from '../../operator/plan/state/index.ts';
-import { shortenDigests } from '../../lib/text/cut.ts';
 
 /** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
 const REASON = new Option(

@@ -3,20 +3,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { ReloadRequest } from '../../crds/reload-request.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import type { Outcome } from '../terminal/outcome.ts';
 import { createProgram } from '../program.ts';
+import type { Outcome } from '../terminal/outcome.ts';
 import {
+  anAnswer,
   aPolicy,
   aReload,
   CANDIDATE,
   healthy,
+  remembering,
   rolling,
   STABLE,
-  remembering,
-  anAnswer,
 } from '../testing/objects.ts';
-import type { ReloadRequest } from '../../crds/reload-request.ts';
 
 const FAILURE_TIME = '2026-11-02T10:44:00Z';
 /** Rollout 7 is an undo that is still in progress. */

@@ -3,17 +3,17 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import { Problem } from '../../lib/text/problem.ts';
 import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.ts';
-import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
-import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
-import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
-import { poll, type Cluster } from '../cluster/cluster.ts';
+import { type Cluster, poll } from '../cluster/cluster.ts';
 import { readFailure } from '../cluster/failure.ts';
+import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
 import { judgeProgress, type Progress, readSourceVersions } from '../cluster/progress.ts';
 import { judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
 import { renderFailure } from '../show/failure.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import { Problem } from '../../lib/text/problem.ts';
+import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
+import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
 
 type Options = {
   readonly for: 'succeeded';

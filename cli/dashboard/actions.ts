@@ -12,13 +12,13 @@ import { getNamespace } from '../cluster/operators.ts';
 import {
   abort,
   approve,
+  freeze,
   pause,
   promote,
   resume,
-  freeze,
-  unfreeze,
   retry,
   undo,
+  unfreeze,
 } from '../commands/steer.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
 import type { Live } from './live.ts';

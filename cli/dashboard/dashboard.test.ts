@@ -3,18 +3,18 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import timers from 'node:timers/promises';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { ReloadRequest } from '../../crds/reload-request.ts';
 import { until } from '../../test/support/until.ts';
-import { aPolicy, aReload, CANDIDATE, rolling, STABLE, pausedByUser } from '../testing/objects.ts';
 import type { Outcome } from '../terminal/outcome.ts';
+import { aPolicy, aReload, CANDIDATE, pausedByUser, rolling, STABLE } from '../testing/objects.ts';
+import { createDashboard, type PageUpdate } from './dashboard.ts';
 import { POLL_INTERVAL_MS } from './live.ts';
 import type { OfferedAction } from './offered-actions.ts';
-import { type PageUpdate, createDashboard } from './dashboard.ts';
-import { aLog, aPod, type Api, apiWith } from './testing/api.ts';
+import { type Api, aLog, aPod, apiWith } from './testing/api.ts';
 import { aBakingShop } from './testing/shops.ts';
-import type { ReloadRequest } from '../../crds/reload-request.ts';
 
 const POLICY = '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web';
 

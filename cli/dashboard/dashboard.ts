@@ -2,14 +2,14 @@
 
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { shortenDigests } from '../../lib/text/cut.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { indexRevisions, readRemainingContents } from '../cluster/objects.ts';
 import { renderChanges } from '../show/changes.ts';
 import type { Colour } from '../show/screen.ts';
 import { createActions } from './actions.ts';
-import { watchCluster, type Live, type LiveView } from './live.ts';
-import { type Dashboard, serve, type ServeOptions, type Site, type Write } from './server.ts';
-import { readRemainingContents, indexRevisions } from '../cluster/objects.ts';
-import { shortenDigests } from '../../lib/text/cut.ts';
+import { type Live, type LiveView, watchCluster } from './live.ts';
+import { type Dashboard, type ServeOptions, type Site, serve, type Write } from './server.ts';
 
 /** The whole state of the page, sent as one line after each change. `now` is this machine's time in ms: the browser's clock may differ. */
 export type PageUpdate = LiveView & {

@@ -7,10 +7,10 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
+import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 import { aPolicy, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
 import { createGateLines } from './gate-lines.ts';
 import { aLog } from './testing/api.ts';
-import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 
 const NOW = Date.parse('2026-11-02T10:45:00Z');
 const withErrorsGate = (prometheus: object) => ({

@@ -1,5 +1,6 @@
 // Fetches the dashboard's line charts: one chart for each metrics gate, from a range query to Prometheus.
 
+import { readDecimal } from '../../crds/decimal.ts';
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { expandQuery } from '../../lib/gates/metrics/metrics.ts';
@@ -8,8 +9,7 @@ import type { HttpClient } from '../../lib/http/http-client.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
-import { parseServiceHost, createServiceProxy } from '../cluster/proxy.ts';
-import { readDecimal } from '../../crds/decimal.ts';
+import { createServiceProxy, parseServiceHost } from '../cluster/proxy.ts';
 
 /**
  * The chart of a metrics gate, starting shortly before the rollout. If the query returns several

@@ -3,10 +3,10 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import type { ComparisonVerdict } from '../../lib/model/situation.ts';
+import { sayVerdict } from '../../lib/model/words.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { toFailureProse } from '../../lib/policy/prose.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { sayVerdict } from '../../lib/model/words.ts';
 import type { GateLine } from './gate-lines.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;

@@ -2,30 +2,30 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods, sidecarOf } from '../../lib/inject/claim.ts';
 import {
-  type Kube,
   CLASSES,
-  pathIn,
-  POLICIES,
-  RELOADS,
-  PODS,
+  type Kube,
   type KubeObject,
+  PODS,
+  POLICIES,
+  pathIn,
+  RELOADS,
 } from '../../lib/kube/client.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
 import { byAge } from '../../lib/policy/policy-reloads.ts';
-import type { Log } from '../../lib/process/process.ts';
 import { readClass } from '../../lib/policy/read-policy.ts';
-import { withEffectiveSpec } from '../cluster/objects.ts';
-import { selectPods, readSidecarReport, withReports } from '../cluster/pods.ts';
-import type { PodReport } from '../cluster/sidecar-log.ts';
-import { groupChanges, type GroupView, viewGroups } from '../show/change-groups.ts';
-import { createGateLines } from './gate-lines.ts';
-import { stableIfAllPodsRunIt, type PolicyView, policyView } from './view.ts';
+import type { Log } from '../../lib/process/process.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { withEffectiveSpec } from '../cluster/objects.ts';
+import { readSidecarReport, selectPods, withReports } from '../cluster/pods.ts';
+import type { PodReport } from '../cluster/sidecar-log.ts';
+import { type GroupView, groupChanges, viewGroups } from '../show/change-groups.ts';
+import { createGateLines } from './gate-lines.ts';
+import { type PolicyView, policyView, stableIfAllPodsRunIt } from './view.ts';
 
 /** `failing` says why the data may be stale, and is null while the watches work. */
 export type LiveView = {

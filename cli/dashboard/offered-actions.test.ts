@@ -6,10 +6,10 @@ import {
   aReload,
   CANDIDATE,
   healthy,
+  pausedByUser,
+  remembering,
   rolling,
   STABLE,
-  remembering,
-  pausedByUser,
 } from '../testing/objects.ts';
 import { offeredActions, type Right } from './offered-actions.ts';
 

@@ -1,15 +1,15 @@
 /** The buttons of the page. Each action is a CLI command: the page shows it, and the server runs it. The functions here are pure. */
 
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import {
-  describeNoRollout,
-  openReloadName,
-  retryableRevisions,
-  isRolloutPaused,
-} from '../actions/request.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
+import {
+  describeNoRollout,
+  isRolloutPaused,
+  openReloadName,
+  retryableRevisions,
+} from '../actions/request.ts';
 
 export type OfferedAction = {
   readonly name: string;

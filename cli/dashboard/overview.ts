@@ -5,7 +5,7 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import type { ContextCluster } from '../cluster/cluster.ts';
 import { type ContextPolicies, listPoliciesIn } from '../cluster/objects.ts';
 import { createSite } from './dashboard.ts';
-import { type Dashboard, serve, type ServeOptions, type Site } from './server.ts';
+import { type Dashboard, type ServeOptions, type Site, serve } from './server.ts';
 
 /** The phases, most urgent first. A cluster that does not answer is Unknown. */
 const URGENCY = ['Degraded', 'Unknown', 'Paused', 'Progressing', 'Healthy'] as const;

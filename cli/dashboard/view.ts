@@ -3,17 +3,17 @@
  * the same data. The functions here are pure.
  */
 
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sayStart } from '../../lib/model/words.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { sayStart } from '../../lib/model/words.ts';
-import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
+import { Problem } from '../../lib/text/problem.ts';
 import { describeWarnings, rolloutsOf } from '../cluster/objects.ts';
+import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import { describeRollout, withEditor } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
-import { Problem } from '../../lib/text/problem.ts';
 import { type GateView, gateViews } from './gate-views.ts';
 import { type WaveView, waveViews } from './wave-views.ts';
 

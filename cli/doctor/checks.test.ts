@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
+import type { AnnotatedObject } from '../migrate/migrate.ts';
 import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';
 import { checkPolicy, findOtherRestarts } from './checks.ts';
-import type { AnnotatedObject } from '../migrate/migrate.ts';
 
 const allPods = { ...counts, total: 4 };
 const unprotected = (reason: string, message: string) => [

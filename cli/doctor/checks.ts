@@ -1,12 +1,14 @@
 /** What all checks of `kubectl reload doctor` share, and its short checks: the user's rights, each policy's status, and other reload tools. */
 
-import { KubeError, isKube } from '../../lib/kube/errors.ts';
-import { describeError } from '../terminal/outcome.ts';
-import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
+import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { selects } from '../../lib/kube/selector.ts';
+import { workloadId } from '../../lib/kube/workload-id.ts';
+import { toPublicReason } from '../../lib/model/public-reasons.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
+import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import {
   type AnnotatedObject,
@@ -15,9 +17,7 @@ import {
   readNamespace,
   STAKATER_RELOADER,
 } from '../migrate/migrate.ts';
-import { workloadId } from '../../lib/kube/workload-id.ts';
-import { toPublicReason } from '../../lib/model/public-reasons.ts';
-import { shortenDigests } from '../../lib/text/cut.ts';
+import { describeError } from '../terminal/outcome.ts';
 
 /**
  * The result of one check. `problem` says what is wrong and what to change, and is null if the check passed. With `unknown`, the check

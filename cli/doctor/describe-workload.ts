@@ -1,28 +1,28 @@
 /** Makes the row of a workload: its protected pods, its deliveries, and what is broken now. */
 
-import { describeAdditions } from './additions.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
+import { hasReason, isGenerated, readsLive, takesNoPods } from '../../lib/inject/claim.ts';
 import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { hasReason, isGenerated, takesNoPods, readsLive } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { type RawWorkload, type WorkloadKind, stripWorkload } from '../../lib/kube/workloads.ts';
+import { type RawWorkload, stripWorkload, type WorkloadKind } from '../../lib/kube/workloads.ts';
 import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { hasUnusableHandle, indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { isReady } from '../cluster/pods.ts';
+import type { NamedWorkload } from '../cluster/workloads.ts';
 import { previewLabel, type Surroundings } from '../preview/label.ts';
+import { describeAdditions } from './additions.ts';
 import { findBlindness, listJudges } from './judges.ts';
 import { explainUnexamined, nameOtherWorkload } from './other-workloads.ts';
-import type { NamedWorkload } from '../cluster/workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import {
-  findGap,
-  gapIn,
-  findGapOfOther,
   findApiReads,
+  findGap,
+  findGapOfOther,
   findUnlistedSources,
+  gapIn,
   protectedBy,
 } from './workload-gaps.ts';
 

@@ -2,11 +2,11 @@
 // and its remedy as a sentence, or null if all is well.
 
 import type { V1MutatingWebhook, V1ObjectMeta } from '@kubernetes/client-node';
-import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
-import { type Kube, pathOf, PODS } from '../../lib/kube/client.ts';
+import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
+import { type Kube, PODS, pathOf } from '../../lib/kube/client.ts';
 import { isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
 import { probeWebhook } from '../../lib/kube/webhook-probe.ts';
@@ -16,12 +16,12 @@ import { VERSION } from '../../lib/process/process.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import {
-  type Operator,
-  findOperators,
   CRDS,
-  type Lease,
+  findOperators,
   LEASES,
+  type Lease,
   leaderMissing,
+  type Operator,
   WEBHOOKS,
 } from '../cluster/operators.ts';
 import { type Finding, runCheck } from './checks.ts';

@@ -3,8 +3,8 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
-import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
 import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
+import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import type { SeenSignals } from '../../lib/model/progress.ts';
 import { canJudgeRequests, isBlind } from '../../lib/model/signal-sources.ts';

@@ -1,6 +1,6 @@
 /** No program of ours runs when somebody deletes the CRDs or our namespace. So `status` and `doctor` name the workloads that are left behind. */
 
-import { pathIn, POLICIES } from '../../lib/kube/client.ts';
+import { POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { hasOptInLabel } from '../../lib/kube/pod-marks.ts';
 import type { Cluster } from '../cluster/cluster.ts';

@@ -1,13 +1,13 @@
 /** Checks that NetworkPolicies let the sidecars reach the operator, and prints the rules that are missing. */
 
-import { stringify } from 'yaml';
 import type {
   V1NetworkPolicyEgressRule,
   V1NetworkPolicySpec,
   V1ObjectMeta,
 } from '@kubernetes/client-node';
+import { stringify } from 'yaml';
 import type { ApiFields } from '../../lib/kube/api-types.ts';
-import { type Labels, pathIn, PODS } from '../../lib/kube/client.ts';
+import { type Labels, PODS, pathIn } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { isSidecar } from '../../lib/kube/pod-marks.ts';
 import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';

@@ -3,11 +3,11 @@
 
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { identify, policiesSelecting, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
+import { conflictWith, identify, policiesSelecting, sidecarOf } from '../../lib/inject/claim.ts';
 import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
-import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
+import { findAddedContainers } from '../../lib/kube/pod-additions.ts';
 import {
   INJECT_LABEL,
   optInCommand,
@@ -15,13 +15,13 @@ import {
   SLOT_ANNOTATION,
   UNPINNABLE_ANNOTATION,
 } from '../../lib/kube/pod-marks.ts';
-import { findAddedContainers } from '../../lib/kube/pod-additions.ts';
+import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { Finding } from './checks.ts';
+import { Problem } from '../../lib/text/problem.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { DRY_RUN_INJECTION } from '../manifests/files.ts';
-import { Problem } from '../../lib/text/problem.ts';
+import type { Finding } from './checks.ts';
 
 const HAS_SIDECAR_TITLE = 'it has the sidecar';
 

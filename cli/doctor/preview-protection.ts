@@ -4,18 +4,18 @@ import { z } from 'zod';
 import { WORKLOADS } from '../../lib/kube/workloads.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { describeIssues, isObject } from '../../lib/text/json.ts';
+import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
 import { parsePolicies, sameNamespace } from '../manifests/files.ts';
 import { type AnyObject, findSurroundings, type LabelPreview } from '../preview/label.ts';
 import { Misuse } from '../terminal/outcome.ts';
-import { runsPods } from './other-workloads.ts';
-import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
-import type { ProtectionRow } from './protection-row.ts';
 import {
-  readWorkload,
+  describeUnexamined,
   describeWorkload,
   hasTemplate,
-  describeUnexamined,
+  readWorkload,
 } from './describe-workload.ts';
+import { runsPods } from './other-workloads.ts';
+import type { ProtectionRow } from './protection-row.ts';
 import { findApiReads } from './workload-gaps.ts';
 
 /** The rows for rendered manifests, as if they were applied to a namespace with the label. */

@@ -8,8 +8,8 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import type { Labels } from '../../lib/kube/client.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Protectable } from '../../lib/policy/protection.ts';
 import type { ClassLookup } from '../../lib/policy/read-policy.ts';

@@ -8,11 +8,11 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { countUnprotected, readProtectable } from '../../lib/policy/protection.ts';
-import { aPolicy, healthy, STABLE } from '../testing/objects.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { aPolicy, healthy, STABLE } from '../testing/objects.ts';
 import { describeWorkload } from './describe-workload.ts';
-import type { WorkloadState } from './protection-row.ts';
 import { checkProtection, readProtection } from './protection.ts';
+import type { WorkloadState } from './protection-row.ts';
 
 const container = { name: 'app', readinessProbe: {}, envFrom: [{ configMapRef: { name: 'web' } }] };
 const template = {

@@ -1,14 +1,15 @@
 /** Reads which workloads of a cluster are protected. `kubectl reload status` prints the rows, and `doctor` sums them up. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { listInPages, PODS, pathIn } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { listInPages, pathIn, PODS } from '../../lib/kube/client.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { type RawWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
+import { ifServed, withReferredTemplate } from '../cluster/workloads.ts';
 import {
   findSurroundings,
   listClasses,
@@ -16,16 +17,15 @@ import {
   readSurroundings,
 } from '../preview/label.ts';
 import { type Finding, runCheck } from './checks.ts';
-import { hasOtherWorkload, readsConfig } from './other-workloads.ts';
-import { ifServed, withReferredTemplate } from '../cluster/workloads.ts';
-import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import {
-  readWorkload,
-  describeWorkload,
   describeOtherWorkloads,
-  hasTemplate,
+  describeWorkload,
   findProblem,
+  hasTemplate,
+  readWorkload,
 } from './describe-workload.ts';
+import { hasOtherWorkload, readsConfig } from './other-workloads.ts';
+import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import { findApiReads } from './workload-gaps.ts';
 
 const PAGE_SIZE = 500;

@@ -3,7 +3,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
 import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
-import { isGenerated, alwaysReplacesPods, ownedBy, readsLive } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods, isGenerated, ownedBy, readsLive } from '../../lib/inject/claim.ts';
 import { LOGIN_VOLUME } from '../../lib/inject/filled-volumes.ts';
 import { hasOptInLabel, optInCommand, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { configIn } from '../../lib/kube/pod-spec.ts';

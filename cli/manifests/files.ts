@@ -1,16 +1,16 @@
 /** Reads manifests from files, and finds the ReloadPolicies and the pod templates in them. */
 
-import { z } from 'zod';
 import { readFileSync, readSync } from 'node:fs';
 import { Option } from 'commander';
-import { Misuse, describeError } from '../terminal/outcome.ts';
-import { parseManifests } from './yaml-documents.ts';
-import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { z } from 'zod';
 import { checkExpressions } from '../../crds/re2.ts';
-import { tooLarge } from '../../lib/policy/read-policy.ts';
+import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { isObject } from '../../lib/text/json.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
+import { tooLarge } from '../../lib/policy/read-policy.ts';
+import { isObject } from '../../lib/text/json.ts';
+import { describeError, Misuse } from '../terminal/outcome.ts';
+import { parseManifests } from './yaml-documents.ts';
 
 export type ManifestFile = { readonly name: string; readonly text: string };
 

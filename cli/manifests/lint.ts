@@ -4,30 +4,30 @@
  */
 
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
-import type { ApiFields } from '../../lib/kube/api-types.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import { alwaysReplacesPods, mayReplacePods } from '../../lib/inject/claim.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
+import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
+import { isObject } from '../../lib/text/json.ts';
 import { provesEdits } from '../cluster/objects.ts';
 import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
-import { type Outcome, done, misused, refused } from '../terminal/outcome.ts';
+import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import {
+  DRY_RUN_INJECTION,
+  findPodTemplate,
   type LocatedObject,
   type ManifestFile,
-  parsePolicy,
   type PodTemplateRef,
-  findPodTemplate,
-  DRY_RUN_INJECTION,
   parseOrReport,
+  parsePolicy,
   sameNamespace,
   unpackList,
 } from './files.ts';
-import { isObject } from '../../lib/text/json.ts';
 
 /**
  * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a file is wrong or has no policy; 3 nothing

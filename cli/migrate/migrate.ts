@@ -2,16 +2,16 @@
 // The second half of this file reads the setups of these tools: Stakater Reloader, wave-k8s, and the Spring configuration watcher.
 
 import { stringify } from 'yaml';
+import { DURATION } from '../../crds/duration.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 import { SOURCES_MAX, toSourceSpec } from '../../crds/source.ts';
-import { referencesIn, type PodTemplate } from '../../lib/kube/pod-spec.ts';
-import { type Outcome, refused } from '../terminal/outcome.ts';
-import type { Cluster } from '../cluster/cluster.ts';
 import { type Metadata, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { list } from '../../lib/process/process.ts';
-import { DURATION } from '../../crds/duration.ts';
+import { type PodTemplate, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { BUILT_IN_WORKLOADS, WORKLOADS } from '../../lib/kube/workloads.ts';
+import { list } from '../../lib/process/process.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { type Outcome, refused } from '../terminal/outcome.ts';
 
 /** The fields of a workload, ConfigMap, Secret or Service that the other tools read. */
 export type AnnotatedObject = {

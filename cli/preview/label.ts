@@ -16,7 +16,7 @@ import { injectEach } from '../../lib/inject/inject.ts';
 import { CLASSES, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { type RawWorkload, type WorkloadKind, stripWorkload } from '../../lib/kube/workloads.ts';
+import { type RawWorkload, stripWorkload, type WorkloadKind } from '../../lib/kube/workloads.ts';
 import { findBans } from '../../lib/policy/binding-bans.ts';
 import {
   bindingClassOf,

@@ -6,22 +6,22 @@
 
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOfPolicy, type Source, withoutHash } from '../../crds/source.ts';
-import { type Cluster, poll } from '../cluster/cluster.ts';
-import { findPolicy, getPolicy, readContents, readClasses } from '../cluster/objects.ts';
-import { parseObjects, type LocatedObject, readFiles, parsePolicy } from '../manifests/files.ts';
-import { Misuse, describeError } from '../terminal/outcome.ts';
-import type { SourceContent } from '../../lib/sources/content.ts';
-import type { SourceRef } from '../../lib/sources/revisions.ts';
-import { objectFor } from '../../lib/sources/names.ts';
-import { isKube, KubeError } from '../../lib/kube/errors.ts';
-import { type SourceData, kinds } from '../../lib/sources/source-kinds.ts';
+import { type Source, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
 import { pathOf } from '../../lib/kube/client.ts';
+import { isKube, KubeError } from '../../lib/kube/errors.ts';
+import { isJobForbidden, refusalIn } from '../../lib/kube/jobs.ts';
 import { readLog } from '../../lib/kube/pod-log.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { isJobForbidden, refusalIn } from '../../lib/kube/jobs.ts';
-import { createCheck } from '../../lib/preflight/checker-job.ts';
 import { inherit, splitOwnSpec } from '../../lib/policy/read-policy.ts';
+import { createCheck } from '../../lib/preflight/checker-job.ts';
+import type { SourceContent } from '../../lib/sources/content.ts';
+import { objectFor } from '../../lib/sources/names.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
+import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
+import { type Cluster, poll } from '../cluster/cluster.ts';
+import { findPolicy, getPolicy, readClasses, readContents } from '../cluster/objects.ts';
+import { type LocatedObject, parseObjects, parsePolicy, readFiles } from '../manifests/files.ts';
+import { describeError, Misuse } from '../terminal/outcome.ts';
 
 /** The input of `plan`. `policyInCluster` is the policy in the cluster, or null if the policy is new. */
 export type Proposal = {

@@ -1,10 +1,10 @@
 /** Estimates how long a policy's next rollout will take. */
 
 import type { Reload } from '../../crds/reload.ts';
-import { bakeChangeMs } from '../../lib/model/progress.ts';
 import type { Wave } from '../../lib/model/policy.ts';
-import { formatDuration } from './screen.ts';
+import { bakeChangeMs } from '../../lib/model/progress.ts';
 import { countReached } from '../../operator/plan/pods/index.ts';
+import { formatDuration } from './screen.ts';
 
 /** The estimate uses this many successful rollouts. */
 const RECENT_ROLLOUTS = 5;

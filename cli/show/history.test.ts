@@ -5,11 +5,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aReload, NOW, STABLE, aPolicy, healthy } from '../testing/objects.ts';
-import { renderObservedEdits, renderRollouts } from './history.ts';
-import { estimateRollout } from './estimate.ts';
-import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
+import { aPolicy, aReload, healthy, NOW, STABLE } from '../testing/objects.ts';
+import { estimateRollout } from './estimate.ts';
+import { renderObservedEdits, renderRollouts } from './history.ts';
 
 const RELOADS = [
   aReload(

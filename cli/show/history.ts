@@ -1,10 +1,10 @@
 /** Renders the past rollouts and edits of a policy. */
 
 import type { Reload } from '../../crds/reload.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import { formatDuration, renderTable } from './screen.ts';
 import type { ObservedEdit } from '../../lib/model/progress.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import { formatDuration, renderTable } from './screen.ts';
 
 /** Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far. */
 export function renderRollouts(

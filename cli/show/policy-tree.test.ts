@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Problem } from '../../lib/text/problem.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import {
@@ -15,7 +16,6 @@ import {
 } from '../testing/objects.ts';
 import { buildPolicyTree } from './policy-tree.ts';
 import { plain, renderTree } from './screen.ts';
-import { Problem } from '../../lib/text/problem.ts';
 
 const STABLE_REPORT: PodReport = {
   running: { revision: STABLE, proof: 'Confirmed' },

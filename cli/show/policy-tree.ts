@@ -3,21 +3,19 @@
  * Stable is the last revision that passed all waves. The candidate is the revision that is rolling out.
  */
 
-import { sayShortened } from '../../lib/model/words.ts';
-import { RATE_UNITS } from '../../lib/model/words.ts';
-import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { RATE_UNITS, sayShortened, sayStart } from '../../lib/model/words.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { sayStart } from '../../lib/model/words.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { describeWarnings } from '../cluster/objects.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
-import { describeWarnings } from '../cluster/objects.ts';
 import { withEditor } from './history.ts';
-import { type Colour, formatDuration, progressBar, type Branch, type Piece } from './screen.ts';
-import { Problem } from '../../lib/text/problem.ts';
-import { shortenDigests } from '../../lib/text/cut.ts';
+import { type Branch, type Colour, formatDuration, type Piece, progressBar } from './screen.ts';
 
 /** `reload` belongs to the current or last rollout, and is null if there is none. `pods` is a Problem if the user may not read pods. */
 export type PolicySnapshot = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createRedrawer, createLineWriter, formatDuration } from './screen.ts';
+import { createLineWriter, createRedrawer, formatDuration } from './screen.ts';
 
 function collectWrites(
   createWriter: (write: (text: string) => void) => (text: string) => void,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { coloured, plain, progressBar, type Branch, renderTree } from './screen.ts';
+import { type Branch, coloured, plain, progressBar, renderTree } from './screen.ts';
 
 const ROOT: Branch = {
   line: [['bold', 'web'], '  Progressing'],

@@ -1,8 +1,8 @@
 /** Output that all commands share: colours, redrawing, tables, JSON, YAML and trees. */
 
+import { styleText } from 'node:util';
 import { Option } from 'commander';
 import { stringify } from 'yaml';
-import { styleText } from 'node:util';
 import { oneLine } from '../../lib/text/one-line.ts';
 
 export type Colour = 'green' | 'red' | 'yellow' | 'cyan' | 'dim' | 'bold';

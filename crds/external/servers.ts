@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { SIGNING_KEYS } from '../access.ts';
 import { address, authIn, caIn, jsonPath } from '../http.ts';
 import { dataKey, objectRef, secretKeyRef } from '../names.ts';
-import { matches, type Rule, ruled, exactlyOneOf } from '../rule.ts';
+import { exactlyOneOf, matches, type Rule, ruled } from '../rule.ts';
 
 // The fields that several kinds share come first.
 

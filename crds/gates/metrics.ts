@@ -1,12 +1,12 @@
 /** The schema of `spec.gates.metrics`: checks of a rollout that query Prometheus or a JSON URL. */
 
 import { z } from 'zod';
+import { decimalField } from '../decimal.ts';
 import { durationField } from '../duration.ts';
 import { address, authIn, jsonPath } from '../http.ts';
 import { objectRef, secretKeyRef } from '../names.ts';
 import { exactlyOneOf, mapOf, matches, type Rule, ruled } from '../rule.ts';
 import { gateName, severalOf } from './gate-kind.ts';
-import { decimalField } from '../decimal.ts';
 
 const JSON_URL = /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[!-~]*$/;
 

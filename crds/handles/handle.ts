@@ -3,13 +3,13 @@
 import { z } from 'zod';
 import { keysOf, type MountedKey } from '../access.ts';
 import { durationField } from '../duration.ts';
+import { access, caNeedsHttps, certificateNeedsHttps, httpPath, jsonPath, port } from '../http.ts';
+import { dataKey, objectName } from '../names.ts';
 import { exactlyOneOf, fieldsOfKinds, matches, ruled, setOf } from '../rule.ts';
-import { type HandleKind, type Target, handleKind } from './handle-kind.ts';
+import { type HandleKind, handleKind, type Target } from './handle-kind.ts';
 import { http } from './http.ts';
 import { model } from './model.ts';
 import { signal } from './signal.ts';
-import { access, caNeedsHttps, certificateNeedsHttps, httpPath, jsonPath, port } from '../http.ts';
-import { dataKey, objectName } from '../names.ts';
 
 /** A structural schema cannot say "an object or a word". So both forms are fields of one object. */
 const Equals = ruled(

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { keysOf, accessToWire, METHODS } from '../access.ts';
+import { accessToWire, keysOf, METHODS } from '../access.ts';
 import { access, caNeedsHttps, certificateNeedsHttps, httpPath, port } from '../http.ts';
 import { dataKey } from '../names.ts';
 import { mapOf, matches, ruled } from '../rule.ts';

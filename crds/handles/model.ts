@@ -1,14 +1,14 @@
 // The schema of `spec.handle.model`: the sidecar makes an ML model server load a new version of a model, and then switch to it.
 
 import { z } from 'zod';
-import { keysOf, signingKeys, accessToWire, SERVER_NAMES } from '../access.ts';
+import { accessToWire, keysOf, SERVER_NAMES, signingKeys } from '../access.ts';
+import { decimalField, readDecimal } from '../decimal.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, fixedAuthIn, httpPath, port } from '../http.ts';
 import { dataKey, objectRef } from '../names.ts';
 import { parseQuantity } from '../quantity.ts';
 import { matches, ruled, setOf } from '../rule.ts';
 import { handleKind } from './handle-kind.ts';
-import { decimalField, readDecimal } from '../decimal.ts';
 
 const { ca } = access;
 const auth = fixedAuthIn("the policy's").optional();

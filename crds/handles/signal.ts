@@ -1,7 +1,7 @@
 import { z } from 'zod';
+import { SIGNALS } from '../access.ts';
 import { containerName } from '../names.ts';
 import { handleKind } from './handle-kind.ts';
-import { SIGNALS } from '../access.ts';
 
 export const signal = handleKind({
   schema: z.object({

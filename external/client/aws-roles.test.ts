@@ -6,11 +6,11 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { createLocate } from '../../lib/http/egress.ts';
 import type { HttpAnswer, HttpRequest } from '../../lib/http/http-client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { createAssumeRole } from './aws-roles.ts';
-import { createLocate } from '../../lib/http/egress.ts';
 import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
+import { createAssumeRole } from './aws-roles.ts';
 
 const S3 = 'https://s3.eu-central-1.amazonaws.com';
 const ARN = 'arn:aws:iam::123456789012:role/shop';

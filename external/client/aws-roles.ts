@@ -3,16 +3,16 @@
  * AssumeRoleWithWebIdentity at AWS STS. The SDK's default providers are never used: they would find the identity of our own pod or node.
  */
 
-import { z } from 'zod';
 import type { V1ObjectMeta, V1TokenRequestStatus } from '@kubernetes/client-node';
-import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
+import { z } from 'zod';
+import type { Locate } from '../../lib/http/egress.ts';
 import type { HttpClient } from '../../lib/http/http-client.ts';
+import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import type { Locate } from '../../lib/http/egress.ts';
 import { SEND_TO } from '../../lib/kube/secret-keys.ts';
-import { type Refused, refused, type Role, RefusedError } from '../presets/preset.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { type Refused, RefusedError, type Role, refused } from '../presets/preset.ts';
 
 /** Returns the access key's id, its secret, and the session token. `origin` is the server that they are for. Throws if the API server fails. */
 export type AssumeRole = (

@@ -2,14 +2,14 @@
 
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import type { Destination } from '../../lib/http/egress.ts';
 import {
   assertMayAsk,
+  type HttpRequest,
   isAllowedAddress,
   lookupOf,
-  type HttpRequest,
   TOO_SLOW,
 } from '../../lib/http/http-client.ts';
-import type { Destination } from '../../lib/http/egress.ts';
 
 /** Returns the socket options for a protocol other than HTTP. The same rules for addresses apply. Throws if the address is not allowed. */
 export function toSocketAddress(

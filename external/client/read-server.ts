@@ -3,34 +3,34 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
+import { keysOf } from '../../crds/access.ts';
+import { type Locate, restrictAsk, ServiceDown } from '../../lib/http/egress.ts';
 import {
-  type HttpAnswer,
-  type HttpClient,
   caFault,
   failureOf,
+  type HttpAnswer,
+  type HttpClient,
   type HttpRequest,
   TOO_SLOW,
   type Unanswered,
 } from '../../lib/http/http-client.ts';
-import { readKeys, readSecret, readSecretFor, refuseOrigin } from '../../lib/kube/secret-keys.ts';
-import type { Kube } from '../../lib/kube/client.ts';
-import { keysOf } from '../../crds/access.ts';
-import type { AssumeRole } from './aws-roles.ts';
-import { type Locate, restrictAsk, ServiceDown } from '../../lib/http/egress.ts';
 import type { TokenCache } from '../../lib/http/oauth2.ts';
 import { readLogin } from '../../lib/http/read-login.ts';
-import { withConnection } from './connection.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { readKeys, readSecret, readSecretFor, refuseOrigin } from '../../lib/kube/secret-keys.ts';
+import { createLimiter, type Reservation } from '../../lib/limits/limiters.ts';
+import { Problem } from '../../lib/text/problem.ts';
 import {
   originOf,
-  type ServerAccess,
   type ReadResult,
   type Refused,
   refused,
   type Server,
+  type ServerAccess,
   TooManyValues,
 } from '../presets/preset.ts';
-import { createLimiter, type Reservation } from '../../lib/limits/limiters.ts';
-import { Problem } from '../../lib/text/problem.ts';
+import type { AssumeRole } from './aws-roles.ts';
+import { withConnection } from './connection.ts';
 
 export type ReadDependencies = {
   readonly kube: Pick<Kube, 'get'>;

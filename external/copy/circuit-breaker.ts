@@ -8,7 +8,7 @@
  *   waits only after its own poll has failed, and the waiting ones take turns polling.
  */
 
-import type { Refused, Reason } from '../presets/preset.ts';
+import type { Reason, Refused } from '../presets/preset.ts';
 
 type Outage = {
   /** The `namespace/name` of the one ExternalConfig that still polls the server. */

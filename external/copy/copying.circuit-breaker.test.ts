@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createCircuitBreaker } from './circuit-breaker.ts';
 import { refused } from '../presets/preset.ts';
+import { createCircuitBreaker } from './circuit-breaker.ts';
 
 const SERVER_DOWN = {
   ...refused('Unreachable', 'consul:8500 does not answer: ECONNREFUSED'),

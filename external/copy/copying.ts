@@ -12,19 +12,19 @@ import { backoffMs } from '../../lib/kube/errors.ts';
 import { createQueue } from '../../lib/kube/queue.ts';
 import { createLimiter } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
+import { createMemoryBudget } from '../client/read-server.ts';
+import { originOf, type Refused, refused } from '../presets/preset.ts';
+import { openServer } from '../presets/table.ts';
+import { createCircuitBreaker } from './circuit-breaker.ts';
 import {
   type Copied,
+  configAt,
+  type LastPoll,
   type PollDependencies,
   poll,
-  type LastPoll,
-  configAt,
   statusAfter,
 } from './poll.ts';
 import { targetOf } from './write-target.ts';
-import { originOf, type Refused, refused } from '../presets/preset.ts';
-import { openServer } from '../presets/table.ts';
-import { createMemoryBudget } from '../client/read-server.ts';
-import { createCircuitBreaker } from './circuit-breaker.ts';
 
 export type Poller = ReturnType<typeof createPoller>;
 

@@ -5,13 +5,13 @@
 
 import assert from 'node:assert/strict';
 import type http from 'node:http';
-import type { TLSSocket } from 'node:tls';
 import { test } from 'node:test';
+import type { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { aServer } from '../../lib/gates/testing/a-bake.ts';
+import { toDestination } from '../../lib/http/egress.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { machineClock } from '../../lib/process/process.ts';
-import { toDestination } from '../../lib/http/egress.ts';
 import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';
 
 const serveFile =

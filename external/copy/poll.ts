@@ -6,21 +6,21 @@
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import type { ExternalConfig } from '../../crds/external-config.ts';
+import { API_VERSION, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
 import { dataKey } from '../../crds/names.ts';
 import type { InTurn } from '../../lib/http/http-client.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { PROTECT_LABEL, SECRETS_ADVICE } from '../../lib/kube/pod-marks.ts';
+import { cut } from '../../lib/text/cut.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import {
   type ReadDependencies,
-  UNEXPECTED_NOT_MODIFIED,
   readServer,
+  UNEXPECTED_NOT_MODIFIED,
 } from '../client/read-server.ts';
 import { type Content, type Refused, refused, refuseIfTooLarge } from '../presets/preset.ts';
 import { openServer } from '../presets/table.ts';
-import { API_VERSION, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
-import { cut } from '../../lib/text/cut.ts';
 import { type Target, targetOf, writeTarget } from './write-target.ts';
 
 export type PollDependencies = ReadDependencies & {

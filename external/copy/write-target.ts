@@ -2,11 +2,11 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { V1ConfigMap } from '@kubernetes/client-node';
-import type { ApiFields } from '../../lib/kube/api-types.ts';
 import type { ExternalConfig } from '../../crds/external-config.ts';
+import { API_VERSION, CHANGED_BY, COPIED_VERSION, COPIER } from '../../crds/kind.ts';
+import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
 import type { Content } from '../presets/preset.ts';
-import { API_VERSION, COPIED_VERSION, CHANGED_BY, COPIER } from '../../crds/kind.ts';
 
 /** The ConfigMap or Secret that an ExternalConfig writes, as the API server has it. */
 export type Target = KubeObject & ApiFields<V1ConfigMap, 'data' | 'binaryData'>;

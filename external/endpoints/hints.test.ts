@@ -5,8 +5,8 @@ import { createHmac } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
-import { inBatches, serveHints } from './hints.ts';
 import { aConfig, aShop } from '../testing/a-shop.ts';
+import { inBatches, serveHints } from './hints.ts';
 
 const BODY = '{"ref": "refs/heads/main"}';
 const signedBy = (secret: string, body = BODY) =>

@@ -7,11 +7,11 @@ import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { unescape } from 'node:querystring';
 import type { ExternalConfig } from '../../crds/external-config.ts';
-import { readSecret } from '../../lib/kube/secret-keys.ts';
+import { type OpenPort, type Reply, serveRequests } from '../../lib/http/endpoints.ts';
 import type { Kube } from '../../lib/kube/client.ts';
+import { readSecret } from '../../lib/kube/secret-keys.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { serveRequests, type Reply, type OpenPort } from '../../lib/http/endpoints.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 type Options = {

@@ -6,9 +6,9 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { parseBrokers } from './relay.ts';
 import { aRelay } from '../testing/a-relay.ts';
 import { aSource } from '../testing/a-shop.ts';
+import { parseBrokers } from './relay.ts';
 
 test('a message counts as delivered only when the broker has confirmed it', async (t) => {
   const { queue, send } = await aQueue(t);

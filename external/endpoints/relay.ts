@@ -3,28 +3,28 @@
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
-import {
-  isAllowedAddress,
-  type AddressFilter,
-  createHttpClient,
-  withProxy,
-} from '../../lib/http/http-client.ts';
 import { readReceiverKeys, signWebhook } from '../../lib/http/auth-headers.ts';
-import type { Clock } from '../../lib/process/process.ts';
-import { reasonOf } from '../../lib/text/one-line.ts';
-import { createBrokerWorker } from '../events/broker-worker.ts';
-import { MessageRefused, type OutgoingMessage, type Publisher } from '../events/event.ts';
-import { BROKER_KINDS } from '../events/brokers.ts';
 import { toDestination } from '../../lib/http/egress.ts';
 import type { EgressProxy } from '../../lib/http/egress-proxy.ts';
-import { toSocketAddress } from '../client/connection.ts';
 import {
   isSameSecret,
-  serveRequests,
-  type Reply,
   type OpenPort,
+  type Reply,
+  serveRequests,
 } from '../../lib/http/endpoints.ts';
+import {
+  type AddressFilter,
+  createHttpClient,
+  isAllowedAddress,
+  withProxy,
+} from '../../lib/http/http-client.ts';
+import type { Clock } from '../../lib/process/process.ts';
 import { parseJsonFlag } from '../../lib/text/json.ts';
+import { reasonOf } from '../../lib/text/one-line.ts';
+import { toSocketAddress } from '../client/connection.ts';
+import { createBrokerWorker } from '../events/broker-worker.ts';
+import { BROKER_KINDS } from '../events/brokers.ts';
+import { MessageRefused, type OutgoingMessage, type Publisher } from '../events/event.ts';
 
 /** The publishers, by the name of the receiver. */
 type Brokers = ReadonlyMap<string, Publisher>;

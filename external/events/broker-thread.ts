@@ -11,10 +11,10 @@ import {
   type Endpoint,
   type Job,
   type JobContext,
-  MAX_BYTES,
-  MessageRefused,
   type JobReport,
   type JobStart,
+  MAX_BYTES,
+  MessageRefused,
   memoryOf,
 } from './event.ts';
 

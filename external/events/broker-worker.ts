@@ -8,15 +8,15 @@ import { isIP } from 'node:net';
 import { extname } from 'node:path';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import { OVER_BUDGET } from '../client/read-server.ts';
 import type { SocketAddress } from '../client/connection.ts';
+import { OVER_BUDGET } from '../client/read-server.ts';
 import {
   type Endpoint,
-  MessageRefused,
   type JobReport,
-  type RunJob,
   type JobStart,
+  MessageRefused,
   memoryOf,
+  type RunJob,
 } from './event.ts';
 
 /** A .ts file in a checkout, and an .mjs file in the image. */

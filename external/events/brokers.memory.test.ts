@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
+import { aContext } from '../testing/a-context.ts';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { ANSWERS, deliver, frame, header, listenWith } from '../testing/a-rabbit.ts';
-import { aContext } from '../testing/a-context.ts';
 import { kafka } from './brokers.ts';
 
 /** Kafka's compression codecs. */

@@ -5,17 +5,17 @@
  */
 
 import { z } from 'zod';
-import { type BROKERS, Topic, Exchange, queue, region } from '../../crds/external/servers.ts';
-import { type EventKind, type Job, type Publisher, MessageRefused, pause } from './event.ts';
+import { SIGNING_KEYS } from '../../crds/access.ts';
+import { type BROKERS, Exchange, queue, region, Topic } from '../../crds/external/servers.ts';
+import { awsLogin, sign } from '../presets/aws.ts';
 import {
+  parseAnswer,
   passwordKeys,
+  refused,
   type Server,
   type ServerAccess,
-  refused,
-  parseAnswer,
 } from '../presets/preset.ts';
-import { SIGNING_KEYS } from '../../crds/access.ts';
-import { awsLogin, sign } from '../presets/aws.ts';
+import { type EventKind, type Job, MessageRefused, type Publisher, pause } from './event.ts';
 
 /** The listener uses no consumer group: old messages are of no use, so no offsets are committed. */
 export const kafka: EventKind<typeof BROKERS.kafka.schema> = {

@@ -7,10 +7,10 @@ import { setTimeout } from 'node:timers/promises';
 import type { ConnectionOptions } from 'node:tls';
 import type { MessagePort } from 'node:worker_threads';
 import type { z } from 'zod';
-import type { HttpAnswer, HttpRequest } from '../../lib/http/http-client.ts';
-import type { Server, ReadResult, ServerAccess } from '../presets/preset.ts';
-import type { SocketAddress } from '../client/connection.ts';
 import type { MECHANISMS } from '../../crds/external/servers.ts';
+import type { HttpAnswer, HttpRequest } from '../../lib/http/http-client.ts';
+import type { SocketAddress } from '../client/connection.ts';
+import type { ReadResult, Server, ServerAccess } from '../presets/preset.ts';
 
 /** A kind of broker whose messages start a poll, such as Kafka. Each kind has an entry in brokers.ts. */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {

@@ -8,17 +8,17 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { until } from '../../test/support/until.ts';
-import { framed, int } from '../presets/zookeeper.ts';
 import { toDestination } from '../../lib/http/egress.ts';
+import { until } from '../../test/support/until.ts';
 import { toSocketAddress } from '../client/connection.ts';
+import { framed, int } from '../presets/zookeeper.ts';
+import { aContext } from '../testing/a-context.ts';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { aRelay } from '../testing/a-relay.ts';
-import { aContext } from '../testing/a-context.ts';
 import { createBrokerWorker } from './broker-worker.ts';
+import { kafka } from './brokers.ts';
 import type { ListenContext } from './event.ts';
 import { findEnds, openBroker } from './kafka-client.ts';
-import { kafka } from './brokers.ts';
 
 test('a listener triggers one poll when it starts, and then receives new messages', async (t) => {
   const { address, offsets } = await aKafka(t, [

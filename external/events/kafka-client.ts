@@ -7,26 +7,26 @@
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import {
   Connection,
+  compressionsAlgorithms,
+  createAPI,
+  fetchV4,
   listOffsetsV1,
   metadataV4,
   produceV3,
+  Reader,
   ResponseError,
   type SASLOptions,
   saslScramSha,
-  createAPI,
-  fetchV4,
-  Reader,
-  compressionsAlgorithms,
 } from '@platformatic/kafka';
 import pLimit from 'p-limit';
 import {
   type JobContext,
   MAX_BYTES,
   MessageRefused,
+  memoryOf,
   type OutgoingMessage,
   pause,
   type Topic,
-  memoryOf,
 } from './event.ts';
 
 /** Each broker needs a connection, and the server chooses their number. */

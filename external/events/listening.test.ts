@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { until } from '../../test/support/until.ts';
-import { createMessageFilter } from './listening.ts';
 import { aProgramWithoutTimeouts } from '../testing/a-program.ts';
 import { aConfig, aSource } from '../testing/a-shop.ts';
+import { createMessageFilter } from './listening.ts';
 
 /** An S3 upload notification, as SNS delivers it to the queue. */
 const upload = (key: string) =>

@@ -8,17 +8,17 @@ import type { Change } from '../../lib/kube/cache.ts';
 import { backoffMs } from '../../lib/kube/errors.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import { createBrokerWorker } from './broker-worker.ts';
-import { type EventKind, type ListenContext, pause } from './event.ts';
-import { findBroker } from './brokers.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { toSocketAddress } from '../client/connection.ts';
 import {
   createMemoryBudget,
   type ReadDependencies,
-  resolveServer,
   readServer,
+  resolveServer,
 } from '../client/read-server.ts';
-import { toSocketAddress } from '../client/connection.ts';
-import { Problem } from '../../lib/text/problem.ts';
+import { createBrokerWorker } from './broker-worker.ts';
+import { findBroker } from './brokers.ts';
+import { type EventKind, type ListenContext, pause } from './event.ts';
 
 type Options = ReadDependencies & { readonly log: Log; readonly pollNow: (key: string) => void };
 

@@ -5,16 +5,16 @@
 
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../../crds/access.ts';
-import {
-  type ServerAccess,
-  type Preset,
-  refused,
-  type ServerAnswer,
-  type Refused,
-  parseAnswer,
-} from './preset.ts';
 import type { AwsCredentials, Model, SERVERS } from '../../crds/external/servers.ts';
 import { escapeForAws } from '../../lib/http/auth-headers.ts';
+import {
+  type Preset,
+  parseAnswer,
+  type Refused,
+  refused,
+  type ServerAccess,
+  type ServerAnswer,
+} from './preset.ts';
 
 /** Names the source of the AWS credentials: the keys of a Secret, in the order that `sign` expects, or the role of a ServiceAccount. */
 export function awsLogin(spec: {

@@ -5,14 +5,14 @@
 
 import { z } from 'zod';
 import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
-import {
-  type ServerAnswer,
-  type Preset,
-  refused,
-  parseAnswer,
-  refuseIfTooLarge,
-} from './preset.ts';
 import { atPath, parseJson } from '../../lib/text/json.ts';
+import {
+  type Preset,
+  parseAnswer,
+  refused,
+  refuseIfTooLarge,
+  type ServerAnswer,
+} from './preset.ts';
 
 /** Reads one file from a web server. `since` is the ETag of the last answer. */
 export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { text } from 'node:stream/consumers';
-import type { TLSSocket } from 'node:tls';
 import { test } from 'node:test';
+import type { TLSSocket } from 'node:tls';
 import { aServer } from '../../lib/gates/testing/a-bake.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { aConfig, aPoller, aShop, aSource } from '../testing/a-shop.ts';

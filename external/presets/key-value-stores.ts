@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { type Preset, refused, parseAnswer, type ReadResult, toContent } from './preset.ts';
+import { type Preset, parseAnswer, type ReadResult, refused, toContent } from './preset.ts';
 
 /** The wait of a blocking query. Consul adds up to 1/16 as jitter. */
 const CONSUL_WAIT_S = 55;

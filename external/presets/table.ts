@@ -2,11 +2,11 @@
 
 import type { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { consul, etcd } from './key-value-stores.ts';
+import { appConfig, gcs, s3 } from './aws.ts';
 import { http, mlflow, springCloudConfig } from './http.ts';
+import { consul, etcd } from './key-value-stores.ts';
 import type { Preset, Server, ServerAccess } from './preset.ts';
 import { zookeeper } from './zookeeper.ts';
-import { appConfig, gcs, s3 } from './aws.ts';
 
 /** The kinds of servers. A new one needs its code in this folder, an entry here, and its fields in crds/external/servers.ts. */
 const PRESETS: Record<keyof typeof SERVERS, object> = {

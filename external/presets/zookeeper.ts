@@ -7,13 +7,13 @@ import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { SERVERS, Tree } from '../../crds/external/servers.ts';
 import {
-  passwordKeys,
   type Preset,
-  refused,
+  passwordKeys,
   type ReadResult,
   type Reason,
-  toContent,
   RefusedError,
+  refused,
+  toContent,
 } from './preset.ts';
 
 const MAX_NODES = 2_000;

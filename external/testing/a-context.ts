@@ -1,7 +1,7 @@
-import { createBrokerWorker } from '../events/broker-worker.ts';
-import type { ListenContext } from '../events/event.ts';
 import { toDestination } from '../../lib/http/egress.ts';
 import { toSocketAddress } from '../client/connection.ts';
+import { createBrokerWorker } from '../events/broker-worker.ts';
+import type { ListenContext } from '../events/event.ts';
 
 /** All tests share one worker thread, as all listeners do in production. */
 const runJob = createBrokerWorker();

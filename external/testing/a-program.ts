@@ -2,9 +2,9 @@ import type { TestContext } from 'node:test';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { createHttpClient } from '../../lib/http/http-client.ts';
 import { machineClock } from '../../lib/process/process.ts';
-import { originOf } from '../presets/preset.ts';
-import { MAX_CONCURRENT_POLLS, createPoller } from '../copy/copying.ts';
+import { createPoller, MAX_CONCURRENT_POLLS } from '../copy/copying.ts';
 import { createBrokerListeners } from '../events/listening.ts';
+import { originOf } from '../presets/preset.ts';
 import { aShop, CLOCK_WITHOUT_TIMEOUTS, noRoles } from './a-shop.ts';
 
 /**

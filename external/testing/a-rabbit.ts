@@ -6,9 +6,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
+import { rabbitmq } from '../events/brokers.ts';
 import { int } from '../presets/zookeeper.ts';
 import { aContext } from './a-context.ts';
-import { rabbitmq } from '../events/brokers.ts';
 
 const METHOD_FRAME = 1;
 const HEADER_FRAME = 2;

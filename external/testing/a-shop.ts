@@ -1,14 +1,14 @@
 /** Fakes and builders for ExternalConfig tests. Their objects are in a namespace named `shop`. */
 
-import type { TestContext } from 'node:test';
 import type http from 'node:http';
+import type { TestContext } from 'node:test';
 import { ExternalConfig } from '../../crds/external-config.ts';
-import { createHttpClient } from '../../lib/http/http-client.ts';
 import { aServer } from '../../lib/gates/testing/a-bake.ts';
+import { createHttpClient } from '../../lib/http/http-client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { type Clock, machineClock } from '../../lib/process/process.ts';
+import { type LastPoll, type PollDependencies, poll } from '../copy/poll.ts';
 import { originOf } from '../presets/preset.ts';
-import { type PollDependencies, poll, type LastPoll } from '../copy/poll.ts';
 
 type Plural = 'configmaps' | 'secrets' | 'serviceaccounts';
 type Stored = {

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { createCluster } from '../../cli/cluster/cluster.ts';
 import { createDashboard, type PageUpdate } from '../../cli/dashboard/dashboard.ts';
 import { rolling } from '../../cli/testing/objects.ts';
-import { type Kube, pathIn, POLICIES } from '../../lib/kube/client.ts';
+import { type Kube, POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { makeNamespace, makePods, sidecarPolicy } from './fake-pods.ts';
 import { bySize, type Figure, type Findings } from './findings.ts';
 import { cpuMsOf } from './measure.ts';

@@ -5,15 +5,15 @@
 
 import { createHmac } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { kubectl } from '../../test/support/kubectl.ts';
+import { machine } from '../../test/support/machine.ts';
+import { applyOperator, SYSTEM, USUAL_LEASE } from '../../test/support/operator.ts';
 import {
   consulAt,
   etcdAt,
   startServer,
   startSpringConfig,
 } from '../../test/third-party/partners/servers.ts';
-import { kubectl } from '../../test/support/kubectl.ts';
-import { machine } from '../../test/support/machine.ts';
-import { applyOperator, SYSTEM, USUAL_LEASE } from '../../test/support/operator.ts';
 import { sidecarPolicy } from './fake-pods.ts';
 import { type BenchCluster, type Findings, median } from './findings.ts';
 

@@ -4,7 +4,7 @@
 
 import { appConfig, appFleet } from '../../test/support/app-fleet.ts';
 import type { Pod } from '../../test/support/containers.ts';
-import { type Fleet, createFleet, since } from '../../test/support/fleet.ts';
+import { createFleet, type Fleet, since } from '../../test/support/fleet.ts';
 import { installOperator, type Operator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
 import { until } from '../../test/support/until.ts';

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import pLimit from 'p-limit';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
-import { type Kube, pathIn, POLICIES } from '../../lib/kube/client.ts';
+import { type Kube, POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';

@@ -8,11 +8,11 @@ import {
   type FromOperator,
   type Hello,
   type Outcome,
-  type Proof,
   PROTOCOL_VERSION,
+  type Proof,
   type Want,
 } from '../../lib/protocol/protocol.ts';
-import { type OperatorStream, createStream } from '../../sidecar/link/operator-stream.ts';
+import { createStream, type OperatorStream } from '../../sidecar/link/operator-stream.ts';
 
 /** What a sidecar needs to connect: the operator's HOST:PORT, the pod's token, and the CA certificate. */
 export type Dial = { readonly operator: string; readonly token: string; readonly ca: string };

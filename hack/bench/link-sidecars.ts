@@ -1,8 +1,8 @@
 /** The child process of sidecar-crowd.ts. It runs many fake sidecars and counts their events. It ends when its parent disconnects. */
 
 import { syncBuiltinESMExports } from 'node:module';
-import tls from 'node:tls';
 import { setTimeout as sleep } from 'node:timers/promises';
+import tls from 'node:tls';
 import type { OperatorStream } from '../../sidecar/link/operator-stream.ts';
 import { createLiveFollower } from '../../sidecar/runtime/follow-live.ts';
 import { type Dial, type Range, startFakeSidecar } from './fake-sidecar.ts';

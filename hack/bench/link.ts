@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Kube, pathIn, POLICIES } from '../../lib/kube/client.ts';
+import { type Kube, POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { CUT_OFF_MS } from '../../sidecar/runtime/follow-live.ts';
 import { createCluster } from '../../test/support/cluster.ts';
 import { dialsFor, makeNamespace, makePods, sidecarPolicy } from './fake-pods.ts';

@@ -10,7 +10,7 @@ import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PROTECT_LABEL, SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { apply } from '../../test/on-cluster/twin/stage/api.ts';
-import { isReady, pidOf, type Pod } from '../../test/support/containers.ts';
+import { isReady, type Pod, pidOf } from '../../test/support/containers.ts';
 import { makeUnlabelled } from '../../test/support/fleet.ts';
 import { HANG_TIMEOUT, kubectl } from '../../test/support/kubectl.ts';
 import { installOperator, type Operator, USUAL_LEASE } from '../../test/support/operator.ts';
@@ -25,7 +25,7 @@ import {
 } from '../../test/third-party/apps/traffic.ts';
 import type { BenchCluster, Findings } from './findings.ts';
 import { memoryOf } from './measure.ts';
-import { appManifests, type AppOptions, configManifest, PORT, REPLICAS } from './peers-app.ts';
+import { type AppOptions, appManifests, configManifest, PORT, REPLICAS } from './peers-app.ts';
 
 const WINDOW_SECONDS = 180;
 const REQUESTS = WINDOW_SECONDS * REQUESTS_PER_SECOND;

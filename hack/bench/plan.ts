@@ -3,9 +3,9 @@
  * input is saved at each "moment" of interest, and `plan` is timed on each of these inputs.
  */
 
-import { plan } from '../../operator/plan/steps/index.ts';
 import { sayReasons } from '../../lib/model/reasons.ts';
-import type { TargetPod, Situation } from '../../lib/model/situation.ts';
+import type { Situation, TargetPod } from '../../lib/model/situation.ts';
+import { plan } from '../../operator/plan/steps/index.ts';
 import {
   aFleet,
   aPolicy,

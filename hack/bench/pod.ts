@@ -8,10 +8,10 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { bundle, SIDECAR_FLAGS, MALLOC_ENV } from '../images/programs.ts';
 import { type Handle, PING_MS } from '../../lib/protocol/protocol.ts';
 import { anAssignment, type Bytes } from '../../sidecar/testing/operator-double.ts';
 import { aPod, type Pod } from '../../sidecar/testing/pod.ts';
+import { bundle, MALLOC_ENV, SIDECAR_FLAGS } from '../images/programs.ts';
 import { type Findings, median } from './findings.ts';
 import { privateMb, threadsCpuMs } from './measure.ts';
 

@@ -3,7 +3,7 @@
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Kube, pathIn, PODS, policiesAt, type KubeObject } from '../../lib/kube/client.ts';
+import { type Kube, type KubeObject, PODS, pathIn, policiesAt } from '../../lib/kube/client.ts';
 import {
   DETACHED_PREFIX,
   PROTECT_LABEL,

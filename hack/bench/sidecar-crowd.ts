@@ -5,8 +5,8 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import type { Count, CrowdCommand } from './link-sidecars.ts';
 import type { Dial, Range } from './fake-sidecar.ts';
+import type { Count, CrowdCommand } from './link-sidecars.ts';
 import { waitUntil } from './measure.ts';
 
 /** Thousands of fake sidecars. They run in child processes, so that their cost is not counted for the operator. */

@@ -15,10 +15,10 @@ import {
   mapConcurrently,
   sidecarPolicy,
 } from './fake-pods.ts';
-import { type BenchCluster, type Findings, median } from './findings.ts';
-import { startOperator } from './operator.ts';
-import { waitUntil } from './measure.ts';
 import { startFakeSidecar } from './fake-sidecar.ts';
+import { type BenchCluster, type Findings, median } from './findings.ts';
+import { waitUntil } from './measure.ts';
+import { startOperator } from './operator.ts';
 
 const QUIET_NAMESPACE = 'tenants-quiet';
 const NOISY_NAMESPACE = 'tenants-noisy';

@@ -4,15 +4,15 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { type Kube, pathIn, POLICIES } from '../../lib/kube/client.ts';
+import { type Kube, POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { sidecarPolicy } from './fake-pods.ts';
 import { type BenchCluster, type Findings, median, p99 } from './findings.ts';
-import { collectSpans, connectTraced, type Span } from './spans.ts';
 import { waitUntil } from './measure.ts';
+import { collectSpans, connectTraced, type Span } from './spans.ts';
 
 const NAMESPACE = 'webhook';
 const CREATES = Number(process.env.CREATES ?? 1000);

@@ -6,11 +6,11 @@
 import type { Reload } from '../../crds/reload.ts';
 import { type KubeObject, reloadsAt } from '../../lib/kube/client.ts';
 import { dialsFor, makePods, makeTenant } from './fake-pods.ts';
-import type { BenchCluster, Findings } from './findings.ts';
-import { type ApiRequest, operatorsWrites, startOperator } from './operator.ts';
 import { ACK_DELAY_MS, REFUSED_KEY } from './fake-sidecar.ts';
-import { connectCrowd } from './sidecar-crowd.ts';
+import type { BenchCluster, Findings } from './findings.ts';
 import { waitUntil } from './measure.ts';
+import { type ApiRequest, operatorsWrites, startOperator } from './operator.ts';
+import { connectCrowd } from './sidecar-crowd.ts';
 
 const SIZES = (process.env.SIZES ?? '10 100 1000').split(' ').map(Number);
 const WAVES = [1, '50%', '100%'].map((upTo) => ({ upTo, bake: '2s' }));

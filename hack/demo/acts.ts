@@ -3,17 +3,17 @@
  * A promise is a claim that the demo checks, such as "no request failed".
  */
 
-import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import {
-  type LoggedAck,
-  type Observer,
   askPod,
   installCheckout,
+  type LoggedAck,
+  type Observer,
   podUrls,
   readReload,
 } from './cluster.ts';
-import { type Applied, apply, until, follow, readPolicyStatus, patchPolicy } from './kubectl.ts';
+import { type Applied, apply, follow, patchPolicy, readPolicyStatus, until } from './kubectl.ts';
 import type { Load } from './load.ts';
 import { FIRST_BAKE_MS } from './quick-policy.ts';
 import { live } from './screen.ts';

@@ -5,20 +5,20 @@
  */
 
 import { readFileSync } from 'node:fs';
+import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { type ImageRef, imageValues } from '../install/images.ts';
 import {
-  helm,
-  kubectl,
   applyText,
-  installOperator,
   follow,
+  helm,
+  installOperator,
+  kubectl,
   until,
   waitUntilAdopted,
 } from './kubectl.ts';
-import type { Reload } from '../../crds/reload.ts';
 import { fetchOnce, type Load, type LoadReport } from './load.ts';
 import { buildLoadPod } from './load-pod.ts';
-import { type ImageRef, imageValues } from '../install/images.ts';
 import { readQuickPolicy } from './quick-policy.ts';
 import { live } from './screen.ts';
 

@@ -3,8 +3,8 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { createDashboard } from '../../cli/dashboard/dashboard.ts';
-import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
 import { apiWith } from '../../cli/dashboard/testing/api.ts';
+import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
 import { aStoppedFleet } from '../../cli/testing/fleet-members.ts';
 import { openBrowser, openTab } from '../../test/support/browser.ts';
 

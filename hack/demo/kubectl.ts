@@ -3,8 +3,8 @@
 import { execFile, spawn } from 'node:child_process';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 
 const KUBECTL = process.env.KUBECTL ?? 'kubectl';

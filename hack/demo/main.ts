@@ -6,23 +6,23 @@
  * It needs KUBECONFIG, KUBECTL, HELM and a cluster with our images. `make demo` provides them.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
+import { styleText } from 'node:util';
 import { median } from '../bench/findings.ts';
-import { ACTS, perform, releaseBadly, type Facts } from './acts.ts';
+import { ACTS, type Facts, perform, releaseBadly } from './acts.ts';
 import {
   askPod,
   createObserver,
   install,
-  REQUESTS_A_SECOND,
-  startLoadInPod,
   podUrls,
+  REQUESTS_A_SECOND,
   readShopManifests,
+  startLoadInPod,
 } from './cluster.ts';
 import { performFleetAct } from './fleet-act.ts';
+import { apply, until } from './kubectl.ts';
 import { reportAct, reportEdit, reportTotals } from './report.ts';
 import { live, runAsMain, say, seconds, title } from './screen.ts';
-import { until, apply } from './kubectl.ts';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { styleText } from 'node:util';
 
 await runAsMain(runDemo);
 

@@ -1,10 +1,10 @@
 /** Draws two SVG pictures for the docs: a terminal with a bad edit, and the trace of a rollout. */
 
 import { writeFileSync } from 'node:fs';
-import { blocksOf } from '../../test/support/pages.ts';
+import type { Span } from '../../operator/report/traces/spans.ts';
 import { aFleet, aPolicy, change } from '../../test/node-only/fleet/index.ts';
 import { trace } from '../../test/node-only/fleet/trace.ts';
-import type { Span } from '../../operator/report/traces/spans.ts';
+import { blocksOf } from '../../test/support/pages.ts';
 
 const PAGE = 'docs/tutorials/quickstart.md';
 const MISTAKE = 'keepalive_timeot';

@@ -1,7 +1,7 @@
 /** What each reason code means, and what to do, for docs/operations/troubleshooting.md. The type demands an entry for a new code. */
 
-import type { ReasonCode } from '../../lib/model/reasons.ts';
 import type { FINDINGS } from '../../lib/model/public-status.ts';
+import type { ReasonCode } from '../../lib/model/reasons.ts';
 
 const FOLLOW_FLEET =
   'No action is needed. `kubectl reload get -A` shows the fleet. If the edit cannot wait, `kubectl reload retry NAME` starts it now.';

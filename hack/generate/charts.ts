@@ -1,8 +1,8 @@
 /** Generates two files in charts/: the table of values in the chart's README, from values.yaml, and the ConfigMap for Argo CD. */
 
-import { readFileSync, writeFileSync, globSync } from 'node:fs';
-import { isMap, isScalar, type Pair, parseDocument, type YAMLMap, stringify } from 'yaml';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { isMap, isScalar, type Pair, parseDocument, stringify, type YAMLMap } from 'yaml';
 import { GROUP } from '../../crds/kind.ts';
 
 /** One value of the chart. `fallback` is its default, as JSON. `says` is the comment above it, or null if only its parent has a comment. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { generated, KINDS } from './crds.ts';
 import { definition, type Structural, structural } from '../../crds/structural.ts';
+import { generated, KINDS } from './crds.ts';
 
 const fields = KINDS.flatMap(({ kind, spec, status }) => [
   ...listFields(structural(spec), `${kind}.spec`),

@@ -2,15 +2,15 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
+import { externalConfigKind } from '../../crds/external-config.ts';
 import { GATES } from '../../crds/gates/gates.ts';
 import { HANDLES } from '../../crds/handles/handle.ts';
-import { definition, structural, type Structural } from '../../crds/structural.ts';
-import { externalConfigKind } from '../../crds/external-config.ts';
-import { GROUP, type Kind, API_VERSION } from '../../crds/kind.ts';
+import { API_VERSION, GROUP, type Kind } from '../../crds/kind.ts';
 import { logKeyKind } from '../../crds/log-key.ts';
 import { reloadKind } from '../../crds/reload.ts';
 import { reloadClassKind, reloadPolicyKind } from '../../crds/reload-policy.ts';
 import { reloadRequestKind } from '../../crds/reload-request.ts';
+import { definition, type Structural, structural } from '../../crds/structural.ts';
 
 export type Generated = { readonly path: URL; readonly text: string };
 

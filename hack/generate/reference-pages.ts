@@ -1,14 +1,14 @@
 /** Generates the reference pages that follow from the code: the conditions and reason codes, the metrics, and the commands of the CLI. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
-import { Conditions } from '../../crds/kind.ts';
-import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { listReasons } from '../../lib/model/reasons.ts';
-import { ADVICE, ADVICE_ON_PODS } from './advice.ts';
-import { createMetrics, createWebhookMetrics } from '../../operator/report/metrics/registry.ts';
 import type { Help } from '../../cli/commands/command.ts';
 import { commands } from '../../cli/program.ts';
+import { Conditions } from '../../crds/kind.ts';
+import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { PUBLIC_REASONS } from '../../lib/model/public-reasons.ts';
+import { listReasons } from '../../lib/model/reasons.ts';
+import { createMetrics, createWebhookMetrics } from '../../operator/report/metrics/registry.ts';
+import { ADVICE, ADVICE_ON_PODS } from './advice.ts';
 
 export const CONDITIONS_PAGE = new URL('../../docs/reference/conditions.md', import.meta.url);
 export const TROUBLESHOOTING = new URL('../../docs/operations/troubleshooting.md', import.meta.url);

@@ -1,10 +1,10 @@
 /** Tests the OCI image archives that we build, and the tar reader and writer behind them. */
 
-import { execFileSync } from 'node:child_process';
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { archive, archiveOfAll, type Image, untar, tar } from './archive.ts';
+import { archive, archiveOfAll, type Image, tar, untar } from './archive.ts';
 
 const LAYER = Buffer.from('the base');
 const IMAGE: Image = {

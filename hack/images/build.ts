@@ -10,7 +10,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
-import { type Base, archive, untar } from './archive.ts';
+import { archive, type Base, untar } from './archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from './programs.ts';
 
 const ROOT = join(import.meta.dirname, '../..');

@@ -3,10 +3,10 @@
  * Each program is bundled into one file, so that an image needs no node_modules and a process loads only the code that it uses.
  */
 
-import { join } from 'node:path';
-import type { Base, Image } from './archive.ts';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { build } from 'esbuild';
+import type { Base, Image } from './archive.ts';
 
 /** These variables make glibc's malloc return freed memory to the kernel. */
 export const MALLOC_ENV = {

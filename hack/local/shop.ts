@@ -1,8 +1,8 @@
 /** Ten pods with a ReloadPolicy, under load, for the acts of hack/demo. Run it in the project's root. */
 
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { type KubeObject, pathIn, POLICIES } from '../../lib/kube/client.ts';
-import { type Act, ACTS, type Facts, perform } from '../demo/acts.ts';
+import { type KubeObject, POLICIES, pathIn } from '../../lib/kube/client.ts';
+import { ACTS, type Act, type Facts, perform } from '../demo/acts.ts';
 import { countServing, type Observer, parseAcks } from '../demo/cluster.ts';
 import { kubectl } from '../demo/kubectl.ts';
 import { type Load, startLoad } from '../demo/load.ts';

@@ -28,7 +28,7 @@ step tsc --noEmit
 step tsc --project cli/dashboard/tsconfig.page.json
 step oxlint --type-aware
 step knip --no-progress
-step biome format
+step biome check
 echo "── shellcheck, shfmt and the audit"
 finish_job shell
 finish_job audit

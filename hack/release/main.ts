@@ -3,15 +3,15 @@
  * Nothing is pushed or signed. docs/operations/publishing.md says how to do that.
  */
 
-import { hash } from 'node:crypto';
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { COMPLETE, krewManifest, bundlePlugin, packagedChart, plainManifests } from './packages.ts';
 import { archiveOfAll, type Base, digestOf, tar } from '../images/archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from '../images/programs.ts';
+import { bundlePlugin, COMPLETE, krewManifest, packagedChart, plainManifests } from './packages.ts';
 import { type Component, fetchedComponent, notesOf, provenance, sbom } from './sbom.ts';
 
 const ROOT = join(import.meta.dirname, '../..');

@@ -3,13 +3,13 @@
  * release. When run as a program, it writes the plugin and its completion script into dist/.
  */
 
-import { mkdirSync, writeFileSync, globSync, readFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { stringify, parseDocument } from 'yaml';
-import { readPage } from '../../cli/dashboard/server.ts';
-import { type Bundle, buildBundle } from '../images/programs.ts';
 import { gzipSync } from 'node:zlib';
+import { parseDocument, stringify } from 'yaml';
+import { readPage } from '../../cli/dashboard/server.ts';
 import { type Entry, tar } from '../images/archive.ts';
+import { type Bundle, buildBundle } from '../images/programs.ts';
 
 type Archive = { readonly platform: string; readonly archive: string; readonly sha256: string };
 

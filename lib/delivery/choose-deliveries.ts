@@ -22,8 +22,8 @@ import {
 import { Problem } from '../text/problem.ts';
 import type { ConfigShape, SourceUse } from './config-shape.ts';
 import {
-  annotationProblem,
   type AskedDeliveries,
+  annotationProblem,
   NOTHING_ASKED,
   parseDeliveryAnnotation,
 } from './delivery-annotation.ts';

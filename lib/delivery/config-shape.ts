@@ -9,20 +9,20 @@ import { SOURCES_MAX } from '../../crds/source.ts';
 import { findUnknownField, shownBy } from '../inject/filled-volumes.ts';
 import { appsOf } from '../inject/identity.ts';
 import { DELIVERY_ANNOTATION, MAX_NAME_LENGTH, PROFILE_ANNOTATION } from '../kube/pod-marks.ts';
+import { isSpecTooLarge, outlineSpec } from '../kube/pod-size.ts';
 import {
   allContainers,
-  configIn,
   type Container,
+  configIn,
   isForWindows,
   optionalIn,
   type PodSpec,
+  type PodTemplate,
   readOnceIn,
   referencesIn,
   usesNodeDns,
   type Volume,
-  type PodTemplate,
 } from '../kube/pod-spec.ts';
-import { isSpecTooLarge, outlineSpec } from '../kube/pod-size.ts';
 import type { DeliveryReason } from '../model/delivery.ts';
 import { cut } from '../text/cut.ts';
 

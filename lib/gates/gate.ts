@@ -3,20 +3,20 @@
  * It is measured during the bake: the time after the wave's pods got the new config. Those pods are the canary.
  */
 
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { GateFault, GateQuestion } from '../protocol/protocol.ts';
 import type { Profile } from '../../crds/profile.ts';
-import type {
-  ComparisonVerdict,
-  Gate as Planned,
-  Measure,
-  Measurement,
-  Millis,
-} from '../model/situation.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { HttpClient, InTurn } from '../http/http-client.ts';
 import type { Kube } from '../kube/client.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';
 import type { Pod } from '../kube/pods.ts';
-import type { HttpClient, InTurn } from '../http/http-client.ts';
+import type {
+  ComparisonVerdict,
+  Measure,
+  Measurement,
+  Millis,
+  Gate as Planned,
+} from '../model/situation.ts';
+import type { GateFault, GateQuestion } from '../protocol/protocol.ts';
 
 /** What the operator does for a kind of gate. The kind's fields are in crds/gates/. */
 export type GateRunner<Entry> = {

@@ -1,6 +1,6 @@
 /** The code for each kind of gate. A gate is a check that must pass before a rollout reaches more pods. */
 
-import { type GateEntry, type GateName, gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
+import { type GateEntry, type GateName, type GatesSpec, gatesIn } from '../../crds/gates/gates.ts';
 import { errors } from './errors/errors-gate.ts';
 import type { GateRunner } from './gate.ts';
 import { http } from './http/http.ts';

@@ -1,9 +1,9 @@
 /** Builds the headers that authenticate our requests: to an app, to AWS, and to a receiver of messages. */
 
-import type { Access } from '../../crds/access.ts';
 import { createHmac, hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Access } from '../../crds/access.ts';
 
 /**
  * Returns the value of an `Authorization` header. It is a secret: never log it.

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { test } from 'node:test';
-import { LISTENER_LIMITS, createAdmission } from './connection-queue.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
+import { createAdmission, LISTENER_LIMITS } from './connection-queue.ts';
 
 /** A fake socket. `cut` records that it was destroyed. */
 function aSocket(remoteAddress: string, remotePort: number) {

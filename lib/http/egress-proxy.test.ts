@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { aServer } from '../gates/testing/a-bake.ts';
 import { issue, makeAuthority } from '../pki/certificates.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 import { Problem } from '../text/problem.ts';
-import { createHttpClient, type HttpRequest } from './http-client.ts';
-import { readEgressProxy } from './egress-proxy.ts';
 import { createLocate } from './egress.ts';
+import { readEgressProxy } from './egress-proxy.ts';
+import { createHttpClient, type HttpRequest } from './http-client.ts';
 
 const authority = await makeAuthority(Date.now());
 const serving = await issue(authority, ['chat.test', '127.0.0.1'], Date.now());

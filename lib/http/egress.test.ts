@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import type { Kube } from '../kube/client.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 import { Problem } from '../text/problem.ts';
-import { createHttpClient } from './http-client.ts';
 import { createLocate, NOTHING_LISTED, restrictAsk, ServiceDown } from './egress.ts';
+import { createHttpClient } from './http-client.ts';
 
 const aPod = (ip: string, phase = 'Running', spec = {}) => ({
   spec,

@@ -10,16 +10,16 @@ import type { ApiJson } from '../kube/api-types.ts';
 import { type Kube, pathOf } from '../kube/client.ts';
 import { flag, list } from '../process/process.ts';
 import { Problem } from '../text/problem.ts';
+import type { EgressProxy } from './egress-proxy.ts';
 import {
-  type HttpClient,
+  type AddressFilter,
   createNetworkCheck,
+  type HttpClient,
   type HttpRequest,
   isAllowedAddress,
-  type AddressFilter,
   sayNotListed,
   sayRefusedAddress,
 } from './http-client.ts';
-import type { EgressProxy } from './egress-proxy.ts';
 
 export type EgressLists = {
   /** Host names, addresses and networks, such as `10.20.0.0/16` and `mimir.monitoring?port=8080&namespace=shop`. */

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { get } from 'node:http';
 import { connect, type Socket } from 'node:net';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { type Clock, machineClock } from '../process/process.ts';
+import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
+import { turnedClock } from '../process/testing/turned-clock.ts';
+import type { Limits } from './connection-queue.ts';
 import {
+  type Endpoints,
   METRICS_LIMITS,
   metricsEndpoints,
-  type Endpoints,
   PROBE_LIMITS,
   probeEndpoints,
   serveHttp,
 } from './endpoints.ts';
-import { type Clock, machineClock } from '../process/process.ts';
-import type { Limits } from './connection-queue.ts';
-import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
-import { turnedClock } from '../process/testing/turned-clock.ts';
 
 /** More than the socket buffers hold. */
 const LARGE_BODY_BYTES = 64 << 20;

@@ -1,14 +1,14 @@
 /** Small HTTP servers for ports that untrusted clients can reach, such as /metrics, /healthz and /readyz, and the registry behind /metrics. */
 
-import { type IncomingMessage, createServer } from 'node:http';
-import { timingSafeEqual, hash } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
+import { createServer, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
+import type { Health } from '../kube/reflector.ts';
 import { type Clock, machineClock } from '../process/process.ts';
 import type { Limits } from './connection-queue.ts';
 import { createListener, type Listener } from './listener.ts';
-import { readHead, sendAnswer, type HttpReply } from './request-head.ts';
-import { Registry, collectDefaultMetrics, Gauge, Counter, Histogram } from 'prom-client';
-import type { Health } from '../kube/reflector.ts';
+import { type HttpReply, readHead, sendAnswer } from './request-head.ts';
 
 /** By path: the function that answers. `authorization` is the request's header. */
 export type Endpoints = Readonly<

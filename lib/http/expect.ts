@@ -4,8 +4,8 @@
  */
 
 import type { Expect } from '../../crds/access.ts';
-import { summaryLine } from '../text/one-line.ts';
 import { atPath, parseJson, toText } from '../text/json.ts';
+import { summaryLine } from '../text/one-line.ts';
 
 export const ANY_2XX: Expect = { status: null, jsonPath: null, matches: null };
 

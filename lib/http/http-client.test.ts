@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test } from 'node:test';
-import { turnedClock } from '../process/testing/turned-clock.ts';
-import { isAllowedAddress, createHttpClient, type HttpRequest } from './http-client.ts';
 import { aServer } from '../gates/testing/a-bake.ts';
+import { turnedClock } from '../process/testing/turned-clock.ts';
+import { createHttpClient, type HttpRequest, isAllowedAddress } from './http-client.ts';
 
 const neverAborted = new AbortController().signal;
 /** The test servers listen on loopback, which the client blocks by default. */

@@ -7,11 +7,11 @@ import {
   decodeSecret,
   readKeys,
   refuseOrigin,
-  type Secret,
   SEND_TO,
+  type Secret,
 } from '../kube/secret-keys.ts';
 import { Problem } from '../text/problem.ts';
-import { type HttpClient, caFault } from './http-client.ts';
+import { caFault, type HttpClient } from './http-client.ts';
 import { NO_LOGIN, type PreparedLogin, prepareLogin } from './login.ts';
 import { MAX_TOKEN_ANSWER_BYTES, NO_TOKEN, type TokenCache, type TokenPost } from './oauth2.ts';
 

@@ -5,18 +5,18 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
-import type { Pod } from '../kube/pods.ts';
-import { isOtherOwner, ownerOf } from '../kube/pod-owner.ts';
-import { type Selectable, selects } from '../kube/selector.ts';
+import type { Metadata } from '../kube/client.ts';
 import {
   GENERATED_LABEL,
+  hasOptedIn,
   SIDECAR_CONTAINER,
   sidecarNameFor,
-  hasOptedIn,
 } from '../kube/pod-marks.ts';
-import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
-import type { Metadata } from '../kube/client.ts';
+import { isOtherOwner, ownerOf } from '../kube/pod-owner.ts';
+import type { Pod } from '../kube/pods.ts';
+import { type Selectable, selects } from '../kube/selector.ts';
 import { workloadId } from '../kube/workload-id.ts';
+import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 
 /** Returns the labels and the workload of a pod that is being created. */
 export function identify(metadata: Metadata = {}): Selectable {

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { type Injection, injectEach } from './inject.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';
+import { type Injection, injectEach } from './inject.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 /** nginx behind haproxy in one pod, each with a config and a user of its own. */

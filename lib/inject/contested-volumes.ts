@@ -3,14 +3,14 @@
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
-import type { SourcePath } from '../protocol/protocol.ts';
-import { isSidecarContainer } from '../kube/pod-marks.ts';
-import { shownBy, findSidecar } from './filled-volumes.ts';
-import { pathOfSource } from '../sources/content.ts';
-import { appsOf } from './identity.ts';
-import { allContainers, type PodManifest, type Volume } from '../kube/pod-spec.ts';
-import { describeSource } from './eligibility.ts';
 import { byName } from '../kube/containers.ts';
+import { isSidecarContainer } from '../kube/pod-marks.ts';
+import { allContainers, type PodManifest, type Volume } from '../kube/pod-spec.ts';
+import type { SourcePath } from '../protocol/protocol.ts';
+import { pathOfSource } from '../sources/content.ts';
+import { describeSource } from './eligibility.ts';
+import { findSidecar, shownBy } from './filled-volumes.ts';
+import { appsOf } from './identity.ts';
 
 /** The volumes that a policy has lost to other policies. Maps each volume's name to its owner's. */
 export type Contested = ReadonlyMap<string, string>;

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { inject } from './inject.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';
+import { inject } from './inject.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 const POLICY = `

@@ -5,32 +5,32 @@
 
 import { posix } from 'node:path';
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Source } from '../../crds/source.ts';
 import { isSidecarContainer } from '../kube/pod-marks.ts';
-import {
-  singlePathOf,
-  MAX_VARIABLE_KIB,
-  shownBy,
-  sourceIn,
-  allFilledBy,
-  alreadyFilled,
-  findUnknownField,
-} from './filled-volumes.ts';
-import { ownVolumes, filledVariable, type InjectionInput } from './sidecar-container.ts';
 import {
   allContainers,
   type Container,
   isForWindows,
   type PodManifest,
   usesNodeDns,
-  variableSources,
   type Volume,
+  variableSources,
 } from '../kube/pod-spec.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isForOtherOwner } from './claim.ts';
-import type { Exemption } from '../model/starts.ts';
-import { appsOf } from './identity.ts';
-import type { Source } from '../../crds/source.ts';
 import { templateOf } from '../kube/templates.ts';
+import type { Exemption } from '../model/starts.ts';
+import { isForOtherOwner } from './claim.ts';
+import {
+  allFilledBy,
+  alreadyFilled,
+  findUnknownField,
+  MAX_VARIABLE_KIB,
+  shownBy,
+  singlePathOf,
+  sourceIn,
+} from './filled-volumes.ts';
+import { appsOf } from './identity.ts';
+import { filledVariable, type InjectionInput, ownVolumes } from './sidecar-container.ts';
 
 /** Returns the first reason why the pod cannot get the sidecar, with a remedy, or else null. */
 export function checkEligibility(input: InjectionInput): string | null {

@@ -5,9 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inject, type Injection } from './inject.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';
 import { filledBy, withMountPoints } from './filled-volumes.ts';
+import { type Injection, inject } from './inject.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 const mountPoints = (...mounts: readonly (readonly [name: string, mountPath: string])[]) => {

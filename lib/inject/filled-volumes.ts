@@ -5,19 +5,19 @@
 
 import { posix } from 'node:path';
 import type { Source } from '../../crds/source.ts';
-import type { SourcePath } from '../protocol/protocol.ts';
 import { findAddedContainers } from '../kube/pod-additions.ts';
 import { isSidecarContainer } from '../kube/pod-marks.ts';
 import {
   allContainers,
   type Container,
-  isLiveVolume,
   type Item,
+  isLiveVolume,
   type Mount,
   type PodManifest,
   type ShownKeys,
   type Volume,
 } from '../kube/pod-spec.ts';
+import type { SourcePath } from '../protocol/protocol.ts';
 import { pathOfSource } from '../sources/content.ts';
 
 /** The sidecar's environment variable with the volumes that it fills, as JSON. */

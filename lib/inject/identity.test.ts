@@ -7,12 +7,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { type RawPod, stripPod } from '../kube/pods.ts';
-import { inject } from './inject.ts';
-import { checkProcessSharing, usersOf } from './identity.ts';
-import { aPolicy, OPTIONS } from './testing/shapes.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';
+import { type RawPod, stripPod } from '../kube/pods.ts';
+import { checkProcessSharing, usersOf } from './identity.ts';
+import { inject } from './inject.ts';
+import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 const POLICY = aPolicy({
   sources: [{ configMap: { name: 'web' } }],

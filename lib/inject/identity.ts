@@ -1,13 +1,13 @@
 /** Chooses the user that the sidecar runs as, and checks whether the pod's containers may share a process namespace. */
 
 import { signalTarget, writtenVolume } from '../../crds/handles/handle.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Memory } from '../../crds/memory.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { findAddedContainers, mountsAny } from '../kube/pod-additions.ts';
 import { isSidecarContainer } from '../kube/pod-marks.ts';
-import { type Container, type PodManifest, type User, referencesIn } from '../kube/pod-spec.ts';
-import type { Pod as RunningPod } from '../kube/pods.ts';
 import { ownerOf } from '../kube/pod-owner.ts';
+import { type Container, type PodManifest, referencesIn, type User } from '../kube/pod-spec.ts';
+import type { Pod as RunningPod } from '../kube/pods.ts';
 import { Problem } from '../text/problem.ts';
 import type { FilledVolume } from './filled-volumes.ts';
 

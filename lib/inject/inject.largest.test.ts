@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sourcesOf } from '../../crds/source.ts';
+import { patchOf } from '../../operator/webhook/admission-review.ts';
+import type { PodManifest } from '../kube/pod-spec.ts';
 import { startsOn } from './claim.ts';
 import { contestedIn } from './contested-volumes.ts';
-import { inject } from './inject.ts';
-import type { PodManifest } from '../kube/pod-spec.ts';
 import { filledBy, filledVolumesIn, withMountPoints } from './filled-volumes.ts';
+import { inject } from './inject.ts';
 import { pinPod } from './pin.ts';
-import { patchOf } from '../../operator/webhook/admission-review.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 /** The request size limit of the API server: 3 MiB. */

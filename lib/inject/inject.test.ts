@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { hasSidecarOf, inject } from './inject.ts';
-import { type PodManifest, referencesIn, type Referring } from '../kube/pod-spec.ts';
-import { aPolicy, OPTIONS, type Shape, shapes } from './testing/shapes.ts';
-import { createSlots } from '../../operator/webhook/slots/slots.ts';
 import { createPinning } from '../../operator/webhook/pinning.ts';
+import { createSlots } from '../../operator/webhook/slots/slots.ts';
+import { type PodManifest, type Referring, referencesIn } from '../kube/pod-spec.ts';
+import { hasSidecarOf, inject } from './inject.ts';
+import { aPolicy, OPTIONS, type Shape, shapes } from './testing/shapes.ts';
 
 // A shape is a file in golden/: a policy, a pod, and the expected result of the injection.
 for (const { name, why, policy, pod, answer } of shapes()) {

@@ -1,64 +1,64 @@
 /** Adds sidecars to a new pod. Each volume of a policy's ConfigMaps and Secrets (its sources) becomes an emptyDir that the sidecar fills. */
 
+import { gatesIn } from '../../crds/gates/gates.ts';
 import { handleKeys, signalTarget, writtenVolume } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
 import { findAddedContainers, mountsAny } from '../kube/pod-additions.ts';
 import { isJob } from '../kube/pod-config.ts';
-import {
-  referencesIn,
-  allContainers,
-  type Container,
-  type PodManifest,
-  type User,
-  type Volume,
-} from '../kube/pod-spec.ts';
 import {
   INJECT_LABEL,
   isSidecarContainer,
   SIDECAR_CONTAINER,
   sidecarNameFor,
 } from '../kube/pod-marks.ts';
-import { keyOfSource } from '../sources/source-cache.ts';
 import {
+  allContainers,
+  type Container,
+  type PodManifest,
+  referencesIn,
+  type User,
+  type Volume,
+} from '../kube/pod-spec.ts';
+import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
+import { keyOfSource } from '../sources/source-cache.ts';
+import { Problem } from '../text/problem.ts';
+import {
+  alwaysReplacesPods,
+  startsOn as createBootstrapNamer,
   identify,
   isGenerated,
-  alwaysReplacesPods,
   policiesSelecting,
   sidecarOf,
-  startsOn as createBootstrapNamer,
 } from './claim.ts';
 import {
   type Contested,
-  contestedIn,
   checkContested,
+  contestedIn,
   withoutVolumes,
 } from './contested-volumes.ts';
+import { checkEligibility, exemptedBy } from './eligibility.ts';
 import {
-  filledBy,
-  findSidecar,
-  withReadOnlyMounts,
   allFilledBy,
   alreadyFilled,
+  filledBy,
+  findSidecar,
   shownBy,
   sourceIn,
+  withReadOnlyMounts,
 } from './filled-volumes.ts';
-import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
+import { checkProcessSharing, identityOf, userSeen } from './identity.ts';
 import { withLiveVolumes } from './live-volumes.ts';
+import { withoutHashes } from './pin.ts';
 import {
   addPullSecrets,
+  type InjectionInput,
+  type InjectOptions,
   inMemory,
   ownVolumes,
-  withMoreVolumes,
-  type InjectOptions,
   sidecarFor,
-  type InjectionInput,
+  withMoreVolumes,
 } from './sidecar-container.ts';
-import { withoutHashes } from './pin.ts';
-import { exemptedBy, checkEligibility } from './eligibility.ts';
-import { gatesIn } from '../../crds/gates/gates.ts';
-import { Problem } from '../text/problem.ts';
 
 export type { InjectOptions } from './sidecar-container.ts';
 

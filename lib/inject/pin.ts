@@ -1,5 +1,9 @@
 /** Pins a pod: its references to ConfigMaps and Secrets are renamed to the immutable copies of one revision, `<source>-<digest>`. */
 
+import type { RevokedSecret } from '../../crds/memory.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type Source, withoutHash } from '../../crds/source.ts';
+import { LIVE_SECRET_ANNOTATION, SLOT_ANNOTATION } from '../kube/pod-marks.ts';
 import {
   allContainers,
   type Container,
@@ -8,10 +12,11 @@ import {
   optionalIn,
   type PodManifest,
   referencesIn,
-  variableSources,
   type Volume,
+  variableSources,
 } from '../kube/pod-spec.ts';
 import type { SourceKind } from '../sources/content.ts';
+import { type Names, objectFor } from '../sources/names.ts';
 import {
   isPin,
   isRevoked,
@@ -22,13 +27,8 @@ import {
   stableNameFor,
   withoutDigest,
 } from '../sources/revisions.ts';
-import { LIVE_SECRET_ANNOTATION, SLOT_ANNOTATION } from '../kube/pod-marks.ts';
-import { type Source, withoutHash } from '../../crds/source.ts';
-import { type Names, objectFor } from '../sources/names.ts';
-import { sourceIn } from './filled-volumes.ts';
 import { checkVolumeKeys, describeSource } from './eligibility.ts';
-import type { RevokedSecret } from '../../crds/memory.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sourceIn } from './filled-volumes.ts';
 
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */
 export const REVISION_ANNOTATION = 'fleetreload.dev/revision';

@@ -1,24 +1,24 @@
 /** Builds the sidecar's container, and the volumes that the sidecar needs for itself. */
 
-import { VOLUMES_VARIABLE, type FilledVolume, type FoundSidecar } from './filled-volumes.ts';
-import type {
-  Container,
-  PodManifest,
-  User,
-  Mount,
-  Volume,
-  Projection,
-  ShownKeys,
-} from '../kube/pod-spec.ts';
-import { SIDECAR_CONTAINER, shortHash, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
-import type { ContainerBounds } from '../kube/namespace-limits.ts';
-import type { Source } from '../../crds/source.ts';
-import type { MountedKey } from '../protocol/protocol.ts';
-import { pathOfSource } from '../sources/content.ts';
 import type { SourcePath } from '../../crds/access.ts';
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { resourcesFor, volumeSizeMib, journalSizeMib } from './sidecar-resources.ts';
+import type { Source } from '../../crds/source.ts';
+import type { ContainerBounds } from '../kube/namespace-limits.ts';
+import { SIDECAR_CONTAINER, shortHash, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
+import type {
+  Container,
+  Mount,
+  PodManifest,
+  Projection,
+  ShownKeys,
+  User,
+  Volume,
+} from '../kube/pod-spec.ts';
+import type { MountedKey } from '../protocol/protocol.ts';
+import { pathOfSource } from '../sources/content.ts';
+import { type FilledVolume, type FoundSidecar, VOLUMES_VARIABLE } from './filled-volumes.ts';
+import { journalSizeMib, resourcesFor, volumeSizeMib } from './sidecar-resources.ts';
 
 export type InjectOptions = {
   /** The sidecar's image. */

@@ -2,8 +2,8 @@
 
 import type { Promotion } from '../model/situation.ts';
 import { cut } from '../text/cut.ts';
-import type { WorkloadId } from './workload-id.ts';
 import { MAX_NAME_LENGTH } from './pod-marks.ts';
+import type { WorkloadId } from './workload-id.ts';
 
 export const ARGO_ROLLOUTS = {
   kind: 'Rollout',

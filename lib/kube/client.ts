@@ -2,17 +2,17 @@
 
 import type { Readable } from 'node:stream';
 import type { V1Condition, V1ObjectMeta, V1OwnerReference } from '@kubernetes/client-node';
-import type { ApiFields, ApiJson } from './api-types.ts';
-import {
-  type Credentials,
-  findCredentials,
-  type CallOptions,
-  createTransport,
-  openWatch,
-  createCall,
-} from './transport.ts';
-import { isKube, nullIf } from './errors.ts';
 import { API_VERSION } from '../../crds/kind.ts';
+import type { ApiFields, ApiJson } from './api-types.ts';
+import { isKube, nullIf } from './errors.ts';
+import {
+  type CallOptions,
+  type Credentials,
+  createCall,
+  createTransport,
+  findCredentials,
+  openWatch,
+} from './transport.ts';
 
 export type { CallOptions, Query } from './transport.ts';
 

@@ -6,8 +6,8 @@ import type {
   V1ContainerStatus,
   V1PodStatus,
 } from '@kubernetes/client-node';
-import type { ApiFields, ApiJson } from './api-types.ts';
 import { cut } from '../text/cut.ts';
+import type { ApiFields, ApiJson } from './api-types.ts';
 
 export type Container = {
   readonly name: string;

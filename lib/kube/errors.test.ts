@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backoffMs, isExpired, KubeError, outageOf, refusalOf, type ApiStatus } from './errors.ts';
+import { type ApiStatus, backoffMs, isExpired, KubeError, outageOf, refusalOf } from './errors.ts';
 
 const status = (code: number, reason: string, rest: Partial<ApiStatus> = {}): ApiStatus => ({
   kind: 'Status',

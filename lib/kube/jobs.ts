@@ -1,14 +1,14 @@
 /** What the Jobs of gates and of preflight checks have in common: labels, names, and how a failure is read. */
 
 import type { V1Job } from '@kubernetes/client-node';
-import type { ApiFields } from './api-types.ts';
-import { cut } from '../text/cut.ts';
-import { type Kube, pathOf, PODS, type Condition, type Metadata } from './client.ts';
-import { escaped, firstLine } from '../text/one-line.ts';
-import type { KubeError } from './errors.ts';
-import { type PodStatus, allStatuses } from './containers.ts';
-import { shortHash } from './pod-marks.ts';
 import { millis } from '../../crds/duration.ts';
+import { cut } from '../text/cut.ts';
+import { escaped, firstLine } from '../text/one-line.ts';
+import type { ApiFields } from './api-types.ts';
+import { type Condition, type Kube, type Metadata, PODS, pathOf } from './client.ts';
+import { allStatuses, type PodStatus } from './containers.ts';
+import type { KubeError } from './errors.ts';
+import { shortHash } from './pod-marks.ts';
 
 /** What the operator reads of a Job. */
 export type Job = ApiFields<V1Job, 'status'> & {

@@ -5,10 +5,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createRefusals, lacksPods } from './kube-events.ts';
 import type { Pod } from './pods.ts';
-import { lacksPods, createRefusals } from './kube-events.ts';
-import type { Workload } from './workloads.ts';
 import { workloadId } from './workload-id.ts';
+import type { Workload } from './workloads.ts';
 
 const NOW = Date.parse('2026-02-01T00:10:00Z');
 const db = {

@@ -6,8 +6,8 @@ import type { ApiFields } from './api-types.ts';
 import { type Kube, pathIn } from './client.ts';
 import { KubeError } from './errors.ts';
 import type { Pod } from './pods.ts';
-import { stuckFor, type Workload } from './workloads.ts';
 import { ownsPodsDirectly } from './workload-id.ts';
+import { stuckFor, type Workload } from './workloads.ts';
 
 /**
  * Finds out why the API server refuses a workload's new pods, for example because of a quota.

@@ -4,20 +4,20 @@
  */
 
 import assert from 'node:assert/strict';
-import { setImmediate } from 'node:timers/promises';
 import { type TestContext, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
 import type { CallOptions, Kube } from './client.ts';
 import {
+  createLeadership,
   elect,
+  isFree,
   isHeld,
   type Lease,
-  createLeadership,
   observe,
-  isFree,
-  taken,
   released,
   renewed,
+  taken,
 } from './lease.ts';
 
 /** Enough turns of the event loop for the candidate to finish its calls to the fake server. */

@@ -1,11 +1,11 @@
 /** Leader election by a Lease. One period in which this process leads is a leadership, and the Lease's `leaseTransitions` numbers it. */
 
 import { randomUUID } from 'node:crypto';
-import pLimit from 'p-limit';
 import type { V1LeaseSpec, V1ObjectMeta } from '@kubernetes/client-node';
+import pLimit from 'p-limit';
+import type { Log } from '../process/process.ts';
 import type { ApiFields, ApiJson } from './api-types.ts';
 import { type Kube, pathOf } from './client.ts';
-import type { Log } from '../process/process.ts';
 import { isKube } from './errors.ts';
 
 const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };

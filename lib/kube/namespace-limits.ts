@@ -6,8 +6,8 @@ import type {
   V2HorizontalPodAutoscalerSpec,
 } from '@kubernetes/client-node';
 import { parseQuantity } from '../../crds/quantity.ts';
-import type { ApiFields, ApiJson } from './api-types.ts';
 import { cut } from '../text/cut.ts';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import type { KubeObject } from './client.ts';
 import { MAX_NAME_LENGTH } from './pod-marks.ts';
 import { conditionsIn, matches, type Selector } from './selector.ts';

@@ -8,8 +8,8 @@ import { isSidecarContainer, PIN_SUFFIX, VOLUMES_FOLDER } from './pod-marks.ts';
 import {
   type Container,
   isClusterConfig,
-  referencesIn,
   type Referring,
+  referencesIn,
   type Volume,
 } from './pod-spec.ts';
 

@@ -1,20 +1,22 @@
 /** Reads from a pod's spec and annotations which config it uses, and what our webhook did with it. */
 
 import { cut } from '../text/cut.ts';
+import { FIELD_MANAGER, type Metadata } from './client.ts';
 import { findAddedContainers, listAddedSources } from './pod-additions.ts';
 import {
   boundReferences,
   boundVariables,
   LEFT_OUT_ANNOTATION,
+  LIVE_SECRET_ANNOTATION,
   MAX_NAME_LENGTH,
   MAX_REASON_LENGTH,
   MAX_SIDECARS,
+  REFUSED_ANNOTATION,
   SAFE_TO_EVICT,
-  LIVE_SECRET_ANNOTATION,
   SLOT_ANNOTATION,
   UNPINNABLE_ANNOTATION,
-  REFUSED_ANNOTATION,
 } from './pod-marks.ts';
+import { outlineSpec, TOO_LARGE_MESSAGE } from './pod-size.ts';
 import {
   isClusterConfig,
   isLiveVolume,
@@ -24,8 +26,6 @@ import {
   referencesIn,
   variablesIn,
 } from './pod-spec.ts';
-import { outlineSpec, TOO_LARGE_MESSAGE } from './pod-size.ts';
-import { FIELD_MANAGER, type Metadata } from './client.ts';
 
 export type PodConfig = FromAnnotations & {
   /** The ConfigMaps and Secrets that it refers to: `ConfigMap/web`. Absent where there are none. */

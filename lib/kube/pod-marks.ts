@@ -1,7 +1,7 @@
 /** The container names, labels and annotations that we put on pods and other objects, and the limits on what is cached of a pod. */
 
-import type { OwnerReference, Labels } from './client.ts';
 import { hash } from 'node:crypto';
+import type { Labels, OwnerReference } from './client.ts';
 
 /** The name of the sidecar's container, in every pod that has one. */
 export const SIDECAR_CONTAINER = 'fleet-reload';

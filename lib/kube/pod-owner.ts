@@ -1,9 +1,9 @@
 /** Finds a pod's workload from the pod's own metadata, without reading its ReplicaSet. */
 
+import { ARGO_HASH_LABEL } from './argo-rollouts.ts';
+import type { Metadata } from './client.ts';
 import { controllerIn, DETACHED_PREFIX, TEMPLATE_HASH } from './pod-marks.ts';
 import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
-import type { Metadata } from './client.ts';
-import { ARGO_HASH_LABEL } from './argo-rollouts.ts';
 
 export type PodOwner = {
   /** The Deployment, StatefulSet, DaemonSet or Argo Rollout of the pod. Null for any other pod. */

@@ -13,10 +13,10 @@ import type {
   V1VolumeMount,
   V1VolumeProjection,
 } from '@kubernetes/client-node';
-import type { ApiFields, ApiJson } from './api-types.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
-import { LIVE_VOLUME_PREFIX, MAX_NAME_LENGTH } from './pod-marks.ts';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import type { Metadata } from './client.ts';
+import { LIVE_VOLUME_PREFIX, MAX_NAME_LENGTH } from './pod-marks.ts';
 
 /** The part of a pod that we read. All other fields are kept as they are. */
 export type PodManifest = { readonly metadata?: Metadata; readonly spec: PodSpec };

@@ -1,5 +1,18 @@
 /** Reduces a Pod of the API server to the fields that the operator needs. Times are in ms since 1970. */
 
+import { findTrueCondition, type KubeObject } from './client.ts';
+import {
+  allStatuses,
+  byName,
+  type Container,
+  containerOf,
+  findBoot,
+  type PodStatus,
+  startsOf,
+  type Trouble,
+  troubleOf,
+} from './containers.ts';
+import { type PodConfig, readLargePodConfig, readPodConfig } from './pod-config.ts';
 import {
   boundLabels,
   boundReferences,
@@ -9,24 +22,10 @@ import {
   MAX_SIDECARS,
   SIDECAR_CONTAINER,
 } from './pod-marks.ts';
-import { type PodSpec, requiredItemsIn } from './pod-spec.ts';
-import {
-  byName,
-  type Container,
-  containerOf,
-  startsOf,
-  type Trouble,
-  troubleOf,
-  type PodStatus,
-  allStatuses,
-  findBoot,
-} from './containers.ts';
-
-import { findTrueCondition, type KubeObject } from './client.ts';
-import { type PodConfig, readLargePodConfig, readPodConfig } from './pod-config.ts';
-import { isSpecTooLarge, outlineSpec } from './pod-size.ts';
 import { ownerOf, type PodOwner } from './pod-owner.ts';
 import { type PodProbes, readPodProbes } from './pod-probes.ts';
+import { isSpecTooLarge, outlineSpec } from './pod-size.ts';
+import { type PodSpec, requiredItemsIn } from './pod-spec.ts';
 
 /** What the operator keeps of a pod: usually about half a kilobyte. pod-marks.ts has the limits. */
 export type Pod = PodOwner & PodConfig & PodProbes & PodState;

@@ -4,8 +4,8 @@
  */
 
 import assert from 'node:assert/strict';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { KubeError } from './errors.ts';
 import { createQueue, type Queue, type QueueOptions, type Time } from './queue.ts';
 

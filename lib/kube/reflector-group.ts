@@ -1,7 +1,7 @@
 /** Runs many reflectors (local caches that follow the API server), one for each collection and namespace, and tracks which are synced. */
 
-import { reflect, type ReflectOptions, type Store, type Health } from './reflector.ts';
 import type { KubeObject } from './client.ts';
+import { type Health, type ReflectOptions, reflect, type Store } from './reflector.ts';
 
 /** A namespace, or null for the whole cluster. */
 export type Scope = string | null;

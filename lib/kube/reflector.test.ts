@@ -6,12 +6,12 @@
 
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { until } from '../../test/support/until.ts';
 import type { CallOptions, Kube, List } from './client.ts';
 import { KubeError, refusalOf } from './errors.ts';
-import { type Health, reflect, type Tuning, MAX_LINE_BYTES } from './reflector.ts';
-import { type WatchCache, joinCaches } from './reflector-group.ts';
+import { type Health, MAX_LINE_BYTES, reflect, type Tuning } from './reflector.ts';
+import { joinCaches, type WatchCache } from './reflector-group.ts';
 
 test('a streaming list is synced only at its end bookmark', async (t) => {
   const { server, store, expectChanges } = start(t);

@@ -1,13 +1,13 @@
 /** A reflector lists a collection and then watches it, to keep a local copy up to date, as in client-go. */
 
 import { addAbortListener } from 'node:events';
-import { setTimeout as sleep, setImmediate } from 'node:timers/promises';
-import { backoffMs, isExpired, isKube, KubeError, refusalOf, type ApiStatus } from './errors.ts';
-import { type Change, createCache, keyOf } from './cache.ts';
-import { type KubeObject, type Kube, type Query, listInPages } from './client.ts';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../process/process.ts';
+import { isObject, parseJson } from '../text/json.ts';
+import { type Change, createCache, keyOf } from './cache.ts';
+import { type Kube, type KubeObject, listInPages, type Query } from './client.ts';
+import { type ApiStatus, backoffMs, isExpired, isKube, KubeError, refusalOf } from './errors.ts';
 import { createDeadline } from './transport.ts';
-import { parseJson, isObject } from '../text/json.ts';
 
 export type ReflectOptions<R, T> = {
   readonly kube: Pick<Kube, 'list' | 'watch'>;

@@ -4,14 +4,14 @@
  */
 
 import type { V1Scale } from '@kubernetes/client-node';
-import type { ApiJson } from './api-types.ts';
 import { createReadCache } from '../limits/limiters.ts';
+import type { ApiJson } from './api-types.ts';
 import { type Kube, pathOf } from './client.ts';
-import type { Pod } from './pods.ts';
-import type { Controller } from './pod-owner.ts';
-import type { Workload } from './workloads.ts';
 import { nullIf } from './errors.ts';
+import type { Controller } from './pod-owner.ts';
+import type { Pod } from './pods.ts';
 import { workloadId } from './workload-id.ts';
+import type { Workload } from './workloads.ts';
 
 export type Scales = ReturnType<typeof createScales>;
 

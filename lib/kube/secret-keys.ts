@@ -1,12 +1,12 @@
 /** Encodes and decodes Secrets, and reads the tokens, logins and CA certificates that policies name, from Secrets and ConfigMaps. */
 
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
-import type { ApiFields, ApiJson } from './api-types.ts';
 import type { MountedKey } from '../protocol/protocol.ts';
-import { type Kube, pathOf, SECRETS, type Metadata } from './client.ts';
+import { Problem } from '../text/problem.ts';
+import type { ApiFields, ApiJson } from './api-types.ts';
+import { type Kube, type Metadata, pathOf, SECRETS } from './client.ts';
 import { isKube } from './errors.ts';
 import { SECRETS_ADVICE } from './pod-marks.ts';
-import { Problem } from '../text/problem.ts';
 
 /** This annotation of a Secret or ServiceAccount names the origins, with commas between them, that its credentials may be sent to. Without it, a policy's author could read any Secret. */
 export const SEND_TO = 'fleetreload.dev/send-to';

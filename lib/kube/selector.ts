@@ -2,8 +2,8 @@
 
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Labels } from './client.ts';
-import type { WorkloadId } from './workload-id.ts';
 import { type Controller, qualifyKind } from './pod-owner.ts';
+import type { WorkloadId } from './workload-id.ts';
 
 /** A LabelSelector of Kubernetes. All its conditions must hold. */
 export type Selector = NonNullable<Targets['selector']>;

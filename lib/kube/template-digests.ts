@@ -1,10 +1,10 @@
 /** Digests of pod templates. The cache keeps these in place of the templates, to tell what a release has changed. */
 
-import type { Template as PlannedTemplate } from '../model/situation.ts';
 import { withoutHash } from '../../crds/source.ts';
-import { TEMPLATE_HASH, shortHash } from './pod-marks.ts';
+import type { Template as PlannedTemplate } from '../model/situation.ts';
+import { shortHash, TEMPLATE_HASH } from './pod-marks.ts';
 import { isSpecTooLarge } from './pod-size.ts';
-import type { PodTemplate, Referring, Container } from './pod-spec.ts';
+import type { Container, PodTemplate, Referring } from './pod-spec.ts';
 
 /** An MD5, SHA-1 or SHA-256 in hex. */
 const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;

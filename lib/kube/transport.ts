@@ -1,15 +1,15 @@
 /** The HTTP connections to the API server, and the credentials for them. client.ts builds the typed calls on top. */
 
-import { Agent, type Dispatcher, ProxyAgent } from 'undici';
-import type { Readable } from 'node:stream';
-import { KubeError, outageOf, refusalOf, type ApiStatus } from './errors.ts';
-import { readAtMost, sizeOfJson } from '../limits/limiters.ts';
-import { parseJson } from '../text/json.ts';
-import type { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { isIPv6 } from 'node:net';
+import { homedir } from 'node:os';
+import type { Readable } from 'node:stream';
+import type { KubeConfig } from '@kubernetes/client-node/dist/config.js';
+import { Agent, type Dispatcher, ProxyAgent } from 'undici';
+import { readAtMost, sizeOfJson } from '../limits/limiters.ts';
+import { parseJson } from '../text/json.ts';
+import { type ApiStatus, KubeError, outageOf, refusalOf } from './errors.ts';
 
 type RawRequest = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';

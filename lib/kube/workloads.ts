@@ -9,22 +9,9 @@ import type {
   V1StatefulSetStatus,
   V1StatefulSetUpdateStrategy,
 } from '@kubernetes/client-node';
-import type { ApiFields, ApiJson } from './api-types.ts';
 import type { Owner } from '../model/situation.ts';
 import { cut } from '../text/cut.ts';
-import {
-  boundLabels,
-  controllerUid,
-  isSidecarContainer,
-  SIDECAR_CONTAINER,
-  RUN_TWICE_ANNOTATION,
-} from './pod-marks.ts';
-import { type PodTemplate, hasWritableClaim } from './pod-spec.ts';
-import type { NodeSelector, Selector } from './selector.ts';
-import { type KubeObject, findTrueCondition, type Metadata, type Labels } from './client.ts';
-import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
-import { digestTemplate } from './template-digests.ts';
-import { readCreation } from './templates.ts';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import {
   ARGO_ROLLOUTS,
   type ArgoFields,
@@ -34,6 +21,19 @@ import {
   readArgoFields,
   readMaxUnavailable,
 } from './argo-rollouts.ts';
+import { findTrueCondition, type KubeObject, type Labels, type Metadata } from './client.ts';
+import {
+  boundLabels,
+  controllerUid,
+  isSidecarContainer,
+  RUN_TWICE_ANNOTATION,
+  SIDECAR_CONTAINER,
+} from './pod-marks.ts';
+import { hasWritableClaim, type PodTemplate } from './pod-spec.ts';
+import type { NodeSelector, Selector } from './selector.ts';
+import { digestTemplate } from './template-digests.ts';
+import { readCreation } from './templates.ts';
+import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
 
 /** What the operator keeps of a workload. */
 export type Workload = Pick<

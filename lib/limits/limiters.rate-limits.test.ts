@@ -7,15 +7,15 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { LinkPod } from '../../operator/link/token-review.ts';
+import { turnedClock } from '../process/testing/turned-clock.ts';
 import {
-  createAllowance,
   ALLOWED,
+  createAllowance,
   createBucket,
   createBuckets,
   createExpiring,
 } from './limiters.ts';
-import type { LinkPod } from '../../operator/link/token-review.ts';
-import { turnedClock } from '../process/testing/turned-clock.ts';
 
 const pod = (n: number, namespace = 'shop'): LinkPod => ({
   uid: `${namespace}-${n}`,

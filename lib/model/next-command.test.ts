@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withNextCommand } from './next-command.ts';
-import { listReasons, phaseOf, type Reason, sayReasons } from './reasons.ts';
 import { FINDINGS, type PublicStatus } from './public-status.ts';
+import { listReasons, phaseOf, type Reason, sayReasons } from './reasons.ts';
 
 const GIVEN = { policy: 'web', namespace: 'shop', refused: 'r2' };
 const FIELDS = {

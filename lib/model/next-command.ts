@@ -5,8 +5,8 @@
 
 import { cut } from '../text/cut.ts';
 import type { Revision } from './policy.ts';
-import type { Reason, StoppedCode } from './reasons.ts';
 import type { Finding, PublicStatus } from './public-status.ts';
+import type { Reason, StoppedCode } from './reasons.ts';
 
 /** The names that a command may need. */
 export type CommandArguments = {

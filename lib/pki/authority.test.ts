@@ -4,19 +4,19 @@
  */
 
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { X509Certificate } from 'node:crypto';
+import { test } from 'node:test';
+import { until } from '../../operator/link/testing/a-link.ts';
 import { KubeError } from '../kube/errors.ts';
-import { keepAuthority, type CaClient, publishCa, OVERLAP_MS } from './authority.ts';
+import { turnedClock } from '../process/testing/turned-clock.ts';
+import { type CaClient, keepAuthority, OVERLAP_MS, publishCa } from './authority.ts';
 import {
-  keepServing,
-  type Trusted,
   certificatesIn,
+  keepServing,
   makeAuthority,
   type Serving,
+  type Trusted,
 } from './certificates.ts';
-import { until } from '../../operator/link/testing/a-link.ts';
-import { turnedClock } from '../process/testing/turned-clock.ts';
 
 const NOW = Date.parse('2026-11-24T12:00:00Z');
 const SECRET = '/api/v1/namespaces/fleet-reload-system/secrets/fleet-reload-ca';

@@ -1,18 +1,18 @@
 /** Keeps the operator's own CA in a Secret, replaces the CA before it expires, and publishes the CA bundle to the namespaces of pods. */
 
+import { X509Certificate } from 'node:crypto';
+import { getOrCreate, type Kube } from '../kube/client.ts';
 import { isKube, isRefused } from '../kube/errors.ts';
+import { MANAGED_BY } from '../kube/pod-marks.ts';
+import { decodeSecret, encodeSecret, type Secret } from '../kube/secret-keys.ts';
 import {
   type Authority,
+  BACKDATE_MS,
+  certificatesIn,
   faultOf,
   makeAuthority,
-  certificatesIn,
-  BACKDATE_MS,
   type Trusted,
 } from './certificates.ts';
-import { X509Certificate } from 'node:crypto';
-import { MANAGED_BY } from '../kube/pod-marks.ts';
-import { getOrCreate, type Kube } from '../kube/client.ts';
-import { decodeSecret, encodeSecret, type Secret } from '../kube/secret-keys.ts';
 
 export type CaClient = Pick<Kube, 'get' | 'create' | 'replace'>;
 

@@ -1,11 +1,11 @@
 /** Creates CAs and serving certificates, and renews a serving certificate before it expires. */
 
 import 'reflect-metadata'; // The next import needs it.
-import { createPrivateKey, type webcrypto, X509Certificate as Parsed } from 'node:crypto';
+import { createPrivateKey, X509Certificate as Parsed, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
 import pLimit from 'p-limit';
-import type { Log, Clock } from '../process/process.ts';
+import type { Clock, Log } from '../process/process.ts';
 
 /** The certificate and key of a TLS server, in PEM. */
 export type Serving = { readonly cert: string; readonly key: string };

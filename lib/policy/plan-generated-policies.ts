@@ -19,13 +19,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { DeliveryFields } from '../delivery/delivery-fields.ts';
 import {
+  alwaysReplacesPods,
   hasLeft,
   isForOtherOwner,
   isGenerated,
-  alwaysReplacesPods,
   mayReplacePods,
   takesNoPods,
 } from '../inject/claim.ts';
+import { isOtherOwner } from '../kube/pod-owner.ts';
 import type { WorkloadId } from '../kube/workload-id.ts';
 import { isObject } from '../text/json.ts';
 import {
@@ -36,7 +37,6 @@ import {
   type NamespaceClasses,
   type Protectable,
 } from './protection.ts';
-import { isOtherOwner } from '../kube/pod-owner.ts';
 
 export type PolicyWrite =
   | { readonly kind: 'create'; readonly body: { readonly metadata: { readonly name: string } } }

@@ -3,20 +3,20 @@
  * open, and whether its namespace or the whole cluster is frozen.
  */
 
+import { isDeepStrictEqual } from 'node:util';
+import { Cron } from 'croner';
 import { millis } from '../../crds/duration.ts';
+import { handleToWire } from '../../crds/handles/handle.ts';
+import { LISTED_MESSAGE_MAX } from '../../crds/kind.ts';
 import {
   DEFAULT_WAVES,
   type ReloadPolicy,
   type ReloadPolicySpec,
 } from '../../crds/reload-policy.ts';
-import type { Policy, Trigger, Millis, Window } from '../model/situation.ts';
-import { FEW_FILES } from '../sources/content.ts';
 import { mapGates } from '../gates/table.ts';
-import { isDeepStrictEqual } from 'node:util';
-import { Cron } from 'croner';
-import { LISTED_MESSAGE_MAX } from '../../crds/kind.ts';
-import { handleToWire } from '../../crds/handles/handle.ts';
+import type { Millis, Policy, Trigger, Window } from '../model/situation.ts';
 import { digestHandle } from '../protocol/protocol.ts';
+import { FEW_FILES } from '../sources/content.ts';
 import { cut } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
 import { Problem } from '../text/problem.ts';

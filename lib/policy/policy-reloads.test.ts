@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lastReloadOf, stripReload } from './policy-reloads.ts';
 import { aPolicy, aReload } from '../../operator/report/history/testing/a-shop.ts';
+import { lastReloadOf, stripReload } from './policy-reloads.ts';
 
 const lastNumberAmong = (rollout: number | null, ...names: readonly string[]) =>
   lastReloadOf(

@@ -6,8 +6,8 @@ import { sourcesOfPolicy } from '../../crds/source.ts';
 import type { Revision } from '../model/situation.ts';
 import { revisionName } from '../sources/content.ts';
 import type { SourceRef } from '../sources/revisions.ts';
-import { CACHED_METADATA } from './read-policy.ts';
 import { pickFields } from '../text/json.ts';
+import { CACHED_METADATA } from './read-policy.ts';
 
 /**
  * New rollouts are numbered after the highest existing Reload. One that is further ahead of its

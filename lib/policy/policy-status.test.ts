@@ -6,15 +6,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { TargetPod, Progress } from '../model/situation.ts';
-import { INITIAL_PROGRESS } from '../model/progress.ts';
-import { buildStatus as build, type StatusFacts, progressOf } from './policy-status.ts';
-import { sayReasons } from '../model/reasons.ts';
+import { fullStatus } from '../../crds/fixtures/full-status.ts';
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/kind.ts';
 import { readMemory } from '../../crds/memory.ts';
-import { fullStatus } from '../../crds/fixtures/full-status.ts';
 import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { APPROVED_BY_MAX, Outcome, BY_MAX, WAVES_MAX } from '../../crds/rollout.ts';
+import { APPROVED_BY_MAX, BY_MAX, Outcome, WAVES_MAX } from '../../crds/rollout.ts';
+import { INITIAL_PROGRESS } from '../model/progress.ts';
+import { sayReasons } from '../model/reasons.ts';
+import type { Progress, TargetPod } from '../model/situation.ts';
+import { buildStatus as build, progressOf, type StatusFacts } from './policy-status.ts';
 
 test('the fullest status of two sources is under 16 KiB', () => {
   const status = fullStatus();

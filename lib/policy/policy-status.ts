@@ -4,28 +4,28 @@
  * So a new field must be plain JSON, with a default in INITIAL_PROGRESS and a schema in crds/memory.ts.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
-import { parseSourceKey } from '../../crds/source.ts';
-import type { SourceDelivery } from '../model/delivery.ts';
-import { cut, shortenDigests } from '../text/cut.ts';
 import type { Memory, StoredProgress } from '../../crds/memory.ts';
 import { FAILED_PODS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { APPROVED_BY_MAX, WAVES_MAX } from '../../crds/rollout.ts';
+import { parseSourceKey } from '../../crds/source.ts';
+import type { SourceDelivery } from '../model/delivery.ts';
+import { INITIAL_PROGRESS } from '../model/progress.ts';
+import { toPublicReason } from '../model/public-reasons.ts';
+import type { PublicStatus } from '../model/public-status.ts';
+import { readFailure, readReason } from '../model/reasons.ts';
 import type {
   Assignment,
   GateVerdict,
   Millis,
   Progress,
-  TargetPod,
   Share,
+  TargetPod,
 } from '../model/situation.ts';
 import type { ObservedSource } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
-import { isDeepStrictEqual } from 'node:util';
-import { WAVES_MAX, APPROVED_BY_MAX } from '../../crds/rollout.ts';
-import { INITIAL_PROGRESS } from '../model/progress.ts';
-import { readFailure, readReason } from '../model/reasons.ts';
-import type { PublicStatus } from '../model/public-status.ts';
-import { toPublicReason } from '../model/public-reasons.ts';
+import { cut, shortenDigests } from '../text/cut.ts';
 import { toStatusProse } from './prose.ts';
 
 const VERDICTS = {

@@ -7,6 +7,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { EMPTY_SHAPE, readConfigShape } from '../delivery/config-shape.ts';
 import type { DeliveryFields } from '../delivery/delivery-fields.ts';
+import type { KubeObject, Metadata } from '../kube/client.ts';
 import {
   BINDING_CLASS_LABEL,
   boundLabels,
@@ -16,14 +17,13 @@ import {
   PROTECT_LABEL,
   shortHash,
 } from '../kube/pod-marks.ts';
+import { isOtherOwner, qualifyKind } from '../kube/pod-owner.ts';
 import { isSpecTooLarge } from '../kube/pod-size.ts';
 import { configIn, hasInlineConfig, type PodTemplate } from '../kube/pod-spec.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
-import type { KubeObject, Metadata } from '../kube/client.ts';
-import { cut } from '../text/cut.ts';
 import { workloadId } from '../kube/workload-id.ts';
-import { isOtherOwner, qualifyKind } from '../kube/pod-owner.ts';
 import { WORKLOADS } from '../kube/workloads.ts';
+import { cut } from '../text/cut.ts';
 
 const MAX_CLASS_NAME = 253;
 const MAX_POLICY_NAME = 63;

@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import {
   type ClassEntry,
   findBindingFault,
-  readClass,
   inheritAgain,
+  readClass,
   readPolicy,
 } from './read-policy.ts';
 

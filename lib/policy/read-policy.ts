@@ -3,21 +3,21 @@
  * A policy inherits fields from its ReloadClass here. All other code sees only the effective spec.
  */
 
+import { Gates } from '../../crds/gates/gates.ts';
+import { API_VERSION } from '../../crds/kind.ts';
+import { readMemory } from '../../crds/memory.ts';
 import {
-  ReloadPolicy,
-  ReloadPolicySpec,
   MERGED_FIELDS,
   ReloadClassSpec,
+  ReloadPolicy,
+  ReloadPolicySpec,
 } from '../../crds/reload-policy.ts';
-import { readMemory } from '../../crds/memory.ts';
 import { isGenerated } from '../inject/claim.ts';
+import { CLASSES, type Kube, type KubeObject, POLICIES, pathIn } from '../kube/client.ts';
+import { nullIf } from '../kube/errors.ts';
 import { GENERATED_LABEL } from '../kube/pod-marks.ts';
 import { conditionsIn } from '../kube/selector.ts';
-import { type KubeObject, type Kube, pathIn, POLICIES, CLASSES } from '../kube/client.ts';
-import { API_VERSION } from '../../crds/kind.ts';
 import { sizeOfJson } from '../limits/limiters.ts';
-import { Gates } from '../../crds/gates/gates.ts';
-import { nullIf } from '../kube/errors.ts';
 import { describeIssues, pickFields } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
 

@@ -3,35 +3,35 @@
 import { randomBytes } from 'node:crypto';
 import { millis } from '../../crds/duration.ts';
 import type { Checker } from '../../crds/preflight.ts';
-import { type PodManifest, referencesIn, hasSecret } from '../kube/pod-spec.ts';
-import { checkerPod, CHECKER_LABELS, withoutSidecars } from './checker-pod.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { withoutHashes, withRenamedSources } from '../inject/pin.ts';
+import { type ArgoSpec, findReferredDeployment } from '../kube/argo-rollouts.ts';
+import { findByName, type Kube, pathIn, pathOf } from '../kube/client.ts';
+import { troubleOf } from '../kube/containers.ts';
+import { isKube } from '../kube/errors.ts';
 import {
+  buildJobSpec,
   finalCondition,
-  type Job,
   JOBS,
-  MADE_FOR_ANNOTATION,
+  type Job,
   lastLines,
+  listJobPods,
+  MADE_FOR_ANNOTATION,
   readJobExit,
   sayJobLogs,
-  buildJobSpec,
-  listJobPods,
   shortPolicyName,
 } from '../kube/jobs.ts';
-import { MANAGED_BY, shortHash, POLICY_LABEL } from '../kube/pod-marks.ts';
-import { type Kube, pathOf, findByName, pathIn } from '../kube/client.ts';
-import { isKube } from '../kube/errors.ts';
-import { troubleOf } from '../kube/containers.ts';
-import { WORKLOADS } from '../kube/workloads.ts';
-import { withoutHashes, withRenamedSources } from '../inject/pin.ts';
-import type { SourceKind, RevisionContent } from '../sources/content.ts';
-import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { MANAGED_BY, POLICY_LABEL, shortHash } from '../kube/pod-marks.ts';
+import { hasSecret, type PodManifest, referencesIn } from '../kube/pod-spec.ts';
 import { selects } from '../kube/selector.ts';
+import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
+import { WORKLOADS } from '../kube/workloads.ts';
+import type { RevisionContent, SourceKind } from '../sources/content.ts';
 import { sourceFor } from '../sources/names.ts';
 import { COPY_LABEL } from '../sources/revisions.ts';
-import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
+import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
 import { Problem } from '../text/problem.ts';
-import { type ArgoSpec, findReferredDeployment } from '../kube/argo-rollouts.ts';
+import { CHECKER_LABELS, checkerPod, withoutSidecars } from './checker-pod.ts';
 
 type CheckClient = Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
 

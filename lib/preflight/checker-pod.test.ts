@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodManifest } from '../kube/pod-spec.ts';
-import { checkerPod } from './checker-pod.ts';
 import { Problem } from '../text/problem.ts';
+import { checkerPod } from './checker-pod.ts';
 
 const COMMAND = { command: ['nginx', '-t'], timeout: '2m' };
 

@@ -5,23 +5,23 @@
 
 import type { Checker } from '../../crds/preflight.ts';
 import {
+  type FilledVolume,
+  filledVolumesIn,
+  singlePathOf,
+  VOLUMES_VARIABLE,
+} from '../inject/filled-volumes.ts';
+import { projectionOf } from '../inject/sidecar-container.ts';
+import { isSidecarContainer, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
+import {
   allContainers,
   type Container,
   type Mount,
   type PodManifest,
-  type Volume,
-  referencesIn,
   type Referring,
+  referencesIn,
+  type Volume,
 } from '../kube/pod-spec.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
-import { isSidecarContainer, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
-import {
-  singlePathOf,
-  VOLUMES_VARIABLE,
-  type FilledVolume,
-  filledVolumesIn,
-} from '../inject/filled-volumes.ts';
-import { projectionOf } from '../inject/sidecar-container.ts';
 import { pickFields } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
 

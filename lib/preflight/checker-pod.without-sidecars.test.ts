@@ -8,9 +8,9 @@ import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { referencesIn, type Referring, allContainers, type PodManifest } from '../kube/pod-spec.ts';
 import { shownBy } from '../inject/filled-volumes.ts';
 import { shapes } from '../inject/testing/shapes.ts';
+import { allContainers, type PodManifest, type Referring, referencesIn } from '../kube/pod-spec.ts';
 import { withoutSidecars } from './checker-pod.ts';
 
 for (const { name, pod, answer } of shapes()) {

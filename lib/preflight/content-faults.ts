@@ -5,8 +5,8 @@
 
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sentence } from '../model/words.ts';
-import { firstLine } from '../text/one-line.ts';
 import type { SourceContent, SourceFile } from '../sources/content.ts';
+import { firstLine } from '../text/one-line.ts';
 
 type Source = Pick<SourceContent, 'kind' | 'name' | 'files'>;
 type Limits = ReloadPolicySpec['preflight'];

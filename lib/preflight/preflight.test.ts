@@ -9,9 +9,9 @@ import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Pod } from '../kube/pods.ts';
 import { passingTime } from '../kube/testing/passing-time.ts';
+import { workloadId } from '../kube/workload-id.ts';
 import { contentOf } from '../sources/testing/a-store.ts';
 import { createChecks } from './preflight.ts';
-import { workloadId } from '../kube/workload-id.ts';
 
 const COMMAND = { command: { command: ['nginx', '-t'] } };
 const SCHEMA = { jsonSchema: [{ source: 'web', key: 'app.conf', schema: { type: 'number' } }] };

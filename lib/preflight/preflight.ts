@@ -2,18 +2,18 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { refusalIn } from '../kube/jobs.ts';
+import { keyOf } from '../kube/cache.ts';
 import type { Kube } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
-import { workloadId } from '../kube/workload-id.ts';
-import type { Log } from '../process/process.ts';
+import { refusalIn } from '../kube/jobs.ts';
 import type { Pod } from '../kube/pods.ts';
 import { createQueue, type Time } from '../kube/queue.ts';
+import { workloadId } from '../kube/workload-id.ts';
+import type { Log } from '../process/process.ts';
 import type { RevisionContent } from '../sources/content.ts';
-import { type Check, createCheck, type CheckVerdict, RUNNING } from './checker-job.ts';
+import { type Check, type CheckVerdict, createCheck, RUNNING } from './checker-job.ts';
 import { createGuessedCheck, type Guess } from './guessed-check.ts';
 import { validateInChildProcess } from './schema-faults.ts';
-import { keyOf } from '../kube/cache.ts';
 
 export type Checks = ReturnType<typeof createChecks>;
 

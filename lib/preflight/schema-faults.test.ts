@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
-import { faultsBySchema, validateInChildProcess, buildSchemaInput } from './schema-faults.ts';
+import { buildSchemaInput, faultsBySchema, validateInChildProcess } from './schema-faults.ts';
 
 const schema = {
   type: 'object',

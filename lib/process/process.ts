@@ -1,8 +1,8 @@
 /** What the operator, the webhook and the program for ExternalConfigs share: their start, log, clock and command line. */
 
 import { setFlagsFromString } from 'node:v8';
-import { destination, pino } from 'pino';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
+import { destination, pino } from 'pino';
 
 /** The part of a pino logger that we use. A test can pass four functions. */
 export type Log = Readonly<

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configMap, secret } from './source-kinds.ts';
 import {
+  digestOf,
   ENCLOSED_BYTES,
   enclosedOf,
   revisionOf,
   type SourceContent,
   type SourceFile,
 } from './content.ts';
-import { digestOf } from './content.ts';
 import { keptName, stableName } from './revisions.ts';
+import { configMap, secret } from './source-kinds.ts';
 
 const key = Buffer.alloc(32, 7);
 const file = (name: string, text: string): SourceFile => ({ key: name, bytes: Buffer.from(text) });

@@ -3,11 +3,11 @@
  * A revision is the content of all sources at one moment.
  */
 
-import { createHash, createHmac, randomBytes, hash } from 'node:crypto';
-import { type Assign, contentOf, type FileEntry, type SourcePath } from '../protocol/protocol.ts';
-import type { Revision } from '../model/situation.ts';
+import { createHash, createHmac, hash, randomBytes } from 'node:crypto';
 import { getOrCreate, type Kube, pathOf, SECRETS } from '../kube/client.ts';
 import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
+import type { Revision } from '../model/situation.ts';
+import { type Assign, contentOf, type FileEntry, type SourcePath } from '../protocol/protocol.ts';
 import { Problem } from '../text/problem.ts';
 
 export type SourceKind = 'ConfigMap' | 'Secret';

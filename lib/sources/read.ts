@@ -2,10 +2,12 @@
 
 import { hash } from 'node:crypto';
 import type { Source } from '../../crds/source.ts';
-import { MAX_REVISION_BYTES, MAX_REVISION_FILES } from '../protocol/protocol.ts';
+import { namespaceOf } from '../kube/cache.ts';
 import type { Kube } from '../kube/client.ts';
-import type { SourceFault } from '../model/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
+import type { SourceFault } from '../model/reasons.ts';
+import { MAX_REVISION_BYTES, MAX_REVISION_FILES } from '../protocol/protocol.ts';
+import { Problem } from '../text/problem.ts';
 import {
   createWeakCache,
   type DigestKeys,
@@ -15,17 +17,15 @@ import {
   type SourceContent,
   type SourceFile,
 } from './content.ts';
-import { MAX_KEYS, type VersionOf } from './source-kinds.ts';
 import {
   createSourceCache,
+  keyOfSource,
   latestEdit,
   MAX_NAMESPACE_BYTES,
-  keyOfSource,
   type ReadObject,
   sizeOfValues,
 } from './source-cache.ts';
-import { namespaceOf } from '../kube/cache.ts';
-import { Problem } from '../text/problem.ts';
+import { MAX_KEYS, type VersionOf } from './source-kinds.ts';
 
 /**
  * The current content of a policy's sources.

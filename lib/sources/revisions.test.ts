@@ -5,11 +5,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Problem } from '../text/problem.ts';
 import { createRevisions } from './revisions.ts';
 import type { SourceData } from './source-kinds.ts';
 import { aStore, at, contentOf, keys, sourceOf } from './testing/a-store.ts';
 import { versionsOf } from './testing/stable-objects.ts';
-import { Problem } from '../text/problem.ts';
 
 const COPY_LABELS = { 'fleetreload.dev/copy': 'revision' };
 

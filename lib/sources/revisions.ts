@@ -8,10 +8,12 @@
  */
 
 import type { RevokedSecret } from '../../crds/memory.ts';
+import { MAX_WATCH_LAG_MS } from '../kube/cache.ts';
 import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
-import { MAX_WATCH_LAG_MS } from '../kube/cache.ts';
+import { MANAGED_BY, PIN_SUFFIX, shortHash } from '../kube/pod-marks.ts';
 import { createExpiring } from '../limits/limiters.ts';
+import { Problem } from '../text/problem.ts';
 import {
   createWeakCache,
   type DigestKeys,
@@ -29,8 +31,6 @@ import {
   sourcePath,
   type VersionOf,
 } from './source-kinds.ts';
-import { MANAGED_BY, PIN_SUFFIX, shortHash } from '../kube/pod-marks.ts';
-import { Problem } from '../text/problem.ts';
 
 /** This label is on every object that the operator stores. An object without it is never rewritten or collected. */
 export const COPY_LABEL = 'fleetreload.dev/copy';

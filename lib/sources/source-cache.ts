@@ -2,8 +2,10 @@
 
 import { CHANGE, CHANGE_MAX, URGENT } from '../../crds/names.ts';
 import { type Source, withoutHash } from '../../crds/source.ts';
+import { namespaceOf } from '../kube/cache.ts';
 import type { Kube, Labels } from '../kube/client.ts';
 import { shortHash } from '../kube/pod-marks.ts';
+import { cut } from '../text/cut.ts';
 import type { SourceFile } from './content.ts';
 import {
   editorOf,
@@ -14,8 +16,6 @@ import {
   sourcePath,
   type VersionOf,
 } from './source-kinds.ts';
-import { cut } from '../text/cut.ts';
-import { namespaceOf } from '../kube/cache.ts';
 
 /** The cached part of a ConfigMap or Secret. */
 export type ReadObject = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ownBytes, labelsForCopy } from './source-kinds.ts';
+import { labelsForCopy, ownBytes } from './source-kinds.ts';
 
 for (const [text, encoding, bytes] of [
   ['', 'utf8', ''],

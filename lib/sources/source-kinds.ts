@@ -2,12 +2,12 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
+import { CHANGED_BY, COPIED_VERSION, COPIER, GROUP } from '../../crds/kind.ts';
 import type { ApiFields } from '../kube/api-types.ts';
+import { type KubeObject, type Labels, type Metadata, pathOf } from '../kube/client.ts';
 import { MAX_REVISION_FILES } from '../protocol/protocol.ts';
-import type { SourceFile, SourceKind } from './content.ts';
-import { GROUP, CHANGED_BY, COPIER, COPIED_VERSION } from '../../crds/kind.ts';
 import { firstLine } from '../text/one-line.ts';
-import { type KubeObject, type Metadata, pathOf, type Labels } from '../kube/client.ts';
+import type { SourceFile, SourceKind } from './content.ts';
 
 /** One kind of source: how its object is read, and how its content is kept in an object of the same kind. */
 type SourceObject = {

@@ -6,24 +6,19 @@
 import type { Source } from '../../crds/source.ts';
 import type { Kube, Labels } from '../kube/client.ts';
 import { isRefused } from '../kube/errors.ts';
+import { POLICY_LABEL } from '../kube/pod-marks.ts';
+import { Problem } from '../text/problem.ts';
 import {
   type DigestKeys,
   digestOf,
+  findSource,
+  keyPrint,
   type RevisionContent,
   revisionOf,
   type SourceContent,
   type SourceFile,
   type SourceKind,
-  findSource,
-  keyPrint,
 } from './content.ts';
-import {
-  kinds,
-  labelsFromCopy,
-  type SourceData,
-  sourcePath,
-  type VersionOf,
-} from './source-kinds.ts';
 import {
   COPY_LABEL,
   KEY_ANNOTATION,
@@ -33,8 +28,13 @@ import {
   stableName,
   stableNameFor,
 } from './revisions.ts';
-import { POLICY_LABEL } from '../kube/pod-marks.ts';
-import { Problem } from '../text/problem.ts';
+import {
+  kinds,
+  labelsFromCopy,
+  type SourceData,
+  sourcePath,
+  type VersionOf,
+} from './source-kinds.ts';
 import { formatRecord, type LiveHold, parseRecord, RECORD_ANNOTATION } from './stable-record.ts';
 
 /**

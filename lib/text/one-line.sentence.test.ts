@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { summaryLine, seconds } from './one-line.ts';
+import { seconds, summaryLine } from './one-line.ts';
 
 for (const [text, line] of [
   ['  first\nsecond', 'first'],

@@ -1,8 +1,8 @@
 /** Makes text from apps, servers and users safe for a log, a status or a terminal, and decides whether such text may be quoted at all. */
 
 import type { z } from 'zod';
-import { copyOf, cut } from './cut.ts';
 import type { Sources } from '../../crds/source.ts';
+import { copyOf, cut } from './cut.ts';
 
 /** Returns the first line of untrusted text, escaped and cut to `max` characters. It is safe in a log, a status and a terminal. */
 export function firstLine(text: string, max: number): string {

@@ -1,12 +1,12 @@
-import type { createExpiring } from '../../lib/limits/limiters.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { LimitRange } from '../../lib/kube/namespace-limits.ts';
-import type { Store } from '../../lib/kube/reflector.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import type { Store } from '../../lib/kube/reflector.ts';
+import type { createExpiring } from '../../lib/limits/limiters.ts';
+import type { Millis } from '../../lib/model/situation.ts';
 import type { Link } from '../link/link.ts';
 import type { ObserveContext } from '../observe/observe-context.ts';
-import type { Millis } from '../../lib/model/situation.ts';
 import type { Metrics } from '../report/metrics/registry.ts';
 import type { ReportContext } from '../report/report-context.ts';
 import type { Traces } from '../report/traces/traces.ts';

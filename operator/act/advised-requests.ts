@@ -7,9 +7,9 @@ import type { Reload } from '../../crds/reload.ts';
 import type { Progress, Revision, RevisionRequest } from '../../lib/model/situation.ts';
 import { byAge, reloadsOf } from '../../lib/policy/policy-reloads.ts';
 import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
+import type { Observed } from '../observe/observe.ts';
 import { whyNotKept } from '../observe/policies/actions-and-requests.ts';
 import { findUndoTarget } from '../observe/revisions/contents.ts';
-import type { Observed } from '../observe/observe.ts';
 import { viewOf, whyRefused } from '../plan/steps/index.ts';
 
 type Subject = Pick<Observed, 'policy' | 'situation'>;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { ALL_RIGHTS, SEES_ALL } from '../observe/installation/rights.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { createRoleBinder } from './bind-roles.ts';

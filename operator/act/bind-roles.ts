@@ -16,8 +16,8 @@ import {
 import { findStillLeaving, planRoleBinding } from '../../lib/policy/plan-role-binding.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { addedLabels } from '../../lib/sources/source-kinds.ts';
-import type { ObserveContext } from '../observe/observe-context.ts';
 import { boundRoles } from '../observe/installation/rights.ts';
+import type { ObserveContext } from '../observe/observe-context.ts';
 import { deleteLeftoverSecrets } from '../report/history/forget-kept.ts';
 import type { ReportContext } from '../report/report-context.ts';
 

@@ -6,14 +6,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KubeError } from '../../lib/kube/errors.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
-import { createDetached, type DetachedContext } from './detached-queue.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
-import type { Workload } from '../../lib/kube/workloads.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
+import type { Workload } from '../../lib/kube/workloads.ts';
+import { createDetached, type DetachedContext } from './detached-queue.ts';
 
 const POD = '/api/v1/namespaces/shop/pods/old';
 const REATTACHED = `patch ${POD} {"metadata":{"uid":"old","labels":{"pod-template-hash":"5d9c7b"},"ownerReferences":[{"$patch":"delete","uid":"d"}],"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":null}}}`;

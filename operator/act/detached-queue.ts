@@ -4,24 +4,24 @@
  * such a pod, so the leader tracks it in this queue, independently of any policy.
  */
 
-import { pathOf, PODS, findByName, pathIn } from '../../lib/kube/client.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
-import type { ActContext } from './act-context.ts';
-import { DETACHED_PREFIX, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
-import { selects } from '../../lib/kube/selector.ts';
+import { hasReason, isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
+import { findByName, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { DETACHED_PREFIX, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
-import { templateOfPod } from '../observe/workloads/observe-workloads.ts';
-import { isTargetPod, isAlive } from '../observe/pods/selected-pods.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
+import { isAlive, isTargetPod } from '../observe/pods/selected-pods.ts';
+import { templateOfPod } from '../observe/workloads/observe-workloads.ts';
 import { fateOfDetached } from '../plan/move/index.ts';
+import type { ActContext } from './act-context.ts';
 import {
-  type RestartContext,
-  deletePod,
   asController,
-  tryTo,
+  deletePod,
+  type RestartContext,
   returnToReplicaSet,
+  tryTo,
 } from './restart.ts';
 
 /**

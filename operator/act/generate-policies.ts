@@ -7,12 +7,12 @@
  * is created, changed or deleted.
  */
 
-import { pathIn, POLICIES, policiesAt } from '../../lib/kube/client.ts';
+import { POLICIES, pathIn, policiesAt } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { createQueue } from '../../lib/kube/queue.ts';
 import {
-  planGeneratedPolicies,
   type PolicyWrite,
+  planGeneratedPolicies,
 } from '../../lib/policy/plan-generated-policies.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import {

@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../lib/kube/pods.ts';
-import type { Observed } from '../observe/observe.ts';
-import { appOf, publish } from './publish.ts';
 import type { Progress } from '../../lib/model/situation.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import type { Assignment } from '../link/roster.ts';
+import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
+import { appOf, publish } from './publish.ts';
 
 const pod = (id: string | null) =>
   ({ containers: [{ name: 'nginx', id, ready: id !== null, starts: [] }] }) as unknown as Pod;

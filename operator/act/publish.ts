@@ -2,22 +2,22 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import type { Container } from '../../lib/kube/containers.ts';
-import { millis } from '../../crds/duration.ts';
-import { signalTarget, handleToWire } from '../../crds/handles/handle.ts';
 import { accessToWire } from '../../crds/access.ts';
+import { millis } from '../../crds/duration.ts';
+import { handleToWire, signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import type { Handle, Verify, Assign } from '../../lib/protocol/protocol.ts';
+import type { Container } from '../../lib/kube/containers.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import type { Observed } from '../observe/observe.ts';
 import type { Plan } from '../../lib/model/situation.ts';
+import type { Assign, Handle, Verify } from '../../lib/protocol/protocol.ts';
 import {
   enclosedOf,
   pathOfSource,
   type RevisionContent,
   sizeOf,
 } from '../../lib/sources/content.ts';
+import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
 
 /** Publishing yields to the event loop after this many bytes. Until it yields, the written bytes stay in memory about three times over. */

@@ -8,9 +8,9 @@ import { test } from 'node:test';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
-import type { Observed } from '../observe/observe.ts';
 import type { Progress, Restarts } from '../../lib/model/situation.ts';
-import { createLeaderCache, type Context } from '../runtime/context.ts';
+import type { Observed } from '../observe/observe.ts';
+import { type Context, createLeaderCache } from '../runtime/context.ts';
 import { restart } from './restart.ts';
 
 const AGENT = workloadId('DaemonSet', 'agent');

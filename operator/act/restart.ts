@@ -3,17 +3,17 @@
  * successor is Ready, and is deleted then, as in a rolling update.
  */
 
-import { isKube, KubeError } from '../../lib/kube/errors.ts';
-import { type KubeObject, pathIn, pathOf, PODS } from '../../lib/kube/client.ts';
-import type { CallOptions } from '../../lib/kube/transport.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
-import { messageForUser } from '../../lib/kube/jobs.ts';
-import type { Observed } from '../observe/observe.ts';
-import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
-import type { ActContext } from './act-context.ts';
-import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import { matches } from '../../lib/kube/selector.ts';
 import { withoutRenewed } from '../../lib/inject/pin.ts';
+import { type KubeObject, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { isKube, KubeError } from '../../lib/kube/errors.ts';
+import { messageForUser } from '../../lib/kube/jobs.ts';
+import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { matches } from '../../lib/kube/selector.ts';
+import type { CallOptions } from '../../lib/kube/transport.ts';
+import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
+import type { Observed } from '../observe/observe.ts';
+import type { ActContext } from './act-context.ts';
 
 /** The delay before a failed replacement is retried. No watch reports when it would be admitted. */
 const RETRY_MS: Millis = 5_000;

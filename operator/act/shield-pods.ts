@@ -5,13 +5,13 @@
  * workload's generation. After a later change, the webhook compares the template with the stored hold.
  */
 
+import { PODS, pathOf } from '../../lib/kube/client.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 import { REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Millis, Plan } from '../../lib/model/situation.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
-import { KubeError } from '../../lib/kube/errors.ts';
-import { pathOf, PODS } from '../../lib/kube/client.ts';
 
 /** A DaemonSet may have thousands of pods, and other policies wait for this worker. */
 const WRITES_PER_RECONCILE = 50;

@@ -10,10 +10,10 @@ import { createQueue, type Queue } from '../../lib/kube/queue.ts';
 import { removeBound } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/templates.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
+import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { findStoredHold } from '../../lib/policy/stored-holds.ts';
 import { isWebhookAway } from '../observe/installation/observe-webhook.ts';
 import type { ActContext } from './act-context.ts';
-import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { writeShield } from './shield-pods.ts';
 import { RETRY_MS } from './write-bounds.ts';
 

@@ -4,7 +4,7 @@
  * fail, only the controller can. Any change of a pod ends its backoff, so we annotate one.
  */
 
-import { pathOf, PODS } from '../../lib/kube/client.ts';
+import { PODS, pathOf } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
 import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';

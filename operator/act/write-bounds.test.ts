@@ -7,13 +7,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 import { parseBound } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/templates.ts';
-import type { ActContext } from './act-context.ts';
-import { writeSets } from './write-bounds.ts';
-import { sweepBounds } from './sweep-bounds.ts';
-import { KubeError } from '../../lib/kube/errors.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
+import type { ActContext } from './act-context.ts';
+import { sweepBounds } from './sweep-bounds.ts';
+import { writeSets } from './write-bounds.ts';
 
 const POLICY = aPolicy({ handle: { restart: {} } });
 const MINUTE_MS = 60_000;

@@ -4,18 +4,18 @@
  */
 
 import jsonPatch from 'fast-json-patch';
-import { KubeError } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/client.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 import {
   BOUND_LABEL,
   formatBound,
   REPLICA_SETS,
   SET_ANNOTATIONS,
 } from '../../lib/kube/replica-sets.ts';
-import type { Workload } from '../../lib/kube/workloads.ts';
 import type { Template } from '../../lib/kube/templates.ts';
-import type { Observed } from '../observe/observe.ts';
+import type { Workload } from '../../lib/kube/workloads.ts';
 import type { Millis, Plan, SetChange } from '../../lib/model/situation.ts';
+import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
 
 export const RETRY_MS: Millis = 2_000;

@@ -6,12 +6,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NOTHING_LISTED } from '../../lib/http/egress.ts';
-import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
-import type { Measure, Measurement } from '../../lib/model/situation.ts';
 import { type Bake, type Gate, type Outcome } from '../../lib/gates/gate.ts';
-import { createGates, keepMeasuring } from './measuring.ts';
 import { aBake, SINCE } from '../../lib/gates/testing/a-bake.ts';
+import { NOTHING_LISTED } from '../../lib/http/egress.ts';
+import type { Measure, Measurement } from '../../lib/model/situation.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
+import { createGates, keepMeasuring } from './measuring.ts';
 
 const HTTP = { http: [{ name: 'health', port: 80, path: '/health' }] };
 const BOTH = { http: [...HTTP.http, { name: 'more', port: 81, path: '/more' }] };

@@ -3,32 +3,32 @@
  * the time after a wave in which the gates are measured. This file runs those measurements in the background.
  */
 
+import { setImmediate } from 'node:timers/promises';
 import type { GatesSpec } from '../../crds/gates/gates.ts';
-import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
-import { createHttpClient, isAllowedAddress } from '../../lib/http/http-client.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type ErrorsEntry, errorsGate } from '../../lib/gates/errors/errors-gate.ts';
+import { createPageFinder } from '../../lib/gates/errors/pods/page-finder.ts';
+import {
+  type Bake,
+  type Gate,
+  type GateContext,
+  type Outcome,
+  unknown,
+} from '../../lib/gates/gate.ts';
+import { withRejectedReloads } from '../../lib/gates/refusal/rejected-reloads.ts';
+import { mapGates } from '../../lib/gates/table.ts';
 import {
   createHostCheck,
   createLocate,
   type EgressLists,
   restrictAsk,
 } from '../../lib/http/egress.ts';
-import {
-  type Bake,
-  type GateContext,
-  type Gate,
-  type Outcome,
-  unknown,
-} from '../../lib/gates/gate.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Measure, Measured, Measurement } from '../../lib/model/situation.ts';
-import { reasonOf } from '../../lib/text/one-line.ts';
-import { mapGates } from '../../lib/gates/table.ts';
-import { setImmediate } from 'node:timers/promises';
-import { createLimiter } from '../../lib/limits/limiters.ts';
+import { createHttpClient, isAllowedAddress } from '../../lib/http/http-client.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
-import { type ErrorsEntry, errorsGate } from '../../lib/gates/errors/errors-gate.ts';
-import { createPageFinder } from '../../lib/gates/errors/pods/page-finder.ts';
-import { withRejectedReloads } from '../../lib/gates/refusal/rejected-reloads.ts';
+import { createLimiter } from '../../lib/limits/limiters.ts';
+import type { Measure, Measured, Measurement } from '../../lib/model/situation.ts';
+import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
+import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBaselineKeeper } from './baseline-keeper.ts';
 import { withStableMeasured } from './measure-stable.ts';
 

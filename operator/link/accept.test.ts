@@ -12,9 +12,10 @@ import { connect } from 'node:net';
 import { test } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { WebSocket } from 'ws';
-import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { issue } from '../../lib/pki/certificates.ts';
-import type { Review } from './token-review.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
+import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
+import { createRefusalLog } from './accept.ts';
 import { GOODBYE_MS } from './pod-stream.ts';
 import {
   anAssignment,
@@ -27,8 +28,7 @@ import {
   tokenOf,
   until,
 } from './testing/a-link.ts';
-import { createRefusalLog } from './accept.ts';
-import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
+import type { Review } from './token-review.ts';
 
 const noBytes = () => Buffer.alloc(0);
 

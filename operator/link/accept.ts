@@ -5,17 +5,17 @@ import { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { LINK_PATH, SUBPROTOCOL, GROUPS } from '../../lib/protocol/protocol.ts';
-import { type Authenticate, linkAddress } from './authenticate.ts';
-import type { LinkPod } from './token-review.ts';
+import { LISTENER_LIMITS, type Limits } from '../../lib/http/connection-queue.ts';
+import { createListener } from '../../lib/http/listener.ts';
+import { type RequestHead, readHead, sendAnswer } from '../../lib/http/request-head.ts';
+import { createBucket, createBuckets } from '../../lib/limits/limiters.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
-import { type Counters, type Refusal, REFUSALS } from './counters.ts';
-import { type Limits, LISTENER_LIMITS } from '../../lib/http/connection-queue.ts';
-import { createListener } from '../../lib/http/listener.ts';
-import { readHead, type RequestHead, sendAnswer } from '../../lib/http/request-head.ts';
+import { GROUPS, LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
+import { type Authenticate, linkAddress } from './authenticate.ts';
+import { type Counters, REFUSALS, type Refusal } from './counters.ts';
 import { MAX_FRAME_BYTES } from './sidecar-frames.ts';
-import { createBucket, createBuckets } from '../../lib/limits/limiters.ts';
+import type { LinkPod } from './token-review.ts';
 
 export type AcceptOptions = {
   /** Default: all addresses. */

@@ -5,7 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import { createAuthenticator } from './authenticate.ts';
+import { aPod, tokenOf } from './testing/a-link.ts';
 import {
   type LinkPod,
   parseTokenReview,
@@ -13,8 +15,6 @@ import {
   type TokenReview,
   tokenReview,
 } from './token-review.ts';
-import { aPod, tokenOf } from './testing/a-link.ts';
-import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 const MINUTE = 60_000;
 

@@ -4,9 +4,9 @@ import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { createBucket, createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import type { Counters } from './counters.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
 import { parseJson } from '../../lib/text/json.ts';
+import type { Counters } from './counters.ts';
 import type { AuthResult, LinkPod, Review } from './token-review.ts';
 import { type SignatureOptions, withSignatureCheck } from './token-signatures.ts';
 

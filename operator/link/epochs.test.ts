@@ -5,9 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import type { Epoch } from '../../lib/protocol/protocol.ts';
 import { createEpoch } from './epochs.ts';
-import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 const settled = () => new Promise(setImmediate);
 

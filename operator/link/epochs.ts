@@ -5,12 +5,12 @@
  * their highest epoch, and the leader then raises the Lease above it. A sidecar may lie, so a report is believed only within limits.
  */
 
-import { type Epoch, compareEpochs } from '../../lib/protocol/protocol.ts';
-import type { LinkPod } from './token-review.ts';
-import type { Log, Cancel, Clock } from '../../lib/process/process.ts';
-import type { Counters } from './counters.ts';
 import type { Election } from '../../lib/kube/lease.ts';
 import { createBucket } from '../../lib/limits/limiters.ts';
+import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
+import { compareEpochs, type Epoch } from '../../lib/protocol/protocol.ts';
+import type { Counters } from './counters.ts';
+import type { LinkPod } from './token-review.ts';
 
 export type SeenEpochs = ReturnType<typeof createSeenEpochs>;
 

@@ -7,9 +7,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
+import { KEEPALIVE_MS } from '../../lib/http/listener.ts';
 import { PING_MS } from '../../lib/protocol/protocol.ts';
 import { keepaliveIn } from '../../test/support/keepalive.ts';
-import { KEEPALIVE_MS } from '../../lib/http/listener.ts';
 import { aHello, aLink, aSidecar, tokenOf, until } from './testing/a-link.ts';
 
 test('a sidecar that does not answer a ping within half the interval is disconnected and reported as away', async () => {

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GateQuestion } from '../../lib/protocol/protocol.ts';
-import { aLink } from './testing/a-link.ts';
 import { PLAIN_HTTP } from '../../sidecar/handles/frame-fields.ts';
+import { aLink } from './testing/a-link.ts';
 
 const question = { port: 9090, path: '/health', access: PLAIN_HTTP, timeoutMs: 5_000 };
 

@@ -5,22 +5,22 @@
 
 import { once } from 'node:events';
 import type { WebSocket } from 'ws';
-import { accept, type AcceptOptions } from './accept.ts';
 import { createAllowance } from '../../lib/limits/limiters.ts';
-import { createAuthenticator, type AuthenticateOptions, type WatchedPod } from './authenticate.ts';
-import type { LinkPod } from './token-review.ts';
 import { type Clock, machineClock } from '../../lib/process/process.ts';
-import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
-import { createAssignmentEncoder } from './encode-assignments.ts';
-import { createFileLists, createTransferTurns } from './send-files.ts';
-import { createRoster, type RosterOptions, type Roster } from './roster.ts';
-import { createSession, GOODBYE_MS, MAX_WAITING_BYTES } from './pod-stream.ts';
 import {
-  type GateQuestion,
   type GateAnswer,
   type GateFault,
+  type GateQuestion,
   PING_MS,
 } from '../../lib/protocol/protocol.ts';
+import { type AcceptOptions, accept } from './accept.ts';
+import { type AuthenticateOptions, createAuthenticator, type WatchedPod } from './authenticate.ts';
+import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
+import { createAssignmentEncoder } from './encode-assignments.ts';
+import { createSession, GOODBYE_MS, MAX_WAITING_BYTES } from './pod-stream.ts';
+import { createRoster, type Roster, type RosterOptions } from './roster.ts';
+import { createFileLists, createTransferTurns } from './send-files.ts';
+import type { LinkPod } from './token-review.ts';
 
 export type Link = Awaited<ReturnType<typeof createLink>>;
 

@@ -8,6 +8,7 @@ import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { test } from 'node:test';
+import { ALLOWED } from '../../lib/limits/limiters.ts';
 import {
   type Ack,
   type Assign,
@@ -17,7 +18,6 @@ import {
   inOrder,
 } from '../../lib/protocol/protocol.ts';
 import type { Link } from './link.ts';
-import { ALLOWED } from '../../lib/limits/limiters.ts';
 import { aHello, aLink, anAssignment, type aSidecar, until } from './testing/a-link.ts';
 
 const noBytes = () => {

@@ -9,26 +9,27 @@
  */
 
 import type { WebSocket } from 'ws';
+import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import {
   type Ack,
+  type Assign,
   type Check,
   type Checked,
-  type GateAnswer,
-  type Assign,
+  compareEpochs,
   type Epoch,
   type FileEntry,
   type FromOperator,
   type FromSidecar,
-  type Hello,
+  type GateAnswer,
   type GateQuestion,
+  type Hello,
   type Serving,
   type Try,
   type Want,
-  compareEpochs,
 } from '../../lib/protocol/protocol.ts';
-import type { LinkPod } from './token-review.ts';
-import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
-import { type Counters, type Ending, ENDINGS } from './counters.ts';
+import { type Counters, ENDINGS, type Ending } from './counters.ts';
+import type { EncodeAssignment } from './encode-assignments.ts';
+import { isSameTry } from './report.ts';
 import {
   type BytesOf,
   type FileList,
@@ -36,12 +37,11 @@ import {
   framesOf,
   type ListOf,
   piecesOf,
-  transfer,
   type TransferTurn,
+  transfer,
 } from './send-files.ts';
-import type { EncodeAssignment } from './encode-assignments.ts';
 import { parseFrame } from './sidecar-frames.ts';
-import { isSameTry } from './report.ts';
+import type { LinkPod } from './token-review.ts';
 
 export type Session = ReturnType<typeof createSession>;
 

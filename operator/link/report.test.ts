@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, Assign, Hello } from '../../lib/protocol/protocol.ts';
-import { afterAck, afterHello, afterDisconnect, type Report, afterAssign } from './report.ts';
+import { afterAck, afterAssign, afterDisconnect, afterHello, type Report } from './report.ts';
 import { aHello, anAssignment } from './testing/a-link.ts';
 
 type TestAssignment = ReturnType<typeof anAssignment>;

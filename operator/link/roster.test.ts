@@ -6,11 +6,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Ack, Assign, Epoch, Hello } from '../../lib/protocol/protocol.ts';
-import { createRoster, type StreamEvents, type Assignment } from './roster.ts';
-import type { Session } from './pod-stream.ts';
-import { aHello, anAssignment, aPod } from './testing/a-link.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
+import type { Ack, Assign, Epoch, Hello } from '../../lib/protocol/protocol.ts';
+import type { Session } from './pod-stream.ts';
+import { type Assignment, createRoster, type StreamEvents } from './roster.ts';
+import { aHello, anAssignment, aPod } from './testing/a-link.ts';
 
 const r1 = anAssignment('r1', { conf: 'one' }, { attempt: '1.1' });
 const r2 = anAssignment('r2', { conf: 'two' }, { attempt: '2.1' });

@@ -5,6 +5,7 @@
  */
 
 import { hash } from 'node:crypto';
+import type { Clock, Log } from '../../lib/process/process.ts';
 import {
   type Ack,
   type Assign,
@@ -18,20 +19,8 @@ import {
   type Serving,
   type Try,
 } from '../../lib/protocol/protocol.ts';
-import type { Clock, Log } from '../../lib/process/process.ts';
-import type { LinkPod } from './token-review.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
-import type { Session } from './pod-stream.ts';
-import {
-  isSameTry,
-  type Report,
-  afterDisconnect,
-  afterAssign,
-  afterHello,
-  isNews,
-  afterAck,
-  afterServing,
-} from './report.ts';
+import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
 import {
   type CheckedPod,
   readFault,
@@ -39,9 +28,20 @@ import {
   requestCheck,
   sendCheck,
 } from './handle-check.ts';
-import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
+import type { Session } from './pod-stream.ts';
+import {
+  afterAck,
+  afterAssign,
+  afterDisconnect,
+  afterHello,
+  afterServing,
+  isNews,
+  isSameTry,
+  type Report,
+} from './report.ts';
 import { createRoutineLog, type LogRoutine } from './routine-log.ts';
 import { type BytesOf, isLong } from './send-files.ts';
+import type { LinkPod } from './token-review.ts';
 
 export type RosterOptions = {
   readonly clock: Pick<Clock, 'now'>;

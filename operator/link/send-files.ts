@@ -5,9 +5,9 @@
 
 import { hash } from 'node:crypto';
 import type { WebSocket } from 'ws';
-import { type Assign, CHUNK_BYTES, type FileEntry, inOrder } from '../../lib/protocol/protocol.ts';
-import type { Clock } from '../../lib/process/process.ts';
 import { createLimiter, type Limit } from '../../lib/limits/limiters.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import { type Assign, CHUNK_BYTES, type FileEntry, inOrder } from '../../lib/protocol/protocol.ts';
 
 export type BytesOf = (file: FileEntry) => Promise<Buffer> | Buffer;
 

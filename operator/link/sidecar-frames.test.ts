@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, FromSidecar, Want } from '../../lib/protocol/protocol.ts';
-import { parseFrame } from './sidecar-frames.ts';
 import { escaped } from '../../lib/text/one-line.ts';
+import { parseFrame } from './sidecar-frames.ts';
 import { aHello, anAssignment } from './testing/a-link.ts';
 
 const { content } = anAssignment('r1', { conf: 'one' });

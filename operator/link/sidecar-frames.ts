@@ -5,9 +5,9 @@ import { LOGIN_FAULTS } from '../../crds/access.ts';
 import {
   type Ack,
   type Checked,
-  type GateAnswer,
   type Epoch,
   type FromSidecar,
+  type GateAnswer,
   type Hello,
   MAX_REVISION_FILES,
   PROOFS,
@@ -16,9 +16,9 @@ import {
   type SourcePath,
   type Want,
 } from '../../lib/protocol/protocol.ts';
-import { MAX_NAMED } from './send-files.ts';
+import { isObject, parseJson } from '../../lib/text/json.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
-import { parseJson, isObject } from '../../lib/text/json.ts';
+import { MAX_NAMED } from './send-files.ts';
 
 /** A text frame from a sidecar. Sidecars are not trusted, so every field is checked, and texts are cut and escaped. */
 export type ParsedFrame =

@@ -1,17 +1,17 @@
 /** Finds the problem that keeps a policy's sources from rolling out. Preflight, the check of an edit before any pod gets it, comes last. */
 
-import { hasReason } from '../../lib/inject/claim.ts';
 import type { Checker } from '../../crds/preflight.ts';
 import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import type { ObserveContext } from './observe-context.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { missingOptIn } from './installation/rights.ts';
+import type { ObserveContext } from './observe-context.ts';
 import { OVER_BUDGET } from './revisions/contents.ts';
-import { heldBy, heldByPreflight } from './sources/edits.ts';
-import type { Workloads } from './workloads/observe-workloads.ts';
-import type { Listed, LiveContent } from './sources/observe-sources.ts';
 import type { StoredRevisions } from './revisions/observe-revisions.ts';
+import { heldBy, heldByPreflight } from './sources/edits.ts';
+import type { Listed, LiveContent } from './sources/observe-sources.ts';
+import type { Workloads } from './workloads/observe-workloads.ts';
 
 /** What a reconcile has read, and the time after the last read. */
 export type Readings = {

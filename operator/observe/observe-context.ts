@@ -1,14 +1,18 @@
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ReloadRequest } from '../../crds/reload-request.ts';
 import type { ConfigShape } from '../../lib/delivery/config-shape.ts';
 import type { Refusals } from '../../lib/kube/kube-events.ts';
 import type { DisruptionBudget } from '../../lib/kube/namespace-limits.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Store } from '../../lib/kube/reflector.ts';
 import type { Scales } from '../../lib/kube/scales.ts';
-import type { Workload } from '../../lib/kube/workloads.ts';
 import type { Template } from '../../lib/kube/templates.ts';
+import type { WorkloadId } from '../../lib/kube/workload-id.ts';
+import type { Workload } from '../../lib/kube/workloads.ts';
 import type { Expiring } from '../../lib/limits/limiters.ts';
+import type { Millis } from '../../lib/model/situation.ts';
+import type { FleetLabels } from '../../lib/policy/fleet-membership.ts';
 import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { ClassLookup, PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Checks } from '../../lib/preflight/preflight.ts';
@@ -19,16 +23,12 @@ import type { Revisions } from '../../lib/sources/revisions.ts';
 import type { Stables } from '../../lib/sources/stable.ts';
 import type { Gates } from '../gates/measuring.ts';
 import type { Link } from '../link/link.ts';
+import type { Burst } from '../plan/holds/index.ts';
+import type { Slots } from '../webhook/slots/slots.ts';
+import type { WebhookHealth } from './installation/observe-webhook.ts';
+import type { Sees } from './installation/rights.ts';
 import type { Discovery } from './sources/discover.ts';
 import type { Changes } from './sources/edit-times.ts';
-import type { Burst } from '../plan/holds/index.ts';
-import type { Sees } from './installation/rights.ts';
-import type { Millis } from '../../lib/model/situation.ts';
-import type { WebhookHealth } from './installation/observe-webhook.ts';
-import type { Slots } from '../webhook/slots/slots.ts';
-import type { FleetLabels } from '../../lib/policy/fleet-membership.ts';
-import type { WorkloadId } from '../../lib/kube/workload-id.ts';
-import type { ReloadRequest } from '../../crds/reload-request.ts';
 
 /**
  * What `observe/` needs of the leader.

@@ -3,26 +3,26 @@
  * In a progress, `actions` lists the acknowledged actions of people, and `verb` is the action: pause, abort, approve or promote.
  */
 
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { withoutHash } from '../../crds/source.ts';
+import type { KubeObject } from '../../lib/kube/client.ts';
+import { type Event, emitEvent } from '../../lib/kube/kube-events.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { WORKLOADS } from '../../lib/kube/workloads.ts';
 import { DELIVERY_REASONS, sayHowToUndoLive } from '../../lib/model/delivery.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
-import { emitEvent, type Event } from '../../lib/kube/kube-events.ts';
-import type { Acknowledged, Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
+import type { Acknowledged, Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { sayAction, sayStart } from '../../lib/model/words.ts';
 import { nameRollout } from '../../lib/policy/prose.ts';
-import { sayRequest } from '../observe/policies/actions-and-requests.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { withoutHash } from '../../crds/source.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
-import { isTargetPod, whyWithoutSidecar } from '../observe/pods/selected-pods.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import type { KubeObject } from '../../lib/kube/client.ts';
-import type { Observed } from '../observe/observe.ts';
-import type { ReportContext } from './report-context.ts';
-import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { sourcePath } from '../../lib/sources/source-kinds.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import type { Observed } from '../observe/observe.ts';
+import { isTargetPod, whyWithoutSidecar } from '../observe/pods/selected-pods.ts';
+import { sayRequest } from '../observe/policies/actions-and-requests.ts';
 import { editedSources } from '../observe/sources/edits.ts';
-import { WORKLOADS } from '../../lib/kube/workloads.ts';
+import type { ReportContext } from './report-context.ts';
 
 /** A selector may match any number of workloads. */
 const MAX_WARNED_WORKLOADS = 10;

@@ -1,9 +1,9 @@
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Quota } from '../../lib/kube/namespace-limits.ts';
 import type { Expiring } from '../../lib/limits/limiters.ts';
-import type { ObserveContext, ObserveCache } from '../observe/observe-context.ts';
-import type { Rights } from '../observe/installation/rights.ts';
 import type { Millis } from '../../lib/model/situation.ts';
+import type { Rights } from '../observe/installation/rights.ts';
+import type { ObserveCache, ObserveContext } from '../observe/observe-context.ts';
 import type { FailedLog, PodsOnCandidate } from './history/reload-status.ts';
 
 /** What `report/` needs of the leader. */

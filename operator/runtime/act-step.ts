@@ -1,15 +1,15 @@
 /** The fifth step of a reconcile: it carries out the plan. */
 
-import { earliest } from '../../lib/model/words.ts';
-import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan } from '../../lib/model/situation.ts';
+import { earliest } from '../../lib/model/words.ts';
+import { policyIn } from '../../lib/policy/read-policy.ts';
 import { checkHandles } from '../act/check-handles.ts';
 import { publish } from '../act/publish.ts';
-import { policyIn } from '../../lib/policy/read-policy.ts';
-import { RETRY_MS, writeSets } from '../act/write-bounds.ts';
 import { restart } from '../act/restart.ts';
-import type { Context } from './context.ts';
 import { shieldPods } from '../act/shield-pods.ts';
+import { RETRY_MS, writeSets } from '../act/write-bounds.ts';
+import type { Observed } from '../observe/observe.ts';
+import type { Context } from './context.ts';
 
 /** Sends assignments to sidecars, or replaces pods. Returns when to try again if the API server refused, or null. */
 export async function act(

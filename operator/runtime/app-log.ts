@@ -5,11 +5,11 @@
 
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import type { Observed } from '../observe/observe.ts';
-import type { Measured, TargetPod, Progress } from '../../lib/model/situation.ts';
-import type { Context } from './context.ts';
 import { readFailedLog } from '../../lib/kube/pod-log.ts';
+import type { Measured, Progress, TargetPod } from '../../lib/model/situation.ts';
 import { encryptLog } from '../../lib/policy/encrypted-log.ts';
+import type { Observed } from '../observe/observe.ts';
+import type { Context } from './context.ts';
 import { findNewFailure } from './new-failure.ts';
 
 /**

@@ -1,21 +1,21 @@
 /** The dependencies of a reconcile, and the cache that the leader keeps between reconciles. */
 
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { AppLog } from '../../lib/kube/pod-log.ts';
+import { createExpiring } from '../../lib/limits/limiters.ts';
+import type { Millis } from '../../lib/model/situation.ts';
 import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { ActContext } from '../act/act-context.ts';
+import type { ProbeLookup } from '../act/rollout-notes.ts';
+import type { ObserveContext } from '../observe/observe-context.ts';
+import type { Fleets } from '../observe/policies/fleets.ts';
 import type { Changes } from '../observe/sources/edit-times.ts';
 import type { Burst } from '../plan/holds/index.ts';
-import type { Fleets } from '../observe/policies/fleets.ts';
-import type { ObserveContext } from '../observe/observe-context.ts';
-import type { Millis } from '../../lib/model/situation.ts';
-import type { AppLog } from '../../lib/kube/pod-log.ts';
 import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';
 import type { ReportContext } from '../report/report-context.ts';
 import type { Stage } from '../report/traces/spans.ts';
-import { createExpiring } from '../../lib/limits/limiters.ts';
-import type { ProbeLookup } from '../act/rollout-notes.ts';
 
 /**
  * The dependencies of a reconcile: all that its steps need.

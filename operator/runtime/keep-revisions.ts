@@ -1,11 +1,11 @@
 /** Stores stable and the candidate as immutable copies, before any pod is given them. */
 
+import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 import type { Progress, Source } from '../../lib/model/situation.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
-import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import { copyNames } from '../report/history/copy-references.ts';
 import type { Context } from './context.ts';
 

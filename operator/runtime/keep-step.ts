@@ -1,11 +1,11 @@
 /** The third step of a reconcile: it stores all that has to exist before the status is written. */
 
-import { forgetKept } from '../report/history/forget-kept.ts';
-import type { Observed } from '../observe/observe.ts';
-import { keepFailedLog } from './app-log.ts';
-import { lookUpFailedProbe } from './probe-lookup.ts';
-import { plan } from '../plan/steps/index.ts';
 import type { Millis, Plan } from '../../lib/model/situation.ts';
+import type { Observed } from '../observe/observe.ts';
+import { plan } from '../plan/steps/index.ts';
+import { forgetKept } from '../report/history/forget-kept.ts';
+import { keepFailedLog } from './app-log.ts';
+import type { Context } from './context.ts';
 import {
   asSourceFault,
   keepRevisions,
@@ -13,7 +13,7 @@ import {
   usesSidecars,
   withPinnableSources,
 } from './keep-revisions.ts';
-import type { Context } from './context.ts';
+import { lookUpFailedProbe } from './probe-lookup.ts';
 
 export type Proposal = { readonly observed: Observed; readonly planned: Plan };
 

@@ -7,28 +7,28 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import pLimit from 'p-limit';
 import { RE2JS } from 're2js';
-import type { Reload } from '../../crds/reload.ts';
 import { expression, isSlowToCompile } from '../../crds/re2.ts';
+import type { Reload } from '../../crds/reload.ts';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { stripBudget } from '../../lib/kube/namespace-limits.ts';
 import { expressionOf } from '../../lib/gates/http/http.ts';
-import { firstLine } from '../../lib/text/one-line.ts';
+import { stripBudget } from '../../lib/kube/namespace-limits.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { stripWorkload } from '../../lib/kube/workloads.ts';
 import type { Selector } from '../../lib/kube/selector.ts';
-import { budgetsOver } from '../observe/pods/selected-pods.ts';
-import { findConflict } from '../observe/policies/other-policies.ts';
+import { stripWorkload } from '../../lib/kube/workloads.ts';
+import { lastReloadOf, MAX_RELOADS, reloadsOf } from '../../lib/policy/policy-reloads.ts';
 import {
   MAX_CONDITIONS,
   MAX_SPEC_BYTES,
   type PolicyEntry,
   readPolicy,
 } from '../../lib/policy/read-policy.ts';
-import { lastReloadOf, MAX_RELOADS, reloadsOf } from '../../lib/policy/policy-reloads.ts';
-import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { sourceReader } from '../../lib/sources/read.ts';
 import { MAX_KEYS } from '../../lib/sources/source-kinds.ts';
+import { firstLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { budgetsOver } from '../observe/pods/selected-pods.ts';
+import { findConflict } from '../observe/policies/other-policies.ts';
+import { aPolicy } from '../report/history/testing/a-shop.ts';
 
 const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 };
 const many = <T>(count: number, make: (i: number) => T): T[] =>

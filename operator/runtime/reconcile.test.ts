@@ -2,22 +2,22 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Handle } from '../../crds/handles/handle.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { Handle } from '../../crds/handles/handle.ts';
-import type { StableOwner } from '../../lib/sources/stable.ts';
-import type { Offer } from '../webhook/slots/slots.ts';
-import { SecretsUnknownError, SEES_ALL } from '../observe/installation/rights.ts';
-import type { RevisionContent } from '../../lib/sources/content.ts';
-import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
-import { stripTemplate } from '../../lib/kube/templates.ts';
 import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
-import { createLoop } from './leader/loop.ts';
-import { rememberedIn, revisionInStatus } from '../../lib/policy/policy-status.ts';
+import { stripTemplate } from '../../lib/kube/templates.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
+import { rememberedIn, revisionInStatus } from '../../lib/policy/policy-status.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
+import type { StableOwner } from '../../lib/sources/stable.ts';
+import { contentOf } from '../../lib/sources/testing/a-store.ts';
+import { SEES_ALL, SecretsUnknownError } from '../observe/installation/rights.ts';
+import type { Offer } from '../webhook/slots/slots.ts';
 import { createSlots } from '../webhook/slots/slots.ts';
-import { NOW, r1, r2, REVERTED, setUp, statusEntryOf } from './testing/a-leader.ts';
+import { createLoop } from './leader/loop.ts';
+import { NOW, REVERTED, r1, r2, setUp, statusEntryOf } from './testing/a-leader.ts';
 
 test('a rollout’s end is counted once, though its Reload cannot be written at first', async () => {
   const { reconcileOnce, countedOutcomes, failReloadWrites } = setUp();

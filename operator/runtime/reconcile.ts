@@ -1,21 +1,21 @@
 /** One reconcile of a policy: observe, plan, keep, record, act and report. ARCHITECTURE.md explains each step. */
 
 import { isGenerated } from '../../lib/inject/claim.ts';
-import { earliest } from '../../lib/model/words.ts';
-import { type Observed, observe } from '../observe/observe.ts';
-import { withLogCommands } from './app-log.ts';
-import { isTooEarlyToResume, plan } from '../plan/steps/index.ts';
 import type { Millis } from '../../lib/model/situation.ts';
-import { nextRenewalAt } from '../act/renew-holds.ts';
+import { earliest } from '../../lib/model/words.ts';
 import { record } from '../act/record.ts';
+import { nextRenewalAt } from '../act/renew-holds.ts';
 import { RETRY_MS } from '../act/write-bounds.ts';
-import { withoutStaleRequests } from './stale-requests.ts';
 import { SecretsUnknownError } from '../observe/installation/rights.ts';
-import { awaitSecrets, holdUnreadable, stayOff } from './unreadable-state.ts';
-import type { Context } from './context.ts';
+import { type Observed, observe } from '../observe/observe.ts';
+import { isTooEarlyToResume, plan } from '../plan/steps/index.ts';
 import { act, markUnfinished } from './act-step.ts';
-import { keep, prepareNamespace, type Proposal } from './keep-step.ts';
+import { withLogCommands } from './app-log.ts';
+import type { Context } from './context.ts';
+import { keep, type Proposal, prepareNamespace } from './keep-step.ts';
 import { reportChange, reportState } from './report-step.ts';
+import { withoutStaleRequests } from './stale-requests.ts';
+import { awaitSecrets, holdUnreadable, stayOff } from './unreadable-state.ts';
 
 /** A stored copy of a source cannot be deleted while a terminating pod refers to it. The deletion is tried again after this time. */
 const CLEANUP_RETRY_MS: Millis = 2_000;

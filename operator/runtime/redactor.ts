@@ -4,11 +4,11 @@
  * or reported.
  */
 
-import { mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
 import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { createBuckets } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
+import { mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
 import type { Watches } from './watches/watches.ts';
 
 /**

@@ -1,35 +1,35 @@
 /** The last step of a reconcile: it tells people and tools what has happened. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { takeSnapshot } from '../report/metrics/policy-metrics.ts';
-import { keepHistory } from '../report/history/history.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { keyOf } from '../../lib/kube/cache.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
-import type { Observed } from '../observe/observe.ts';
-import { encryptFailedLog } from './app-log.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import type { Plan } from '../../lib/model/situation.ts';
+import { toProse } from '../../lib/policy/prose.ts';
+import { editorOfRevision } from '../../lib/sources/read.ts';
+import type { Recorded } from '../act/record.ts';
+import { removeFailed } from '../act/restart.ts';
+import type { Observed } from '../observe/observe.ts';
 import {
+  alarmEvents,
   emitLeftOut,
   emitOnEditedSources,
   emitOnWorkloads,
-  alarmEvents,
   madeLiveEvents,
   mistakeEvents,
-  skippedStageEvents,
   newlyAcknowledged,
+  skippedStageEvents,
   transitionsOf,
 } from '../report/events.ts';
-import type { Recorded } from '../act/record.ts';
-import { removeFailed } from '../act/restart.ts';
-import { editorOfRevision } from '../../lib/sources/read.ts';
-import { rolloutSpans, stageOf } from '../report/traces/spans.ts';
-import { writeStableCopies } from './stable-copies.ts';
-import type { Context } from './context.ts';
-import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { answerRequests } from '../report/history/answer-requests.ts';
-import { toProse } from '../../lib/policy/prose.ts';
-import { keyOf } from '../../lib/kube/cache.ts';
+import { keepHistory } from '../report/history/history.ts';
+import { takeSnapshot } from '../report/metrics/policy-metrics.ts';
+import { rolloutSpans, stageOf } from '../report/traces/spans.ts';
+import { encryptFailedLog } from './app-log.ts';
+import type { Context } from './context.ts';
 import type { Proposal } from './keep-step.ts';
+import { writeStableCopies } from './stable-copies.ts';
 
 /** Passes the recorded change on. The next reconcile does not see it as a change any more. */
 export async function reportChange(

@@ -6,10 +6,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadRequest } from '../../crds/reload-request.ts';
-import { findByName, pathIn, POLICIES, requestsAt } from '../../lib/kube/client.ts';
+import { findByName, POLICIES, pathIn, requestsAt } from '../../lib/kube/client.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import { isOpen, readActions, requestName } from '../observe/policies/actions-and-requests.ts';
 import type { Observed } from '../observe/observe.ts';
+import { isOpen, readActions, requestName } from '../observe/policies/actions-and-requests.ts';
 import type { Context } from './context.ts';
 
 /** Checks the observed requests against the API server. If a watch is behind, they wait for its next event. */

@@ -10,11 +10,11 @@ import { MEMORY_VERSION } from '../../crds/memory.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
-import { createLeaderCache } from './context.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { type PolicyEntry, readPolicy } from '../../lib/policy/read-policy.ts';
 import { createSlots } from '../webhook/slots/slots.ts';
 import type { Context } from './context.ts';
+import { createLeaderCache } from './context.ts';
 import { reconcile } from './reconcile.ts';
 
 const NEWER: ReloadPolicyStatus = {

@@ -6,22 +6,22 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
-import { type ReloadPolicyStatus, stableIn } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type ReloadPolicyStatus, stableIn } from '../../crds/reload-policy-status.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
+import { withoutRenewed } from '../../lib/inject/pin.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
-import { REASONS_MAX } from '../../lib/policy/policy-status.ts';
-import { cut } from '../../lib/text/cut.ts';
 import { sayNextCommand } from '../../lib/model/next-command.ts';
+import { toPublicReason } from '../../lib/model/public-reasons.ts';
 import { sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis } from '../../lib/model/situation.ts';
+import { REASONS_MAX } from '../../lib/policy/policy-status.ts';
+import { cut } from '../../lib/text/cut.ts';
 import type { SecretsUnknownError } from '../observe/installation/rights.ts';
 import { selectedPods, sidecarsIn } from '../observe/pods/selected-pods.ts';
 import { SWITCHED_OFF } from '../report/metrics/policy-metrics.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
 import type { Context } from './context.ts';
-import { withoutRenewed } from '../../lib/inject/pin.ts';
-import { toPublicReason } from '../../lib/model/public-reasons.ts';
 
 type Fault =
   | { readonly reason: 'StateUnreadable' | 'SecretsUnreadable'; readonly text: string }

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import jsonPatch, { type Operation } from 'fast-json-patch';
-import { buildResponse, parseReview, patchOf } from './admission-review.ts';
 import { answerIn, aPod, aReview } from '../../lib/inject/testing/a-review.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { buildResponse, parseReview, patchOf } from './admission-review.ts';
 
 test('the namespace comes from the request, because a pod from a controller has none', () => {
   assert.deepEqual(parseReview(aReview()), {

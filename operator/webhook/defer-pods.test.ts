@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { aReview, answerIn } from '../../lib/inject/testing/a-review.ts';
+import { answerIn, aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';

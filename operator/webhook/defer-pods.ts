@@ -5,9 +5,9 @@
  * See docs/design/decisions/0015-first-pods-are-deferred.md.
  */
 
-import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { identify } from '../../lib/inject/claim.ts';
+import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
 import { controllerUid } from '../../lib/kube/pod-marks.ts';
 import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { selects } from '../../lib/kube/selector.ts';

@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { heldBytes } from '../../test/support/held-bytes.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
+import { heldBytes } from '../../test/support/held-bytes.ts';
 import { createBoundedWait } from './find-policies.ts';
 
 test('an expired wait does not retain the large string that its name was sliced from', async () => {

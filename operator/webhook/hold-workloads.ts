@@ -14,18 +14,18 @@
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy, hasReason, identify } from '../../lib/inject/claim.ts';
-import { type Kube, findTrueCondition } from '../../lib/kube/client.ts';
+import { findTrueCondition, type Kube } from '../../lib/kube/client.ts';
+import { controllerUid, REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import type { RawPod } from '../../lib/kube/pods.ts';
 import { BOUND_LABEL, boundedSize, formatBound, isFloor } from '../../lib/kube/replica-sets.ts';
 import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/templates.ts';
-import { findStoredHold, hasExpired, holdsTemplate } from '../../lib/policy/stored-holds.ts';
-import type { Bound } from '../../lib/model/situation.ts';
-import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
-import { parseJson } from '../../lib/text/json.ts';
-import { type AskFailing, type AskHold, isReportedFailing } from './slots/ask-slot.ts';
-import type { RawPod } from '../../lib/kube/pods.ts';
 import { ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
+import type { Bound } from '../../lib/model/situation.ts';
+import { findStoredHold, hasExpired, holdsTemplate } from '../../lib/policy/stored-holds.ts';
+import { parseJson } from '../../lib/text/json.ts';
+import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
 import { isAtZero, readOwner, readReplacingOwner } from './read-owner.ts';
-import { controllerUid, REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import { type AskFailing, type AskHold, isReportedFailing } from './slots/ask-slot.ts';
 
 type HoldingOptions = {
   readonly askHold: AskHold;

@@ -1,11 +1,11 @@
 /** The Secret through which the leader gives the webhook its certificate, our CA, and the token for calls to the leader. */
 
 import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
-import { type Kube, pathIn, type KubeObject, SECRETS } from '../../lib/kube/client.ts';
+import { type Kube, type KubeObject, pathIn, SECRETS } from '../../lib/kube/client.ts';
 import { reflect } from '../../lib/kube/reflector.ts';
+import { decodeSecret, type Secret, type SecretTexts } from '../../lib/kube/secret-keys.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { decodeSecret, type Secret, type SecretTexts } from '../../lib/kube/secret-keys.ts';
 
 /** The keys that the leader writes beside `tls.crt` and `tls.key`: the CA of the leader's certificate, and the webhook's bearer token. */
 export const CA = 'ca.crt';

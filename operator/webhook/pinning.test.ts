@@ -5,10 +5,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import type { SlotQuestion } from './slots/ask-slot.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { createPinning } from './pinning.ts';
+import type { SlotQuestion } from './slots/ask-slot.ts';
 
 const policy = aPolicy({
   sources: [{ configMap: { name: 'web', keys: ['a', 'b'] } }],

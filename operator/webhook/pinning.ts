@@ -4,10 +4,10 @@
  * id by which the leader recognizes the pod later.
  */
 
-import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
-import { ANSWER_MS, type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
-import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
+import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
+import { exemptedBy } from '../../lib/inject/eligibility.ts';
 import {
   checkPinnable,
   type PinOptions,
@@ -15,16 +15,16 @@ import {
   REVISION_ANNOTATION,
   withoutRenewed,
 } from '../../lib/inject/pin.ts';
-import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
-import { Problem } from '../../lib/text/problem.ts';
-import type { ReadSpec } from './read-spec.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
 import { controllerUid, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import { exemptedBy } from '../../lib/inject/eligibility.ts';
-import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
-import { progressOf } from '../../lib/policy/policy-status.ts';
-import { startWithoutLeader } from '../plan/releases/index.ts';
+import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { templateOf } from '../../lib/kube/templates.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
+import { progressOf } from '../../lib/policy/policy-status.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { startWithoutLeader } from '../plan/releases/index.ts';
+import type { ReadSpec } from './read-spec.ts';
+import { ANSWER_MS, type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
 
 export type PinningOptions = {
   readonly askSlot: AskSlot;

@@ -7,11 +7,11 @@ import { digestTemplate } from '../../lib/kube/template-digests.ts';
 import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/templates.ts';
 import type { WorkloadId } from '../../lib/kube/workload-id.ts';
 import {
+  BUILT_IN_WORKLOADS,
   isScaledAway,
   type RawWorkload,
   stripWorkload,
   type Workload,
-  BUILT_IN_WORKLOADS,
 } from '../../lib/kube/workloads.ts';
 
 type Reader = Pick<Kube, 'get'>;

@@ -9,9 +9,9 @@ import { findByName, type Kube, pathIn, pathOf } from '../../lib/kube/client.ts'
 import { controllerIn } from '../../lib/kube/pod-marks.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { REPLICA_SETS } from '../../lib/kube/replica-sets.ts';
-import type { RawWorkload } from '../../lib/kube/workloads.ts';
 import { digestSpec } from '../../lib/kube/template-digests.ts';
 import { templateOf } from '../../lib/kube/templates.ts';
+import type { RawWorkload } from '../../lib/kube/workloads.ts';
 
 /** Resolves to the digest of the spec, or to null if it cannot be read in time. It never rejects. */
 export type ReadSpec = (namespace: string, pod: PodManifest) => Promise<string | null>;

@@ -9,17 +9,16 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { connect as connectTcp, type Socket } from 'node:net';
-import { connect, type TLSSocket } from 'node:tls';
 import { after, test } from 'node:test';
-import { testCa } from '../../sidecar/testing/certificate.ts';
+import { connect, type TLSSocket } from 'node:tls';
+import { aReview } from '../../lib/inject/testing/a-review.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { type Clock, machineClock } from '../../lib/process/process.ts';
-import { until } from '../link/testing/a-link.ts';
 import { NO_TIMEOUT_MS } from '../../lib/process/testing/no-timeout.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
-
-import { createBodyReader, type Body, serveWebhook } from './serve.ts';
-import { aReview } from '../../lib/inject/testing/a-review.ts';
+import { testCa } from '../../sidecar/testing/certificate.ts';
+import { until } from '../link/testing/a-link.ts';
+import { type Body, createBodyReader, serveWebhook } from './serve.ts';
 
 /** Not `localhost`: it may have two addresses, and Node changes to the second if a connection takes 250 ms. */
 const HOST = '127.0.0.1';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import jsonPatch, { type Operation } from 'fast-json-patch';
 import { injectEach } from '../../lib/inject/inject.ts';
-import { aReview, answerIn } from '../../lib/inject/testing/a-review.ts';
+import { answerIn, aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy, OPTIONS } from '../../lib/inject/testing/shapes.ts';
 import { LEFT_OUT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import type { Container, PodManifest } from '../../lib/kube/pod-spec.ts';

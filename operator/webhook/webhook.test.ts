@@ -6,11 +6,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Injection } from '../../lib/inject/inject.ts';
-import { createWebhook } from './webhook.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import { answerIn, aPod, aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import { aPod, aReview, answerIn } from '../../lib/inject/testing/a-review.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import type { Pinning } from './pinning.ts';
+import { createWebhook } from './webhook.ts';
 
 const injected = { ...aPod, spec: { ...aPod.spec, shareProcessNamespace: true } };
 

@@ -5,22 +5,30 @@
  *   the pod, and the operator rolls the edit out by replacing pods in waves.
  */
 
-import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
-import { cut } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { escaped, firstLine } from '../../lib/text/one-line.ts';
-import type { Log } from '../../lib/process/process.ts';
-import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import {
+  alwaysReplacesPods,
   identify,
   isGenerated,
   isRecreatedByController,
-  alwaysReplacesPods,
   replacingPolicy,
 } from '../../lib/inject/claim.ts';
-import type { BeginDeferral } from './defer-pods.ts';
-import type { FindPolicies } from './find-policies.ts';
+import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
+import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import { hasInjectedSidecar, hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
+import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
+import {
+  INJECT_LABEL,
+  LEFT_OUT_ANNOTATION,
+  MAX_NAME_LENGTH,
+  UNPINNABLE_ANNOTATION,
+} from '../../lib/kube/pod-marks.ts';
+import { isSpecTooLarge, TOO_LARGE_MESSAGE } from '../../lib/kube/pod-size.ts';
+import { type PodManifest } from '../../lib/kube/pod-spec.ts';
+import type { Log } from '../../lib/process/process.ts';
+import { cut } from '../../lib/text/cut.ts';
+import { escaped, firstLine } from '../../lib/text/one-line.ts';
+import { Problem } from '../../lib/text/problem.ts';
 import {
   buildResponse,
   buildRetryResponse,
@@ -29,16 +37,8 @@ import {
   patchOf,
   type ReviewReply,
 } from './admission-review.ts';
-import { type PodManifest } from '../../lib/kube/pod-spec.ts';
-import { isSpecTooLarge, TOO_LARGE_MESSAGE } from '../../lib/kube/pod-size.ts';
-import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
-import {
-  INJECT_LABEL,
-  LEFT_OUT_ANNOTATION,
-  MAX_NAME_LENGTH,
-  UNPINNABLE_ANNOTATION,
-} from '../../lib/kube/pod-marks.ts';
-import { Problem } from '../../lib/text/problem.ts';
+import type { BeginDeferral } from './defer-pods.ts';
+import type { FindPolicies } from './find-policies.ts';
 import type { Pinning, PinRequest } from './pinning.ts';
 import type { RefusalGuard } from './refused-pods.ts';
 

@@ -23,17 +23,17 @@
  * - `leaveTry` restores them and reports nothing, because a newer assignment is waiting.
  */
 
-import { type DiskRevision, type AppProcesses, type Try, type TryAt } from '../state/journal.ts';
 import type { Assign } from '../../lib/protocol/protocol.ts';
+import { type AppProcesses, type DiskRevision, type Try, type TryAt } from '../state/journal.ts';
 import {
   type Decision,
   type Failure,
-  type WorkResult,
-  stay,
   type SidecarState,
+  stay,
+  type WorkResult,
 } from '../state/work.ts';
-import { enterStep, isReloadedBySwap } from './enter-step.ts';
 import { markDraining, separateDraining } from './draining.ts';
+import { enterStep, isReloadedBySwap } from './enter-step.ts';
 import { advanceBack, endLeaving, failTry, leaveTry, resumeBack } from './go-back.ts';
 import { endAsApplied, forgetTry, markUnsure } from './tries.ts';
 

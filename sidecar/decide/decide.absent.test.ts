@@ -5,9 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
-import { finishUntil, outcomes } from '../testing/ending.ts';
 import type { WorkResult } from '../state/work.ts';
+import { finishUntil, outcomes } from '../testing/ending.ts';
+import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
 
 describe('an app that is not running', () => {
   const appAbsent: WorkResult = {

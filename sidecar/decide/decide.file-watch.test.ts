@@ -9,8 +9,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
 import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
+import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
 
 /** The app keeps its old config when it is given the revision `bad`. */
 const rejectsBad = (content: string) => (content === 'bad' ? 'keeps' : 'takes');

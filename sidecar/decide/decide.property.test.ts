@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.ts';
+import { assigned, type FleetOfOne, fleetOfOne } from '../testing/fleet-of-one.ts';
 
 type Action = (fleet: FleetOfOne) => void;
 

@@ -12,10 +12,10 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { WorkResult } from '../state/work.ts';
 import { buildHello } from '../link/operator-frames.ts';
-import { aRunningPod, assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.ts';
+import type { WorkResult } from '../state/work.ts';
 import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
+import { aRunningPod, assigned, type FleetOfOne, fleetOfOne } from '../testing/fleet-of-one.ts';
 
 /** The app keeps its old config when it is given the revision `bad`. */
 const rejectsBad = (content: string) => (content === 'bad' ? 'keeps' : 'takes');

@@ -9,18 +9,18 @@
  * - `booted` means that the startup probe has passed, so the app may be running.
  */
 
+import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
+import { type DiskRevision, isUntouched, type Journal, storedRevisions } from '../state/journal.ts';
+import {
+  type Decision,
+  type SidecarState,
+  stay,
+  type WorkResult,
+  withEffects,
+} from '../state/work.ts';
 import { advance, resumeTry } from './advance.ts';
 import { failTry, leaveTry } from './go-back.ts';
 import { ack, beginTry, isSameTry } from './tries.ts';
-import { type DiskRevision, isUntouched, type Journal, storedRevisions } from '../state/journal.ts';
-import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
-import {
-  type Decision,
-  type WorkResult,
-  stay,
-  type SidecarState,
-  withEffects,
-} from '../state/work.ts';
 
 /** An input of `step`. */
 export type SidecarEvent =

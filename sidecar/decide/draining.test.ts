@@ -6,12 +6,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { markDraining, separateDraining } from './draining.ts';
 import { findTarget } from '../handles/signal/signal.ts';
 import { checkWorkers } from '../handles/verify.ts';
-import { EMPTY_JOURNAL, type AppProcesses } from '../state/journal.ts';
-import { addProcess, aProc } from '../testing/proc.ts';
+import { type AppProcesses, EMPTY_JOURNAL } from '../state/journal.ts';
 import type { SidecarState } from '../state/work.ts';
+import { addProcess, aProc } from '../testing/proc.ts';
+import { markDraining, separateDraining } from './draining.ts';
 
 for (const [server, drainingCmdline] of [
   ['nginx, which renames its workers', 'nginx: worker process is shutting down'],

@@ -4,7 +4,7 @@
  * Not every server renames such workers, so the journal records them after each verified reload.
  */
 
-import { type Journal, type Process, type AppProcesses, isSameProcess } from '../state/journal.ts';
+import { type AppProcesses, isSameProcess, type Journal, type Process } from '../state/journal.ts';
 import { type SidecarState } from '../state/work.ts';
 
 /** Moves the workers that the journal knows as draining from `workers` to `draining`. */

@@ -9,6 +9,8 @@
  *    A listed try never begins again: see `hasFired`.
  */
 
+import type { Assign } from '../../lib/protocol/protocol.ts';
+import { runnerFor } from '../handles/index.ts';
 import {
   type DiskRevision,
   type Journal,
@@ -17,8 +19,6 @@ import {
   type TryAt,
 } from '../state/journal.ts';
 import type { Decision, SidecarState, Work } from '../state/work.ts';
-import type { Assign } from '../../lib/protocol/protocol.ts';
-import { runnerFor } from '../handles/index.ts';
 
 /** The journal remembers this many tries that have reloaded the app. */
 const MAX_FIRED_TRIES = 64;

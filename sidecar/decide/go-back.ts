@@ -8,16 +8,16 @@
  */
 
 import {
+  type AppProcesses,
   type FailedTry,
   type Journal,
-  type AppProcesses,
+  type StagedTry,
   type Try,
   type TryAt,
-  type StagedTry,
 } from '../state/journal.ts';
 import { type Decision, type Failure, type SidecarState, withEffects } from '../state/work.ts';
-import { enterStep, isPrevious, isReloadedBySwap } from './enter-step.ts';
 import { markDraining } from './draining.ts';
+import { enterStep, isPrevious, isReloadedBySwap } from './enter-step.ts';
 import { endAsApplied, endAsRefused, forgetTry, markUnsure, startNext } from './tries.ts';
 
 /** Handles a failed step. Before the swap it only refuses the assignment. After the swap it also restores the last good files. */

@@ -5,18 +5,18 @@
  * a revision's files, and to "fire" is to tell the app to reload.
  */
 
+import type { Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
+import { pickFields } from '../../lib/text/json.ts';
+import { runnerFor } from '../handles/index.ts';
 import {
-  type Journal,
-  type StagedTry,
-  type LastGood,
   type FailedTry,
+  type Journal,
+  type LastGood,
+  type StagedTry,
   storedRevisions,
 } from '../state/journal.ts';
-import type { Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
-import { type Decision, stay, type SidecarState, withEffects, type Effect } from '../state/work.ts';
+import { type Decision, type Effect, type SidecarState, stay, withEffects } from '../state/work.ts';
 import { enterStep, hasFired } from './enter-step.ts';
-import { runnerFor } from '../handles/index.ts';
-import { pickFields } from '../../lib/text/json.ts';
 
 /** Handles an assignment while the sidecar is idle: repeats an earlier ack, adopts the current files, or starts a try. */
 export function beginTry(state: SidecarState, assign: Assign, now: number): Decision {

@@ -4,8 +4,8 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { openFolder, removeAll } from './folder.ts';
 import { mountAt, NO_IMMUTABLE_FOLDERS } from '../testing/mount.ts';
+import { openFolder, removeAll } from './folder.ts';
 
 test('a file or symlink that cannot be removed reports the unlink error', {
   skip: NO_IMMUTABLE_FOLDERS,

@@ -1,7 +1,7 @@
 /** File operations that are safe in a volume that other containers can write to. Below an open folder, they follow no symlink. */
 
-import fs from 'node:fs';
 import { createHash } from 'node:crypto';
+import fs from 'node:fs';
 import { MAX_REVISION_BYTES } from '../../lib/protocol/protocol.ts';
 
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = fs.constants;

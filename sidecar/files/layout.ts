@@ -3,8 +3,8 @@
  * A source is a ConfigMap or a Secret, such as `configmaps/web`.
  */
 
-import type { FileEntry, Handle, SourcePath } from '../../lib/protocol/protocol.ts';
 import type { FilledVolume } from '../../lib/inject/filled-volumes.ts';
+import type { FileEntry, Handle, SourcePath } from '../../lib/protocol/protocol.ts';
 
 /** A volume of the app that the sidecar fills. Its folder is `/fleet/volumes/<name>`. */
 export type Volume = Omit<FilledVolume, 'sources'> & { readonly sources: readonly VolumeSource[] };

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseVolumes, findPathError } from './read-volumes.ts';
+import { findPathError, parseVolumes } from './read-volumes.ts';
 
 test('the volume list that the webhook writes is parsed and normalized', () => {
   const text = `[{"name":"conf","sources":[{"source":"configmaps/web-config","optional":false,"mode":420,

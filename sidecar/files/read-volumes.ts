@@ -2,10 +2,10 @@
 
 import fs from 'node:fs';
 import path from 'node:path';
-import { type Item, type VolumeSource, type Volume, findKeyError } from './layout.ts';
-import { parseJson, isObject } from '../../lib/text/json.ts';
-import { MAX_DEPTH } from './folder.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
+import { isObject, parseJson } from '../../lib/text/json.ts';
+import { MAX_DEPTH } from './folder.ts';
+import { findKeyError, type Item, type Volume, type VolumeSource } from './layout.ts';
 
 /**
  * Finds the volumes if the user added the sidecar to the manifest by hand, without the webhook.

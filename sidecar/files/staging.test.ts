@@ -9,9 +9,9 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
-import { stage, receive } from './staging.ts';
-import { areInPlace, swap } from './swap.ts';
 import { aVolume, entryOf, wantedOf } from '../testing/volume.ts';
+import { receive, stage } from './staging.ts';
+import { areInPlace, swap } from './swap.ts';
 import { collectGarbage, findDamage, readText } from './volume-folders.ts';
 
 const NOW = new Date('2026-11-24T22:48:33Z');

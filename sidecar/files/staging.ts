@@ -3,45 +3,45 @@
  * `stage` reuses the files that the pod has, and `receive` writes the others while their bytes arrive in pieces.
  */
 
-import { type Hash, createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import fs from 'node:fs';
+import type { FileEntry } from '../../lib/protocol/protocol.ts';
+import type { DiskRevision } from '../state/journal.ts';
 import {
-  inParentFolder,
+  createFile,
   digestOf,
   eachPiece,
   type Folder,
+  finishFile,
+  inParentFolder,
+  inSubfolder,
+  isCode,
   linkTarget,
+  nullIfFails,
   pathIn,
   remove,
   removeAll,
-  inSubfolder,
-  writeWhole,
-  nullIfFails,
-  isCode,
-  createFile,
-  writePiece,
-  finishFile,
   withVolumeErrors,
+  writePiece,
+  writeWhole,
 } from './folder.ts';
 import {
-  parentFolders,
-  isByHand,
   type FileLocation,
   findMismatch,
-  type Volume,
+  isByHand,
+  parentFolders,
   type RevisionFiles,
+  type Volume,
 } from './layout.ts';
 import {
   atLocation,
   DATA,
-  type OpenVolume,
-  getVolume,
   type Folders,
+  getVolume,
   inRevisionFolder,
   locateRevision,
+  type OpenVolume,
 } from './volume-folders.ts';
-import type { DiskRevision } from '../state/journal.ts';
-import type { FileEntry } from '../../lib/protocol/protocol.ts';
 
 type WantedRevision = Omit<DiskRevision, 'folders'> & RevisionFiles;
 

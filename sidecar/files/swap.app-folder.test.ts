@@ -7,12 +7,12 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import { test, type TestContext } from 'node:test';
-import { recoverJournal } from '../runtime/boot.ts';
-import { EMPTY_JOURNAL, type Journal, type DiskRevision } from '../state/journal.ts';
-import { areInPlace, swap } from './swap.ts';
-import { aVolume } from '../testing/volume.ts';
+import { type TestContext, test } from 'node:test';
 import { until } from '../../test/support/until.ts';
+import { recoverJournal } from '../runtime/boot.ts';
+import { type DiskRevision, EMPTY_JOURNAL, type Journal } from '../state/journal.ts';
+import { aVolume } from '../testing/volume.ts';
+import { areInPlace, swap } from './swap.ts';
 import { collectGarbage, deleteReplacedFiles } from './volume-folders.ts';
 
 const web = (a: string) => ({ 'configmaps/web': { a, b: 'the same' } });

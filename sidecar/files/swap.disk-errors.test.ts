@@ -5,21 +5,21 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
-import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
-import { describe, test, type TestContext } from 'node:test';
-import { createFolders } from './volume-folders.ts';
+import { describe, type TestContext, test } from 'node:test';
 import type { Ack } from '../../lib/protocol/protocol.ts';
-import { areInPlace, swap } from './swap.ts';
 import { type Mount, mountAt, NO_IMMUTABLE_FOLDERS, NO_MOUNTS } from '../testing/mount.ts';
 import { anAssignment } from '../testing/operator-double.ts';
 import { aPod } from '../testing/pod.ts';
 import { aVolume, put } from '../testing/volume.ts';
-import { volumesByHand } from './read-volumes.ts';
 import { withVolumeErrors } from './folder.ts';
+import { volumesByHand } from './read-volumes.ts';
+import { areInPlace, swap } from './swap.ts';
+import { createFolders } from './volume-folders.ts';
 
 const NO_SPACE_MESSAGE =
   'ENOSPC: no space left on device (its sizeLimit or its inodes are used up: restart the pod, or make it larger)';

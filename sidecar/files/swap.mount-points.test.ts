@@ -7,11 +7,11 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { test, type TestContext } from 'node:test';
-import { makeMountPoints } from './volume-folders.ts';
-import { areInPlace, swap } from './swap.ts';
+import { type TestContext, test } from 'node:test';
 import { aPod } from '../testing/pod.ts';
 import { injectedVolumes } from '../testing/volume.ts';
+import { areInPlace, swap } from './swap.ts';
+import { makeMountPoints } from './volume-folders.ts';
 
 const conf = (mountPoints: readonly string[]) => ({
   name: 'conf',

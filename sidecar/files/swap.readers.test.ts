@@ -8,9 +8,9 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { swap } from './swap.ts';
 import { POLLS, type Polled, STOP, TIMES } from '../testing/reader.ts';
 import { aVolume, IN_MEMORY } from '../testing/volume.ts';
+import { swap } from './swap.ts';
 import { collectGarbage, deleteReplacedFiles } from './volume-folders.ts';
 
 const MIN_SWAPS = 1000;

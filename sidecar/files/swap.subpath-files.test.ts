@@ -7,8 +7,8 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { areInPlace, swap } from './swap.ts';
 import { injectedVolumes } from '../testing/volume.ts';
+import { areInPlace, swap } from './swap.ts';
 
 const ITEMS = [
   { key: 'a', path: 'a.conf', mode: 0o400 },

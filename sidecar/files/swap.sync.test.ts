@@ -8,11 +8,11 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
-import { test, type TestContext } from 'node:test';
-import { EMPTY_JOURNAL, writeJournal } from '../state/journal.ts';
-import { swap } from './swap.ts';
-import { aVolume, injectedVolumes, mountedSources } from '../testing/volume.ts';
+import { type TestContext, test } from 'node:test';
 import { bootstrap } from '../runtime/boot.ts';
+import { EMPTY_JOURNAL, writeJournal } from '../state/journal.ts';
+import { aVolume, injectedVolumes, mountedSources } from '../testing/volume.ts';
+import { swap } from './swap.ts';
 
 const items = [
   { key: 'a', path: 'sites/a' },

@@ -7,40 +7,40 @@
  */
 
 import fs from 'node:fs';
+import type { DiskRevision } from '../state/journal.ts';
 import {
+  digestOf,
   eachName,
   eachPiece,
   type Folder,
+  inParentFolder,
+  inSubfolder,
   isFolder,
   linkTarget,
+  makeFolders,
+  nullIfCode,
+  nullIfFails,
+  open,
   pathIn,
   remove,
   removeAll,
-  inSubfolder,
-  writeWhole,
-  makeFolders,
-  inParentFolder,
-  nullIfCode,
-  digestOf,
-  nullIfFails,
-  writePiece,
   withVolumeErrors,
-  open,
+  writePiece,
+  writeWhole,
 } from './folder.ts';
+import { type FileLocation, topLevelNames, type Volume } from './layout.ts';
+import { REVISION_FILE } from './staging.ts';
 import {
   asAppSees,
+  atLocation,
   DATA,
   DATA_TMP,
-  type OpenVolume,
-  getVolume,
   type Folders,
-  locateRevision,
-  atLocation,
   findDamage,
+  getVolume,
+  locateRevision,
+  type OpenVolume,
 } from './volume-folders.ts';
-import type { DiskRevision } from '../state/journal.ts';
-import { topLevelNames, type Volume, type FileLocation } from './layout.ts';
-import { REVISION_FILE } from './staging.ts';
 
 /** A symlink that is created as `temporary`, and then renamed to `name`. */
 type Link = {

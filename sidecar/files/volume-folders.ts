@@ -5,28 +5,28 @@
 
 import fs from 'node:fs';
 import path from 'node:path';
+import type { SourcePath } from '../../lib/protocol/protocol.ts';
+import { errorSummary } from '../../lib/text/one-line.ts';
+import type { DiskRevision } from '../state/journal.ts';
 import {
-  inParentFolder,
-  type Folder,
-  isCode,
-  openSubfolder,
-  openFolder,
-  pathIn,
-  inSubfolder,
-  makeFolders,
-  linkTarget,
-  eachName,
-  nullIfFails,
-  removeAll,
-  readBytes,
-  sizeOf,
   digestOf,
+  eachName,
+  type Folder,
+  inParentFolder,
+  inSubfolder,
+  isCode,
+  linkTarget,
+  makeFolders,
+  nullIfFails,
+  openFolder,
+  openSubfolder,
+  pathIn,
+  readBytes,
+  removeAll,
+  sizeOf,
   withVolumeErrors,
 } from './folder.ts';
-import type { DiskRevision } from '../state/journal.ts';
 import { type FileLocation, locateFiles, type Volume } from './layout.ts';
-import { errorSummary } from '../../lib/text/one-line.ts';
-import type { SourcePath } from '../../lib/protocol/protocol.ts';
 
 /** The folders of this pod's volumes, by the volume's name. */
 export type Folders = ReadonlyMap<string, OpenVolume>;

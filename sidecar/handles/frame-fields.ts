@@ -3,10 +3,10 @@
  * Each one throws an error that names the invalid field, and never shows its value.
  */
 
-import type { SourcePath, Access, MountedKey } from '../../lib/protocol/protocol.ts';
-import { isObject } from '../../lib/text/json.ts';
+import { type Expect, FIXED_LOGINS, type OAuth2, SCHEMES } from '../../crds/access.ts';
 import { ANY_2XX } from '../../lib/http/expect.ts';
-import { SCHEMES, FIXED_LOGINS, type Expect, type OAuth2 } from '../../crds/access.ts';
+import type { Access, MountedKey, SourcePath } from '../../lib/protocol/protocol.ts';
+import { isObject } from '../../lib/text/json.ts';
 import { isSourcePath } from '../files/read-volumes.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;

@@ -8,10 +8,10 @@ import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { Handle, handleToWire } from '../../crds/handles/handle.ts';
 import { testCa } from '../testing/certificate.ts';
-import { runnerFor, readHandle } from './index.ts';
+import { readHandle, runnerFor } from './index.ts';
 import type { HandleContext } from './kind.ts';
 
 const SECRETS = {

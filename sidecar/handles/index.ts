@@ -1,13 +1,13 @@
 /** A handle is the policy's way to make the app reload, such as a signal. A runner is the sidecar's code for one kind of handle. */
 
 import type { HandleName } from '../../crds/handles/handle.ts';
-import type { Fields } from './frame-fields.ts';
 import { type Handle, TOO_OLD, type Verify } from '../../lib/protocol/protocol.ts';
+import { failed } from '../state/work.ts';
+import type { Fields } from './frame-fields.ts';
 import { http } from './http/http.ts';
 import { type HandleRunner, handleRunner } from './kind.ts';
 import { model } from './model/model.ts';
 import { signal } from './signal/signal.ts';
-import { failed } from '../state/work.ts';
 
 /** The reload method for an app that watches its files. `reloadsOnSwap` means that the swap of the files starts the reload. */
 const fileWatch = handleRunner({

@@ -3,12 +3,12 @@
  * The sidecar calls `precheck`, swaps the app's files, and then calls `fire`.
  */
 
-import type { Fields } from './frame-fields.ts';
-import type { DiskRevision, AppProcesses } from '../state/journal.ts';
-import type { SourcePath, Verify } from '../../lib/protocol/protocol.ts';
 import type { TokenCache } from '../../lib/http/oauth2.ts';
+import type { SourcePath, Verify } from '../../lib/protocol/protocol.ts';
 import type { Quote } from '../log/json-log.ts';
+import type { AppProcesses, DiskRevision } from '../state/journal.ts';
 import type { WorkResult } from '../state/work.ts';
+import type { Fields } from './frame-fields.ts';
 
 /** Everything that handles and `verify` need from the pod. */
 export type HandleContext = {

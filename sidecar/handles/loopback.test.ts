@@ -9,10 +9,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import type { Verify } from '../../lib/protocol/protocol.ts';
 import { holdClock } from '../../test/support/held-clock.ts';
-import { askApp, type AppRequest } from './loopback.ts';
+import { type AppRequest, askApp } from './loopback.ts';
 import { checkOverHttp } from './verify.ts';
 
 const CONTEXT = { quote: (text: string) => text, logins: '/nowhere' };

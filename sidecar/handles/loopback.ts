@@ -2,18 +2,18 @@
 
 import http from 'node:http';
 import https from 'node:https';
-import { isCode } from '../files/folder.ts';
-import type { Access } from '../../lib/protocol/protocol.ts';
-import type { Quote } from '../log/json-log.ts';
-import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
-import type { PreparedLogin } from '../../lib/http/login.ts';
 import { tlsFor } from '../../lib/http/auth-headers.ts';
-import { type JudgeOptions, matchExpression, checkAnswer } from '../../lib/http/expect.ts';
+import { checkAnswer, type JudgeOptions, matchExpression } from '../../lib/http/expect.ts';
+import type { PreparedLogin } from '../../lib/http/login.ts';
+import type { Access } from '../../lib/protocol/protocol.ts';
+import { errorSummary, seconds, summaryLine } from '../../lib/text/one-line.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { isCode } from '../files/folder.ts';
+import type { Quote } from '../log/json-log.ts';
 import { type Failure, failed, failedLogin } from '../state/work.ts';
-import { readMountedKeys, readMountedLogin } from './mounted-login.ts';
 import { PLAIN_HTTP } from './frame-fields.ts';
 import type { HandleContext } from './kind.ts';
-import { Problem } from '../../lib/text/problem.ts';
+import { readMountedKeys, readMountedLogin } from './mounted-login.ts';
 
 /** A larger answer counts as a failure. */
 const MAX_BODY_BYTES = 64 * 1024;

@@ -1,8 +1,8 @@
 /** Reads the pod's processes, and the memory of their containers, from /proc. */
 
 import fs from 'node:fs';
+import { nullIfFails, readOrEmpty } from '../files/folder.ts';
 import type { Process } from '../state/journal.ts';
-import { readOrEmpty, nullIfFails } from '../files/folder.ts';
 
 export type RunningProcess = Process & { readonly name: string; readonly parent: number };
 

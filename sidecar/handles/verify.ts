@@ -5,16 +5,16 @@
 
 import { isUtf8 } from 'node:buffer';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Process, type AppProcesses, isSameProcess } from '../state/journal.ts';
 import type { Verify } from '../../lib/protocol/protocol.ts';
+import { atPath, parseJson, toText } from '../../lib/text/json.ts';
 import { seconds, summaryLine } from '../../lib/text/one-line.ts';
-import { type WorkResult, type Work, failed } from '../state/work.ts';
-import { runnerFor } from './index.ts';
-import { isQuitting, listProcesses, readProcess, readTitle } from './processes.ts';
 import type { Quote } from '../log/json-log.ts';
-import { type AppAnswer, askApp, type AppRequestContext, quotingFor } from './loopback.ts';
-import { parseJson, toText, atPath } from '../../lib/text/json.ts';
+import { type AppProcesses, isSameProcess, type Process } from '../state/journal.ts';
+import { failed, type Work, type WorkResult } from '../state/work.ts';
+import { runnerFor } from './index.ts';
 import type { HandleContext } from './kind.ts';
+import { type AppAnswer, type AppRequestContext, askApp, quotingFor } from './loopback.ts';
+import { isQuitting, listProcesses, readProcess, readTitle } from './processes.ts';
 
 type VerifyWork = Extract<Work, { kind: 'verify' }>;
 type NotYet = Extract<Check, { kind: 'not yet' }>;

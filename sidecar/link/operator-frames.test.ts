@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseOperatorFrame } from './operator-frames.ts';
 import { runnerFor } from '../handles/index.ts';
-import { anAssignment } from '../testing/operator-double.ts';
 import type { HandleContext } from '../handles/kind.ts';
+import { anAssignment } from '../testing/operator-double.ts';
+import { parseOperatorFrame } from './operator-frames.ts';
 
 const good = anAssignment({
   'configmaps/web': { 'a.conf': 'A', '../evil': 'B' },

@@ -5,27 +5,15 @@
 
 import { hash } from 'node:crypto';
 import {
-  type Fields,
-  integer,
-  list,
-  object,
-  oneOf,
-  path,
-  sourcePath,
-  string,
-  readKeyReference,
-  PLAIN_HTTP,
-  readAccess,
-} from '../handles/frame-fields.ts';
-import { readHandle } from '../handles/index.ts';
-import {
   type Assign,
   type Check,
   contentOf,
   type Epoch,
   type FileEntry,
   type FromOperator,
+  type GateQuestion,
   type Handle,
+  type Hello,
   MAX_LIST_BYTES,
   MAX_PROBE_TIMEOUT_MS,
   MAX_PROBES,
@@ -33,13 +21,25 @@ import {
   MAX_REVISION_BYTES,
   MAX_REVISION_FILES,
   MAX_TEXT_BYTES,
-  type GateQuestion,
+  PROTOCOL_VERSION,
   type ProbeRequest,
   type Verify,
-  type Hello,
-  PROTOCOL_VERSION,
 } from '../../lib/protocol/protocol.ts';
 import { parseJson } from '../../lib/text/json.ts';
+import {
+  type Fields,
+  integer,
+  list,
+  object,
+  oneOf,
+  PLAIN_HTTP,
+  path,
+  readAccess,
+  readKeyReference,
+  sourcePath,
+  string,
+} from '../handles/frame-fields.ts';
+import { readHandle } from '../handles/index.ts';
 import { type Journal, revisionsIn } from '../state/journal.ts';
 
 /**

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { reconnectDelayMs, notLeaderDelayMs } from './operator-stream.ts';
+import { notLeaderDelayMs, reconnectDelayMs } from './operator-stream.ts';
 
 test('the first five retries come within 2 s each, later ones within 10 s, and one for the leader within 0.5 s', () => {
   assert.deepEqual(

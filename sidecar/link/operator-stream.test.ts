@@ -3,20 +3,20 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import https from 'node:https';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import type { FromOperator } from '../../lib/protocol/protocol.ts';
 import { holdClock } from '../../test/support/held-clock.ts';
 import { until } from '../../test/support/until.ts';
-import { buildHello } from './operator-frames.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
-import type { FromOperator } from '../../lib/protocol/protocol.ts';
+import { type TestCa, testCa } from '../testing/certificate.ts';
+import { anAssignment, operatorDouble } from '../testing/operator-double.ts';
+import { buildHello } from './operator-frames.ts';
 import {
-  type StreamOptions,
   createStream,
   notLeaderDelayMs,
   reconnectDelayMs,
+  type StreamOptions,
 } from './operator-stream.ts';
-import { testCa, type TestCa } from '../testing/certificate.ts';
-import { anAssignment, operatorDouble } from '../testing/operator-double.ts';
 
 test('the sidecar connects with the current token and CA, sends hello, and receives frames and bytes', async (t) => {
   const { operator, frames, bytes, tokens } = await anOperator(t);

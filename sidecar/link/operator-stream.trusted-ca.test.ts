@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { storeCa, readStoredCaDigest, readTrustedCas } from './operator-stream.ts';
-import { buildHello } from './operator-frames.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
+import { buildHello } from './operator-frames.ts';
+import { readStoredCaDigest, readTrustedCas, storeCa } from './operator-stream.ts';
 
 test('the CA that came over a stream is trusted beside the mounted one, and a hello says its digest', (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'trust-'));

@@ -1,10 +1,10 @@
 /** The sidecar's WebSocket connection to the operator, called the stream. Text frames carry JSON, and binary frames carry files. */
 
+import { hash } from 'node:crypto';
 import { isIP } from 'node:net';
+import path from 'node:path';
 import { type ConnectionOptions, connect as connectByTls, type TLSSocket } from 'node:tls';
 import { type ClientOptions, WebSocket } from 'ws';
-import { parseOperatorFrame } from './operator-frames.ts';
-import type { Log } from '../log/json-log.ts';
 import {
   BUSY,
   CHUNK_BYTES,
@@ -17,11 +17,11 @@ import {
   PING_MS,
   SUBPROTOCOL,
 } from '../../lib/protocol/protocol.ts';
-import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
-import path from 'node:path';
-import { hash } from 'node:crypto';
-import { writeAtomically } from '../state/journal.ts';
+import { errorSummary, seconds, summaryLine } from '../../lib/text/one-line.ts';
 import { readOrEmpty } from '../files/folder.ts';
+import type { Log } from '../log/json-log.ts';
+import { writeAtomically } from '../state/journal.ts';
+import { parseOperatorFrame } from './operator-frames.ts';
 
 export type OperatorStream = ReturnType<typeof createStream>;
 

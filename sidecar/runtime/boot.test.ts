@@ -10,16 +10,16 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
-import { recoverJournal, bootstrap } from './boot.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import {
+  type DiskRevision,
   EMPTY_JOURNAL,
   type Journal,
-  type DiskRevision,
   readJournal,
   writeJournal,
 } from '../state/journal.ts';
 import { aVolume, mountedSources } from '../testing/volume.ts';
+import { bootstrap, recoverJournal } from './boot.ts';
 
 const journalOf = (onDisk: DiskRevision): Journal => ({
   ...EMPTY_JOURNAL,

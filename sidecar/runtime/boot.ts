@@ -4,22 +4,22 @@
  * Meanwhile `serveHealth` tells the kubelet why the pod waits.
  */
 
-import http from 'node:http';
 import fs from 'node:fs';
+import http from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
 import path from 'node:path';
-import { type Folders, findDamage, hasFiles } from '../files/volume-folders.ts';
-import { EMPTY_JOURNAL, type Journal, type DiskRevision } from '../state/journal.ts';
-import type { Log } from '../log/json-log.ts';
-import type { SidecarEvent } from '../decide/decide.ts';
+import { contentOf, type FileEntry, type SourcePath } from '../../lib/protocol/protocol.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
-import { areInPlace, swap } from '../files/swap.ts';
-import type { SidecarState } from '../state/work.ts';
-import { isByHand, isRequired, describeMissingSource, findKeyError } from '../files/layout.ts';
+import type { SidecarEvent } from '../decide/decide.ts';
+import { digestOf, eachPiece, type Folder, openFolder, sizeOf } from '../files/folder.ts';
+import { describeMissingSource, findKeyError, isByHand, isRequired } from '../files/layout.ts';
 import { listMountedSources } from '../files/read-volumes.ts';
-import { openFolder, eachPiece, type Folder, digestOf, sizeOf } from '../files/folder.ts';
-import { stage, discard, receive } from '../files/staging.ts';
-import { contentOf, type SourcePath, type FileEntry } from '../../lib/protocol/protocol.ts';
-import type { Socket, AddressInfo } from 'node:net';
+import { discard, receive, stage } from '../files/staging.ts';
+import { areInPlace, swap } from '../files/swap.ts';
+import { type Folders, findDamage, hasFiles } from '../files/volume-folders.ts';
+import type { Log } from '../log/json-log.ts';
+import { type DiskRevision, EMPTY_JOURNAL, type Journal } from '../state/journal.ts';
+import type { SidecarState } from '../state/work.ts';
 import type { Startup } from './startup-probe.ts';
 
 /** The sidecar waits this long for an assignment. Then it uses the bootstrap volume. */

@@ -5,10 +5,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createDriver } from './drive.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
-import { assigned } from '../testing/fleet-of-one.ts';
 import type { Effect } from '../state/work.ts';
+import { assigned } from '../testing/fleet-of-one.ts';
+import { createDriver } from './drive.ts';
 
 test('a decision is written to the journal before it is carried out', () => {
   const { driver, calls } = aDriver();

@@ -3,11 +3,11 @@
  * This file saves the journal (the persistent part of the state) first, and then runs the effects. So a restarted sidecar can continue.
  */
 
-import { toDurable, type Journal, withoutLists } from '../state/journal.ts';
-import { type SidecarEvent, step } from '../decide/decide.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
-import type { Effect, SidecarState, Decision } from '../state/work.ts';
+import { type SidecarEvent, step } from '../decide/decide.ts';
 import { nullIfFails } from '../files/folder.ts';
+import { type Journal, toDurable, withoutLists } from '../state/journal.ts';
+import type { Decision, Effect, SidecarState } from '../state/work.ts';
 
 export type Driver = ReturnType<typeof createDriver>;
 

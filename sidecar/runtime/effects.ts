@@ -5,29 +5,29 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  type Folders,
-  collectGarbage,
-  findDamage,
-  deleteReplacedFiles,
-} from '../files/volume-folders.ts';
-import { runnerFor } from '../handles/index.ts';
-import { checkLogins } from '../handles/check-logins.ts';
-import { verify } from '../handles/verify.ts';
-import type { DiskRevision, StagedTry } from '../state/journal.ts';
-import {
   type Ack,
   type Assign,
   type FileEntry,
   inOrder,
   type Want,
 } from '../../lib/protocol/protocol.ts';
-import { createQuote } from '../log/json-log.ts';
-import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
-import { discard, stage, receive, type Receiver } from '../files/staging.ts';
-import { areInPlace, swap } from '../files/swap.ts';
-import { type Effect, type WorkResult, type Work, failed } from '../state/work.ts';
-import type { PodContext, HandleContext } from '../handles/kind.ts';
+import { errorSummary, seconds, summaryLine } from '../../lib/text/one-line.ts';
 import { nullIfFails } from '../files/folder.ts';
+import { discard, type Receiver, receive, stage } from '../files/staging.ts';
+import { areInPlace, swap } from '../files/swap.ts';
+import {
+  collectGarbage,
+  deleteReplacedFiles,
+  type Folders,
+  findDamage,
+} from '../files/volume-folders.ts';
+import { checkLogins } from '../handles/check-logins.ts';
+import { runnerFor } from '../handles/index.ts';
+import type { HandleContext, PodContext } from '../handles/kind.ts';
+import { verify } from '../handles/verify.ts';
+import { createQuote } from '../log/json-log.ts';
+import type { DiskRevision, StagedTry } from '../state/journal.ts';
+import { type Effect, failed, type Work, type WorkResult } from '../state/work.ts';
 
 /** Old files are deleted after this delay, so that a reader that is just opening one can finish. */
 const DELETE_DELAY_MS = 50;

@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLiveFollower, CUT_OFF_MS } from './follow-live.ts';
+import { CUT_OFF_MS, createLiveFollower } from './follow-live.ts';
 
 /** Starts on version `a` at time 0. Each step is one poll. Returns the copied versions. */
 function follow(

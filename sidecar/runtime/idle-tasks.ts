@@ -1,10 +1,10 @@
 /** Two tasks that run between reloads: one keeps the app in line with its files, and one frees memory. */
 
-import { runnerFor } from '../handles/index.ts';
-import { type Log, createQuote } from '../log/json-log.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
-import type { SidecarState } from '../state/work.ts';
+import { runnerFor } from '../handles/index.ts';
 import type { PodContext } from '../handles/kind.ts';
+import { createQuote, type Log } from '../log/json-log.ts';
+import type { SidecarState } from '../state/work.ts';
 
 const KEEP_INTERVAL_MS = 2000;
 /** This equals the longest `timeout` that a policy may have. */

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { answerStartup, askStartup } from './startup-probe.ts';
 
 /** A sidecar's volume, and the probe as the kubelet runs it. */

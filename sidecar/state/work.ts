@@ -8,8 +8,8 @@
  */
 
 import type { LoginFault } from '../../crds/access.ts';
-import type { AppProcesses, DiskRevision, Journal } from './journal.ts';
 import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
+import type { AppProcesses, DiskRevision, Journal } from './journal.ts';
 
 export type SidecarState = {
   /** The part of the state that survives a restart of the sidecar. */

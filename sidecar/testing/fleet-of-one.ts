@@ -4,10 +4,10 @@
  * any two steps. A `content` identifies a set of files. Here it is a name such as `r1`.
  */
 
-import { toDurable, EMPTY_JOURNAL, type Journal, type DiskRevision } from '../state/journal.ts';
-import { type SidecarEvent, mayStart, resume, step } from '../decide/decide.ts';
 import type { Ack, Assign } from '../../lib/protocol/protocol.ts';
-import type { Effect, SidecarState, Decision, WorkResult, Work } from '../state/work.ts';
+import { mayStart, resume, type SidecarEvent, step } from '../decide/decide.ts';
+import { type DiskRevision, EMPTY_JOURNAL, type Journal, toDurable } from '../state/journal.ts';
+import type { Decision, Effect, SidecarState, Work, WorkResult } from '../state/work.ts';
 
 /** How the app reacts to a reload: it takes the new config, keeps the old one, or exits. */
 export type Behaviour = 'takes' | 'keeps' | 'gone';

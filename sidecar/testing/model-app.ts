@@ -1,9 +1,9 @@
 /** Lets tests call the handle `model` directly, without the sidecar's state machine or volumes. */
 
 import { Handle, handleToWire } from '../../crds/handles/handle.ts';
-import { runnerFor, readHandle } from '../handles/index.ts';
-import type { DiskRevision } from '../state/journal.ts';
+import { readHandle, runnerFor } from '../handles/index.ts';
 import type { HandleContext } from '../handles/kind.ts';
+import type { DiskRevision } from '../state/journal.ts';
 
 /** A request in the Open Inference Protocol, V2. */
 export const SAMPLE = '{"inputs":[{"name":"x","shape":[1],"datatype":"FP32","data":[0]}]}';

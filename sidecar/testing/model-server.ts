@@ -6,8 +6,8 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { TestContext } from 'node:test';
 import { json } from 'node:stream/consumers';
+import type { TestContext } from 'node:test';
 
 /**
  * The server's repository, by names such as `fraud-2`. A number is the version's result for every

@@ -8,12 +8,12 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
-import { type Folders, createFolders } from '../files/volume-folders.ts';
-import type { DiskRevision } from '../state/journal.ts';
-import type { Volume } from '../files/layout.ts';
 import { contentOf, type FileEntry, type SourcePath } from '../../lib/protocol/protocol.ts';
-import { stage, receive } from '../files/staging.ts';
-import { volumesByHand, parseVolumes } from '../files/read-volumes.ts';
+import type { Volume } from '../files/layout.ts';
+import { parseVolumes, volumesByHand } from '../files/read-volumes.ts';
+import { receive, stage } from '../files/staging.ts';
+import { createFolders, type Folders } from '../files/volume-folders.ts';
+import type { DiskRevision } from '../state/journal.ts';
 
 /** The files of a revision, such as `{ 'configmaps/web': { 'app.conf': 'x' } }`. */
 export type Texts = { readonly [source in SourcePath]?: Readonly<Record<string, string | Buffer>> };

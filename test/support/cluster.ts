@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect, type Kube, type KubeObject } from '../../lib/kube/client.ts';
-import type { CallOptions, Query } from '../../lib/kube/transport.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
+import type { CallOptions, Query } from '../../lib/kube/transport.ts';
 import { HANG_MS } from './until.ts';
 
 /** A connection to the cluster in KUBECONFIG, which has our images and CRDs. Closing it stops its watches. */

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
-import { isReady, pidOf, type Pod } from './containers.ts';
+import { isReady, type Pod, pidOf } from './containers.ts';
 import { kubectl } from './kubectl.ts';
 import { API, configOf, containerOf, QUICK, workloadOf } from './shop.ts';
 import type { Stage } from './story.ts';

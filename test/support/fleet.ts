@@ -7,11 +7,11 @@ import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Cluster } from './cluster.ts';
+import { keepLogs } from './cluster-text.ts';
 import { isReady, linesOf, type Pod } from './containers.ts';
 import { HANG_TIMEOUT, kubectl } from './kubectl.ts';
 import type { Operator } from './operator.ts';
 import { podsAreLetIn } from './pods-let-in.ts';
-import { keepLogs } from './cluster-text.ts';
 import { stays } from './stays.ts';
 import { until } from './until.ts';
 

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { parseAllDocuments, stringify } from 'yaml';
 import { readQuickPolicy } from '../../hack/demo/quick-policy.ts';
-import { pidOf, type Pod } from './containers.ts';
+import { type Pod, pidOf } from './containers.ts';
 import type { Kind } from './fleet.ts';
 import { PROBE_TIMEOUT_SECONDS } from './until.ts';
 

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import type { Reload } from '../../crds/reload.ts';
 import { appConfig } from './app-fleet.ts';
 import { pidOf, restartsOf } from './containers.ts';
-import { each, type Fleet, since, type ReloadCounts } from './fleet.ts';
+import { each, type Fleet, type ReloadCounts, since } from './fleet.ts';
 import { until } from './until.ts';
 
 /** Each app's reload count before a rollout, and the rollout's number. */

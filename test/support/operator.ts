@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import type { Cluster } from './cluster.ts';
-import { isReady, linesOf, pidOf, type Pod, restartsOf } from './containers.ts';
-import { assertOwnCluster, HANG_TIMEOUT, isShared, kubectl, onCluster } from './kubectl.ts';
 import { keepLogs } from './cluster-text.ts';
+import { isReady, linesOf, type Pod, pidOf, restartsOf } from './containers.ts';
+import { assertOwnCluster, HANG_TIMEOUT, isShared, kubectl, onCluster } from './kubectl.ts';
 import { until } from './until.ts';
 
 /** The operator in its two pods, as the chart installs it, but with a short Lease so that a takeover takes 5 s. */

@@ -1,6 +1,6 @@
 /** Creates objects that contain invalid UTF-8. Only a protobuf client can send them. */
 
-import { findCredentials, createTransport } from '../../lib/kube/transport.ts';
+import { createTransport, findCredentials } from '../../lib/kube/transport.ts';
 import { HANG_MS } from './until.ts';
 
 /**

@@ -7,13 +7,13 @@ import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Cluster } from './cluster.ts';
+import { keepLogs } from './cluster-text.ts';
 import { isReady, type Pod } from './containers.ts';
 import { makeAnew } from './fleet.ts';
 import { kubectl, onCluster } from './kubectl.ts';
-import { keepLogs } from './cluster-text.ts';
+import { createRequest } from './requests.ts';
 import { ask } from './starting-fleet.ts';
 import { until } from './until.ts';
-import { createRequest } from './requests.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 type Values = Readonly<Record<string, string | number | boolean>>;

@@ -4,9 +4,9 @@
  */
 
 import { readFileSync } from 'node:fs';
-import type { Container, Mount, PodManifest } from '../../lib/kube/pod-spec.ts';
 import { shownBy } from '../../lib/inject/filled-volumes.ts';
 import type { Shape } from '../../lib/inject/testing/shapes.ts';
+import type { Container, Mount, PodManifest } from '../../lib/kube/pod-spec.ts';
 
 const APP = readFileSync(`${import.meta.dirname}/reading-app.ts`, 'utf8');
 

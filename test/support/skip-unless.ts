@@ -3,7 +3,7 @@
  * operation. The uid does not tell what is allowed: root in a container may not mount.
  */
 
-import { spawnSync, type SpawnSyncOptions } from 'node:child_process';
+import { type SpawnSyncOptions, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 

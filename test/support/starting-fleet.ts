@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Cluster } from './cluster.ts';
+import { keepLogs } from './cluster-text.ts';
 import { isReady, type Pod, SOME_CPU } from './containers.ts';
 import { makeAnew } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
-import { keepLogs } from './cluster-text.ts';
 import { hasDefaultTimings } from './timings.ts';
 import { HANG_MS, PROBE_TIMEOUT_SECONDS, until } from './until.ts';
 

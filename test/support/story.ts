@@ -2,15 +2,15 @@
 
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import { type Cluster, createCluster } from './cluster.ts';
+import { keepNamespaceText } from './cluster-text.ts';
 import { linesOf } from './containers.ts';
-import { type Fleet, type Kind, createFleet } from './fleet.ts';
+import { createFleet, type Fleet, type Kind } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import { installOperator, type Operator } from './operator.ts';
-import { keepNamespaceText } from './cluster-text.ts';
 
 /**
  * The fixtures of a story. `namespace` is only a name: the story creates the namespace itself,

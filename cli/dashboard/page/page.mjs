@@ -1,7 +1,7 @@
 import { actionButtons, actionDialog, fetchActions, openActionDialog } from './actions.mjs';
 import { byId, h, show } from './dom.mjs';
+import { hashParams, listen, request } from './live.mjs';
 import { cellAfter, podMap } from './pod-map.mjs';
-import { hashParams, request, listen } from './live.mjs';
 import { diff, gates, history, waves } from './rollout.mjs';
 import { sharedChanges } from './shared-changes.mjs';
 import { count, formatTime, policyKey } from './words.mjs';

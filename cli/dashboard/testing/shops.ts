@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { SLOT_ANNOTATION } from '../../../lib/kube/pod-marks.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../../testing/objects.ts';
-import { aLog, aPod, type Api, apiWith } from './api.ts';
+import { type Api, aLog, aPod, apiWith } from './api.ts';
 
 const BEFORE = 'aa01d2e4b6a83f2a';
 const REFUSED = 'bb01d2e4b6a83f2a';

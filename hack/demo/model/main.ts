@@ -11,26 +11,26 @@ import { styleText } from 'node:util';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { machine } from '../../../test/support/machine.ts';
 import {
-  kubectl,
-  until,
   applyText,
   installOperator,
+  kubectl,
   patchPolicy,
   readPolicyStatus,
+  until,
   waitUntilAdopted,
 } from '../kubectl.ts';
+import { sendOnce } from '../load.ts';
 import { line, live, runAsMain, say, seconds, title } from '../screen.ts';
 import {
   type Host,
-  startHost,
   NAMESPACE,
   PORT,
   pointerTo,
   policyFor,
-  servers,
   SAMPLE,
+  servers,
+  startHost,
 } from './setup.ts';
-import { sendOnce } from '../load.ts';
 
 const PODS = 4;
 const CLIENTS = 2;

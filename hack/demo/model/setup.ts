@@ -6,10 +6,10 @@
  * The demo has no image for the Triton inference server: its pods mount Triton from the host.
  */
 
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { hash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
+import { dirname, join } from 'node:path';
 import { API_VERSION } from '../../../crds/kind.ts';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
 import { tritonFiles } from '../../../test/third-party/models/servers.ts';

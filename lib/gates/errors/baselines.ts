@@ -15,15 +15,15 @@ import { chooseGroups, type Group } from './pods/choose-pods.ts';
 import { createPodReader, type ReaderContext, STALE_SECONDS } from './pods/pod-reader.ts';
 import {
   countAnswers,
-  type Sample,
-  sumSamples,
   countTimed,
   NO_SAMPLE,
   NO_TALLY,
+  type Sample,
+  sumSamples,
   type Tally,
 } from './samples/sample.ts';
-import { MIN_REQUESTS_PER_SECOND } from './signals/signal-kind.ts';
 import { MIN_REQUESTS } from './sequential-test.ts';
+import { MIN_REQUESTS_PER_SECOND } from './signals/signal-kind.ts';
 
 export type Baselines = ReturnType<typeof createBaselines>;
 

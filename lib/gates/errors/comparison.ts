@@ -17,18 +17,18 @@ import {
   type Sample,
   type Tally,
 } from './samples/sample.ts';
+import { ACCESS_LOG } from './samples/sample-log.ts';
 import {
   addInterval,
   type Counts,
+  MIN_REQUESTS,
+  skipInterval,
   startTest,
   sumCounts,
   type Test,
-  MIN_REQUESTS,
-  skipInterval,
 } from './sequential-test.ts';
-import { isSameSignal, type Side, type Signal } from './signals/signal-kind.ts';
 import { listSignals } from './signals/list-signals.ts';
-import { ACCESS_LOG } from './samples/sample-log.ts';
+import { isSameSignal, type Side, type Signal } from './signals/signal-kind.ts';
 
 export type Comparison = {
   readonly intervals: number;

@@ -13,6 +13,7 @@ import { test } from 'node:test';
 import type { Profile } from '../../../crds/profile.ts';
 import { createHttpClient } from '../../http/http-client.ts';
 import { KubeError } from '../../kube/errors.ts';
+import { workloadId } from '../../kube/workload-id.ts';
 import type { Measure } from '../../model/situation.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
 import type { GateContext } from '../gate.ts';
@@ -21,7 +22,6 @@ import { aBake, aServer } from '../testing/a-bake.ts';
 import { createBaselines } from './baselines.ts';
 import { errorsGate } from './errors-gate.ts';
 import { parseLog, parseStart } from './pods/log-lines.ts';
-import { workloadId } from '../../kube/workload-id.ts';
 
 type Given = {
   readonly errors?: object;

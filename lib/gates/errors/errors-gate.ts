@@ -11,22 +11,22 @@
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
 import { rankByFinding } from '../../model/findings.ts';
-import type { Measure, SignalSource, ComparisonVerdict } from '../../model/situation.ts';
+import type { ComparisonVerdict, Measure, SignalSource } from '../../model/situation.ts';
 import { type Gate, type GateRunner, notJudged, type PodOf } from '../gate.ts';
 import { type Baselines, createBaselines } from './baselines.ts';
 import {
+  AFTER_WARM_UP,
   addRound,
   type Comparison,
   NEW_COMPARISON,
   type Round,
-  AFTER_WARM_UP,
 } from './comparison.ts';
+import { findFault, findWorst, judgeComparison, judgeReturn } from './judge-comparison.ts';
 import { type ChosenPod, chooseWorkloads, type Group, type Workload } from './pods/choose-pods.ts';
 import { INTERVAL_SECONDS, type Scope } from './pods/pod-reader.ts';
 import { NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
-import { findFault, findWorst, judgeComparison, judgeReturn } from './judge-comparison.ts';
-import { sourcesInSample } from './sources-in-sample.ts';
 import { describeSharedFault, findSharedFault, withAdvice } from './shared-fault.ts';
+import { sourcesInSample } from './sources-in-sample.ts';
 
 /** The first interval begins this late. Two intervals then end before a bake of 30 s does. */
 const FIRST_ROUND_MS = 5_000;

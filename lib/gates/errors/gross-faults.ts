@@ -4,9 +4,9 @@
  * docs/concepts/errors.md calls these faults "severe".
  */
 
-import { ACCESS_LOG } from './samples/sample-log.ts';
 import { countAnswers, findTally, NO_TALLY, type Sample } from './samples/sample.ts';
-import { type Counts, hasLead, MIN_ERRORS, sumCounts, MIN_REQUESTS } from './sequential-test.ts';
+import { ACCESS_LOG } from './samples/sample-log.ts';
+import { type Counts, hasLead, MIN_ERRORS, MIN_REQUESTS, sumCounts } from './sequential-test.ts';
 import { type Count, rateOf, type Signal } from './signals/signal-kind.ts';
 
 /** A fault that has been gross in every interval since the bake began. */

@@ -5,11 +5,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addRound, AFTER_WARM_UP, NEW_COMPARISON } from './comparison.ts';
+import { AFTER_WARM_UP, addRound, NEW_COMPARISON } from './comparison.ts';
+import { type Circumstances, judgeComparison } from './judge-comparison.ts';
+import { increase, NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
 import { sampleLog } from './samples/sample-log.ts';
 import { sampleCounts, samplePage } from './samples/sample-page.ts';
-import { increase, NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
-import { type Circumstances, judgeComparison } from './judge-comparison.ts';
 
 const SIDES = { canary: ['web-7'], stable: ['web-1', 'web-2', 'web-3', 'web-4'] };
 

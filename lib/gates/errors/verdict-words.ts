@@ -1,7 +1,7 @@
 /** Renders the verdicts of the gate `errors`. Each names its signals, its counts and their source. */
 
-import { RATE_UNITS } from '../../model/words.ts';
 import type { ComparisonVerdict } from '../../model/situation.ts';
+import { RATE_UNITS } from '../../model/words.ts';
 import type { Comparison } from './comparison.ts';
 import { hasLatency, type Notes, VISIBLE } from './differences.ts';
 import type { Tally } from './samples/sample.ts';

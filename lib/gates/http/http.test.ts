@@ -6,16 +6,16 @@
 
 import assert from 'node:assert/strict';
 import type http from 'node:http';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import pLimit from 'p-limit';
 import { skipUnlessIpv6 } from '../../../test/support/skip-unless.ts';
+import { createHttpClient } from '../../http/http-client.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
-import { createHttpClient } from '../../http/http-client.ts';
-import type { GateContext } from '../gate.ts';
-import { type Expression, expressionOf, httpGate } from './http.ts';
-import { aBake as aBakeWithControl, aServer, podsAt } from '../testing/a-bake.ts';
 import { Problem } from '../../text/problem.ts';
+import type { GateContext } from '../gate.ts';
+import { aBake as aBakeWithControl, aServer, podsAt } from '../testing/a-bake.ts';
+import { type Expression, expressionOf, httpGate } from './http.ts';
 
 const answers: readonly [
   title: string,

@@ -2,43 +2,43 @@
 
 import pLimit from 'p-limit';
 import { RE2JS } from 're2js';
-import type { HttpSpec } from '../../../crds/gates/http.ts';
-import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { cut } from '../../text/cut.ts';
-import { millis } from '../../../crds/duration.ts';
-import { isSlowToCompile } from '../../../crds/re2.ts';
 import {
+  accessToWire,
   type Expect,
+  expectToWire,
   keysOf,
   type LoginFault,
-  accessToWire,
-  expectToWire,
 } from '../../../crds/access.ts';
+import { millis } from '../../../crds/duration.ts';
+import type { HttpSpec } from '../../../crds/gates/http.ts';
+import { isSlowToCompile } from '../../../crds/re2.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { tlsFor } from '../../http/auth-headers.ts';
-import { createTokenCache, type TokenCache } from '../../http/oauth2.ts';
-import { readLogin } from '../../http/read-login.ts';
 import {
+  checkAnswer,
   type JudgeOptions,
   type MatchResult,
   matchExpression,
-  checkAnswer,
 } from '../../http/expect.ts';
-import { hasSecret } from '../../kube/pod-spec.ts';
-import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import { type InTurn, loadCa } from '../../http/http-client.ts';
+import { createTokenCache, type TokenCache } from '../../http/oauth2.ts';
+import { readLogin } from '../../http/read-login.ts';
+import { hasSecret } from '../../kube/pod-spec.ts';
+import { readKeys } from '../../kube/secret-keys.ts';
+import { originAt } from '../../kube/transport.ts';
+import { cut } from '../../text/cut.ts';
+import { mayQuote, reasonOf } from '../../text/one-line.ts';
+import { Problem } from '../../text/problem.ts';
 import {
-  type GateContext,
   type Gate,
+  type GateContext,
   type GateRunner,
   mistake,
   type Outcome,
+  type ReachablePod,
   reachable,
   unknown,
-  type ReachablePod,
 } from '../gate.ts';
-import { readKeys } from '../../kube/secret-keys.ts';
-import { originAt } from '../../kube/transport.ts';
-import { Problem } from '../../text/problem.ts';
 
 const TIMEOUT_MS = 5_000;
 /**

@@ -7,9 +7,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../../kube/errors.ts';
-import { jobGate } from './job.ts';
 import type { Job } from '../../kube/jobs.ts';
 import { aBake, podsAt } from '../testing/a-bake.ts';
+import { jobGate } from './job.ts';
 
 /** The Job of the policy web, for wave 1 of rollout 3. */
 const NAME = 'web-3-w1-gate';

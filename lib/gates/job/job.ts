@@ -2,27 +2,27 @@
 
 import type { JobSpec } from '../../../crds/gates/job.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { type Labels, pathIn, pathOf } from '../../kube/client.ts';
+import { KubeError } from '../../kube/errors.ts';
 import {
-  finalCondition,
-  type Job,
-  JOBS,
-  readJobExit,
-  sayJobLogs,
-  MADE_FOR_ANNOTATION,
-  refusalIn,
-  shortPolicyName,
-  messageForUser,
   buildJobSpec,
+  finalCondition,
+  JOBS,
+  type Job,
+  MADE_FOR_ANNOTATION,
+  messageForUser,
+  readJobExit,
+  refusalIn,
+  sayJobLogs,
+  shortPolicyName,
 } from '../../kube/jobs.ts';
 import { MANAGED_BY, POLICY_LABEL, shortHash } from '../../kube/pod-marks.ts';
-import { KubeError } from '../../kube/errors.ts';
-import { pathOf, pathIn, type Labels } from '../../kube/client.ts';
 import { selects } from '../../kube/selector.ts';
 import { firstLine } from '../../text/one-line.ts';
 import {
   type Bake,
-  type GateContext,
   type Gate,
+  type GateContext,
   type GateRunner,
   mistake,
   type Outcome,

@@ -4,9 +4,9 @@
  * its pod is scraped, and each pod is scraped at a different time, so some rounds have no new data.
  */
 
-import { addRound, AFTER_WARM_UP } from '../errors/comparison.ts';
-import { sampleCounts } from '../errors/samples/sample-page.ts';
+import { AFTER_WARM_UP, addRound } from '../errors/comparison.ts';
 import { judgeComparison } from '../errors/judge-comparison.ts';
+import { sampleCounts } from '../errors/samples/sample-page.ts';
 import { notJudged, type Outcome } from '../gate.ts';
 
 /** The names of the pods. */

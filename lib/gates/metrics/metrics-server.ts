@@ -1,14 +1,14 @@
 /** Sends the requests of a metrics gate to its server, with the headers, token and CA that the gate names. */
 
 import type { ServerAccess } from '../../../crds/gates/metrics.ts';
-import { type GateContext, mistake, type Outcome } from '../gate.ts';
-import { type HttpAnswer, loadCa } from '../../http/http-client.ts';
 import { authorization } from '../../http/auth-headers.ts';
+import { type HttpAnswer, loadCa } from '../../http/http-client.ts';
 import { describeRejection } from '../../http/login.ts';
 import type { TokenCache } from '../../http/oauth2.ts';
 import { readLogin } from '../../http/read-login.ts';
 import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
 import { Problem } from '../../text/problem.ts';
+import { type GateContext, mistake, type Outcome } from '../gate.ts';
 
 export const TIMEOUT_MS = 10_000;
 const MAX_BODY_BYTES = 1024 * 1024;

@@ -7,18 +7,18 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type http from 'node:http';
-import { test, type TestContext } from 'node:test';
 import { text } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
 import pLimit from 'p-limit';
 import { parse } from 'yaml';
+import { createHttpClient, type InTurn } from '../../http/http-client.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
-import { type InTurn, createHttpClient } from '../../http/http-client.ts';
 import type { GateContext, Outcome } from '../gate.ts';
+import { aBake, aServer, podsAt, SINCE } from '../testing/a-bake.ts';
 import { expandQuery, metricsGate } from './metrics.ts';
 import { readAnswer } from './prometheus-answer.ts';
-import { aBake, aServer, podsAt, SINCE } from '../testing/a-bake.ts';
 
 const TOKEN = { secret: { name: 'prom', key: 'token' } };
 const CA = { secret: { name: 'prom', key: 'ca.crt' } };

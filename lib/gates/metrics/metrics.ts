@@ -3,26 +3,26 @@
  * and `{{control}}` for pods on stable.
  */
 
-import type { MetricsSpec } from '../../../crds/gates/metrics.ts';
+import { readDecimal } from '../../../crds/decimal.ts';
 import { millis } from '../../../crds/duration.ts';
+import type { MetricsSpec } from '../../../crds/gates/metrics.ts';
+import { createTokenCache } from '../../http/oauth2.ts';
 import type { Measure } from '../../model/situation.ts';
-import { createCounterComparison, MAX_SCRAPE_MS } from './counter-comparison.ts';
+import { cut } from '../../text/cut.ts';
+import { atPath, parseJson } from '../../text/json.ts';
+import { Problem } from '../../text/problem.ts';
 import {
-  type GateContext,
   type Gate,
+  type GateContext,
   type GateRunner,
   mistake,
   type Outcome,
   type PodOf,
   unknown,
 } from '../gate.ts';
-import { createTokenCache } from '../../http/oauth2.ts';
-import { cut } from '../../text/cut.ts';
-import { atPath, parseJson } from '../../text/json.ts';
-import { Problem } from '../../text/problem.ts';
-import { TIMEOUT_MS, type MetricsServer, connectToServer } from './metrics-server.ts';
+import { createCounterComparison, MAX_SCRAPE_MS } from './counter-comparison.ts';
+import { connectToServer, type MetricsServer, TIMEOUT_MS } from './metrics-server.ts';
 import { MAX_ORIGIN_LENGTH, readAnswer, readSamples } from './prometheus-answer.ts';
-import { readDecimal } from '../../../crds/decimal.ts';
 
 /** The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a sample is enough. */
 const MAX_NAMES = 100;

@@ -1,10 +1,10 @@
 /** Converts the response to a Prometheus instant query into a gate's measurement. */
 
-import { mistake, type Outcome, unknown } from '../gate.ts';
 import type { HttpAnswer } from '../../http/http-client.ts';
 import { cut } from '../../text/cut.ts';
 import { parseJson } from '../../text/json.ts';
 import { firstLine } from '../../text/one-line.ts';
+import { mistake, type Outcome, unknown } from '../gate.ts';
 
 const MAX_MESSAGE_LENGTH = 160;
 export const MAX_ORIGIN_LENGTH = 60;

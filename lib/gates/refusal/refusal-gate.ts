@@ -6,7 +6,7 @@
 
 import { text } from 'node:stream/consumers';
 import type { RefusalSpec } from '../../../crds/gates/refusal.ts';
-import { pathOf, PODS } from '../../kube/client.ts';
+import { PODS, pathOf } from '../../kube/client.ts';
 import { isKube } from '../../kube/errors.ts';
 import { Problem } from '../../text/problem.ts';
 import {

@@ -8,7 +8,7 @@
 
 import { text } from 'node:stream/consumers';
 import { sidecarOf } from '../../inject/claim.ts';
-import { findByName, pathIn, pathOf, PODS } from '../../kube/client.ts';
+import { findByName, PODS, pathIn, pathOf } from '../../kube/client.ts';
 import type { PodManifest } from '../../kube/pod-spec.ts';
 import type { Millis, Swap } from '../../model/situation.ts';
 import { isObject, parseJson } from '../../text/json.ts';

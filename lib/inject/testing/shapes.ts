@@ -6,10 +6,10 @@
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
-import { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { inject, type Injection } from '../inject.ts';
+import { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { PodManifest } from '../../kube/pod-spec.ts';
+import { type Injection, inject } from '../inject.ts';
 
 export type Shape = {
   readonly name: string;

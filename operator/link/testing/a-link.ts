@@ -3,14 +3,16 @@
  * on loopback, a client that plays the sidecar, and builders for their frames.
  */
 
-import type { Socket } from 'node:net';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
+import type { Socket } from 'node:net';
 import { after } from 'node:test';
 import { type ClientOptions, WebSocket } from 'ws';
+import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
+import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import {
-  AUDIENCE,
   type Assign,
+  AUDIENCE,
   contentOf,
   type FileEntry,
   type FromSidecar,
@@ -18,15 +20,13 @@ import {
   LINK_PATH,
   SUBPROTOCOL,
 } from '../../../lib/protocol/protocol.ts';
-import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
-import { claimsOf } from '../authenticate.ts';
-import type { LinkPod } from '../token-review.ts';
-import { NO_COUNTERS } from '../counters.ts';
-import { type LinkOptions, createLink } from '../link.ts';
-import type { Assignment } from '../roster.ts';
-import { GOODBYE_MS } from '../pod-stream.ts';
-import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { until as pollUntil } from '../../../test/support/until.ts';
+import { claimsOf } from '../authenticate.ts';
+import { NO_COUNTERS } from '../counters.ts';
+import { createLink, type LinkOptions } from '../link.ts';
+import { GOODBYE_MS } from '../pod-stream.ts';
+import type { Assignment } from '../roster.ts';
+import type { LinkPod } from '../token-review.ts';
 
 /**
  * Starts a link that knows the pods with the uids `1` and `2`, and accepts `tokenOf(uid)` from

@@ -5,9 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SEES_ALL, type Sees } from './rights.ts';
 import { aPolicy } from '../../report/history/testing/a-shop.ts';
-import { missingRight } from './rights.ts';
+import { missingRight, SEES_ALL, type Sees } from './rights.ts';
 
 const WITH_SECRET = {
   sources: [

@@ -1,7 +1,7 @@
 /** What the operator may read in the cluster: by its options (`Rights`), and by what RBAC really allows (`Sees`). */
 
-import { type Source, sourcesOf } from '../../../crds/source.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { type Source, sourcesOf } from '../../../crds/source.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
 import { optInCommand, SECRETS_ADVICE } from '../../../lib/kube/pod-marks.ts';
 import type { BoundRole } from '../../../lib/kube/role-bindings.ts';

@@ -5,22 +5,33 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../../crds/source.ts';
 import { isGenerated, ownedBy } from '../../../lib/inject/claim.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import type {
+  Millis,
+  Progress,
+  Revision,
+  Situation,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
 import {
   findSource,
   type RevisionContent,
   type SourceContent,
 } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
-import { withMissingKeys } from './missing-keys.ts';
-import { findPodsWithoutSidecar, type MissingSidecars } from './missing-sidecars.ts';
+import { mayLeaveNow } from '../../plan/holds/index.ts';
+import { addsSidecarsNow } from '../../plan/move/index.ts';
+import { isReleased } from '../../plan/releases/index.ts';
+import type { ObserveContext } from '../observe-context.ts';
 import { isOnlyPinned } from '../workloads/observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from '../workloads/observe-workloads.ts';
+import { withMissingKeys } from './missing-keys.ts';
+import { findPodsWithoutSidecar, type MissingSidecars } from './missing-sidecars.ts';
 import {
-  removedPods,
   leavingPod,
   type PodInput,
   podOfRelease,
   reloadedPod,
+  removedPods,
   restartingPod,
   systemPod,
   withOwner,
@@ -33,17 +44,6 @@ import {
   sidecarPod,
   topologyOf,
 } from './selected-pods.ts';
-import type {
-  Millis,
-  Progress,
-  Revision,
-  Situation,
-  TargetPod,
-} from '../../../lib/model/situation.ts';
-import type { ObserveContext } from '../observe-context.ts';
-import { addsSidecarsNow } from '../../plan/move/index.ts';
-import { mayLeaveNow } from '../../plan/holds/index.ts';
-import { isReleased } from '../../plan/releases/index.ts';
 import { isReplacedNow } from './startup-keys.ts';
 
 type ReconcileInput = {

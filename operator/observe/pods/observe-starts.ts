@@ -5,15 +5,15 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { alwaysReplacesPods, isForOtherOwner, ownedBy } from '../../../lib/inject/claim.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import { lacksPods, EVENT_POLL_MS } from '../../../lib/kube/kube-events.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
-import { templateName } from '../../../lib/kube/templates.ts';
-import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';
+import { EVENT_POLL_MS, lacksPods } from '../../../lib/kube/kube-events.ts';
 import { hasOptedIn, shortHash } from '../../../lib/kube/pod-marks.ts';
-import { isAlive } from './selected-pods.ts';
-import type { ObserveContext } from '../observe-context.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { templateName } from '../../../lib/kube/templates.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { StartingPod, StartingWorkload, Starts } from '../../../lib/model/starts.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';
+import { isAlive } from './selected-pods.ts';
 
 /** These refusals are not caused by the sidecar: an object that the pod needs is missing, another webhook does not answer, a quota allows no more pods, or we deferred the pod. */
 const UNRELATED_REFUSALS =

@@ -3,20 +3,20 @@
  * immutable copies of its sources, and records a `slot` on it. A pod without a slot reads the live objects.
  */
 
-import type { Container } from '../../../lib/kube/containers.ts';
 import { MESSAGE_MAX } from '../../../crds/kind.ts';
-import { type Harm, HARMS } from '../../../lib/model/delivery.ts';
-import { firstLine } from '../../../lib/text/one-line.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Container } from '../../../lib/kube/containers.ts';
+import { hasOptedIn } from '../../../lib/kube/pod-marks.ts';
 import { hasSecret } from '../../../lib/kube/pod-spec.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
 import { templateName } from '../../../lib/kube/templates.ts';
-import { isSince } from '../../plan/pods/index.ts';
-import type { RemovedPod, TargetPod, Millis, Revision } from '../../../lib/model/situation.ts';
-import { templateOfPod } from '../workloads/observe-workloads.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
+import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
+import type { Millis, RemovedPod, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { indexReferences, pinnedName, type SourceRef } from '../../../lib/sources/revisions.ts';
-import { hasOptedIn } from '../../../lib/kube/pod-marks.ts';
+import { firstLine } from '../../../lib/text/one-line.ts';
+import { isSince } from '../../plan/pods/index.ts';
+import { templateOfPod } from '../workloads/observe-workloads.ts';
 
 export type PodInput = {
   readonly contents: readonly RevisionContent[];

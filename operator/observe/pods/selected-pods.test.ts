@@ -5,14 +5,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Container } from '../../../lib/kube/containers.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Container } from '../../../lib/kube/containers.ts';
 import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import {
   budgetsOver,
-  isTargetPod,
   countJobPods,
+  isTargetPod,
   sidecarPod,
   topologyOf,
   whyLeftOut,

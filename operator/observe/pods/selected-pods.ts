@@ -1,21 +1,21 @@
 /** Finds the pods that a policy selects, and reads what the planner needs about them: their sidecars' reports, node labels and PodDisruptionBudgets. */
 
-import { TOO_LARGE_MESSAGE } from '../../../lib/kube/pod-size.ts';
 import { MESSAGE_MAX } from '../../../crds/kind.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Scales } from '../../../lib/kube/scales.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
-import { firstLine } from '../../../lib/text/one-line.ts';
-import { selects } from '../../../lib/kube/selector.ts';
-import type { Report } from '../../link/report.ts';
-import type { Budget, TargetPod, Revision } from '../../../lib/model/situation.ts';
+import { sidecarOf } from '../../../lib/inject/claim.ts';
+import type { Labels } from '../../../lib/kube/client.ts';
 import type { Container } from '../../../lib/kube/containers.ts';
 import { covers, type DisruptionBudget } from '../../../lib/kube/namespace-limits.ts';
-import { sidecarOf } from '../../../lib/inject/claim.ts';
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
+import { TOO_LARGE_MESSAGE } from '../../../lib/kube/pod-size.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Scales } from '../../../lib/kube/scales.ts';
+import { selects } from '../../../lib/kube/selector.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
+import type { Budget, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { firstLine } from '../../../lib/text/one-line.ts';
 import { linkAddress } from '../../link/authenticate.ts';
-import type { Labels } from '../../../lib/kube/client.ts';
+import type { Report } from '../../link/report.ts';
 
 /** The pods that the policy selects, including terminating and ended ones. `pods` must be from the policy's namespace. */
 export function selectedPods({ spec }: ReloadPolicy, pods: readonly Pod[]): readonly Pod[] {

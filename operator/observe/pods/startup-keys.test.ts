@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import { revisionOf } from '../../../lib/sources/content.ts';
-import { startReader } from './startup-keys.ts';
 import { replacesNow } from '../../plan/move/index.ts';
+import { startReader } from './startup-keys.ts';
 
 type Data = Readonly<Record<string, string>>;
 const contentOf = (data: Data, secret: Data = {}) =>

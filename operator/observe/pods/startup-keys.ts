@@ -5,6 +5,7 @@
 
 import type { RestartOn } from '../../../crds/handles/handle.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Progress, Revision } from '../../../lib/model/situation.ts';
 import {
   pathOfSource,
   type RevisionContent,
@@ -12,9 +13,8 @@ import {
 } from '../../../lib/sources/content.ts';
 import { isPin, pinnedName, withoutDigest } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
-import { isAlive } from './selected-pods.ts';
-import type { Progress, Revision } from '../../../lib/model/situation.ts';
 import { replacesNow } from '../../plan/move/index.ts';
+import { isAlive } from './selected-pods.ts';
 
 type RestartInput = {
   readonly contents: readonly RevisionContent[];

@@ -1,13 +1,13 @@
 /** Finds the pods that a StatefulSet or DaemonSet wants to delete. The planner says whether it may. */
 
 import { matchesNode } from '../../../lib/kube/selector.ts';
-import type { ObserveContext } from '../observe-context.ts';
-import type { UnwantedPod } from '../../../lib/model/situation.ts';
+import { templateName } from '../../../lib/kube/templates.ts';
+import { ownsPodsDirectly } from '../../../lib/kube/workload-id.ts';
 import { isScaledAway } from '../../../lib/kube/workloads.ts';
+import type { UnwantedPod } from '../../../lib/model/situation.ts';
+import type { ObserveContext } from '../observe-context.ts';
 import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';
 import { isAlive } from './selected-pods.ts';
-import { ownsPodsDirectly } from '../../../lib/kube/workload-id.ts';
-import { templateName } from '../../../lib/kube/templates.ts';
 
 export function findUnwantedPods(
   { selected, templates, workloadOf }: Pick<Workloads, 'selected' | 'templates' | 'workloadOf'>,

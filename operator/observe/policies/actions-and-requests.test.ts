@@ -7,20 +7,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload } from '../../../crds/reload.ts';
-import { revisionName } from '../../../lib/sources/content.ts';
-import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
-import {
-  nextRequests,
-  readRevisionRequests,
-  stripRequest,
-  sayRequest,
-  readActions,
-  requestName,
-} from './actions-and-requests.ts';
-import { aPolicy, aReload, madeOf, nameOf, aRequest } from '../../report/history/testing/a-shop.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
 import { toRequestStatus } from '../../../lib/policy/request-answer.ts';
+import { revisionName } from '../../../lib/sources/content.ts';
+import { aPolicy, aReload, aRequest, madeOf, nameOf } from '../../report/history/testing/a-shop.ts';
+import {
+  nextRequests,
+  readActions,
+  readRevisionRequests,
+  requestName,
+  sayRequest,
+  stripRequest,
+} from './actions-and-requests.ts';
 
 const [r0, r1, r2] = [nameOf('0'), nameOf('1'), nameOf('2')];
 const policy = aPolicy({ rollout: 3, revisions: [{ name: 'r3', sources: madeOf('3') }] });

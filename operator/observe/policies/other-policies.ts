@@ -1,32 +1,32 @@
 /** How the other policies of the namespace affect this policy: they may select the same pods, or read the same sources. */
 
-import { stableIn } from '../../../crds/reload-policy-status.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { stableIn } from '../../../crds/reload-policy-status.ts';
+import { type Source, sourcesOf } from '../../../crds/source.ts';
 import {
+  alwaysReplacesPods,
   conflictWith,
   hasRefusedEdit,
   isOlder,
-  alwaysReplacesPods,
   takesNoPods,
 } from '../../../lib/inject/claim.ts';
 import { describeSource } from '../../../lib/inject/eligibility.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import { selects } from '../../../lib/kube/selector.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
-import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
-import type { Reading } from '../../../lib/sources/read.ts';
-import type { SourceRef } from '../../../lib/sources/revisions.ts';
-import { progressOf } from '../../../lib/policy/policy-status.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { Millis, Situation } from '../../../lib/model/situation.ts';
+import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
+import { progressOf } from '../../../lib/policy/policy-status.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
+import { findSource } from '../../../lib/sources/content.ts';
+import type { Reading } from '../../../lib/sources/read.ts';
+import type { SourceRef } from '../../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import { type OtherPolicy, stopsOthers, whoseTurn } from '../../plan/holds/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
-import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import { editedSources } from '../sources/edits.ts';
-import { findSource } from '../../../lib/sources/content.ts';
-import { type Source, sourcesOf } from '../../../crds/source.ts';
-import { selects } from '../../../lib/kube/selector.ts';
-import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 
 type Policies = Pick<ObserveContext, 'policies'>;
 type TurnContext = Pick<ObserveContext, 'policies' | 'reloads' | 'cache'>;

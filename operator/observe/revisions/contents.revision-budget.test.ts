@@ -5,10 +5,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLeaderCache, type Context } from '../../runtime/context.ts';
-import { aPolicy } from '../../report/history/testing/a-shop.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
+import { aPolicy } from '../../report/history/testing/a-shop.ts';
+import { type Context, createLeaderCache } from '../../runtime/context.ts';
 import { loadContents, OVER_BUDGET } from './contents.ts';
 
 const FOUR_MB = Buffer.alloc(4_000_000);

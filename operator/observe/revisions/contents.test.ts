@@ -9,12 +9,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { createLeaderCache, type Context } from '../../runtime/context.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { contentOf } from '../../../lib/sources/testing/a-store.ts';
-import { loadContents, type Wanted } from './contents.ts';
 import { Problem } from '../../../lib/text/problem.ts';
+import { type Context, createLeaderCache } from '../../runtime/context.ts';
+import { loadContents, type Wanted } from './contents.ts';
 
 const [r1, r2, r3] = [contentOf('one'), contentOf('two'), contentOf('three')];
 const refs = ({ sources }: RevisionContent) =>

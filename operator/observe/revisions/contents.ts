@@ -5,24 +5,24 @@
  * *kept* revision is stored in immutable copies, so that pods can go back to it.
  */
 
-import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Reload } from '../../../crds/reload.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
 import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../../lib/sources/source-cache.ts';
+import { Problem } from '../../../lib/text/problem.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import { addressesIn } from '../pods/selected-pods.ts';
 import { nextRequests, readRevisionRequests } from '../policies/actions-and-requests.ts';
+import { type Workloads } from '../workloads/observe-workloads.ts';
+import { ownerOf } from './derived-revisions.ts';
 import { findEarlierStable } from './earlier-stable.ts';
 import { withStableSecrets } from './old-secrets.ts';
-import { ownerOf } from './derived-revisions.ts';
-import { type Workloads } from '../workloads/observe-workloads.ts';
-import { addressesIn } from '../pods/selected-pods.ts';
-import { rememberedIn } from '../../../lib/policy/policy-status.ts';
-import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
-import type { ObserveContext } from '../observe-context.ts';
-import { policiesIn } from '../../../lib/policy/read-policy.ts';
-import { Problem } from '../../../lib/text/problem.ts';
 
 /** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;

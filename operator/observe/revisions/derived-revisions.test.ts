@@ -8,10 +8,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { restartingPod } from '../pods/restarting-pods.ts';
 import { type RevisionContent, revisionOf } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { keptName } from '../../../lib/sources/revisions.ts';
+import { restartingPod } from '../pods/restarting-pods.ts';
 import { regroup } from './derived-revisions.ts';
 
 /** The text of each source, or null if the source does not exist: `{ web: '1', extra: null }`. */

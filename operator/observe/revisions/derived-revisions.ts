@@ -5,21 +5,21 @@
  */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { sharedWithOlder } from '../../../lib/inject/claim.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { revisionInStatus } from '../../../lib/policy/policy-status.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import {
+  findSource,
   type RevisionContent,
   revisionName,
   revisionOf,
   type SourceContent,
-  findSource,
 } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { isPin } from '../../../lib/sources/revisions.ts';
-import { revisionInStatus } from '../../../lib/policy/policy-status.ts';
-import { sharedWithOlder } from '../../../lib/inject/claim.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { StableOwner } from '../../../lib/sources/stable.ts';
 import type { ObserveContext } from '../observe-context.ts';
-import { policiesIn } from '../../../lib/policy/read-policy.ts';
 
 /**
  * Rebuilds stable and the candidate with the current list of sources, for a policy that replaces

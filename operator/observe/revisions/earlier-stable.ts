@@ -5,11 +5,15 @@
  */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { sourcesOf } from '../../../crds/source.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Millis } from '../../../lib/model/policy.ts';
+import { INITIAL_PROGRESS, isQuarantined, type Progress } from '../../../lib/model/progress.ts';
 import {
+  findSource,
   type RevisionContent,
   revisionOf,
   type SourceContent,
-  findSource,
 } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import {
@@ -18,16 +22,12 @@ import {
   pinnedName,
   type SourceRef,
 } from '../../../lib/sources/revisions.ts';
-import { sourcesOf } from '../../../crds/source.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { StoredStable } from '../../../lib/sources/stable.ts';
-import type { Millis } from '../../../lib/model/policy.ts';
-import { INITIAL_PROGRESS, isQuarantined, type Progress } from '../../../lib/model/progress.ts';
+import type { LiveHold } from '../../../lib/sources/stable-record.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { isAlive, selectedPods } from '../pods/selected-pods.ts';
 import { ownerOf, withKnownContent } from './derived-revisions.ts';
-import type { LiveHold } from '../../../lib/sources/stable-record.ts';
-import { Problem } from '../../../lib/text/problem.ts';
 
 type EarlierStable = {
   readonly content: RevisionContent;

@@ -4,26 +4,26 @@
  */
 
 import { hasReason } from '../../../lib/inject/claim.ts';
-import { findBans } from '../../../lib/policy/binding-bans.ts';
-import { progressOf } from '../../../lib/policy/policy-status.ts';
-import type { ObserveContext } from '../observe-context.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
+import { findBans } from '../../../lib/policy/binding-bans.ts';
 import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
+import { progressOf } from '../../../lib/policy/policy-status.ts';
 import { findSource } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
+import { isRevoked } from '../../../lib/sources/revisions.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import type { Listed } from '../sources/observe-sources.ts';
+import { newestTemplates } from '../workloads/observe-workloads.ts';
 import {
   loadContents,
   observeRequests,
   observeUndoneChanges,
   wantedByWorkloads,
 } from './contents.ts';
-import { withEarlierRefusal } from './earlier-stable.ts';
 import { regroup } from './derived-revisions.ts';
-import { renewalFirst, type RenewalTraits } from './renewal-first.ts';
-import { isRevoked } from '../../../lib/sources/revisions.ts';
-import { newestTemplates } from '../workloads/observe-workloads.ts';
+import { withEarlierRefusal } from './earlier-stable.ts';
 import { findRevoked, findStableWithNewSecrets } from './old-secrets.ts';
-import type { Listed } from '../sources/observe-sources.ts';
+import { type RenewalTraits, renewalFirst } from './renewal-first.ts';
 
 type Loaded = Awaited<ReturnType<typeof loadRevisions>>;
 

@@ -1,6 +1,5 @@
 /** Collects the facts about old values of Secrets. plan/releases/revocation.ts judges them. */
 
-import { judgeOldSecret, type OldSecret } from '../../plan/releases/index.ts';
 import type { RevokedSecret } from '../../../crds/memory.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { stableIn } from '../../../crds/reload-policy-status.ts';
@@ -15,6 +14,7 @@ import {
 import type { Reading } from '../../../lib/sources/read.ts';
 import { isRevoked, type SourceRef } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import { judgeOldSecret, type OldSecret } from '../../plan/releases/index.ts';
 import { findUrgentMarks } from '../sources/edits.ts';
 
 type NamedSources = { readonly name: Revision; readonly sources: readonly SourceRef[] };

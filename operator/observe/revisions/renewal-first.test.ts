@@ -6,10 +6,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import type { Failure } from '../../../lib/model/reasons.ts';
 import { type RevisionContent, revisionOf } from '../../../lib/sources/content.ts';
 import { renewalFirst } from './renewal-first.ts';
-import type { Failure } from '../../../lib/model/reasons.ts';
-import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 
 /** A revision with a hand-written ConfigMap and an automatically renewed certificate. */
 function aRevision(config: string, certificate: string): RevisionContent {

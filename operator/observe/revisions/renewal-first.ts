@@ -4,6 +4,8 @@
  * usually rolls out first, on top of stable. plan/choose-content.ts makes that choice.
  */
 
+import type { Millis, Revision } from '../../../lib/model/policy.ts';
+import type { PresentSource, Progress, Situation } from '../../../lib/model/situation.ts';
 import {
   findSource,
   type RevisionContent,
@@ -11,12 +13,10 @@ import {
   revisionOf,
   type SourceContent,
 } from '../../../lib/sources/content.ts';
-import type { PresentSource, Progress, Situation } from '../../../lib/model/situation.ts';
-import type { Millis, Revision } from '../../../lib/model/policy.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
-import { causeOf } from '../../plan/state/index.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
-import { chooseContent, type ContentParts, keepsItsTurn } from '../../plan/releases/index.ts';
+import { type ContentParts, chooseContent, keepsItsTurn } from '../../plan/releases/index.ts';
+import { causeOf } from '../../plan/state/index.ts';
 
 export type RenewalInput = Pick<Situation, 'progress' | 'workloads' | 'now'> & {
   readonly live: RevisionContent;

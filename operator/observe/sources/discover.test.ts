@@ -7,12 +7,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
+import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { type Referring, usagesIn } from '../../../lib/kube/pod-spec.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Template } from '../../../lib/kube/templates.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import { createDiscovery } from './discover.ts';
-import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { usagesIn, type Referring } from '../../../lib/kube/pod-spec.ts';
 
 const ownedBy = (uid: string) => ({ metadata: { ownerReferences: [{ uid, controller: true }] } });
 const CERTIFICATE = {

@@ -8,31 +8,31 @@ import { stableIn } from '../../../crds/reload-policy-status.ts';
 import { type Source, sourcesOfPolicy } from '../../../crds/source.ts';
 import type { SourceState } from '../../../lib/delivery/choose-deliveries.ts';
 import {
+  type Category,
   categorize,
   categorizeByType,
-  type Category,
 } from '../../../lib/delivery/source-category.ts';
+import { isGenerated } from '../../../lib/inject/claim.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { controllerUid, MAX_NAME_LENGTH } from '../../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import { CLUSTER_CONFIG_MAPS, usedInVariables } from '../../../lib/kube/pod-spec.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Template } from '../../../lib/kube/templates.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
 import { createExpiring, inBatches } from '../../../lib/limits/limiters.ts';
-import type { Sees } from '../installation/rights.ts';
+import { findSource, type SourceKind } from '../../../lib/sources/content.ts';
 import { type Names, objectFor, sourceFor } from '../../../lib/sources/names.ts';
-import { type SourceData, sourcePath, type VersionOf } from '../../../lib/sources/source-kinds.ts';
 import {
   absentIn,
+  COPY_LABEL,
   isPin,
   isPinOf,
-  COPY_LABEL,
   pinPrefixOf,
   SOURCE_ANNOTATION,
   withoutDigest,
 } from '../../../lib/sources/revisions.ts';
-import { type SourceKind, findSource } from '../../../lib/sources/content.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
-import { isGenerated } from '../../../lib/inject/claim.ts';
+import { type SourceData, sourcePath, type VersionOf } from '../../../lib/sources/source-kinds.ts';
+import type { Sees } from '../installation/rights.ts';
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
 export type Discovery = ReturnType<typeof createDiscovery>;

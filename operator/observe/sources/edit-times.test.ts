@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
-import { type Changes, changesOf, restlessIn } from './edit-times.ts';
 import { type Burst, burstOf } from '../../plan/holds/index.ts';
+import { type Changes, changesOf, restlessIn } from './edit-times.ts';
 
 const progress = {
   ...INITIAL_PROGRESS,

@@ -6,20 +6,20 @@
 
 import type { Checker } from '../../../crds/preflight.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Progress } from '../../../lib/model/situation.ts';
-import {
-  type SourceContent,
-  type RevisionContent,
-  findSource,
-} from '../../../lib/sources/content.ts';
-import type { Reading } from '../../../lib/sources/read.ts';
+import { stableIn } from '../../../crds/reload-policy-status.ts';
 import { sourcesOf } from '../../../crds/source.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { SourceFault } from '../../../lib/model/reasons.ts';
+import type { Progress } from '../../../lib/model/situation.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import { compareWithStable, findUndoneChange } from '../../../lib/preflight/content-faults.ts';
-import { stableIn } from '../../../crds/reload-policy-status.ts';
 import type { Checks } from '../../../lib/preflight/preflight.ts';
+import {
+  findSource,
+  type RevisionContent,
+  type SourceContent,
+} from '../../../lib/sources/content.ts';
+import type { Reading } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import { causeOf } from '../../plan/state/index.ts';

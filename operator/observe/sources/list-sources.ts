@@ -8,22 +8,22 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import {
   entriesOf,
-  type Source,
   SOURCES_MAX,
+  type Source,
   sourcesOf,
   sourcesOfPolicy,
 } from '../../../crds/source.ts';
 import type { Deliveries } from '../../../lib/delivery/choose-deliveries.ts';
+import { hasRefusedEdit } from '../../../lib/inject/claim.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import type { ObserveContext } from '../observe-context.ts';
-import { type Names, sourceFor } from '../../../lib/sources/names.ts';
-import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';
-import { selectedPods } from '../pods/selected-pods.ts';
-import { keyOfSource } from '../../../lib/sources/source-cache.ts';
-import { reloadedIn, sourcesOfYounger } from '../policies/other-policies.ts';
 import { distinctOwners, workloadId } from '../../../lib/kube/workload-id.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
-import { hasRefusedEdit } from '../../../lib/inject/claim.ts';
+import { type Names, sourceFor } from '../../../lib/sources/names.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import { selectedPods } from '../pods/selected-pods.ts';
+import { reloadedIn, sourcesOfYounger } from '../policies/other-policies.ts';
+import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';
 
 type Listed = {
   /** The policy, with all sources that it rolls out in `spec.sources`. */

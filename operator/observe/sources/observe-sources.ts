@@ -7,13 +7,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOf } from '../../../crds/source.ts';
-import type { ObserveContext } from '../observe-context.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
 import { followNames, namesOfSources, objectFor } from '../../../lib/sources/names.ts';
 import { missingRight } from '../installation/rights.ts';
+import type { ObserveContext } from '../observe-context.ts';
 import { withOwnDigests } from '../revisions/derived-revisions.ts';
-import { heldBy, isNewChange } from './edits.ts';
 import { isChangingTemplate, observeWorkloads } from '../workloads/observe-workloads.ts';
+import { heldBy, isNewChange } from './edits.ts';
 import { withSourceNames, withSources } from './list-sources.ts';
 
 /** A template counts as just applied for this long. */

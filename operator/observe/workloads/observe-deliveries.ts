@@ -18,17 +18,17 @@ import { profilesOfClass, recognizePrograms } from '../../../lib/delivery/recogn
 import { alwaysReplacesPods, isGenerated } from '../../../lib/inject/claim.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { matchesNodeLabels } from '../../../lib/kube/selector.ts';
+import type { Template } from '../../../lib/kube/templates.ts';
 import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
-import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
-import { sourceFor } from '../../../lib/sources/names.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { sourceFor } from '../../../lib/sources/names.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import { findTooFastSources } from '../../plan/holds/index.ts';
-import { type Discovery, listStableSources } from '../sources/discover.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { isAlive } from '../pods/selected-pods.ts';
+import { type Discovery, listStableSources } from '../sources/discover.ts';
 
 export type DeliveryContext = Pick<
   ObserveContext,

@@ -1,6 +1,7 @@
 /** Observes which workloads the label `fleetreload.dev/protect=true` protects, and with which class. */
 
 import { type DeliveryFields, toPolicyFields } from '../../../lib/delivery/delivery-fields.ts';
+import { isOtherOwner } from '../../../lib/kube/pod-owner.ts';
 import { distinctOwners, type WorkloadId } from '../../../lib/kube/workload-id.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
 import type { NamespaceState } from '../../../lib/policy/plan-generated-policies.ts';
@@ -12,11 +13,10 @@ import {
 } from '../../../lib/policy/protection.ts';
 import { policiesIn, policyIn } from '../../../lib/policy/read-policy.ts';
 import { Problem } from '../../../lib/text/problem.ts';
-import type { ObserveContext } from '../observe-context.ts';
-import { type DeliveryContext, isOnlyPinned, observeDeliveries } from './observe-deliveries.ts';
 import { SecretsUnknownError } from '../installation/rights.ts';
+import type { ObserveContext } from '../observe-context.ts';
 import { isAlive } from '../pods/selected-pods.ts';
-import { isOtherOwner } from '../../../lib/kube/pod-owner.ts';
+import { type DeliveryContext, isOnlyPinned, observeDeliveries } from './observe-deliveries.ts';
 
 /** The part of the watches that decides about generated policies. */
 export type Protection = {

@@ -4,28 +4,28 @@
  */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { boundingPolicy, alwaysReplacesPods, mayReplacePods } from '../../../lib/inject/claim.ts';
+import { alwaysReplacesPods, boundingPolicy, mayReplacePods } from '../../../lib/inject/claim.ts';
+import { renumberAfterAbort } from '../../../lib/kube/argo-rollouts.ts';
 import { lacksPods } from '../../../lib/kube/kube-events.ts';
 import { asLost, type Pod } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
-import { isScaledAway, type Workload } from '../../../lib/kube/workloads.ts';
 import { type Template, templateName } from '../../../lib/kube/templates.ts';
-import {
-  deliveriesOfPolicy,
-  type ObservedDeliveries,
-  asUnpinnedPod,
-} from './observe-deliveries.ts';
-import { selectedPods, withOtherWorkloads } from '../pods/selected-pods.ts';
-import type { Millis, Owner } from '../../../lib/model/situation.ts';
-import type { ObserveContext } from '../observe-context.ts';
 import {
   distinctOwners,
   ownsPodsDirectly,
   type WorkloadId,
 } from '../../../lib/kube/workload-id.ts';
-import { observeSuccession, type Succession, withoutLeftovers } from './succession.ts';
+import { isScaledAway, type Workload } from '../../../lib/kube/workloads.ts';
+import type { Millis, Owner } from '../../../lib/model/situation.ts';
 import { digestSpecs } from '../../plan/state/index.ts';
-import { renumberAfterAbort } from '../../../lib/kube/argo-rollouts.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import { selectedPods, withOtherWorkloads } from '../pods/selected-pods.ts';
+import {
+  asUnpinnedPod,
+  deliveriesOfPolicy,
+  type ObservedDeliveries,
+} from './observe-deliveries.ts';
+import { observeSuccession, type Succession, withoutLeftovers } from './succession.ts';
 
 /** The pods that a policy selects, and their workloads. */
 export type Workloads = {

@@ -8,9 +8,9 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Template } from '../../../lib/kube/templates.ts';
 import { workloadId } from '../../../lib/kube/workload-id.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
 import { observeSuccession, withoutLeftovers } from './succession.ts';
 
 const owner = workloadId('Deployment', 'web');

@@ -8,9 +8,9 @@ import type { Memory } from '../../../crds/memory.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { distinctOwners, type WorkloadId } from '../../../lib/kube/workload-id.ts';
-import { type Workload, WORKLOADS } from '../../../lib/kube/workloads.ts';
 import type { Template } from '../../../lib/kube/templates.ts';
+import { distinctOwners, type WorkloadId } from '../../../lib/kube/workload-id.ts';
+import { WORKLOADS, type Workload } from '../../../lib/kube/workloads.ts';
 import type { Situation } from '../../../lib/model/situation.ts';
 import { isAlive } from '../pods/selected-pods.ts';
 

@@ -5,6 +5,7 @@
 
 import type { Reason } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
+import { awaitsPromotion, takesEdit } from '../releases/index.ts';
 import {
   type Cause,
   type Hold,
@@ -12,7 +13,6 @@ import {
   type Release,
   type Snapshot,
 } from '../state/index.ts';
-import { awaitsPromotion, takesEdit } from '../releases/index.ts';
 
 export function holdStartByArgo(snapshot: Snapshot, cause: Cause): Hold | null {
   // A renewal need not wait if both templates run the stable content.

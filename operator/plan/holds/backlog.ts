@@ -9,9 +9,9 @@
 
 import type { ReasonCode } from '../../../lib/model/reasons.ts';
 import type { Backlog, Millis } from '../../../lib/model/situation.ts';
-import { isActive, liveRevision, type Snapshot, type State, wasGivenUp } from '../state/index.ts';
 import { isFailing, isNextStart, isServing, runsCandidate } from '../pods/index.ts';
 import { waitingReleases } from '../releases/index.ts';
+import { isActive, liveRevision, type Snapshot, type State, wasGivenUp } from '../state/index.ts';
 
 /** Edits supersede each other for this long. It is less than a default rollout takes (I24). */
 const MAX_SUPERSEDING_MS: Millis = 150_000;

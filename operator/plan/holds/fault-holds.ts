@@ -5,6 +5,8 @@
 
 import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
+import { awaitsLogin, isNextStart, isSince, runsCandidate, unpinnedSince } from '../pods/index.ts';
+import { waitingReleases } from '../releases/index.ts';
 import {
   type Cause,
   type Hold,
@@ -12,8 +14,6 @@ import {
   holdUntil,
   type Snapshot,
 } from '../state/index.ts';
-import { awaitsLogin, isNextStart, isSince, runsCandidate, unpinnedSince } from '../pods/index.ts';
-import { waitingReleases } from '../releases/index.ts';
 import { currentNoRoom } from './no-room.ts';
 
 /** The pods belong to an older policy, so no rollout can move them, whatever its cause. */

@@ -12,18 +12,6 @@
 
 import type { ChangeAnswer, FleetSituation, SharedChange } from '../../../lib/model/fleet.ts';
 import type { Reason, Revision } from '../../../lib/model/situation.ts';
-import {
-  currentCause,
-  findApprover,
-  findPromoter,
-  hasRevokedSecret,
-  type Hold,
-  holdIndefinitely,
-  isActive,
-  isRevert,
-  liveRevision,
-  type Snapshot,
-} from '../state/index.ts';
 import { isFailing, runsCandidate } from '../pods/index.ts';
 import {
   hasRenewedSource,
@@ -32,6 +20,18 @@ import {
   isTriedOnFirstPods,
   waitingReleases,
 } from '../releases/index.ts';
+import {
+  currentCause,
+  findApprover,
+  findPromoter,
+  type Hold,
+  hasRevokedSecret,
+  holdIndefinitely,
+  isActive,
+  isRevert,
+  liveRevision,
+  type Snapshot,
+} from '../state/index.ts';
 import { hasPodToProtect } from './pacing.ts';
 
 /** Keeps the sources' revision from starting. The leader wakes the policy when the answer changes. */

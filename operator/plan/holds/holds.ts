@@ -12,13 +12,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatTime } from '../../../lib/model/words.ts';
 import {
+  awaitsTurn,
+  isRenewal,
+  isTriedOnFirstPods,
+  renewsCandidate,
+  staysOnCandidateAfter,
+} from '../releases/index.ts';
+import {
   type ActiveSnapshot,
-  type Cause,
   CAUSES,
+  type Cause,
   currentCause,
   currentRestart,
-  hasCandidate,
   type Hold,
+  hasCandidate,
   holdIndefinitely,
   holdUntil,
   isActive,
@@ -26,13 +33,7 @@ import {
   recallFailure,
   type Snapshot,
 } from '../state/index.ts';
-import {
-  awaitsTurn,
-  isRenewal,
-  isTriedOnFirstPods,
-  renewsCandidate,
-  staysOnCandidateAfter,
-} from '../releases/index.ts';
+import { holdStartByArgo } from './argo-holds.ts';
 import {
   holdByBlockedWebhook,
   holdByConflict,
@@ -54,7 +55,6 @@ import {
   holdOfRenewal,
 } from './pacing.ts';
 import { holdByPausedWorkload, holdStartByPausedWorkload } from './paused-workloads.ts';
-import { holdStartByArgo } from './argo-holds.ts';
 
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {

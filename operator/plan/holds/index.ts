@@ -1,11 +1,13 @@
 /** May the rollout move forward now? */
 
+export { sayAwaitingArgo } from './argo-holds.ts';
 export { findTooFastSources, isLongBacklog, trackBacklog } from './backlog.ts';
+export { type Burst, burstOf } from './bursts.ts';
 export { holdsOnlyTheEdit } from './fault-holds.ts';
 export { awaitsPerson, hasChange, listAnswers, replacesPodsFor } from './fleet-holds.ts';
 export { createLimitJudge, isCounted } from './fleet-limit.ts';
 export { createChangeJudge } from './fleet-order.ts';
-export { currentHold, holdOfRetries, currentStop, holdBeforeStart } from './holds.ts';
+export { currentHold, currentStop, holdBeforeStart, holdOfRetries } from './holds.ts';
 export { isHeldBy, keepWaiting } from './keep-waiting.ts';
 export { mayLeaveNow } from './leaving.ts';
 export { finishesFirst } from './next-revision.ts';
@@ -13,5 +15,3 @@ export { currentNoRoom, keepsOnlyPod, noRoomTimes, recordNoRoom } from './no-roo
 export { holdForPair } from './pacing.ts';
 export { sayPaused } from './paused-workloads.ts';
 export { type OtherPolicy, stopsOthers, whoseTurn } from './turns.ts';
-export { sayAwaitingArgo } from './argo-holds.ts';
-export { type Burst, burstOf } from './bursts.ts';

@@ -6,8 +6,8 @@
 import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
 import { findFleetRule } from '../../../lib/model/reasons.ts';
 import type { Revision } from '../../../lib/model/situation.ts';
-import { type ActiveSnapshot, causeOf, liveRevision } from '../state/index.ts';
 import { awaitsScaleUp, recordsOfRollout, waitingReleases } from '../releases/index.ts';
+import { type ActiveSnapshot, causeOf, liveRevision } from '../state/index.ts';
 import { mustCatchUp } from './backlog.ts';
 import { holdByFleet } from './fleet-holds.ts';
 

@@ -7,13 +7,13 @@
  */
 
 import type { Millis, Owner } from '../../../lib/model/situation.ts';
+import { findAwaitedSuccessors, maxUnavailablePods } from '../pods/index.ts';
 import {
   type ActiveRollout,
   type ActiveSnapshot,
   isActive,
   type Snapshot,
 } from '../state/index.ts';
-import { findAwaitedSuccessors, maxUnavailablePods } from '../pods/index.ts';
 
 /** A cluster autoscaler needs to see a pending pod for a while. */
 const AWAIT_NODE_MS: Millis = 90_000;

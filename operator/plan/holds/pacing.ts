@@ -6,15 +6,6 @@
 
 import type { Millis } from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
-import {
-  currentCause,
-  type Hold,
-  holdIndefinitely,
-  holdUntil,
-  isActive,
-  liveRevision,
-  type Snapshot,
-} from '../state/index.ts';
 import { isFailing, isNextStart, isPinnedTo, runsOrIsAskedFor } from '../pods/index.ts';
 import {
   awaitsEditUntil,
@@ -25,6 +16,15 @@ import {
   waitingReleases,
   waitsForEdit,
 } from '../releases/index.ts';
+import {
+  currentCause,
+  type Hold,
+  holdIndefinitely,
+  holdUntil,
+  isActive,
+  liveRevision,
+  type Snapshot,
+} from '../state/index.ts';
 
 /** The time from the beginning of a rollout until another edit may supersede it. */
 const SUPERSEDE_MS: Millis = 5_000;

@@ -5,16 +5,16 @@
 
 import type { Owner, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
+import { isNextStart, isPinnedTo, runsCandidate } from '../pods/index.ts';
 import {
   type Cause,
   currentCause,
-  hasCandidate,
   type Hold,
+  hasCandidate,
   holdIndefinitely,
   liveRevision,
   type Snapshot,
 } from '../state/index.ts';
-import { isNextStart, isPinnedTo, runsCandidate } from '../pods/index.ts';
 
 /** Holds a rollout that has yet to replace a pod of a paused Deployment. */
 export function holdByPausedWorkload(snapshot: Snapshot): Hold | null {

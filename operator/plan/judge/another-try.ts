@@ -7,6 +7,8 @@
 
 import { isByPerson, isHealthFailure, isUnproved } from '../../../lib/model/reasons.ts';
 import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
+import { isStableDown } from '../pods/index.ts';
+import { isRenewal, rollsOutWith, waitingReleases } from '../releases/index.ts';
 import {
   causeOf,
   hasExpiredCertificate,
@@ -16,8 +18,6 @@ import {
   targetOf,
   type View,
 } from '../state/index.ts';
-import { isStableDown } from '../pods/index.ts';
-import { isRenewal, rollsOutWith, waitingReleases } from '../releases/index.ts';
 import { planSecondTry, secondTryAt } from './second-try.ts';
 
 /** A refused renewal is tried this often while stable does not work. */

@@ -11,13 +11,13 @@
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import type { ActiveView, Snapshot } from '../state/index.ts';
-import { runsCandidate, isLate } from '../pods/index.ts';
-import { makesUpForShortBakes } from '../waves/index.ts';
 import { settleDeadlines } from '../move/index.ts';
+import { isLate, runsCandidate } from '../pods/index.ts';
+import type { ActiveView, Snapshot } from '../state/index.ts';
+import { makesUpForShortBakes } from '../waves/index.ts';
 import {
-  appliedBeforeBake,
   type AwaitedPod,
+  appliedBeforeBake,
   findBlocker,
   findStartingCanary,
   sayBaking,

@@ -6,9 +6,9 @@
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
-import { type ActiveSnapshot, bakingSince } from '../state/index.ts';
 import { isLate, isReadyAnew, isUnconfirmed, probeFailsBy, runsCandidate } from '../pods/index.ts';
 import { isOneWay } from '../releases/index.ts';
+import { type ActiveSnapshot, bakingSince } from '../state/index.ts';
 
 /** The earliest time at which the open wave may pass. 0 if no probe is waited for. */
 export function probesAnswerAt(snapshot: ActiveSnapshot): Millis {

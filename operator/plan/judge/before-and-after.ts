@@ -12,8 +12,8 @@
  */
 
 import type { BaselinePlan, Failure, Measure, Millis } from '../../../lib/model/situation.ts';
-import { causeOf, currentRestart, isActive, lastFailure, type Snapshot } from '../state/index.ts';
 import { isServing, startedPods } from '../pods/index.ts';
+import { causeOf, currentRestart, isActive, lastFailure, type Snapshot } from '../state/index.ts';
 import { ALL_AT_ONCE, openBakeMs, reachesFurther } from '../waves/index.ts';
 import { controlPods, lastComparison, MIN_JUDGED_BAKE_MS } from './measurements.ts';
 

@@ -7,9 +7,9 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { type ActiveView, causeOf, isInProvedLastWave } from '../state/index.ts';
 import { hasUnknownFiles, isFailing, isPinnedTo, isServing, isYetToServe } from '../pods/index.ts';
 import { recordsOfRollout } from '../releases/index.ts';
+import { type ActiveView, causeOf, isInProvedLastWave } from '../state/index.ts';
 import { makesUpForShortBakes } from '../waves/index.ts';
 import { probesAnswerAt } from './await-probes.ts';
 import { judgeGates } from './measured-gates.ts';

@@ -4,10 +4,10 @@
  * successor may look healthy. An eviction by a node drain does not count.
  */
 
-import type { RemovedPod, Failure } from '../../../lib/model/situation.ts';
+import type { Failure, RemovedPod } from '../../../lib/model/situation.ts';
 import { sentence } from '../../../lib/model/words.ts';
+import { isSince, wasRemovedWithCandidate } from '../pods/index.ts';
 import { type ActiveView, currentRestart } from '../state/index.ts';
-import { wasRemovedWithCandidate, isSince } from '../pods/index.ts';
 
 /**
  * Returns a failure if more canaries were evicted than `rollout.forgiven`. That field is the number

@@ -10,7 +10,6 @@
 import { isHealthFailure } from '../../../lib/model/reasons.ts';
 import type { Failure, Millis, Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { appendToMessage, joinFailures } from '../../../lib/model/words.ts';
-import { type AnsweredPod, causeOf, isActive, type Snapshot } from '../state/index.ts';
 import {
   graceEndsAt,
   hasLostReadiness,
@@ -24,6 +23,7 @@ import {
   wasEverReady,
   wasUnhealthyBefore,
 } from '../pods/index.ts';
+import { type AnsweredPod, causeOf, isActive, type Snapshot } from '../state/index.ts';
 import { mayAwaitNeighbour } from '../waves/index.ts';
 
 /**

@@ -14,8 +14,8 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { sentence } from '../../../lib/model/words.ts';
-import type { View } from '../state/index.ts';
 import { allowedFailures } from '../pods/index.ts';
+import type { View } from '../state/index.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
 import { canaryPods, hasNoValues } from './measurements.ts';
 

@@ -7,7 +7,7 @@ import { cut } from '../../../lib/text/cut.ts';
 import { bakingSince, LISTED_MESSAGE_MAX, type View } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { judgeGates } from './measured-gates.ts';
-import { lastComparisons, measurementsOf, MIN_JUDGED_BAKE_MS } from './measurements.ts';
+import { lastComparisons, MIN_JUDGED_BAKE_MS, measurementsOf } from './measurements.ts';
 
 /** What the gates saw in this bake. Undefined if the wave had no bake of its own. */
 export function sayGates(view: View): string | undefined {

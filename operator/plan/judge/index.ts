@@ -14,6 +14,7 @@ export { nextRecoveryDeadline } from './other-cause.ts';
 export { planMeasurement } from './plan-measurement.ts';
 export { reconsiderFailure, secondTryAt } from './second-try.ts';
 export { recordSignals } from './seen-signals.ts';
+export { describeShortening, withShortestBakes } from './shorten-bake.ts';
 export { sayChecked } from './success-message.ts';
 export { findSkippedGates } from './urgent-gates.ts';
 export {
@@ -22,4 +23,3 @@ export {
   progressDeadline,
   recordCanaries,
 } from './wave-limits.ts';
-export { describeShortening, withShortestBakes } from './shorten-bake.ts';

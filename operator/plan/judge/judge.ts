@@ -6,7 +6,7 @@
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
-import { areAllUnmanaged, type ActiveView, isPromoted } from '../state/index.ts';
+import { findObstacles, sayLostPods } from '../move/index.ts';
 import {
   allowedFailures,
   countMissing,
@@ -15,8 +15,8 @@ import {
   startedPods,
   unreportedPods,
 } from '../pods/index.ts';
+import { type ActiveView, areAllUnmanaged, isPromoted } from '../state/index.ts';
 import { countUnreleased } from '../waves/index.ts';
-import { findObstacles, sayLostPods } from '../move/index.ts';
 import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
 import { judgeEvictions } from './evicted.ts';
 import { type Evidence, weighFailures } from './evidence.ts';

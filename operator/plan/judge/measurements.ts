@@ -4,7 +4,6 @@
 
 import type { Uid } from '../../../lib/model/policy.ts';
 import type { Measurement, Millis, TargetPod } from '../../../lib/model/situation.ts';
-import { bakingSince, type Snapshot, type View } from '../state/index.ts';
 import {
   listSpares,
   runsCandidate,
@@ -12,6 +11,7 @@ import {
   runsStable,
   startedPods,
 } from '../pods/index.ts';
+import { bakingSince, type Snapshot, type View } from '../state/index.ts';
 
 /** The gate `errors` has no result in a shorter bake. */
 export const MIN_JUDGED_BAKE_MS: Millis = 25_000;

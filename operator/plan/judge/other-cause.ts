@@ -7,8 +7,8 @@
 import { isHealthFailure } from '../../../lib/model/reasons.ts';
 import type { Failure, Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { appendToMessage, earliest } from '../../../lib/model/words.ts';
-import { causeOf, lastFailure, type Snapshot } from '../state/index.ts';
 import { startedPods, UNREADY_MS, wasUnhealthyBefore } from '../pods/index.ts';
+import { causeOf, lastFailure, type Snapshot } from '../state/index.ts';
 
 /** A pod that is back on stable has this time to recover. Then its probe has to notice that. */
 const RECOVERY_MS: Millis = 10_000;

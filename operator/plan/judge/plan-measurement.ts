@@ -1,8 +1,8 @@
 /** Says which pods the gates measure during a bake. `lib/gates/` does the measuring. */
 
 import type { Assignment, Measure } from '../../../lib/model/situation.ts';
-import { causeOf, type View } from '../state/index.ts';
 import { isReportOnly } from '../releases/index.ts';
+import { causeOf, type View } from '../state/index.ts';
 import { planRecheck } from './before-and-after.ts';
 import { longestComparisonMs } from './comparing-gates.ts';
 import {

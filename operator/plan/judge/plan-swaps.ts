@@ -4,9 +4,9 @@
  */
 
 import type { Measure, Millis, TargetPod } from '../../../lib/model/situation.ts';
-import type { View } from '../state/index.ts';
 import { isUnconfirmed } from '../pods/index.ts';
 import { canRollBack } from '../releases/index.ts';
+import type { View } from '../state/index.ts';
 import { canaryPods, controlPods } from './measurements.ts';
 
 const MAX_WORKLOADS = 3;

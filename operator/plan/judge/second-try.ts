@@ -6,6 +6,8 @@
  */
 
 import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
+import { findLostNodeFailure } from '../move/index.ts';
+import { isServing, startedPods, UNREADY_MS, wasUnhealthyBefore } from '../pods/index.ts';
 import {
   addToQuarantine,
   cutFailure,
@@ -14,9 +16,7 @@ import {
   type Snapshot,
   type State,
 } from '../state/index.ts';
-import { isServing, startedPods, UNREADY_MS, wasUnhealthyBefore } from '../pods/index.ts';
 import { findExitOnStable } from '../waves/index.ts';
-import { findLostNodeFailure } from '../move/index.ts';
 import { findPersistingFailure } from './before-and-after.ts';
 import { findOtherCause } from './other-cause.ts';
 

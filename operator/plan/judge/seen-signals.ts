@@ -10,7 +10,7 @@ import { canJudgeRequests, isBlind } from '../../../lib/model/signal-sources.ts'
 import { type ActiveView, hasCandidate, type State, type View } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { judgeGates } from './measured-gates.ts';
-import { measurementsOf, MIN_JUDGED_BAKE_MS, watchedSince } from './measurements.ts';
+import { MIN_JUDGED_BAKE_MS, measurementsOf, watchedSince } from './measurements.ts';
 
 /** The record changes only when a bake ends, because the status is then written anyway. */
 export function recordSignals(before: View, after: State): State {

@@ -8,8 +8,8 @@
 import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Gate, Millis, Policy, TargetPod, WaveRecord } from '../../../lib/model/situation.ts';
-import { type ActiveView, bakingSince, causeOf } from '../state/index.ts';
 import { startedPods } from '../pods/index.ts';
+import { type ActiveView, bakingSince, causeOf } from '../state/index.ts';
 import { ALL_AT_ONCE, findOpenWave, openBakeMs, reachesFurther } from '../waves/index.ts';
 import { faultIn } from './gate-faults.ts';
 import { isDryRun, judgeGates } from './measured-gates.ts';

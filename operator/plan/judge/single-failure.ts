@@ -8,8 +8,8 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
-import type { ActiveView, AnsweredPod } from '../state/index.ts';
 import { reloadsInPlace } from '../pods/index.ts';
+import type { ActiveView, AnsweredPod } from '../state/index.ts';
 
 /** The pod's workload needs this many healthy pods on the candidate. */
 const MIN_HEALTHY_PODS = 4;

@@ -3,9 +3,9 @@
 import { rankByFinding, sayFindings } from '../../../lib/model/findings.ts';
 import type { WaveRecord } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
-import { type ActiveView, bakingSince, findPromoter } from '../state/index.ts';
 import { isPinnedTo } from '../pods/index.ts';
 import { NO_WAVES, passesAtZero, recordsOfRollout } from '../releases/index.ts';
+import { type ActiveView, bakingSince, findPromoter } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { probesAnswerAt } from './await-probes.ts';
 import { judgeGates } from './measured-gates.ts';

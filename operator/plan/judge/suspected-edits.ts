@@ -7,8 +7,8 @@
  */
 
 import type { GateVerdict, Measure } from '../../../lib/model/situation.ts';
-import { causeOf, type View } from '../state/index.ts';
 import { canRollBack } from '../releases/index.ts';
+import { causeOf, type View } from '../state/index.ts';
 import { freshPods } from '../waves/index.ts';
 import { canaryPods } from './measurements.ts';
 

@@ -11,8 +11,8 @@
 
 import { READINESS_GATE } from '../../../lib/model/progress.ts';
 import type { Gate, GateVerdict } from '../../../lib/model/situation.ts';
-import { type ActiveView, hasCandidate, type View } from '../state/index.ts';
 import { areAllPodsDown, startedPods, wasUnhealthyBefore } from '../pods/index.ts';
+import { type ActiveView, hasCandidate, type View } from '../state/index.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
 import { faultIn } from './gate-faults.ts';
 import { isOnAllPods, measurementsOf } from './measurements.ts';

@@ -9,8 +9,8 @@
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Failure, Millis, Uid } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { type ActiveSnapshot, type ActiveView, currentRestart } from '../state/index.ts';
 import { runsCandidate, startedPods } from '../pods/index.ts';
+import { type ActiveSnapshot, type ActiveView, currentRestart } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { probesAnswerAt } from './await-probes.ts';
 import { watchedSince } from './measurements.ts';

@@ -11,14 +11,6 @@ import {
   formatTime,
   sentence,
 } from '../../../lib/model/words.ts';
-import {
-  type ActiveView,
-  bakingSince,
-  type PodAnswer,
-  type Snapshot,
-  type View,
-} from '../state/index.ts';
-import { isUnconfirmed, isYetToServe, runsCandidate, sayNextStart } from '../pods/index.ts';
 import { sayPaused } from '../holds/index.ts';
 import {
   findObstacles,
@@ -28,6 +20,14 @@ import {
   whyReloadsWait,
   whyReplacementsWait,
 } from '../move/index.ts';
+import { isUnconfirmed, isYetToServe, runsCandidate, sayNextStart } from '../pods/index.ts';
+import {
+  type ActiveView,
+  bakingSince,
+  type PodAnswer,
+  type Snapshot,
+  type View,
+} from '../state/index.ts';
 
 /** A shorter start is not worth a write of the status. */
 const SLOW_START_MS: Millis = 30_000;

@@ -9,7 +9,7 @@
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Attempt, Revision, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import type { View } from '../state/index.ts';
+import { currentHold, currentStop, holdOfRetries } from '../holds/index.ts';
 import {
   awaitsLogin,
   createAssignment,
@@ -21,7 +21,7 @@ import {
   nextAttempt,
   returnsAtOnce,
 } from '../pods/index.ts';
-import { currentHold, currentStop, holdOfRetries } from '../holds/index.ts';
+import type { View } from '../state/index.ts';
 import { hasSlot } from '../waves/index.ts';
 import { createBudget, type ReloadBudget } from './reload-budget.ts';
 import { podsThatSkipStable } from './skip-stable.ts';

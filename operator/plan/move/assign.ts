@@ -6,8 +6,8 @@
  */
 
 import type { Assignment, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import type { View } from '../state/index.ts';
 import { createAssignment, needsSending, returnsAtOnce } from '../pods/index.ts';
+import type { View } from '../state/index.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { doAllStartOnCandidate } from './new-pods.ts';
 import type { ReloadBudget } from './reload-budget.ts';

@@ -5,7 +5,6 @@
  */
 
 import type { Owner, TargetPod, Template } from '../../../lib/model/situation.ts';
-import type { Release, View } from '../state/index.ts';
 import {
   byOwner,
   hasLostReadiness,
@@ -17,6 +16,7 @@ import {
   returnsOnOldTemplate,
 } from '../pods/index.ts';
 import { hasTwoTemplates, isUnbounded } from '../releases/index.ts';
+import type { Release, View } from '../state/index.ts';
 
 /** Whether the StatefulSet is waiting at one of `pods`, and that pod is failing. */
 export function isBlockedByOneOf(view: View, owner: Owner, pods: readonly TargetPod[]): boolean {

@@ -8,7 +8,6 @@
  */
 
 import type { Millis, Owner, Policy, TargetPod } from '../../../lib/model/situation.ts';
-import type { Rollout, Snapshot } from '../state/index.ts';
 import {
   allowedUnavailable,
   findAwaitedSuccessors,
@@ -18,6 +17,7 @@ import {
   isYetToServe,
   runsStable,
 } from '../pods/index.ts';
+import type { Rollout, Snapshot } from '../state/index.ts';
 
 /** How many of the workload's `unready` pods do not count against its budget for replacements. */
 export function countTolerated(

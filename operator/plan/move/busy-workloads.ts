@@ -5,9 +5,9 @@
  */
 
 import type { Millis, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
-import type { Snapshot, View } from '../state/index.ts';
 import { byOwner, isServing } from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
+import type { Snapshot, View } from '../state/index.ts';
 
 /** A rolling update counts as running for this long after its controller created the last pod. */
 const ROLLING_MS: Millis = 30_000;

@@ -14,8 +14,8 @@
  */
 
 import type { Bound, TargetPod, Template } from '../../../lib/model/situation.ts';
-import type { Release } from '../state/index.ts';
 import { hasLostReadiness, isFullyReady, isServing } from '../pods/index.ts';
+import type { Release } from '../state/index.ts';
 import { floorOf, type Sized, sizeOf } from './stable-set.ts';
 
 /**

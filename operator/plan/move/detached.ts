@@ -13,18 +13,18 @@
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
+import { currentNoRoom, keepsOnlyPod } from '../holds/index.ts';
 import {
   byOwner,
-  wasRemovedWithCandidate,
   findSpare,
   isFailing,
   maxUnavailablePods,
   runsStable,
   servingDetached,
+  wasRemovedWithCandidate,
 } from '../pods/index.ts';
 import { countReady } from '../releases/index.ts';
-import { currentNoRoom, keepsOnlyPod } from '../holds/index.ts';
+import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
 import { rollingOwners } from './busy-workloads.ts';
 import { isFailurePending, keepsStableInRollback, listStableDetached } from './keep-stable.ts';
 import { countSurplus, hasNoRoom } from './surplus.ts';

@@ -5,8 +5,8 @@
  */
 
 import type { Assignment, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import type { View } from '../state/index.ts';
 import { createAssignment, isPinnedTo } from '../pods/index.ts';
+import type { View } from '../state/index.ts';
 import { bootsOnCandidate } from './new-release-pods.ts';
 
 /** An assignment for each new pod whose sidecar is waiting. */

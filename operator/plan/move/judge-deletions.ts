@@ -12,8 +12,8 @@
  */
 
 import type { Deletion, Plan, UnwantedPod } from '../../../lib/model/situation.ts';
-import type { View } from '../state/index.ts';
 import { isAwaitingEdit, isUnbounded } from '../releases/index.ts';
+import type { View } from '../state/index.ts';
 
 /** Says which pods a StatefulSet or DaemonSet may delete. The webhook refuses the other deletes. */
 export function judgeDeletions(view: View): Plan['deletions'] {

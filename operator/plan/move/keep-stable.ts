@@ -5,7 +5,6 @@
  */
 
 import type { Owner, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import { isActive, type View } from '../state/index.ts';
 import {
   allowedFailures,
   isOnSuperseded,
@@ -14,6 +13,7 @@ import {
   startedPods,
 } from '../pods/index.ts';
 import { canRollBack } from '../releases/index.ts';
+import { isActive, type View } from '../state/index.ts';
 import { countReadyBeyondSets, countSurplus, hasNoRoom } from './surplus.ts';
 
 /**

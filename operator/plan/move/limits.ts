@@ -16,7 +16,6 @@
  */
 
 import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
-import type { View } from '../state/index.ts';
 import {
   byOwner,
   findSpare,
@@ -26,6 +25,7 @@ import {
   isYetToServe,
   runsStable,
 } from '../pods/index.ts';
+import type { View } from '../state/index.ts';
 import { countStandIns, isFailurePending } from './keep-stable.ts';
 import { nextUnhealthy } from './next-unhealthy.ts';
 import { replacementBudget } from './replacement-budget.ts';

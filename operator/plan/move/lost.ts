@@ -11,8 +11,8 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { appendToMessage } from '../../../lib/model/words.ts';
-import { causeOf, lastFailure, type Snapshot } from '../state/index.ts';
 import { byOwner, isYetToServe, mustRunAlone, runsCandidate } from '../pods/index.ts';
+import { causeOf, lastFailure, type Snapshot } from '../state/index.ts';
 
 /** By default, Kubernetes notices a dead node after 50 s, and looks every 5 s. */
 const NOTICE_MS: Millis = 60_000;

@@ -10,17 +10,17 @@
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
-import { currentRestart, isActive, type Snapshot, type View } from '../state/index.ts';
+import { currentHold } from '../holds/index.ts';
 import {
-  wasRemovedWithCandidate,
   isCrashing,
   isInWaves,
   runsStable,
   servingDetached,
   wasEverReady,
+  wasRemovedWithCandidate,
 } from '../pods/index.ts';
 import { isTriedOnFirstPods } from '../releases/index.ts';
-import { currentHold } from '../holds/index.ts';
+import { currentRestart, isActive, type Snapshot, type View } from '../state/index.ts';
 import { hasSlot, waveSize } from '../waves/index.ts';
 
 /**

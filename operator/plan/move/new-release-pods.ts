@@ -12,10 +12,10 @@
  */
 
 import type { Restarts } from '../../../lib/model/situation.ts';
-import type { Release, View } from '../state/index.ts';
+import { currentHold } from '../holds/index.ts';
 import { mayGetContentFirst } from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
-import { currentHold } from '../holds/index.ts';
+import type { Release, View } from '../state/index.ts';
 import { allowedInRelease, releasedPods } from '../waves/index.ts';
 
 /** Tells the webhook, for each template of an open release, which revision its next pod gets. */

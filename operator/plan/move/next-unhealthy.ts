@@ -8,7 +8,6 @@
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../state/index.ts';
 import {
   isCrashing,
   isDown,
@@ -18,6 +17,7 @@ import {
   runsCandidate,
   runsStable,
 } from '../pods/index.ts';
+import type { Snapshot } from '../state/index.ts';
 
 /**
  * `snapshot` has only the pods of `owner`. `due` are those that have to be replaced, and `deleted`

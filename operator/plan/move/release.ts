@@ -13,10 +13,10 @@
  */
 
 import type { Replacement, TargetPod } from '../../../lib/model/situation.ts';
-import type { Release, View } from '../state/index.ts';
+import { currentHold } from '../holds/index.ts';
 import { byOwner, hasUnknownFiles, reportsDeadline, returnsOnOldTemplate } from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
-import { currentHold } from '../holds/index.ts';
+import type { Release, View } from '../state/index.ts';
 import {
   allowedInRelease,
   countOldCanaries,

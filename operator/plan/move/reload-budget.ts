@@ -7,7 +7,7 @@
 
 import type { Millis, Reason, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
-import type { Snapshot } from '../state/index.ts';
+import { currentHold } from '../holds/index.ts';
 import {
   allowedUnavailable,
   isSince,
@@ -17,7 +17,7 @@ import {
   startedPods,
   timeoutMs,
 } from '../pods/index.ts';
-import { currentHold } from '../holds/index.ts';
+import type { Snapshot } from '../state/index.ts';
 
 type BudgetOptions = {
   /** During a hold, the budget is 0. */

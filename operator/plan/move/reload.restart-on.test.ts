@@ -12,9 +12,9 @@ import { test } from 'node:test';
 import {
   aFleet as aScriptedFleet,
   askedPods,
-  refuse,
   createRestartingFleet,
   type Fleet,
+  refuse,
 } from '../../../test/node-only/fleet/index.ts';
 import { replacesNow } from './choose-driver.ts';
 

@@ -6,7 +6,6 @@
 
 import type { Assignment, Millis, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { type Driver, hasRevokedSecret, type View } from '../state/index.ts';
 import {
   cutOffAt,
   needsSending,
@@ -15,6 +14,7 @@ import {
   retryWaitsUntil,
   timeoutMs,
 } from '../pods/index.ts';
+import { type Driver, hasRevokedSecret, type View } from '../state/index.ts';
 import { assignFirstFiles } from './first-files.ts';
 import { replaceForReleases } from './release.ts';
 

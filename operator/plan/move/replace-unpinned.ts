@@ -10,15 +10,6 @@
 
 import type { Millis, Quarantined, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import {
-  type ActiveRollout,
-  currentRestart,
-  isActive,
-  lastFailure,
-  liveRevision,
-  type Snapshot,
-  type View,
-} from '../state/index.ts';
-import {
   countMissing,
   isDown,
   isFailing,
@@ -31,6 +22,15 @@ import {
   type Unpinned,
   unpinnedSince,
 } from '../pods/index.ts';
+import {
+  type ActiveRollout,
+  currentRestart,
+  isActive,
+  lastFailure,
+  liveRevision,
+  type Snapshot,
+  type View,
+} from '../state/index.ts';
 import { limitReplacements } from './limits.ts';
 
 /** An edit is usually in the sources for a few seconds before its rollout begins. */

@@ -12,7 +12,7 @@ import type {
   Restarts,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import type { Driver, Snapshot, View } from '../state/index.ts';
+import { currentHold, noRoomTimes } from '../holds/index.ts';
 import {
   bootsFromSidecar,
   countMissing,
@@ -24,10 +24,10 @@ import {
   reportsDeadline,
   runsCandidate,
 } from '../pods/index.ts';
-import { currentHold, noRoomTimes } from '../holds/index.ts';
+import type { Driver, Snapshot, View } from '../state/index.ts';
 import { MIN_POD_AGE_MS, wasJustCreatedInWave } from '../waves/index.ts';
-import { surelyLateAt } from './broken-pods.ts';
 import { countBlockedBy } from './blocking-pods.ts';
+import { surelyLateAt } from './broken-pods.ts';
 import { findRollingUpdates, withoutBusyWorkloads } from './busy-workloads.ts';
 import { endDetachedPods } from './detached.ts';
 import { findShielded, judgeDeletions } from './judge-deletions.ts';

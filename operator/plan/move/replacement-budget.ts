@@ -12,7 +12,6 @@
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../state/index.ts';
 import {
   allowedUnavailable,
   findSpare,
@@ -21,6 +20,7 @@ import {
   returnsOnOldTemplate,
 } from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
+import type { Snapshot } from '../state/index.ts';
 import { allowedInRelease } from '../waves/index.ts';
 import { countTolerated } from './broken-pods.ts';
 import { countReadyBeyondSets, countSurplus } from './surplus.ts';

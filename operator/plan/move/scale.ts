@@ -7,9 +7,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Millis, Owner, SetChange, TargetPod } from '../../../lib/model/situation.ts';
-import type { Driver, Release, View } from '../state/index.ts';
 import { byOwner, isServing, unpinnedSince } from '../pods/index.ts';
 import { hasTwoTemplates, isEmptyDeployment, isUnbounded } from '../releases/index.ts';
+import type { Driver, Release, View } from '../state/index.ts';
 import { sizeSetsInWave } from './set-sizes.ts';
 import { type Sized, sizeOf } from './stable-set.ts';
 

@@ -16,12 +16,12 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { isInProvedLastWave, type Release, type View } from '../state/index.ts';
 import { byOwner, mustRunAlone } from '../pods/index.ts';
+import { isInProvedLastWave, type Release, type View } from '../state/index.ts';
 import { allowedInRelease, countOldCanaries } from '../waves/index.ts';
 import { capOtherSets } from './capped-sets.ts';
 import { isFailurePending } from './keep-stable.ts';
-import { secureBeforeGrowth, type Sized, sizeOf, sizeStableSet } from './stable-set.ts';
+import { type Sized, secureBeforeGrowth, sizeOf, sizeStableSet } from './stable-set.ts';
 
 /** Also sizes the sets for a rollback: a template that waits or has failed has a reach of 0. */
 export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {

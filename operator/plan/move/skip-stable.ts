@@ -8,9 +8,9 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { hasCandidate, hasRevokedSecret, type Release, type View } from '../state/index.ts';
 import { isFailing, isOnSuperseded, isServing, returnsAtOnce, runsStable } from '../pods/index.ts';
 import { isUnbounded } from '../releases/index.ts';
+import { hasCandidate, hasRevokedSecret, type Release, type View } from '../state/index.ts';
 
 /** The pods that get no assignment for now. */
 export function podsThatSkipStable(view: View): readonly TargetPod[] {

@@ -16,8 +16,8 @@
  */
 
 import type { Bound, Template } from '../../../lib/model/situation.ts';
-import type { Release } from '../state/index.ts';
 import { mustRunAlone } from '../pods/index.ts';
+import type { Release } from '../state/index.ts';
 
 /** A ReplicaSet, with the bound and the size that it should have. */
 export type Sized = { readonly set: Template; readonly bound: Bound | null; readonly size: number };

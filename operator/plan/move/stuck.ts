@@ -5,8 +5,8 @@
 
 import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames, sentence } from '../../../lib/model/words.ts';
-import type { Snapshot } from '../state/index.ts';
 import { isDown, maxUnavailablePods, runsCandidate } from '../pods/index.ts';
+import type { Snapshot } from '../state/index.ts';
 import { exhaustedBudgetName } from './limits.ts';
 
 type Waiting = {

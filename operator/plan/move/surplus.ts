@@ -5,9 +5,9 @@
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../state/index.ts';
 import { missedItsPin, servingDetached } from '../pods/index.ts';
 import { countReady } from '../releases/index.ts';
+import type { Snapshot } from '../state/index.ts';
 import { countTolerated } from './broken-pods.ts';
 
 /** Negative if the workload lacks pods. `pods` are those that are still in its ReplicaSets. */

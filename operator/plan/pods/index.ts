@@ -28,7 +28,6 @@ export {
   wasUnhealthyBefore,
 } from './pod-health.ts';
 export {
-  wasRemovedWithCandidate,
   isOnSuperseded,
   isPinnedTo,
   mayRunStable,
@@ -36,6 +35,7 @@ export {
   runsCandidate,
   runsOrIsAskedFor,
   runsStable,
+  wasRemovedWithCandidate,
 } from './pod-revision.ts';
 export {
   hasReloaded,

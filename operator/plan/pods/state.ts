@@ -10,11 +10,11 @@
  */
 
 import type {
-  RemovedPod,
   Millis,
   Owner,
   Pin,
   Policy,
+  RemovedPod,
   Situation,
   TargetPod,
 } from '../../../lib/model/situation.ts';

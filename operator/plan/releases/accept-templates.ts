@@ -12,6 +12,7 @@
  */
 
 import type { ReleaseRecord, Revision } from '../../../lib/model/situation.ts';
+import { isServing } from '../pods/index.ts';
 import {
   historyAfterAdvance,
   historyAfterReturn,
@@ -25,7 +26,6 @@ import {
   type Snapshot,
   type State,
 } from '../state/index.ts';
-import { isServing } from '../pods/index.ts';
 import { MAX_RELEASES, toRecord } from './release-records.ts';
 
 export function acceptPassedTemplates(snapshot: Snapshot): State {

@@ -10,9 +10,9 @@
  */
 
 import type { Owner, ReleaseRecord, TargetPod } from '../../../lib/model/situation.ts';
-import { type Facts, isActive, liveRevision, type Release, type Snapshot } from '../state/index.ts';
 import { isFailing, isPinnedTo, isSince } from '../pods/index.ts';
-import { needsRollout, type NewRelease } from './needs-rollout.ts';
+import { type Facts, isActive, liveRevision, type Release, type Snapshot } from '../state/index.ts';
+import { type NewRelease, needsRollout } from './needs-rollout.ts';
 import { cameWithEdit } from './pairing.ts';
 
 export function findArgoRelease(

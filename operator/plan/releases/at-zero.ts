@@ -7,6 +7,7 @@
  */
 
 import { openedWaves } from '../../../lib/model/progress.ts';
+import { runsCandidate, startedPods } from '../pods/index.ts';
 import {
   type ActiveView,
   causeOf,
@@ -17,7 +18,6 @@ import {
   liveRevision,
   type Snapshot,
 } from '../state/index.ts';
-import { runsCandidate, startedPods } from '../pods/index.ts';
 
 /** No pod runs, and none is wanted. The next pods should start on the present config. */
 export function isScaledToZero({ situation }: Facts): boolean {

@@ -12,6 +12,7 @@
  */
 
 import type { Failure, TargetPod } from '../../../lib/model/situation.ts';
+import { isFailing, isServing, isStarted, runsStable, wasUnhealthyBefore } from '../pods/index.ts';
 import {
   currentRestart,
   digestSpecs,
@@ -21,7 +22,6 @@ import {
   type Release,
   type Snapshot,
 } from '../state/index.ts';
-import { isFailing, isServing, isStarted, runsStable, wasUnhealthyBefore } from '../pods/index.ts';
 import { isOneWay, isOneWayRelease } from './no-waves.ts';
 
 /** Whether the pods can get the stable target again, however well it works now. */

@@ -1,6 +1,7 @@
 /** Which content and templates do the user's objects ask for? */
 
-export { acceptPassedTemplates, recordAsPassed, followServingSpecs } from './accept-templates.ts';
+export { acceptPassedTemplates, followServingSpecs, recordAsPassed } from './accept-templates.ts';
+export { awaitsPromotion, isEditOfArgoRelease, takesEdit } from './argo-releases.ts';
 export {
   awaitsScaleUp,
   awaitsTurn,
@@ -10,7 +11,14 @@ export {
   renewsCandidate,
   staysAtZero,
 } from './at-zero.ts';
-export { chooseContent, type ContentParts, keepsItsTurn } from './choose-content.ts';
+export {
+  canRestoreStable,
+  canRollBack,
+  isOldSpecLost,
+  isReportOnly,
+  staysOnCandidateAfter,
+} from './can-roll-back.ts';
+export { type ContentParts, chooseContent, keepsItsTurn } from './choose-content.ts';
 export {
   blockingReleases,
   findReleases,
@@ -18,6 +26,7 @@ export {
   isUnbounded,
   waitingReleases,
 } from './find-releases.ts';
+export { isOneWay, NO_WAVES } from './no-waves.ts';
 export {
   hasNeverServed,
   isEmptyDeployment,
@@ -26,9 +35,9 @@ export { awaitsEditUntil, awaitsTemplateUntil, isAwaitingEdit, pairingTimes } fr
 export { isReleased, MAX_RELEASES, recordOpened, recordsOfRollout } from './release-records.ts';
 export { OTHER_REVISION, withReleaseRole } from './release-roles.ts';
 export {
-  isEditHidden,
   doRenewalsNeedApproval,
   hasRenewedSource,
+  isEditHidden,
   isNeededNow,
   isRenewal,
   joinsRunningRenewal,
@@ -37,15 +46,6 @@ export {
   waitsForEdit,
 } from './renewals.ts';
 export { acceptRepeat, findRepeat, markWithdrawn } from './repeats.ts';
-export { countReady } from './stable-template.ts';
-export {
-  canRestoreStable,
-  canRollBack,
-  isOldSpecLost,
-  isReportOnly,
-  staysOnCandidateAfter,
-} from './can-roll-back.ts';
-export { isOneWay, NO_WAVES } from './no-waves.ts';
-export { findHeldTemplates, findUntriedSpecs, startWithoutLeader } from './without-leader.ts';
-export { awaitsPromotion, isEditOfArgoRelease, takesEdit } from './argo-releases.ts';
 export { judgeOldSecret, type OldSecret } from './revocation.ts';
+export { countReady } from './stable-template.ts';
+export { findHeldTemplates, findUntriedSpecs, startWithoutLeader } from './without-leader.ts';

@@ -6,7 +6,6 @@
  */
 
 import type { Millis, NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
-import type { Facts, View } from '../state/index.ts';
 import {
   hasLostReadiness,
   hasReported,
@@ -18,6 +17,7 @@ import {
   startedPods,
   wasEverReady,
 } from '../pods/index.ts';
+import type { Facts, View } from '../state/index.ts';
 
 /** A workload counts as being installed for this long after its creation. */
 const INSTALL_MS: Millis = 60_000;

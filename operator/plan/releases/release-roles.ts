@@ -20,7 +20,6 @@
  */
 
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { isActive, pendingEdit, type Release, type Facts } from '../state/index.ts';
 import {
   bootsFromSidecar,
   isFailing,
@@ -37,8 +36,9 @@ import {
   runsCandidate,
   runsStable,
 } from '../pods/index.ts';
-import { isUnbounded } from './find-releases.ts';
+import { type Facts, isActive, pendingEdit, type Release } from '../state/index.ts';
 import { isLeftToArgo } from './argo-releases.ts';
+import { isUnbounded } from './find-releases.ts';
 
 /** Stands for any revision that is neither stable nor the candidate. */
 export const OTHER_REVISION = 'other';

@@ -9,6 +9,7 @@
  */
 
 import type { Millis, Revision, Source } from '../../../lib/model/situation.ts';
+import { isFailing } from '../pods/index.ts';
 import {
   currentCause,
   type Facts,
@@ -17,7 +18,6 @@ import {
   type Release,
   type Snapshot,
 } from '../state/index.ts';
-import { isFailing } from '../pods/index.ts';
 import { waitingReleases } from './find-releases.ts';
 
 /** Several objects may be renewed one after another. Within this time they form one renewal. */

@@ -19,9 +19,9 @@ import {
   type State,
   targetOf,
 } from '../state/index.ts';
+import { awaitsPromotion } from './argo-releases.ts';
 import { waitingReleases } from './find-releases.ts';
 import { isRestart } from './needs-rollout.ts';
-import { awaitsPromotion } from './argo-releases.ts';
 
 const FIRST_WAIT_MS: Millis = 600_000;
 

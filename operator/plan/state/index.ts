@@ -2,9 +2,9 @@
 
 export { findApprover, findPromoter, isAborted, isPromoted } from './accepted-actions.ts';
 export {
+  CAUSES,
   type Cause,
   causeOf,
-  CAUSES,
   currentCause,
   currentRestart,
   type Restart,
@@ -35,24 +35,24 @@ export {
   withoutBake,
 } from './rollout.ts';
 export {
-  areAllUnmanaged,
   type ActiveSnapshot,
   type ActiveView,
   type AnsweredPod,
+  areAllUnmanaged,
   type Driver,
   type Facts,
   hasCandidate,
   hasExpiredCertificate,
   hasRevokedSecret,
-  sayRevoked,
   liveRevision,
   NO_MOVES,
-  pendingEdit,
   type PlanInput,
   type PodAnswer,
+  pendingEdit,
   type Release,
   type Snapshot,
   type StepResult,
+  sayRevoked,
   type View,
   withReasons,
 } from './snapshot.ts';

@@ -18,13 +18,13 @@
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
+import type { Finding, PublicStatus } from '../../../lib/model/public-status.ts';
 import { codeOf, phaseOf, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason, Revision, Situation } from '../../../lib/model/situation.ts';
-import type { Finding, PublicStatus } from '../../../lib/model/public-status.ts';
-import { liveRevision } from '../state/index.ts';
 import { isCutOff, startedPods } from '../pods/index.ts';
+import { liveRevision } from '../state/index.ts';
 import { failuresAtRest, hasChangeSucceeded, whyInactive } from './failures-at-rest.ts';
-import { type Gap, GAP_EFFECTS, type StatusInput } from './protection-gaps.ts';
+import { GAP_EFFECTS, type Gap, type StatusInput } from './protection-gaps.ts';
 import type { Health, PodVitals } from './reported-health.ts';
 
 /** A phase, with the reason and the message of its conditions. */

@@ -3,9 +3,9 @@
  * Progressing, failing pods do not change the phase, because the rollout may be the fix.
  */
 
+import type { Finding } from '../../../lib/model/public-status.ts';
 import type { ReasonCode } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason, Situation } from '../../../lib/model/situation.ts';
-import type { Finding } from '../../../lib/model/public-status.ts';
 import { causeOf } from '../state/index.ts';
 import type { Health } from './reported-health.ts';
 

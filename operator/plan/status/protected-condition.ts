@@ -4,9 +4,9 @@
  */
 
 import { DELIVERY_REASONS, sayHowToUndoLive } from '../../../lib/model/delivery.ts';
+import type { Condition } from '../../../lib/model/public-status.ts';
 import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason } from '../../../lib/model/situation.ts';
-import type { Condition } from '../../../lib/model/public-status.ts';
 import { isLongBacklog } from '../holds/index.ts';
 import { firstThree, type Gap, isUnprotected, type StatusInput } from './protection-gaps.ts';
 

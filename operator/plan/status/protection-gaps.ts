@@ -7,8 +7,8 @@
 import {
   DELIVERY_REASONS,
   type DeliveryReason,
-  type Harm,
   HARMS,
+  type Harm,
   type SourceDelivery,
 } from '../../../lib/model/delivery.ts';
 import type { Finding } from '../../../lib/model/public-status.ts';

@@ -4,8 +4,8 @@
  */
 
 import { HARMS } from '../../../lib/model/delivery.ts';
-import type { Progress, Situation } from '../../../lib/model/situation.ts';
 import type { Condition, PublicStatus } from '../../../lib/model/public-status.ts';
+import type { Progress, Situation } from '../../../lib/model/situation.ts';
 import { checkPhase, checkServing, type Summary } from './check-phase.ts';
 import { whyInactive } from './failures-at-rest.ts';
 import { sayInactive, sayProtection } from './protected-condition.ts';

@@ -6,6 +6,7 @@
 import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Acknowledged, Actions, Attribution } from '../../../lib/model/situation.ts';
 import { sayAction } from '../../../lib/model/words.ts';
+import { evictedCanaries } from '../judge/index.ts';
 import {
   currentRestart,
   hasCandidate,
@@ -16,7 +17,6 @@ import {
   type View,
 } from '../state/index.ts';
 import { nextWave } from '../waves/index.ts';
-import { evictedCanaries } from '../judge/index.ts';
 import { undoneInCandidate } from './open-wave.ts';
 import { sayNoWayBack } from './refuse-request.ts';
 import { failCandidate } from './roll-back.ts';

@@ -3,15 +3,6 @@
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, sentence } from '../../../lib/model/words.ts';
 import {
-  endAs,
-  isAborted,
-  type PodAnswer,
-  type State,
-  type StepResult,
-  type View,
-  withReasons,
-} from '../state/index.ts';
-import {
   hasRefused,
   isExhausted,
   isFailing,
@@ -20,6 +11,15 @@ import {
   startedPods,
   unreportedPods,
 } from '../pods/index.ts';
+import {
+  endAs,
+  isAborted,
+  type PodAnswer,
+  type State,
+  type StepResult,
+  type View,
+  withReasons,
+} from '../state/index.ts';
 import { readAnswer } from '../waves/index.ts';
 import { describeRemovedOffStable } from './pods-behind.ts';
 import {

@@ -1,5 +1,7 @@
 /** Keeps an edit waiting while its workloads are scaled to zero: see releases/at-zero.ts. */
 
+import { currentHold, keepWaiting } from '../holds/index.ts';
+import { awaitsScaleUp, awaitsTurn, canRollBack, isTriedOnFirstPods } from '../releases/index.ts';
 import {
   type ActiveView,
   causeOf,
@@ -8,8 +10,6 @@ import {
   type StepResult,
   withoutBake,
 } from '../state/index.ts';
-import { awaitsScaleUp, awaitsTurn, canRollBack, isTriedOnFirstPods } from '../releases/index.ts';
-import { currentHold, keepWaiting } from '../holds/index.ts';
 import { withRollout } from '../waves/index.ts';
 import { beginRollback } from './roll-back.ts';
 

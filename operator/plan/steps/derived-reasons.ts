@@ -8,6 +8,8 @@ import { isQuarantined } from '../../../lib/model/progress.ts';
 import { isUnproved, joinReasons, type ReasonCode } from '../../../lib/model/reasons.ts';
 import type { NoWaves, Progress, Reason } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
+import { hasOtherTemplate } from '../judge/index.ts';
+import { blockingReleases, isUnbounded, NO_WAVES, waitingReleases } from '../releases/index.ts';
 import {
   currentRestart,
   hasCandidate,
@@ -17,8 +19,6 @@ import {
   sayRevoked,
   type View,
 } from '../state/index.ts';
-import { blockingReleases, isUnbounded, NO_WAVES, waitingReleases } from '../releases/index.ts';
-import { hasOtherTemplate } from '../judge/index.ts';
 import { reportIdle } from './between-rollouts.ts';
 
 /** Each plan derives these again. */

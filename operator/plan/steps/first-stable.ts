@@ -5,8 +5,8 @@
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Revision } from '../../../lib/model/situation.ts';
-import { type ActiveView, endAs, type State, type View } from '../state/index.ts';
 import { hasLostReadiness, isServing, startedPods, unreportedPods } from '../pods/index.ts';
+import { type ActiveView, endAs, type State, type View } from '../state/index.ts';
 import { createView } from '../waves/index.ts';
 import { adopt } from './adopt.ts';
 import { startIfAllowed } from './start-from-sources.ts';

@@ -13,14 +13,6 @@ import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { findFleetRule, isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Millis, Reason } from '../../../lib/model/situation.ts';
 import {
-  type ActiveView,
-  areAllUnmanaged,
-  causeOf,
-  hasCandidate,
-  type View,
-} from '../state/index.ts';
-import { isScaledToZero, isTriedOnFirstPods } from '../releases/index.ts';
-import {
   awaitsPerson,
   currentHold,
   hasChange,
@@ -29,6 +21,14 @@ import {
   listAnswers,
   replacesPodsFor,
 } from '../holds/index.ts';
+import { isScaledToZero, isTriedOnFirstPods } from '../releases/index.ts';
+import {
+  type ActiveView,
+  areAllUnmanaged,
+  causeOf,
+  hasCandidate,
+  type View,
+} from '../state/index.ts';
 
 /** The record keeps this many failed changes, and as many other finished ones. */
 const MAX_FINISHED = 8;

@@ -10,6 +10,7 @@
  */
 
 import type { Failure, Owner, ReleaseRecord } from '../../../lib/model/situation.ts';
+import { recordsOfRollout, waitingReleases } from '../releases/index.ts';
 import {
   type ActiveView,
   addToQuarantine,
@@ -19,7 +20,6 @@ import {
   type State,
   type View,
 } from '../state/index.ts';
-import { recordsOfRollout, waitingReleases } from '../releases/index.ts';
 import { beginRollback } from './roll-back.ts';
 import { succeed } from './succeed.ts';
 

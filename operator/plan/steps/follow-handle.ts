@@ -4,8 +4,8 @@
  */
 
 import type { Failure, Millis } from '../../../lib/model/situation.ts';
-import { hasCandidate, liveRevision, type State, type View } from '../state/index.ts';
 import { holdBeforeStart } from '../holds/index.ts';
+import { hasCandidate, liveRevision, type State, type View } from '../state/index.ts';
 import { startIfAllowed } from './start-from-sources.ts';
 
 export function followHandle(view: View): State | null {

@@ -16,6 +16,9 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { earliest, formatDuration } from '../../../lib/model/words.ts';
+import { weighFailures, withShortestBakes } from '../judge/index.ts';
+import { NO_EXEMPTIONS } from '../move/index.ts';
+import { countReached, isSince } from '../pods/index.ts';
 import {
   type AnsweredPod,
   loadState,
@@ -23,10 +26,7 @@ import {
   type PlanInput,
   type Snapshot,
 } from '../state/index.ts';
-import { countReached, isSince } from '../pods/index.ts';
-import { readAnswer, createFacts } from '../waves/index.ts';
-import { NO_EXEMPTIONS } from '../move/index.ts';
-import { weighFailures, withShortestBakes } from '../judge/index.ts';
+import { createFacts, readAnswer } from '../waves/index.ts';
 
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
 const MAX_EDITS = 30;

@@ -3,6 +3,8 @@
 import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Reason } from '../../../lib/model/situation.ts';
 import { awaitingPods, countWave } from '../../../lib/model/words.ts';
+import { countMissing } from '../pods/index.ts';
+import { hasRenewedSource } from '../releases/index.ts';
 import {
   type ActiveSnapshot,
   causeOf,
@@ -13,8 +15,6 @@ import {
   type Snapshot,
   type State,
 } from '../state/index.ts';
-import { countMissing } from '../pods/index.ts';
-import { hasRenewedSource } from '../releases/index.ts';
 import { nextWave, reachesFurther } from '../waves/index.ts';
 
 /** Pending or Baking → Rolling. A wave that adds no pod stays Baking, so no pod bakes twice. */

@@ -6,6 +6,38 @@
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { Millis, Plan, Progress, Situation } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
+import { currentStop, trackBacklog } from '../holds/index.ts';
+import {
+  judgeGates,
+  maySucceedEarly,
+  nextRecoveryDeadline,
+  planBaseline,
+  planMeasurement,
+  reconsiderFailure,
+  recordSignals,
+  renewalRetryAt,
+} from '../judge/index.ts';
+import {
+  assignRevisions,
+  findOnRefusedContent,
+  planExemptions,
+  reloadDriver,
+  replaceDriver,
+  scaleDriver,
+} from '../move/index.ts';
+import { cureProvedAt } from '../pods/index.ts';
+import {
+  acceptPassedTemplates,
+  findHeldTemplates,
+  findRepeat,
+  findUntriedSpecs,
+  isRenewal,
+  isUnbounded,
+  markWithdrawn,
+  pairingTimes,
+  renewsCandidate,
+  waitingReleases,
+} from '../releases/index.ts';
 import {
   CAUSES,
   hasCandidate,
@@ -17,49 +49,17 @@ import {
   storeState,
   type View,
 } from '../state/index.ts';
-import { cureProvedAt } from '../pods/index.ts';
-import {
-  acceptPassedTemplates,
-  findHeldTemplates,
-  findRepeat,
-  findUntriedSpecs,
-  markWithdrawn,
-  isRenewal,
-  isUnbounded,
-  pairingTimes,
-  renewsCandidate,
-  waitingReleases,
-} from '../releases/index.ts';
-import { currentStop, trackBacklog } from '../holds/index.ts';
 import { createSnapshot, createView, withState } from '../waves/index.ts';
-import {
-  assignRevisions,
-  findOnRefusedContent,
-  planExemptions,
-  reloadDriver,
-  replaceDriver,
-  scaleDriver,
-} from '../move/index.ts';
-import {
-  judgeGates,
-  nextRecoveryDeadline,
-  planBaseline,
-  planMeasurement,
-  reconsiderFailure,
-  recordSignals,
-  renewalRetryAt,
-  maySucceedEarly,
-} from '../judge/index.ts';
 import { acknowledgeAction } from './actions.ts';
 import { awaitReturn } from './await-return.ts';
 import { reportIdle } from './between-rollouts.ts';
 import { deriveReasons, withoutDerived } from './derived-reasons.ts';
 import { recordForFleet } from './fleet-record.ts';
+import { followsHandleAt } from './follow-handle.ts';
 import { followTarget, interruptsRollbackAt } from './follow-target.ts';
 import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
 import { recordRefusal, takeRequest } from './requests.ts';
-import { followsHandleAt } from './follow-handle.ts';
 import { completeLeave } from './restarts.ts';
 import { resumeAfterOff } from './resume-after-off.ts';
 import { succeed } from './succeed.ts';

@@ -5,17 +5,17 @@
 
 import { joinReasons } from '../../../lib/model/reasons.ts';
 import type {
-  RemovedPod,
   Millis,
   Reason,
+  RemovedPod,
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { earliest, firstNames } from '../../../lib/model/words.ts';
-import { hasRevokedSecret, type StepResult, type View, withReasons } from '../state/index.ts';
-import { isCutOff, reloadsInPlace, startedPods } from '../pods/index.ts';
 import { currentStop } from '../holds/index.ts';
 import { isMidReload, podsThatSkipStable, settleDeadlines, whyReloadsWait } from '../move/index.ts';
+import { isCutOff, reloadsInPlace, startedPods } from '../pods/index.ts';
+import { hasRevokedSecret, type StepResult, type View, withReasons } from '../state/index.ts';
 
 /**
  * Adds the pods that have not caught up with stable to `reasons`. It also adds the pause, freeze or

@@ -2,6 +2,7 @@
 
 import { findFleetRule, isUnproved, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
+import { holdsOnlyTheEdit } from '../holds/index.ts';
 import {
   type ActiveView,
   currentRestart,
@@ -14,7 +15,6 @@ import {
   type View,
   wasStable,
 } from '../state/index.ts';
-import { holdsOnlyTheEdit } from '../holds/index.ts';
 
 export function whyRefused(view: View, request: RevisionRequest): string | null {
   const { source } = view;

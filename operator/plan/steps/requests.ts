@@ -12,6 +12,7 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { cut } from '../../../lib/text/cut.ts';
+import { waitingReleases } from '../releases/index.ts';
 import {
   addToQuarantine,
   causeOf,
@@ -24,7 +25,6 @@ import {
   type State,
   type View,
 } from '../state/index.ts';
-import { waitingReleases } from '../releases/index.ts';
 import { followTarget, mayRollbackHang } from './follow-target.ts';
 import {
   isChangingTarget,

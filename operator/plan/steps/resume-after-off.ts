@@ -10,6 +10,8 @@ import type {
   Target,
   TargetPod,
 } from '../../../lib/model/situation.ts';
+import { byOwner, unreportedPods } from '../pods/index.ts';
+import { isEditHidden, recordAsPassed } from '../releases/index.ts';
 import {
   endAs,
   historyAfterAdvance,
@@ -22,8 +24,6 @@ import {
   type View,
   withoutBake,
 } from '../state/index.ts';
-import { byOwner, unreportedPods } from '../pods/index.ts';
-import { isEditHidden, recordAsPassed } from '../releases/index.ts';
 import { withMarksUsed } from './urgency.ts';
 
 /** The step is taken only once, so it waits until the sources and the sidecars' files are known. */

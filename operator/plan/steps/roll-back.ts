@@ -4,6 +4,7 @@
  */
 
 import type { Failure, Reason } from '../../../lib/model/situation.ts';
+import { isOldSpecLost } from '../releases/index.ts';
 import {
   type ActiveRollout,
   type ActiveView,
@@ -16,7 +17,6 @@ import {
   rememberTakenBack,
   type State,
 } from '../state/index.ts';
-import { isOldSpecLost } from '../releases/index.ts';
 
 /**
  * Quarantines the candidate, and begins the rollback. The result is built on `before`: that is

@@ -2,9 +2,9 @@
 
 import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { lastFailure, pendingEdit, recallFailure, type State, type View } from '../state/index.ts';
-import { findAwaitedSuccessors, isFailing, runsStable } from '../pods/index.ts';
 import { whyReplacementsWait } from '../move/index.ts';
+import { findAwaitedSuccessors, isFailing, runsStable } from '../pods/index.ts';
+import { lastFailure, pendingEdit, recallFailure, type State, type View } from '../state/index.ts';
 
 /** These reasons are not carried over. `sayWaiting` adds them again while they apply. */
 const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([

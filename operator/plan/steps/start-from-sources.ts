@@ -4,10 +4,10 @@
  */
 
 import type { Revision } from '../../../lib/model/situation.ts';
-import { isRevert, type State, type View } from '../state/index.ts';
-import { isRenewal } from '../releases/index.ts';
 import { holdBeforeStart } from '../holds/index.ts';
 import { findAnotherTry, hasOtherTemplate } from '../judge/index.ts';
+import { isRenewal } from '../releases/index.ts';
+import { isRevert, type State, type View } from '../state/index.ts';
 import { type Start, startRollout } from './start.ts';
 
 /** Begins the rollout. Null if the revision may not be tried, or has to wait. */

@@ -10,6 +10,14 @@
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { NoWaves, Revision, StartCause } from '../../../lib/model/situation.ts';
 import {
+  followServingSpecs,
+  hasNeverServed,
+  isScaledToZero,
+  joinsRunningRenewal,
+  recordOpened,
+  rollsOutWith,
+} from '../releases/index.ts';
+import {
   type ActiveRollout,
   candidacyIn,
   causeOf,
@@ -20,14 +28,6 @@ import {
   type View,
   wasStable,
 } from '../state/index.ts';
-import {
-  followServingSpecs,
-  hasNeverServed,
-  isScaledToZero,
-  joinsRunningRenewal,
-  recordOpened,
-  rollsOutWith,
-} from '../releases/index.ts';
 import { createSnapshot, findUnhealthy } from '../waves/index.ts';
 import { approvalNeeded, openWave } from './open-wave.ts';
 

@@ -1,5 +1,7 @@
 /** Active → Idle: the candidate becomes stable. */
 
+import { sayChecked } from '../judge/index.ts';
+import { hasRenewedSource, recordsOfRollout } from '../releases/index.ts';
 import {
   type ActiveView,
   causeOf,
@@ -10,8 +12,6 @@ import {
   quarantineUndone,
   type State,
 } from '../state/index.ts';
-import { hasRenewedSource, recordsOfRollout } from '../releases/index.ts';
-import { sayChecked } from '../judge/index.ts';
 
 export function succeed(view: ActiveView): State {
   const { state, rollout, candidate, stable, now } = view;

@@ -4,7 +4,6 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { isActive, type View } from '../state/index.ts';
 import {
   hasReported,
   isFailing,
@@ -12,6 +11,7 @@ import {
   reloadsInPlace,
   startedPods,
 } from '../pods/index.ts';
+import { isActive, type View } from '../state/index.ts';
 
 /** The status has room for this many names of pods. */
 const MAX_UNHEALTHY = 16;

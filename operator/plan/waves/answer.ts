@@ -5,7 +5,6 @@
  */
 
 import type { Millis, Pin, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import type { PodAnswer, Snapshot } from '../state/index.ts';
 import {
   awaitsPerson,
   hasLostReadiness,
@@ -15,6 +14,7 @@ import {
   UNREADY_MS,
 } from '../pods/index.ts';
 import { canRestoreStable } from '../releases/index.ts';
+import type { PodAnswer, Snapshot } from '../state/index.ts';
 import { excuseByDependencies } from './dependencies.ts';
 import { mayRefuseEarly } from './early-refusal.ts';
 import { failedAnswer, readSidecarAnswer } from './reload-answer.ts';

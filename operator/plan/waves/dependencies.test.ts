@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodAnswer } from '../state/index.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
+import type { PodAnswer } from '../state/index.ts';
 import { excuseByDependencies } from './dependencies.ts';
 import { failedAnswer } from './reload-answer.ts';
 

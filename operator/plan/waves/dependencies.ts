@@ -8,8 +8,8 @@
  */
 
 import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
-import type { PodAnswer, Snapshot } from '../state/index.ts';
 import { isCrashing, isSince, timeoutMs } from '../pods/index.ts';
+import type { PodAnswer, Snapshot } from '../state/index.ts';
 
 /** Services, DNS and the canary's probes need this long to notice that a dependency is Ready. */
 const NOTICE_MS: Millis = 10_000;

@@ -10,9 +10,9 @@
 
 import type { Failure, Millis, TargetPod } from '../../../lib/model/situation.ts';
 import { appendToMessage } from '../../../lib/model/words.ts';
-import { causeOf, hasCandidate, lastFailure, type Snapshot } from '../state/index.ts';
 import { isServing, isSince, runsStable, startedPods, UNREADY_MS } from '../pods/index.ts';
 import { canRestoreStable } from '../releases/index.ts';
+import { causeOf, hasCandidate, lastFailure, type Snapshot } from '../state/index.ts';
 
 /** The usual upper limit for a pod's start. Helm waits as long. */
 const MAX_START_MS: Millis = 300_000;

@@ -10,10 +10,10 @@ export { affordableBakeMs, isWaveUnaffordable } from './time-budget.ts';
 export { createFacts, createSnapshot, createView, withRollout, withState } from './view.ts';
 export {
   ALL_AT_ONCE,
-  MIN_POD_AGE_MS,
-  nextWave,
   findOpenWave,
+  MIN_POD_AGE_MS,
   makesUpForShortBakes,
+  nextWave,
   openBakeMs,
   reachesFurther,
   secondTryBakeMs,

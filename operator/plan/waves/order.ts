@@ -4,7 +4,6 @@
 
 import { hash } from 'node:crypto';
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { causeOf, isActive, type Snapshot, type View } from '../state/index.ts';
 import {
   isCrashing,
   isFailing,
@@ -15,6 +14,7 @@ import {
   runsStable,
   startedPods,
 } from '../pods/index.ts';
+import { causeOf, isActive, type Snapshot, type View } from '../state/index.ts';
 
 /** The lowest group goes first. */
 const GROUPS = {

@@ -5,6 +5,7 @@
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import { isPinnedTo, missingPods } from '../pods/index.ts';
 import {
   currentRestart,
   type Facts,
@@ -12,7 +13,6 @@ import {
   type Release,
   type Snapshot,
 } from '../state/index.ts';
-import { isPinnedTo, missingPods } from '../pods/index.ts';
 import { assignRoles } from './roles.ts';
 
 type Participants = Pick<Snapshot, 'pods' | 'owners'>;

@@ -6,6 +6,15 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
+import { currentHold } from '../holds/index.ts';
+import {
+  countReached,
+  servingDetached,
+  unreportedPods,
+  wasEverReady,
+  wasRemovedWithCandidate,
+} from '../pods/index.ts';
+import { isUnbounded } from '../releases/index.ts';
 import {
   isActive,
   isInProvedLastWave,
@@ -13,15 +22,6 @@ import {
   type Rollout,
   type Snapshot,
 } from '../state/index.ts';
-import {
-  countReached,
-  wasRemovedWithCandidate,
-  servingDetached,
-  unreportedPods,
-  wasEverReady,
-} from '../pods/index.ts';
-import { isUnbounded } from '../releases/index.ts';
-import { currentHold } from '../holds/index.ts';
 
 /**
  * How many pods of the workload the open wave reaches. Workloads whose templates change together

@@ -5,7 +5,6 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import type { Snapshot } from '../state/index.ts';
 import {
   areAllPodsDown,
   hasRefused,
@@ -14,6 +13,7 @@ import {
   isUnreported,
   runsOrIsAskedFor,
 } from '../pods/index.ts';
+import type { Snapshot } from '../state/index.ts';
 import { goesFirst } from './order.ts';
 import { findOpenWave, waveSize } from './waves.ts';
 

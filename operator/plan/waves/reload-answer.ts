@@ -12,7 +12,6 @@ import type {
   Running,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { isActive, type PodAnswer, type Snapshot } from '../state/index.ts';
 import {
   awaySince,
   countRestarts,
@@ -26,6 +25,7 @@ import {
   retryWaitsUntil,
   timeoutMs,
 } from '../pods/index.ts';
+import { isActive, type PodAnswer, type Snapshot } from '../state/index.ts';
 
 /**
  * Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before

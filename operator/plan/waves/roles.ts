@@ -15,9 +15,9 @@
  */
 
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { currentRestart, type Release, type Facts } from '../state/index.ts';
 import { isPinnedTo } from '../pods/index.ts';
 import { OTHER_REVISION, withReleaseRole } from '../releases/index.ts';
+import { currentRestart, type Facts, type Release } from '../state/index.ts';
 import { excuseStillFailingPod, isStillFailing } from './still-failing.ts';
 
 export function assignRoles(facts: Facts, releases: readonly Release[]): readonly TargetPod[] {

@@ -5,8 +5,8 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { currentRestart, hasCandidate, type Release, type Snapshot } from '../state/index.ts';
 import { hasRefused, runsOrIsAskedFor } from '../pods/index.ts';
+import { currentRestart, hasCandidate, type Release, type Snapshot } from '../state/index.ts';
 import { readAnswer } from './answer.ts';
 
 export function isStillFailing(snapshot: Snapshot, pod: TargetPod): boolean {

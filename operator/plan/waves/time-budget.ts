@@ -12,8 +12,8 @@ import type { Millis } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Owner } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { bakingSince, type Release, type Snapshot } from '../state/index.ts';
 import { countReached, mustRunAlone } from '../pods/index.ts';
+import { bakingSince, type Release, type Snapshot } from '../state/index.ts';
 import { releasedPods } from './reach.ts';
 import { secondTryBakeMs } from './waves.ts';
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { aFleet, aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
-import { loadState } from '../state/index.ts';
 import { MAX_MISSING } from '../pods/index.ts';
+import { loadState } from '../state/index.ts';
 import { viewOf } from '../steps/index.ts';
 import { withState } from './view.ts';
 

@@ -12,6 +12,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Policy } from '../../../lib/model/situation.ts';
+import { findReleases } from '../releases/index.ts';
 import {
   type ActiveRollout,
   type ActiveView,
@@ -23,7 +24,6 @@ import {
   type State,
   type View,
 } from '../state/index.ts';
-import { findReleases } from '../releases/index.ts';
 import { createAnswerReader } from './answer.ts';
 import { keepsOrder, orderPods } from './order.ts';
 import { selectParticipants } from './participants.ts';

@@ -5,8 +5,8 @@
 
 import { isLastWave, savedBakeMs } from '../../../lib/model/progress.ts';
 import type { Millis, Share, TargetPod, Wave } from '../../../lib/model/situation.ts';
-import { bakingSince, isActive, type Snapshot } from '../state/index.ts';
 import { byOwner, countReached, isInWaves, startedPods } from '../pods/index.ts';
+import { bakingSince, isActive, type Snapshot } from '../state/index.ts';
 
 export const ALL_AT_ONCE: Wave = { upTo: '100%', bakeMs: 0, approval: false, spread: null };
 

@@ -6,6 +6,8 @@ import { requestsAt } from '../../../lib/kube/client.ts';
 import { nullIf } from '../../../lib/kube/errors.ts';
 import type { Plan, Progress } from '../../../lib/model/situation.ts';
 import { type RequestAnswer, toRequestStatus } from '../../../lib/policy/request-answer.ts';
+import { shortenDigests } from '../../../lib/text/cut.ts';
+import type { Observed } from '../../observe/observe.ts';
 import {
   byCreation,
   EFFECTS,
@@ -15,9 +17,7 @@ import {
   requestName,
   requestsOf,
 } from '../../observe/policies/actions-and-requests.ts';
-import type { Observed } from '../../observe/observe.ts';
 import type { ReportContext } from '../report-context.ts';
-import { shortenDigests } from '../../../lib/text/cut.ts';
 
 /** The number of answered requests that are kept for each policy. Reloads are the lasting record. */
 export const MAX_ANSWERED_REQUESTS = 20;

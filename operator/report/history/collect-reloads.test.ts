@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload, ReloadStatus } from '../../../crds/reload.ts';
-import { aPolicy, aReload, aShop, NOW } from './testing/a-shop.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import { aPolicy, aReload, aShop, NOW } from './testing/a-shop.ts';
 
 const idle = { ...INITIAL_PROGRESS, rollout: 99, stable: 'r1', outcome: 'Succeeded' } as const;
 const createdOn = (day: number) => ({

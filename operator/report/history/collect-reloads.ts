@@ -1,11 +1,11 @@
 /** Trims a policy's history. A Reload is the record of one rollout. */
 
-import { reloadsAt } from '../../../lib/kube/client.ts';
-import type { ReportContext } from '../report-context.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Observed } from '../../observe/observe.ts';
+import { reloadsAt } from '../../../lib/kube/client.ts';
 import { byAge, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
+import type { Observed } from '../../observe/observe.ts';
+import type { ReportContext } from '../report-context.ts';
 
 /**
  * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`, in each `historyGroup`. A Reload

@@ -5,14 +5,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
-import { ADMISSION_MS, type Collecting, collectRevisions, createCollector } from './collect.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
-import type { RevisionContent } from '../../../lib/sources/content.ts';
+import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { createExpiring } from '../../../lib/limits/limiters.ts';
+import type { RevisionContent } from '../../../lib/sources/content.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
+import { ADMISSION_MS, type Collecting, collectRevisions, createCollector } from './collect.ts';
 import { aPolicy, aReload, madeOf, NOW } from './testing/a-shop.ts';
 
 const MINUTE = 60_000;

@@ -4,23 +4,23 @@
  * that are no longer needed. See docs/design/decisions/0020-copies-go-when-nobody-needs-them.md.
  */
 
-import { createQueue, type Time } from '../../../lib/kube/queue.ts';
-import { isRefused } from '../../../lib/kube/errors.ts';
 import { listInPages, pathIn } from '../../../lib/kube/client.ts';
+import { isRefused } from '../../../lib/kube/errors.ts';
+import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { watchedNamespaces } from '../../observe/installation/rights.ts';
+import { createQueue, type Time } from '../../../lib/kube/queue.ts';
+import { isGeneratedName } from '../../../lib/policy/protection.ts';
 import type { SourceKind } from '../../../lib/sources/content.ts';
-import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
 import {
+  COPY_LABEL,
   isPinOf,
   isStableOf,
-  COPY_LABEL,
   SOURCE_ANNOTATION,
   stableName,
 } from '../../../lib/sources/revisions.ts';
+import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
+import { watchedNamespaces } from '../../observe/installation/rights.ts';
 import type { ReportContext } from '../report-context.ts';
-import { isGeneratedName } from '../../../lib/policy/protection.ts';
-import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import {
   COPIES_PER_PAGE,
   historyIn,

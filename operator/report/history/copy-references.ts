@@ -3,26 +3,26 @@
  * collect.ts and forget-kept.ts check this before they delete a copy.
  */
 
-import { listInPages, pathIn, PODS, POLICIES } from '../../../lib/kube/client.ts';
-import type { SourceData } from '../../../lib/sources/source-kinds.ts';
+import type { Reload } from '../../../crds/reload.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { sourcesOfPolicy } from '../../../crds/source.ts';
+import { alwaysReplacesPods, takesNoPods } from '../../../lib/inject/claim.ts';
+import { listInPages, PODS, POLICIES, pathIn } from '../../../lib/kube/client.ts';
+import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { referencesIn } from '../../../lib/kube/pod-spec.ts';
+import type { RawPod } from '../../../lib/kube/pods.ts';
+import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
+import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
+import type { SourceKind } from '../../../lib/sources/content.ts';
 import {
   COPY_LABEL,
   isStableOf,
   keptName,
   type SourceRef,
 } from '../../../lib/sources/revisions.ts';
+import type { SourceData } from '../../../lib/sources/source-kinds.ts';
 import type { ReportContext } from '../report-context.ts';
-import { referencesIn } from '../../../lib/kube/pod-spec.ts';
-import type { Reload } from '../../../crds/reload.ts';
-import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { RawPod } from '../../../lib/kube/pods.ts';
-import { sourcesOfPolicy } from '../../../crds/source.ts';
-import { alwaysReplacesPods, takesNoPods } from '../../../lib/inject/claim.ts';
-import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
-import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
-import { rememberedIn } from '../../../lib/policy/policy-status.ts';
-import type { SourceKind } from '../../../lib/sources/content.ts';
 
 export type StoredCopy = Pick<SourceData, 'metadata'>;
 

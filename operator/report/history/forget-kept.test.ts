@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
 import { SEES_ALL } from '../../observe/installation/rights.ts';
 import { forgetKept } from './forget-kept.ts';
-import { aPolicy, aReload, madeOf, aRequest } from './testing/a-shop.ts';
-import type { ReloadRequest } from '../../../crds/reload-request.ts';
+import { aPolicy, aReload, aRequest, madeOf } from './testing/a-shop.ts';
 
 const digest = '1'.repeat(16);
 const KEPT = `web-${digest}`;

@@ -4,28 +4,28 @@
  * `<source>-stable`.
  */
 
-import { listInPages, reloadsAt, requestsAt } from '../../../lib/kube/client.ts';
-import type { SourceKind } from '../../../lib/sources/content.ts';
-import { type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
-import { COPY_LABEL, stableName, stableNameFor } from '../../../lib/sources/revisions.ts';
-import type { ReportContext } from '../report-context.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { reloadsOf } from '../../../lib/policy/policy-reloads.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { isLeaving } from '../../../lib/inject/claim.ts';
-import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
+import { listInPages, reloadsAt, requestsAt } from '../../../lib/kube/client.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
+import { reloadsOf } from '../../../lib/policy/policy-reloads.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
-import type { ReloadRequest } from '../../../crds/reload-request.ts';
+import type { SourceKind } from '../../../lib/sources/content.ts';
+import { COPY_LABEL, stableName, stableNameFor } from '../../../lib/sources/revisions.ts';
+import { type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
 import { isOpen } from '../../observe/policies/actions-and-requests.ts';
+import type { ReportContext } from '../report-context.ts';
 import { writeAnswer } from './answer-requests.ts';
 import {
   COPIES_PER_PAGE,
   copyNames,
   mountedIn,
-  sourcesNamedBy,
   type StoredCopy,
+  sourcesNamedBy,
   watchedReferencesIn,
 } from './copy-references.ts';
 

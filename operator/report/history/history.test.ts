@@ -6,12 +6,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Acknowledged, Progress } from '../../../lib/model/situation.ts';
-import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
-import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
+import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import type { Acknowledged, Progress } from '../../../lib/model/situation.ts';
 import { ownersOf } from './history.ts';
+import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 
 const aRevision = (n: number) => ({ name: `r${n}`, sources: madeOf(String(n)) });
 const policy = aPolicy({ revisions: [aRevision(1), aRevision(2)] });

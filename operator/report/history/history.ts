@@ -7,25 +7,25 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
 import { MAX_WATCH_LAG_MS } from '../../../lib/kube/cache.ts';
 import {
-  pathOf,
-  reloadsAt,
-  type Kube,
   findByName,
-  type OwnerReference,
+  type Kube,
   type KubeObject,
   NAMESPACES,
+  type OwnerReference,
+  pathOf,
+  reloadsAt,
 } from '../../../lib/kube/client.ts';
-import type { Observed } from '../../observe/observe.ts';
+import { nullIf } from '../../../lib/kube/errors.ts';
 import type { Progress, Revision } from '../../../lib/model/situation.ts';
+import { sayStart } from '../../../lib/model/words.ts';
+import { knownStatus, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
+import { editorOfRevision } from '../../../lib/sources/read.ts';
+import { cut } from '../../../lib/text/cut.ts';
+import type { Observed } from '../../observe/observe.ts';
+import { causeOf } from '../../plan/state/index.ts';
 import type { ReportCache, ReportContext } from '../report-context.ts';
 import { collectReloads } from './collect-reloads.ts';
 import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reload-status.ts';
-import { knownStatus, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
-import { cut } from '../../../lib/text/cut.ts';
-import { sayStart } from '../../../lib/model/words.ts';
-import { editorOfRevision } from '../../../lib/sources/read.ts';
-import { nullIf } from '../../../lib/kube/errors.ts';
-import { causeOf } from '../../plan/state/index.ts';
 
 /**
  * Keeps one Reload for each rollout, derived from the policy's status.

@@ -4,16 +4,16 @@
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
-import { cut, shortenDigests } from '../../../lib/text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { isSince, runsOrIsAskedFor } from '../../plan/pods/index.ts';
-import { sayReasons } from '../../../lib/model/reasons.ts';
-import type { TargetPod, Millis, Progress } from '../../../lib/model/situation.ts';
-import { wavesOf } from '../../../lib/policy/policy-status.ts';
-import { DUE } from '../messages/message.ts';
 import type { Outcome } from '../../../crds/rollout.ts';
+import { sayReasons } from '../../../lib/model/reasons.ts';
+import type { Millis, Progress, TargetPod } from '../../../lib/model/situation.ts';
+import { wavesOf } from '../../../lib/policy/policy-status.ts';
 import { toProse } from '../../../lib/policy/prose.ts';
+import { cut, shortenDigests } from '../../../lib/text/cut.ts';
+import { isSince, runsOrIsAskedFor } from '../../plan/pods/index.ts';
+import { DUE } from '../messages/message.ts';
 
 /** The pods that had the candidate when a rollout ended or began to roll back. */
 export type PodsOnCandidate = {

@@ -8,8 +8,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseMessages, readAddress } from './message.ts';
 import { Problem } from '../../../lib/text/problem.ts';
+import { parseMessages, readAddress } from './message.ts';
 
 const team = { name: 'team', kind: 'Slack' };
 for (const [receivers, expected] of [

@@ -1,15 +1,15 @@
 /** Builds the messages about a rollout from its Reload object, and formats them for receivers such as Slack. */
 
+import { z } from 'zod';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { Outcome } from '../../../crds/rollout.ts';
-import { oneLine } from '../../../lib/text/one-line.ts';
-import { z } from 'zod';
 import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
-import { parseJsonFlag } from '../../../lib/text/json.ts';
-import { Problem } from '../../../lib/text/problem.ts';
-import { shortenDigests } from '../../../lib/text/cut.ts';
 import { nameRollout } from '../../../lib/policy/prose.ts';
+import { shortenDigests } from '../../../lib/text/cut.ts';
+import { parseJsonFlag } from '../../../lib/text/json.ts';
+import { oneLine } from '../../../lib/text/one-line.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 
 /** The subject of a message. The last message of a rollout has its outcome as the kind. */
 export type MessageKind = (typeof MESSAGE_KINDS)[number];

@@ -12,8 +12,8 @@ import type { HttpAnswer, HttpRequest } from '../../../lib/http/http-client.ts';
 import type { CallOptions } from '../../../lib/kube/client.ts';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { aReload } from '../history/testing/a-shop.ts';
-import { createMessenger } from './messenger.ts';
 import { parseMessages } from './message.ts';
+import { createMessenger } from './messenger.ts';
 
 const ENDED: ReloadStatus = {
   outcome: 'Succeeded',

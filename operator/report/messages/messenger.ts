@@ -3,27 +3,27 @@
  * the last message that the receiver accepted. All later messages are due.
  */
 
+import type { Reload } from '../../../crds/reload.ts';
+import { signWebhook } from '../../../lib/http/auth-headers.ts';
+import type { HttpClient, HttpRequest } from '../../../lib/http/http-client.ts';
+import { findByName, type Kube, reloadsAt } from '../../../lib/kube/client.ts';
+import { backoffMs, nullIf } from '../../../lib/kube/errors.ts';
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
-import type { Reload } from '../../../crds/reload.ts';
-import type { HttpClient, HttpRequest } from '../../../lib/http/http-client.ts';
-import { type Kube, reloadsAt, findByName } from '../../../lib/kube/client.ts';
-import { backoffMs, nullIf } from '../../../lib/kube/errors.ts';
-import type { ReportContext } from '../report-context.ts';
 import { byAge } from '../../../lib/policy/policy-reloads.ts';
+import { policyIn } from '../../../lib/policy/read-policy.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
+import { Problem } from '../../../lib/text/problem.ts';
+import type { ReportContext } from '../report-context.ts';
 import {
   type Address,
-  follows,
+  dueMessages,
   FORMATS,
+  follows,
+  type Message,
   type Messages,
   type Receiver,
-  dueMessages,
-  type Message,
 } from './message.ts';
-import { signWebhook } from '../../../lib/http/auth-headers.ts';
-import { policyIn } from '../../../lib/policy/read-policy.ts';
-import { Problem } from '../../../lib/text/problem.ts';
 
 /** Changes within this time share one delivery. */
 const DEBOUNCE_MS = 500;

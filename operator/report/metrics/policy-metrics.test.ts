@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Progress, TargetPod } from '../../../lib/model/situation.ts';
 import { aFleet, aPolicy, change } from '../../../test/node-only/fleet/index.ts';
-import type { TargetPod, Progress } from '../../../lib/model/situation.ts';
 import { lastStepOf, skewOf, takeSnapshot } from './policy-metrics.ts';
 
 /** The revision that a pod runs, and since when. */

@@ -1,7 +1,11 @@
 /** The Prometheus metrics that have a series for each policy. */
 
+import type { Counter } from 'prom-client';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
+import { Outcome as OutcomeField } from '../../../crds/rollout.ts';
+import type { Metered, MetricName } from '../../../lib/http/endpoints.ts';
 import type {
+  Acknowledged,
   GateVerdict,
   Millis,
   Outcome,
@@ -9,14 +13,10 @@ import type {
   Progress,
   Situation,
   TargetPod,
-  Acknowledged,
 } from '../../../lib/model/situation.ts';
-import { startedPods } from '../../plan/pods/index.ts';
-import type { Counter } from 'prom-client';
-import { Outcome as OutcomeField } from '../../../crds/rollout.ts';
-import { type Proof, PROOFS } from '../../../lib/protocol/protocol.ts';
-import type { Metered, MetricName } from '../../../lib/http/endpoints.ts';
+import { PROOFS, type Proof } from '../../../lib/protocol/protocol.ts';
 import { progressDeadline } from '../../plan/judge/index.ts';
+import { startedPods } from '../../plan/pods/index.ts';
 import { hasCandidate } from '../../plan/state/index.ts';
 import { snapshotOf } from '../../plan/steps/index.ts';
 

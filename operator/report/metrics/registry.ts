@@ -1,11 +1,11 @@
 /** The Prometheus metrics of the operator and of the webhook. */
 
-import { policyMetrics } from './policy-metrics.ts';
 import { X509Certificate } from 'node:crypto';
-import { type Counters, type Refusal, REFUSALS } from '../../link/counters.ts';
+import { createRegistry, type Metered, watchMetrics } from '../../../lib/http/endpoints.ts';
+import { type Counters, REFUSALS, type Refusal } from '../../link/counters.ts';
 import type { WebhookState } from '../../observe/installation/observe-webhook.ts';
 import type { ReviewResult } from '../../webhook/webhook.ts';
-import { createRegistry, type Metered, watchMetrics } from '../../../lib/http/endpoints.ts';
+import { policyMetrics } from './policy-metrics.ts';
 
 export type Metrics = ReturnType<typeof createMetrics>;
 

@@ -5,9 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { TargetPod } from '../../../lib/model/situation.ts';
 import { aFleet, aPolicy, change, type Fleet } from '../../../test/node-only/fleet/index.ts';
 import { trace } from '../../../test/node-only/fleet/trace.ts';
-import type { TargetPod } from '../../../lib/model/situation.ts';
 import type { Span } from './spans.ts';
 
 const refusing = (refusal: string) => ({

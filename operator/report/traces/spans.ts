@@ -2,10 +2,10 @@
  * Builds the trace of a rollout. A span is created only when it ends, by comparing the progress before and after a reconcile.
  */
 
-import { judgeGates } from '../../plan/judge/index.ts';
+import { hash } from 'node:crypto';
 import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Millis, Progress, Situation } from '../../../lib/model/situation.ts';
-import { hash } from 'node:crypto';
+import { judgeGates } from '../../plan/judge/index.ts';
 import { viewOf } from '../../plan/steps/index.ts';
 
 /** A finished span of a rollout's trace. No span stays open between two reconciles. */

@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { VERSION } from '../../../lib/process/process.ts';
 import { NO_TIMEOUT_MS } from '../../../lib/process/testing/no-timeout.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
-import { VERSION } from '../../../lib/process/process.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 import { idsOf, type Span } from './spans.ts';
 import { createTraces, endpointIn } from './traces.ts';
-import { Problem } from '../../../lib/text/problem.ts';
 
 const BASE = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://otel:4318/' };
 const endpoints: readonly [string, NodeJS.ProcessEnv, string | null][] = [

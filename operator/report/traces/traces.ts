@@ -1,9 +1,9 @@
 /** Each rollout is one OpenTelemetry trace. This file sends finished spans to a collector. */
 
 import type { Clock, Log } from '../../../lib/process/process.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 import type { Send } from './otlp.ts';
 import type { Span } from './spans.ts';
-import { Problem } from '../../../lib/text/problem.ts';
 
 /** The collector's URL, from OpenTelemetry's variables. Null if traces are off. A Problem says why the variables cannot be used. */
 export function endpointIn(env: NodeJS.ProcessEnv): URL | Problem | null {

@@ -6,12 +6,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createCa, createCaPublisher } from './ca.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import { type CaClient, OVERLAP_MS } from '../../../lib/pki/authority.ts';
 import { certificatesIn } from '../../../lib/pki/certificates.ts';
-import { until } from '../../link/testing/a-link.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
+import { until } from '../../link/testing/a-link.ts';
+import { createCa, createCaPublisher } from './ca.ts';
 
 const MINUTE = 60_000;
 const CONFIG_MAP = '/api/v1/namespaces/shop/configmaps/fleetreload-ca';

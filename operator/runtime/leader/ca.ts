@@ -4,31 +4,31 @@
  * The leader also keeps the admission webhook's certificate in a Secret.
  */
 
+import { X509Certificate } from 'node:crypto';
+import { type Kube, pathIn, pathOf, SECRETS } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
+import { createQueue } from '../../../lib/kube/queue.ts';
 import {
-  keepAuthority,
+  decodeSecret,
+  encodeSecret,
+  type Secret,
+  type SecretTexts,
+} from '../../../lib/kube/secret-keys.ts';
+import {
   type CaClient,
-  publishCa,
+  keepAuthority,
   LABELS,
   lifeOf,
+  publishCa,
 } from '../../../lib/pki/authority.ts';
 import {
+  issue,
   keepServing,
   type RenewOptions,
   type Trusted,
-  issue,
 } from '../../../lib/pki/certificates.ts';
-import type { Log, Clock } from '../../../lib/process/process.ts';
-import { X509Certificate } from 'node:crypto';
+import type { Clock, Log } from '../../../lib/process/process.ts';
 import { CA, servingIn, TOKEN } from '../../webhook/keys.ts';
-import {
-  type Secret,
-  type SecretTexts,
-  decodeSecret,
-  encodeSecret,
-} from '../../../lib/kube/secret-keys.ts';
-import { SECRETS, type Kube, pathIn, pathOf } from '../../../lib/kube/client.ts';
-import { createQueue } from '../../../lib/kube/queue.ts';
 
 type CaOptions = Omit<RenewOptions, 'authority'> & {
   readonly kube: CaClient;

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
-import { type Secret, decodeSecret } from '../../../lib/kube/secret-keys.ts';
+import { decodeSecret, type Secret } from '../../../lib/kube/secret-keys.ts';
 import { makeAuthority } from '../../../lib/pki/certificates.ts';
-import { until } from '../../link/testing/a-link.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
+import { until } from '../../link/testing/a-link.ts';
 import { keepWebhookKeys } from './ca.ts';
 
 const DAY = 24 * 3_600_000;

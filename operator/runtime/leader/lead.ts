@@ -4,17 +4,17 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Ack } from '../../../lib/protocol/protocol.ts';
-import { type Kube, pathOf, PODS, type KubeObject } from '../../../lib/kube/client.ts';
 import { namespaceOf } from '../../../lib/kube/cache.ts';
+import { type Kube, type KubeObject, PODS, pathOf } from '../../../lib/kube/client.ts';
+import { nullIf } from '../../../lib/kube/errors.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
+import type { Ack } from '../../../lib/protocol/protocol.ts';
 import type { LinkPod } from '../../link/token-review.ts';
 import type { Listener } from '../watches/watch-tools.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createCaPublisher } from './ca.ts';
-import { createLeadership, type Leadership } from './leadership.ts';
 import type { LeadershipOptions } from './leader-context.ts';
-import { nullIf } from '../../../lib/kube/errors.ts';
+import { createLeadership, type Leadership } from './leadership.ts';
 
 type LeadOptions = Pick<
   LeadershipOptions,

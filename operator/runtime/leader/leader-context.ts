@@ -1,26 +1,26 @@
 /** Builds the context of a leader's reconciles, with all that it remembers between them. */
 
 import type { EgressLists } from '../../../lib/http/egress.ts';
-import { createGates } from '../../gates/measuring.ts';
 import { hasReason } from '../../../lib/inject/claim.ts';
 import { keyOf } from '../../../lib/kube/cache.ts';
-import type { Election } from '../../../lib/kube/lease.ts';
-import { machineClock } from '../../../lib/process/process.ts';
-import type { Link } from '../../link/link.ts';
-import { follows, type Messages } from '../../report/messages/message.ts';
-import { type Context, createLeaderCache } from '../context.ts';
-import { createChecks } from '../../../lib/preflight/preflight.ts';
-import { createDiscovery } from '../../observe/sources/discover.ts';
-import { createFleets } from '../../observe/policies/fleets.ts';
-import { createSlots } from '../../webhook/slots/slots.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
+import type { Election } from '../../../lib/kube/lease.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
+import { policiesIn, policyWithUid } from '../../../lib/policy/read-policy.ts';
+import { createChecks } from '../../../lib/preflight/preflight.ts';
+import { machineClock } from '../../../lib/process/process.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
-import { policyWithUid, policiesIn } from '../../../lib/policy/read-policy.ts';
-import type { Watches } from '../watches/watches.ts';
+import { createGates } from '../../gates/measuring.ts';
 import { createEpoch } from '../../link/epochs.ts';
-import { createWebhookHealth } from './webhook-health.ts';
+import type { Link } from '../../link/link.ts';
+import { createFleets } from '../../observe/policies/fleets.ts';
+import { createDiscovery } from '../../observe/sources/discover.ts';
 import { findCounters } from '../../observe/workloads/observe-deliveries.ts';
+import { follows, type Messages } from '../../report/messages/message.ts';
+import { createSlots } from '../../webhook/slots/slots.ts';
+import { type Context, createLeaderCache } from '../context.ts';
+import type { Watches } from '../watches/watches.ts';
+import { createWebhookHealth } from './webhook-health.ts';
 
 export type LeadershipOptions = Pick<
   Context,

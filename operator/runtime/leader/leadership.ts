@@ -1,36 +1,36 @@
 /** Creates and connects all that runs only in the leader: the queue of reconciles, its context, and the background workers. */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { createHttpClient, withProxy } from '../../../lib/http/http-client.ts';
 import { sidecarOf } from '../../../lib/inject/claim.ts';
 import { keyOf, namespaceOf } from '../../../lib/kube/cache.ts';
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { createQueue } from '../../../lib/kube/queue.ts';
+import { selects } from '../../../lib/kube/selector.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
-import { partsOf } from '../../link/authenticate.ts';
-import type { LinkPod } from '../../link/token-review.ts';
+import { progressOf } from '../../../lib/policy/policy-status.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import { machineClock } from '../../../lib/process/process.ts';
-import { createMessenger } from '../../report/messages/messenger.ts';
-import { readAddress } from '../../report/messages/message.ts';
-import { sidecarsIn } from '../../observe/pods/selected-pods.ts';
-import type { Context } from '../context.ts';
-import { createCollector } from '../../report/history/collect.ts';
+import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { createRoleBinder, listBoundWithoutLabel } from '../../act/bind-roles.ts';
+import { createDetached } from '../../act/detached-queue.ts';
 import { createPolicyGenerator } from '../../act/generate-policies.ts';
-import { countUnprotectedByNamespace } from '../../report/metrics/unprotected-workloads.ts';
-import { createDeferral } from './deferral.ts';
 import { sweepBounds } from '../../act/sweep-bounds.ts';
 import { wakeControllers } from '../../act/wake-controllers.ts';
-import { createDetached } from '../../act/detached-queue.ts';
-import { selects } from '../../../lib/kube/selector.ts';
-import { policiesIn } from '../../../lib/policy/read-policy.ts';
-import { progressOf } from '../../../lib/policy/policy-status.ts';
+import { partsOf } from '../../link/authenticate.ts';
+import type { LinkPod } from '../../link/token-review.ts';
+import { sidecarsIn } from '../../observe/pods/selected-pods.ts';
+import { createCollector } from '../../report/history/collect.ts';
+import { readAddress } from '../../report/messages/message.ts';
+import { createMessenger } from '../../report/messages/messenger.ts';
+import { countUnprotectedByNamespace } from '../../report/metrics/unprotected-workloads.ts';
+import type { Context } from '../context.ts';
 import type { Watches } from '../watches/watches.ts';
+import { createDeferral } from './deferral.ts';
+import { createLeaderContext, type LeadershipOptions } from './leader-context.ts';
 import { createChangedPods, createLoop } from './loop.ts';
 import { isRoutine } from './report-bursts.ts';
-import { createLeaderContext, type LeadershipOptions } from './leader-context.ts';
 
 /** Everything that one replica runs between taking the Lease and losing it. The next leader knows only what is stored in the cluster. */
 export type Leadership = ReturnType<typeof createLeadership>;

@@ -6,8 +6,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../../../test/support/until.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import { until } from '../../../test/support/until.ts';
 import { createChangedPods } from './loop.ts';
 
 const WEB = { app: 'web' };

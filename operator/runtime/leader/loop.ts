@@ -2,14 +2,14 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { isKube, KubeError } from '../../../lib/kube/errors.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
 import { createQueue, type Queue } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
-import { SecretsUnknownError } from '../../observe/installation/rights.ts';
-import { reconcile } from '../reconcile.ts';
-import type { Context } from '../context.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import { policyIn } from '../../../lib/policy/read-policy.ts';
 import { machineClock } from '../../../lib/process/process.ts';
+import { SecretsUnknownError } from '../../observe/installation/rights.ts';
+import type { Context } from '../context.ts';
+import { reconcile } from '../reconcile.ts';
 import { createReportBursts } from './report-bursts.ts';
 
 /** The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long this replica has led. */

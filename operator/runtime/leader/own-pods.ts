@@ -1,10 +1,10 @@
 /** The operator observes its own pods, to take over at once when the leader's process has ended. */
 
 import { writeFileSync } from 'node:fs';
-import { type Kube, pathOf, PODS } from '../../../lib/kube/client.ts';
+import { type Kube, PODS, pathOf } from '../../../lib/kube/client.ts';
+import type { RawPod } from '../../../lib/kube/pods.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
 import type { Log } from '../../../lib/process/process.ts';
-import type { RawPod } from '../../../lib/kube/pods.ts';
 
 /** When a container has ended, the kubelet copies this file into the pod's status: the termination message. */
 const TERMINATION_LOG = '/dev/termination-log';

@@ -1,6 +1,6 @@
 /** The leader polls whether the webhook has a Ready pod, and whether the API server reaches it. */
 
-import { findTrueCondition, type Kube, pathOf, PODS } from '../../../lib/kube/client.ts';
+import { findTrueCondition, type Kube, PODS, pathOf } from '../../../lib/kube/client.ts';
 import type { RawPod } from '../../../lib/kube/pods.ts';
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { probeWebhook } from '../../../lib/kube/webhook-probe.ts';

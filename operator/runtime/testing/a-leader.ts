@@ -1,16 +1,16 @@
 /** Test fixture: a fake context in which whole reconciles run. */
 
-import { WITHOUT_FLEETS } from '../../observe/testing/no-fleets.ts';
 import assert from 'node:assert/strict';
 import jsonPatch from 'fast-json-patch';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
-import { createLeaderCache, type Context } from '../context.ts';
-import { reconcile } from '../reconcile.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { contentOf } from '../../../lib/sources/testing/a-store.ts';
 import { Problem } from '../../../lib/text/problem.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
+import { WITHOUT_FLEETS } from '../../observe/testing/no-fleets.ts';
+import { type Context, createLeaderCache } from '../context.ts';
+import { reconcile } from '../reconcile.ts';
 
 export const NOW = Date.parse('2026-02-01T00:00:00Z');
 export const [r1, r2] = [contentOf('one'), contentOf('two')];

@@ -5,12 +5,12 @@ import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.
 import { alwaysReplacesPods, hasReason, hasRefusedEdit } from '../../../lib/inject/claim.ts';
 import { type Change, keyOf } from '../../../lib/kube/cache.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
-import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
-import { objectFor } from '../../../lib/sources/names.ts';
 import { type PolicyEntry, policyIn } from '../../../lib/policy/read-policy.ts';
-import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { objectFor } from '../../../lib/sources/names.ts';
+import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 
 type PolicyKeys = readonly string[];

@@ -2,8 +2,8 @@
 
 import { isOtherOwner } from '../../../lib/kube/pod-owner.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import { workloadId } from '../../../lib/kube/workload-id.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
 import { findOtherOwners, type OwnedPod } from '../../../lib/policy/other-owners.ts';
 import { type Protectable, withTemplateOf } from '../../../lib/policy/protection.ts';
 

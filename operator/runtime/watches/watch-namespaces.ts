@@ -1,12 +1,12 @@
 /** Watches the labels and annotations by which a namespace opts in, freezes or joins a fleet. */
 
 import type { Change } from '../../../lib/kube/cache.ts';
-import { NAMESPACES, pathIn, type Metadata } from '../../../lib/kube/client.ts';
+import { type Metadata, NAMESPACES, pathIn } from '../../../lib/kube/client.ts';
 import { hasOptInLabel, isSwitchedOff, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { bindingClassOf, classOfNamespace } from '../../../lib/policy/protection.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
 import { freezeIn } from '../../../lib/policy/planned-policy.ts';
-import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { bindingClassOf, classOfNamespace } from '../../../lib/policy/protection.ts';
 import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
 
 export type WatchedNamespace = ReturnType<typeof stripNamespace>;

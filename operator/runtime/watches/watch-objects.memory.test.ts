@@ -5,12 +5,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { heldBytes } from '../../../test/support/held-bytes.ts';
 import { stripBudget } from '../../../lib/kube/namespace-limits.ts';
 import { type Pod, stripPod } from '../../../lib/kube/pods.ts';
-import { stripWorkload } from '../../../lib/kube/workloads.ts';
 import { stripTemplate } from '../../../lib/kube/templates.ts';
+import { stripWorkload } from '../../../lib/kube/workloads.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
+import { heldBytes } from '../../../test/support/held-bytes.ts';
 import { stripRequest } from '../../observe/policies/actions-and-requests.ts';
 
 const OBJECTS = 20;

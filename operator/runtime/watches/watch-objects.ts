@@ -4,9 +4,9 @@
  */
 
 import { hasLeft, isGenerated } from '../../../lib/inject/claim.ts';
-import { createAnalysisScope } from './analysis-scope.ts';
-import { type PolicyEntry, policiesIn } from '../../../lib/policy/read-policy.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { type PolicyEntry, policiesIn } from '../../../lib/policy/read-policy.ts';
+import { createAnalysisScope } from './analysis-scope.ts';
 import { watchNamespaces } from './watch-namespaces.ts';
 import { watchLimits, watchNodes, watchPods } from './watch-pods.ts';
 import { watchPolicies, watchReloads } from './watch-policies.ts';

@@ -3,6 +3,7 @@
 import type { Reload } from '../../../crds/reload.ts';
 import { hasReason } from '../../../lib/inject/claim.ts';
 import { namespaceOf } from '../../../lib/kube/cache.ts';
+import { type KubeObject, PODS } from '../../../lib/kube/client.ts';
 import {
   covers,
   type DisruptionBudget,
@@ -13,13 +14,12 @@ import {
   stripLimitRange,
   stripQuota,
 } from '../../../lib/kube/namespace-limits.ts';
-import { PODS, type KubeObject } from '../../../lib/kube/client.ts';
+import { type Node, stripNode } from '../../../lib/kube/nodes.ts';
 import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { type OwnedPod, withOtherOwner } from '../../../lib/policy/other-owners.ts';
 import { isInRollout } from '../../../lib/policy/protection.ts';
 import type { AnalysedKind } from './analysis-scope.ts';
-import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
-import { type Node, stripNode } from '../../../lib/kube/nodes.ts';
-import { type OwnedPod, withOtherOwner } from '../../../lib/policy/other-owners.ts';
 import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
 
 /** Fields that are usually equal in all pods of a workload. */

@@ -1,11 +1,13 @@
 /** Watches our own kinds: policies, classes, Reloads and requests. */
 
 import type { Reload } from '../../../crds/reload.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
 import { hasLeft } from '../../../lib/inject/claim.ts';
 import { keyOf, namespaceOf } from '../../../lib/kube/cache.ts';
-import { POLICIES, RELOADS, type KubeObject, REQUESTS } from '../../../lib/kube/client.ts';
+import { type KubeObject, POLICIES, RELOADS, REQUESTS } from '../../../lib/kube/client.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { stripReload } from '../../../lib/policy/policy-reloads.ts';
 import { isInRollout } from '../../../lib/policy/protection.ts';
-import { stripRequest } from '../../observe/policies/actions-and-requests.ts';
 import {
   CLASS_WATCH,
   type ClassEntry,
@@ -14,11 +16,9 @@ import {
   policyIn,
   readPolicy,
 } from '../../../lib/policy/read-policy.ts';
-import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
-import { stripReload } from '../../../lib/policy/policy-reloads.ts';
-import type { ReloadRequest } from '../../../crds/reload-request.ts';
-import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
+import { stripRequest } from '../../observe/policies/actions-and-requests.ts';
 import type { WatchedNamespace } from './watch-namespaces.ts';
+import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
 
 export function watchReloads(tools: WatchTools) {
   const { listener, reflectors, intern, inScopes } = tools;

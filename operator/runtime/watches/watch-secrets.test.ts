@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { addAbortSignal, PassThrough } from 'node:stream';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import { createLog } from '../../../lib/process/process.ts';
 import { SecretsUnknownError } from '../../observe/installation/rights.ts';

@@ -6,7 +6,7 @@
 import pLimit from 'p-limit';
 import { namespaceOf } from '../../../lib/kube/cache.ts';
 import { type KubeObject, pathIn, SECRETS } from '../../../lib/kube/client.ts';
-import { reflect, type ReflectOptions, type Store } from '../../../lib/kube/reflector.ts';
+import { type ReflectOptions, reflect, type Store } from '../../../lib/kube/reflector.ts';
 import { joinCaches } from '../../../lib/kube/reflector-group.ts';
 import { SecretsUnknownError } from '../../observe/installation/rights.ts';
 

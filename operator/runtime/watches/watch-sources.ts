@@ -3,14 +3,14 @@
 import type { Source } from '../../../crds/source.ts';
 import { namespaceOf } from '../../../lib/kube/cache.ts';
 import type { KubeObject } from '../../../lib/kube/client.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { COPY_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
-import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { boundRoles, watchedNamespaces } from '../../observe/installation/rights.ts';
+import type { WatchedNamespace } from './watch-namespaces.ts';
 import { watchRoleBindings } from './watch-role-bindings.ts';
 import { createSecretWatches } from './watch-secrets.ts';
 import type { WatchTools } from './watch-tools.ts';
-import type { WatchedNamespace } from './watch-namespaces.ts';
 
 /**
  * The cache keeps one string for each ConfigMap and Secret: its resourceVersion. This prefix, as in

@@ -1,18 +1,18 @@
 /** What the watches of all kinds share. */
 
 import { type Change, createInterner } from '../../../lib/kube/cache.ts';
-import { pathIn, type Resource, type Kube } from '../../../lib/kube/client.ts';
+import { type Kube, pathIn, type Resource } from '../../../lib/kube/client.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Log } from '../../../lib/process/process.ts';
-import { createAnalysisScope } from './analysis-scope.ts';
-import { createConcernedPolicies } from './concerned-policies.ts';
-import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
 import {
+  createReflectors,
   type Scope,
   type WatchCache,
-  createReflectors,
 } from '../../../lib/kube/reflector-group.ts';
-import { watchedNamespaces, type Rights } from '../../observe/installation/rights.ts';
+import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
+import type { Log } from '../../../lib/process/process.ts';
+import { type Rights, watchedNamespaces } from '../../observe/installation/rights.ts';
+import { createAnalysisScope } from './analysis-scope.ts';
+import { createConcernedPolicies } from './concerned-policies.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */
 export type Listener = {

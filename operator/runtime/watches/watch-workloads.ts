@@ -1,13 +1,13 @@
 /** Watches workloads, and their ReplicaSets and ControllerRevisions. */
 
 import { selects } from '../../../lib/kube/selector.ts';
-import { type RawWorkload, stripWorkload, WORKLOADS } from '../../../lib/kube/workloads.ts';
 import {
   type RawTemplate,
   stripTemplate,
-  type Template,
   TEMPLATES,
+  type Template,
 } from '../../../lib/kube/templates.ts';
+import { type RawWorkload, stripWorkload, WORKLOADS } from '../../../lib/kube/workloads.ts';
 import { readProtectable } from '../../../lib/policy/protection.ts';
 import type { AnalysedKind } from './analysis-scope.ts';
 import type { WatchedWorkload } from './find-workloads.ts';

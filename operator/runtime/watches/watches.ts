@@ -3,17 +3,17 @@
 import type { Source } from '../../../crds/source.ts';
 import { POLICIES } from '../../../lib/kube/client.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import type { WorkloadId } from '../../../lib/kube/workload-id.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
-import type { Protection } from '../../observe/workloads/observe-protection.ts';
-import { partsOf } from '../../link/authenticate.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
+import { partsOf } from '../../link/authenticate.ts';
 import type { Sees } from '../../observe/installation/rights.ts';
+import type { Protection } from '../../observe/workloads/observe-protection.ts';
+import { createWorkloadFinder } from './find-workloads.ts';
 import { watchObjects } from './watch-objects.ts';
 import { KEPT_PREFIX } from './watch-sources.ts';
 import type { WatchOptions } from './watch-tools.ts';
-import type { WorkloadId } from '../../../lib/kube/workload-id.ts';
-import { createWorkloadFinder } from './find-workloads.ts';
 
 /** The operator's local view of the cluster. A `WatchCache` is the cache of one watch, like an informer's store: reading it makes no request. */
 export type Watches = ReturnType<typeof createWatches>;

@@ -6,12 +6,12 @@
  * - Which policies or workloads is the leader failing to reconcile? Any answer also shows that there is a leader.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Agent, request } from 'undici';
 import { z } from 'zod';
 import { RevokedSecret } from '../../../crds/memory.ts';
 import { SOURCES_MAX } from '../../../crds/source.ts';
 import type { PinOptions } from '../../../lib/inject/pin.ts';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Agent, request } from 'undici';
 
 /** The most ConfigMaps and Secrets in one question. A policy cannot have more sources. */
 export const MAX_REFERENCES = SOURCES_MAX;

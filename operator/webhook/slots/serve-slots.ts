@@ -4,6 +4,19 @@
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:tls';
+import type { Limits } from '../../../lib/http/connection-queue.ts';
+import { isSameSecret } from '../../../lib/http/endpoints.ts';
+import { createListener } from '../../../lib/http/listener.ts';
+import { type HttpReply, readHead, sendAnswer } from '../../../lib/http/request-head.ts';
+import {
+  createBuckets,
+  createExpiring,
+  createLimiter,
+  readAtMost,
+} from '../../../lib/limits/limiters.ts';
+import type { Serving } from '../../../lib/pki/certificates.ts';
+import type { Clock } from '../../../lib/process/process.ts';
+import { parseJson } from '../../../lib/text/json.ts';
 import {
   DEFER_PATH,
   DeferQuestion,
@@ -14,20 +27,7 @@ import {
   SlotQuestion,
   UNDECIDED_STATUSES,
 } from './ask-slot.ts';
-import type { Serving } from '../../../lib/pki/certificates.ts';
-import type { Clock } from '../../../lib/process/process.ts';
-import type { Limits } from '../../../lib/http/connection-queue.ts';
-import { createListener } from '../../../lib/http/listener.ts';
-import { readHead, sendAnswer, type HttpReply } from '../../../lib/http/request-head.ts';
-import {
-  createBuckets,
-  createExpiring,
-  createLimiter,
-  readAtMost,
-} from '../../../lib/limits/limiters.ts';
 import type { Slots } from './slots.ts';
-import { parseJson } from '../../../lib/text/json.ts';
-import { isSameSecret } from '../../../lib/http/endpoints.ts';
 
 type SlotPortOptions = {
   /** Port 0 picks a free port. */

@@ -10,12 +10,12 @@
 
 import { randomUUID } from 'node:crypto';
 import type { RevokedSecret } from '../../../crds/memory.ts';
-import type { Names } from '../../../lib/sources/names.ts';
-import type { SourceRef } from '../../../lib/sources/revisions.ts';
-import { failingKey, type SlotAnswer, type SlotQuestion } from './ask-slot.ts';
-import { revisionOfNewPod } from '../../plan/move/index.ts';
 import type { Deletion } from '../../../lib/model/situation.ts';
 import { OUTAGE_AFTER_MS } from '../../../lib/policy/stored-holds.ts';
+import type { Names } from '../../../lib/sources/names.ts';
+import type { SourceRef } from '../../../lib/sources/revisions.ts';
+import { revisionOfNewPod } from '../../plan/move/index.ts';
+import { failingKey, type SlotAnswer, type SlotQuestion } from './ask-slot.ts';
 
 /** The revisions that new pods of a policy may start with. Each reconcile replaces the offer. */
 export type Offer = {

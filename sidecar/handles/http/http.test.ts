@@ -10,7 +10,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { Handle, handleToWire } from '../../../crds/handles/handle.ts';
-import { runnerFor, readHandle } from '../index.ts';
+import { readHandle, runnerFor } from '../index.ts';
 import type { HandleContext } from '../kind.ts';
 
 const { signal } = new AbortController();

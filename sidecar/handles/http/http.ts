@@ -1,12 +1,12 @@
 /** The handle `http` reloads the app with an HTTP request on the pod's loopback. */
 
-import { integer, list, object, oneOf, path, string, readAccess } from '../frame-fields.ts';
-import { errorSummary } from '../../../lib/text/one-line.ts';
-import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
-import { checkPort } from '../check-port.ts';
-import { askApp } from '../loopback.ts';
 import { METHODS } from '../../../crds/access.ts';
+import { errorSummary } from '../../../lib/text/one-line.ts';
 import { failed } from '../../state/work.ts';
+import { checkPort } from '../check-port.ts';
+import { integer, list, object, oneOf, path, readAccess, string } from '../frame-fields.ts';
+import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
+import { askApp } from '../loopback.ts';
 
 /**
  * `read` parses the operator's frame. `precheck` runs before the files change, and returns `seen`

@@ -27,7 +27,7 @@ import { type TestContext, test } from 'node:test';
 import { testCa } from '../../testing/certificate.ts';
 import { appAt } from '../../testing/model-app.ts';
 import { modelServer } from '../../testing/model-server.ts';
-import { type FetchSpec, fetchModel, deleteUnusedModels } from './fetch.ts';
+import { deleteUnusedModels, type FetchSpec, fetchModel } from './fetch.ts';
 
 const WEIGHTS = Buffer.alloc(300_000, 'weights ');
 const CONFIG = Buffer.from('backend: "onnx"');

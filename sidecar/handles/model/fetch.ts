@@ -5,37 +5,37 @@ import fs from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { loginKeys, signingKeys } from '../../../crds/access.ts';
+import { authorization, signS3Request } from '../../../lib/http/auth-headers.ts';
+import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
+import { Problem } from '../../../lib/text/problem.ts';
 import {
   eachName,
   type Folder,
+  inParentFolder,
   isFolder,
-  openSubfolder,
+  makeFolders,
+  open,
   openFolder,
+  openSubfolder,
   pathIn,
   remove,
   removeAll,
-  makeFolders,
-  inParentFolder,
-  writePiece,
   withVolumeErrors,
-  open,
+  writePiece,
 } from '../../files/folder.ts';
-import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
-import { loginKeys, signingKeys } from '../../../crds/access.ts';
-import { authorization, signS3Request } from '../../../lib/http/auth-headers.ts';
-import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
-import { readMountedKeys } from '../mounted-login.ts';
 import {
   type Fields,
   integer,
   list,
   object,
-  string,
   readAuth,
   readKeyReference,
+  string,
 } from '../frame-fields.ts';
 import type { HandleContext } from '../kind.ts';
-import { Problem } from '../../../lib/text/problem.ts';
+import { readMountedKeys } from '../mounted-login.ts';
+import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 
 export type FetchSpec = ReturnType<typeof readFetch>;
 

@@ -4,6 +4,13 @@
  * The steps are: download, load, warm up, compare, swap and unload.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SERVER_NAMES } from '../../../crds/access.ts';
+import { parseJson } from '../../../lib/text/json.ts';
+import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
+import { nullIfFails } from '../../files/folder.ts';
+import { failed } from '../../state/work.ts';
+import { checkPort } from '../check-port.ts';
 import {
   boolean,
   type Fields,
@@ -11,38 +18,31 @@ import {
   list,
   object,
   oneOf,
+  PLAIN_HTTP,
   path,
   string,
-  PLAIN_HTTP,
 } from '../frame-fields.ts';
-import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
-import { handleRunner, type HandleContext, readKeyText } from '../kind.ts';
-import { readFetch, fetchModel, deleteUnusedModels } from './fetch.ts';
+import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
+import { askApp } from '../loopback.ts';
+import { readContainerMemory } from '../processes.ts';
+import { deleteUnusedModels, fetchModel, readFetch } from './fetch.ts';
+import { findDifference } from './find-difference.ts';
+import { idOf, type Model, parseModel } from './pointer.ts';
+import { SERVERS } from './servers/index.ts';
 import {
+  type Call,
+  type Connection,
   type HttpStep,
   type HttpSteps,
-  STEP_NAMES,
   isServing,
+  type ModelStep,
+  type Send,
+  STEP_NAMES,
   stepsToLoad,
   stepsToSwap,
   stepsToUnload,
-  type Call,
-  type Connection,
-  type Send,
-  type ModelStep,
 } from './servers/server.ts';
-import { SERVER_NAMES } from '../../../crds/access.ts';
-import { failed } from '../../state/work.ts';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { checkPort } from '../check-port.ts';
-import { askApp } from '../loopback.ts';
-import { idOf, type Model, parseModel } from './pointer.ts';
-import { SERVERS } from './servers/index.ts';
-import { parseJson } from '../../../lib/text/json.ts';
-import { nullIfFails } from '../../files/folder.ts';
 import { callGrpc } from './servers/tensorflow.ts';
-import { readContainerMemory } from '../processes.ts';
-import { findDifference } from './find-difference.ts';
 
 export const model = handleRunner({
   read: readModelHandle,

@@ -1,7 +1,7 @@
 /** Parses `model.json`, the file in the user's ConfigMap that says which version of an ML model the pods should serve. */
 
 import { parseQuantity } from '../../../crds/quantity.ts';
-import { parseJson, isObject } from '../../../lib/text/json.ts';
+import { isObject, parseJson } from '../../../lib/text/json.ts';
 
 /** The content of `model.json`. */
 export type Model = {

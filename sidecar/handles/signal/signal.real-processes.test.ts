@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { before, after, test, type TestContext } from 'node:test';
+import { after, before, type TestContext, test } from 'node:test';
 import { skipUnless } from '../../../test/support/skip-unless.ts';
 import { until } from '../../../test/support/until.ts';
 import type { AppProcesses } from '../../state/journal.ts';

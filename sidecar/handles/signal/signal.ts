@@ -1,19 +1,19 @@
 /** The handle `signal` finds the app's process in the pod, and sends it a signal such as SIGHUP. */
 
-import { oneOf, string } from '../frame-fields.ts';
-import { type FireResult, type PrecheckResult, handleRunner, type HandleContext } from '../kind.ts';
+import { SIGNALS } from '../../../crds/access.ts';
 import { isCode } from '../../files/folder.ts';
 import { type AppProcesses, isSameProcess } from '../../state/journal.ts';
+import { failed } from '../../state/work.ts';
+import { oneOf, string } from '../frame-fields.ts';
+import { type FireResult, type HandleContext, handleRunner, type PrecheckResult } from '../kind.ts';
 import {
-  readCgroup,
   isQuitting,
   listProcesses,
-  readProcess,
   type RunningProcess,
+  readCgroup,
+  readProcess,
   readTitle,
 } from '../processes.ts';
-import { SIGNALS } from '../../../crds/access.ts';
-import { failed } from '../../state/work.ts';
 
 /** Reloads the app with a Unix signal. `precheck` finds the process before the files change, and `fire` sends the signal. */
 export const signal = handleRunner({

@@ -1,35 +1,37 @@
+import type { RevokedSecret } from '../../../crds/memory.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { Template } from '../../../lib/kube/templates.ts';
-import { type Burst, burstOf } from '../../../operator/plan/holds/index.ts';
-import { plan } from '../../../operator/plan/steps/index.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type {
+  Actions,
   Assignment,
-  TargetPod,
   Plan,
   Policy,
   Progress,
   Revision,
   Situation,
   Source,
-  Actions,
+  TargetPod,
 } from '../../../lib/model/situation.ts';
-import { createSlots } from '../../../operator/webhook/slots/slots.ts';
 import {
   digestOf,
   type RevisionContent,
   revisionOf,
   type SourceContent,
 } from '../../../lib/sources/content.ts';
+import { describeNamespacePods } from '../../../operator/observe/pods/namespace-pods.ts';
+import {
+  describeRevoked,
+  findStableWithNewSecrets,
+} from '../../../operator/observe/revisions/old-secrets.ts';
+import { renewalFirst } from '../../../operator/observe/revisions/renewal-first.ts';
+import { type Burst, burstOf } from '../../../operator/plan/holds/index.ts';
+import { plan } from '../../../operator/plan/steps/index.ts';
+import { createSlots } from '../../../operator/webhook/slots/slots.ts';
+import { isSameData } from './same-data.ts';
 import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
 import type { AppReload, PodFiles } from './sidecars.ts';
-import { isSameData } from './same-data.ts';
-import type { RevokedSecret } from '../../../crds/memory.ts';
-import { describeNamespacePods } from '../../../operator/observe/pods/namespace-pods.ts';
-import { describeRevoked } from '../../../operator/observe/revisions/old-secrets.ts';
-import { findStableWithNewSecrets } from '../../../operator/observe/revisions/old-secrets.ts';
-import { renewalFirst } from '../../../operator/observe/revisions/renewal-first.ts';
 
 /** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
 export type Driver = {

@@ -1,6 +1,7 @@
 export { Fleet } from './fleet.ts';
 export { measureGates, recordMeasurement } from './gate-results.ts';
 export { runControllers, runKubelet } from './kubernetes.ts';
+export { countFailures, observeProbe, type ReadinessProbe } from './readiness-probe.ts';
 export { aRestartingFleet, createRestartingFleet } from './replaced-pods.ts';
 export {
   aFleet,
@@ -12,6 +13,5 @@ export {
   reportServing,
   setReadinessProbes,
 } from './scripted-pods.ts';
-export { aPolicy, WRITES } from './settings.ts';
 export { addSecondWorkload, type Policies } from './second-workload.ts';
-export { countFailures, observeProbe, type ReadinessProbe } from './readiness-probe.ts';
+export { aPolicy, WRITES } from './settings.ts';

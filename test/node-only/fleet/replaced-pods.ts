@@ -7,46 +7,46 @@
  * app.conf: see sidecars.ts. Then only a change of listen.conf replaces pods.
  */
 
-import { isRevoked } from '../../../lib/sources/revisions.ts';
 import assert from 'node:assert/strict';
 import type { Pod } from '../../../lib/kube/pods.ts';
+import type {
+  Assignment,
+  Plan,
+  Policy,
+  Restarts,
+  Situation,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import { isRevoked } from '../../../lib/sources/revisions.ts';
+import { TAKE_OVER_MS } from '../../../operator/act/detached-queue.ts';
 import {
-  observeOwners,
-  templateOfPod,
-} from '../../../operator/observe/workloads/observe-workloads.ts';
+  leavingPod,
+  type PodInput,
+  podOfRelease,
+  reloadedPod,
+  removedPods,
+  restartingPod,
+  withOwner,
+} from '../../../operator/observe/pods/restarting-pods.ts';
 import {
   budgetsOver,
   isTargetPod,
   sidecarPod,
 } from '../../../operator/observe/pods/selected-pods.ts';
-import type {
-  Assignment,
-  TargetPod,
-  Plan,
-  Policy,
-  Restarts,
-  Situation,
-} from '../../../lib/model/situation.ts';
-import {
-  removedPods,
-  leavingPod,
-  type PodInput,
-  podOfRelease,
-  reloadedPod,
-  restartingPod,
-  withOwner,
-} from '../../../operator/observe/pods/restarting-pods.ts';
 import { isReplacedNow } from '../../../operator/observe/pods/startup-keys.ts';
+import { findUnwantedPods } from '../../../operator/observe/pods/unwanted-pods.ts';
+import {
+  observeOwners,
+  templateOfPod,
+} from '../../../operator/observe/workloads/observe-workloads.ts';
+import { fateOfDetached } from '../../../operator/plan/move/index.ts';
+import { isReleased } from '../../../operator/plan/releases/index.ts';
+import { plan } from '../../../operator/plan/steps/index.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
 import { aPolicy, aWorkload, REFUSAL, type WorkloadKind, type Write } from './settings.ts';
 import { acknowledgedFiles, finishReloads, repeatProbes, swapFiles } from './sidecars.ts';
-import { isReleased } from '../../../operator/plan/releases/index.ts';
-import { TAKE_OVER_MS } from '../../../operator/act/detached-queue.ts';
-import { plan } from '../../../operator/plan/steps/index.ts';
-import { fateOfDetached } from '../../../operator/plan/move/index.ts';
-import { findUnwantedPods } from '../../../operator/observe/pods/unwanted-pods.ts';
 
 const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
 /** How long sidecars take to report to a new leader. */

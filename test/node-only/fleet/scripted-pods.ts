@@ -4,20 +4,20 @@
  * scenarios use these pods.
  */
 
+import { readPodProbes } from '../../../lib/kube/pod-probes.ts';
 import type {
   Assignment,
-  TargetPod,
   Owner,
   Plan,
   Policy,
   Running,
   Situation,
+  TargetPod,
 } from '../../../lib/model/situation.ts';
-import { readPodProbes } from '../../../lib/kube/pod-probes.ts';
+import { replacesNow } from '../../../operator/plan/move/index.ts';
+import { needsSending } from '../../../operator/plan/pods/index.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
-import { needsSending } from '../../../operator/plan/pods/index.ts';
-import { replacesNow } from '../../../operator/plan/move/index.ts';
 
 const OWNER = 'Deployment web';
 

@@ -1,9 +1,9 @@
 /** The defaults of the in-memory fleet (see fleet.ts), and the faults that a test can inject. */
 
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import { type Template, templateName } from '../../../lib/kube/templates.ts';
-import type { Policy } from '../../../lib/model/situation.ts';
 import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
+import type { Policy } from '../../../lib/model/situation.ts';
 import type { ReadinessProbe } from './readiness-probe.ts';
 
 export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({

@@ -3,9 +3,9 @@
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import {
   rolloutSpans,
+  type Span,
   type Stage,
   stageOf,
-  type Span,
 } from '../../../operator/report/traces/spans.ts';
 import type { Fleet } from './fleet.ts';
 import { measureGates } from './gate-results.ts';

@@ -9,14 +9,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { type Assign, contentOf, type Epoch } from '../../../lib/protocol/protocol.ts';
+import { step } from '../../../sidecar/decide/decide.ts';
 import { parseOperatorFrame } from '../../../sidecar/link/operator-frames.ts';
 import { EMPTY_JOURNAL } from '../../../sidecar/state/journal.ts';
-import { step } from '../../../sidecar/decide/decide.ts';
-import { type Assign, contentOf, type Epoch } from '../../../lib/protocol/protocol.ts';
-import { anAssignment } from '../../../sidecar/testing/operator-double.ts';
 import type { SidecarState } from '../../../sidecar/state/work.ts';
+import { anAssignment } from '../../../sidecar/testing/operator-double.ts';
 import { nearly } from './mutate.ts';
-import { fuzzConversations, FRAMES } from './rounds.ts';
+import { FRAMES, fuzzConversations } from './rounds.ts';
 
 const verify = fc.constantFrom(
   null,

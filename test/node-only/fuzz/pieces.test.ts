@@ -11,14 +11,14 @@ import fs from 'node:fs';
 import { test } from 'node:test';
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import fc from 'fast-check';
-import { createEffectRunner } from '../../../sidecar/runtime/effects.ts';
 import { swap } from '../../../sidecar/files/swap.ts';
+import type { PodContext } from '../../../sidecar/handles/kind.ts';
+import { createEffectRunner } from '../../../sidecar/runtime/effects.ts';
+import type { WorkResult } from '../../../sidecar/state/work.ts';
 import { anAssignment } from '../../../sidecar/testing/operator-double.ts';
 import { aVolume } from '../../../sidecar/testing/volume.ts';
-import type { WorkResult } from '../../../sidecar/state/work.ts';
 import { aCorruption } from './mutate.ts';
-import { fuzzConversations, FRAMES } from './rounds.ts';
-import type { PodContext } from '../../../sidecar/handles/kind.ts';
+import { FRAMES, fuzzConversations } from './rounds.ts';
 
 /** Fewer than in the frame tests, because each transfer writes to the disk. */
 const PIECE_COUNT = FRAMES / 5;

@@ -14,14 +14,14 @@ import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { test } from 'node:test';
-import { buildHello } from '../../../sidecar/link/operator-frames.ts';
-import { EMPTY_JOURNAL } from '../../../sidecar/state/journal.ts';
 import { MAX_TEXT_BYTES, SUBPROTOCOL } from '../../../lib/protocol/protocol.ts';
+import { buildHello } from '../../../sidecar/link/operator-frames.ts';
 import { createStream } from '../../../sidecar/link/operator-stream.ts';
+import { EMPTY_JOURNAL } from '../../../sidecar/state/journal.ts';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
 import { holdClock } from '../../support/held-clock.ts';
 import { until } from '../../support/until.ts';
-import { fuzzConversations, FRAMES } from './rounds.ts';
+import { FRAMES, fuzzConversations } from './rounds.ts';
 import { aConversation, bytesOf, type Message } from './wire.ts';
 
 /** Fewer frames, because each conversation needs a TLS handshake. */

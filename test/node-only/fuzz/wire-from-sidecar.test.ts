@@ -13,10 +13,10 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
 import { LISTENER_LIMITS } from '../../../lib/http/connection-queue.ts';
+import { LINK_PATH, SUBPROTOCOL } from '../../../lib/protocol/protocol.ts';
 import { MAX_FRAME_BYTES } from '../../../operator/link/sidecar-frames.ts';
 import { aHello, aLink, aPod, tokenOf, until } from '../../../operator/link/testing/a-link.ts';
-import { LINK_PATH, SUBPROTOCOL } from '../../../lib/protocol/protocol.ts';
-import { fuzzConversations, FRAMES } from './rounds.ts';
+import { FRAMES, fuzzConversations } from './rounds.ts';
 import { aConversation, bytesOf, type Message } from './wire.ts';
 
 /** Fewer frames, because each conversation needs a TLS handshake. */

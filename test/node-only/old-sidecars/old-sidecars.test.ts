@@ -10,10 +10,10 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { ReloadPolicySpec } from '../../../crds/reload-policy.ts';
-import { aLink, anAssignment } from '../../../operator/link/testing/a-link.ts';
-import { parseFrame } from '../../../operator/link/sidecar-frames.ts';
+import type { Assign, GateAnswer, GateQuestion, Hello } from '../../../lib/protocol/protocol.ts';
 import { handleOf } from '../../../operator/act/publish.ts';
-import type { GateAnswer, Assign, Hello, GateQuestion } from '../../../lib/protocol/protocol.ts';
+import { parseFrame } from '../../../operator/link/sidecar-frames.ts';
+import { aLink, anAssignment } from '../../../operator/link/testing/a-link.ts';
 
 type Recorded = {
   /** Frames that the sidecar sent, and that the operator accepted. */

@@ -2,9 +2,9 @@
 
 import { parse } from 'yaml';
 import { ReloadPolicySpec } from '../../../crds/reload-policy.ts';
-import { toPlannerPolicy } from '../../../lib/policy/planned-policy.ts';
-import type { TargetPod } from '../../../lib/model/situation.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import { toPlannerPolicy } from '../../../lib/policy/planned-policy.ts';
 import { compareWithStable } from '../../../lib/preflight/content-faults.ts';
 import { aFleet, apply, askedPods, change, type Fleet, measureGates } from '../fleet/index.ts';
 

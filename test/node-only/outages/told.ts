@@ -1,7 +1,7 @@
 /** Plays an outage and formats the result, for `make suite NAME=simulate ONLY=outages` and for the docs. */
 
 import type { Outage } from './outages.ts';
-import { play, type Played, PODS } from './play.ts';
+import { type Played, PODS, play } from './play.ts';
 
 /** An outage's result with the default policy, and with its remedy's settings if it has any. */
 export type Told = {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { asLost } from '../../../lib/kube/pods.ts';
 import { codeOf } from '../../../lib/model/reasons.ts';
 import {
   addSecondWorkload,
@@ -9,8 +10,7 @@ import {
   type Fleet,
   WRITES,
 } from '../fleet/index.ts';
-import { policyOf, requestOf, measurementOf } from './settings.ts';
-import { asLost } from '../../../lib/kube/pods.ts';
+import { measurementOf, policyOf, requestOf } from './settings.ts';
 
 // Each file in releases/ is a scenario for the real planner and a simulated workload controller.
 // Lines that start with `>` are actions, and indented lines are the expected output. README.md

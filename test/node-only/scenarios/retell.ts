@@ -1,10 +1,7 @@
 /** Runs a .txt scenario against the planner. README.md explains the verbs and the output. */
 
 import { sayReasons } from '../../../lib/model/reasons.ts';
-import type { TargetPod, Plan } from '../../../lib/model/situation.ts';
-import { createBlast } from './blast.ts';
-import { gateLines, measureLine, quarantineLines, waveLines } from './shown.ts';
-import { gateOf, measurementOf, policyOf, requestOf } from './settings.ts';
+import type { Plan, TargetPod } from '../../../lib/model/situation.ts';
 import {
   aFleet,
   apply,
@@ -16,6 +13,9 @@ import {
   reportServing,
   setReadinessProbes,
 } from '../fleet/index.ts';
+import { createBlast } from './blast.ts';
+import { gateOf, measurementOf, policyOf, requestOf } from './settings.ts';
+import { gateLines, measureLine, quarantineLines, waveLines } from './shown.ts';
 
 /** Plays the lines that start with '> ' and puts the planner's answers, indented, after each. */
 export function retell(script: string): string {

@@ -9,17 +9,17 @@ import type {
   Gate,
   Plan,
   Progress,
-  RevisionRequest,
   Revision,
+  RevisionRequest,
   Situation,
 } from '../../../lib/model/situation.ts';
 import { countReached, runsCandidate } from '../../../operator/plan/pods/index.ts';
+import { causeOf } from '../../../operator/plan/state/index.ts';
+import { viewOf } from '../../../operator/plan/steps/index.ts';
 import { type Fleet, measureGates, recordMeasurement } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import type { Random } from './random.ts';
 import type { Script } from './script.ts';
-import { causeOf } from '../../../operator/plan/state/index.ts';
-import { viewOf } from '../../../operator/plan/steps/index.ts';
 
 const GATES: readonly Gate[] = [
   { kind: 'job', name: 'job' },

@@ -2,10 +2,10 @@
 
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
-import { textOfBytes } from './content.ts';
-import type { SourceData } from '../../../lib/sources/source-kinds.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
+import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
+import type { SourceData } from '../../../lib/sources/source-kinds.ts';
+import { textOfBytes } from './content.ts';
 
 /** The type of object in each table. Pods are keyed by uid, and all other objects by name. */
 export type Objects = {

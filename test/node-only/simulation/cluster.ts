@@ -1,9 +1,9 @@
 /** Writes the state of the simulated cluster to its API server. */
 
 import { observeProbe } from '../fleet/index.ts';
-import { put, SYSTEM, NAMESPACE } from './api.ts';
+import { NAMESPACE, put, SYSTEM } from './api.ts';
 import { planProbe } from './kubelet.ts';
-import { matchesStoredPod, isReady, kubePod } from './pod.ts';
+import { isReady, kubePod, matchesStoredPod } from './pod.ts';
 import type { Context } from './world.ts';
 
 /** Creates the namespaces and nodes that every story starts with. */

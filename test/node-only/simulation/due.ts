@@ -8,11 +8,11 @@
  * - `dial`, `revive`: a sidecar connects, or restarts.
  */
 
-import { isBehind } from './watches.ts';
 import { TABLES } from './api.ts';
 import { isReconcileDue, type Operator } from './operator.ts';
 import { isReady, type Pod } from './pod.ts';
 import { BOOT_TIMEOUT_MS, mayBoot, mayBootstrap, mayRestart } from './sidecar.ts';
+import { isBehind } from './watches.ts';
 import { workDue } from './work.ts';
 import type { Context } from './world.ts';
 

@@ -6,8 +6,8 @@
 import type { GatesSpec } from '../../../crds/gates/gates.ts';
 import type { Gate as MeasuredGate, Outcome } from '../../../lib/gates/gate.ts';
 import { mapGates } from '../../../lib/gates/table.ts';
-import { type Gates, keepMeasuring } from '../../../operator/gates/measuring.ts';
 import type { Measure } from '../../../lib/model/situation.ts';
+import { type Gates, keepMeasuring } from '../../../operator/gates/measuring.ts';
 import type { Operator } from './operator.ts';
 import { logOf } from './operator-context.ts';
 import type { Context } from './world.ts';

@@ -11,11 +11,11 @@ import type { Text } from './content.ts';
 import { end, type Finding } from './gates.ts';
 import { parseLag } from './kubelet.ts';
 import {
-  accept,
   type Answer,
+  accept,
   collect,
-  type Operator,
   createOperator,
+  type Operator,
   reconcileOnce,
   show,
 } from './operator.ts';

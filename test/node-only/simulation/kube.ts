@@ -6,13 +6,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Reload } from '../../../crds/reload.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { ReloadRequest } from '../../../crds/reload-request.ts';
 import type { CallOptions, KubeObject } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import type { Context as OperatorContext } from '../../../operator/runtime/context.ts';
 import { type ConfigMap, metadataIn, NAMESPACE, put, type Table } from './api.ts';
 import type { Answer, Operator } from './operator.ts';
 import type { Context } from './world.ts';
-import { ReloadRequest } from '../../../crds/reload-request.ts';
 
 type Kube = OperatorContext['kube'];
 

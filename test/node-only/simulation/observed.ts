@@ -1,9 +1,9 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
-import type { Report } from '../../../operator/link/report.ts';
-import type { Measured } from '../../../lib/model/situation.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
+import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
+import type { Measured } from '../../../lib/model/situation.ts';
+import type { Report } from '../../../operator/link/report.ts';
 
 /**
  * A snapshot of a reconcile's input. Promises judge the operator by what it could know, which may

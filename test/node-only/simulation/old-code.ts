@@ -4,10 +4,10 @@
  */
 
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { templateOfPod } from '../../../operator/observe/workloads/observe-workloads.ts';
 import type { Plan, Situation } from '../../../lib/model/situation.ts';
-import { viewOf } from '../../../operator/plan/steps/index.ts';
+import { templateOfPod } from '../../../operator/observe/workloads/observe-workloads.ts';
 import { judgeGates } from '../../../operator/plan/judge/index.ts';
+import { viewOf } from '../../../operator/plan/steps/index.ts';
 import type { Fleet } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { armed, NO_OLD_CODE } from './release-floors.ts';

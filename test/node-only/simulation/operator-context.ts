@@ -1,18 +1,18 @@
-import { WITHOUT_FLEETS } from '../../../operator/observe/testing/no-fleets.ts';
-import type { Gates } from '../../../operator/gates/measuring.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
-import type { Log } from '../../../lib/process/process.ts';
-import type { Report } from '../../../operator/link/report.ts';
 import { freezeIn, freezeOf } from '../../../lib/policy/planned-policy.ts';
+import type { Log } from '../../../lib/process/process.ts';
+import { type SourceReader, sourceReader } from '../../../lib/sources/read.ts';
+import { createRevisions } from '../../../lib/sources/revisions.ts';
+import { createStables } from '../../../lib/sources/stable.ts';
+import type { Gates } from '../../../operator/gates/measuring.ts';
+import type { Report } from '../../../operator/link/report.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/installation/rights.ts';
+import { WITHOUT_FLEETS } from '../../../operator/observe/testing/no-fleets.ts';
 import {
   createLeaderCache,
   type Context as OperatorContext,
 } from '../../../operator/runtime/context.ts';
 import { createSlots } from '../../../operator/webhook/slots/slots.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/installation/rights.ts';
-import { sourceReader, type SourceReader } from '../../../lib/sources/read.ts';
-import { createRevisions } from '../../../lib/sources/revisions.ts';
-import { createStables } from '../../../lib/sources/stable.ts';
 import { POLICY, SYSTEM } from './api.ts';
 import { DIGEST_KEY, textOfBytes } from './content.ts';
 import { ask, kubeOf } from './kube.ts';

@@ -1,25 +1,25 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Gates } from '../../../operator/gates/measuring.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
+import type { Gates } from '../../../operator/gates/measuring.ts';
 import { NO_COUNTERS } from '../../../operator/link/counters.ts';
-import { createRoster, type Roster } from '../../../operator/link/roster.ts';
 import { createAssignmentEncoder } from '../../../operator/link/encode-assignments.ts';
 import { createSession } from '../../../operator/link/pod-stream.ts';
-import { reconcile } from '../../../operator/runtime/reconcile.ts';
+import { createRoster, type Roster } from '../../../operator/link/roster.ts';
 import { collectRevisions } from '../../../operator/report/history/collect.ts';
-import { type Objects, POLICY, NAMESPACE, type Table } from './api.ts';
+import { reconcile } from '../../../operator/runtime/reconcile.ts';
+import { NAMESPACE, type Objects, POLICY, type Table } from './api.ts';
 import { gatesOf, type PendingMeasurement } from './gates.ts';
 import { never } from './kube.ts';
 import { nothingObserved, type Observed } from './observed.ts';
-import { logOf, RAISE, contextOf } from './operator-context.ts';
+import { contextOf, logOf, RAISE } from './operator-context.ts';
 import type { Pod } from './pod.ts';
 import { sayHello } from './sidecar.ts';
 import { asWebSocket, openStream } from './stream.ts';
 import {
+  createWatches,
   goBack,
   listAgain,
   nextChange,
-  createWatches,
   type WatchEvent,
   type Watches,
 } from './watches.ts';

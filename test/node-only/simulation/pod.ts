@@ -1,12 +1,12 @@
 /** A simulated pod: its volume and its app. content.ts explains how the app reacts to each text. */
 
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
+import { workloadId } from '../../../lib/kube/workload-id.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
 import { NAMESPACE } from './api.ts';
 import { isHeads, temperOf } from './content.ts';
 import type { Sidecar } from './sidecar.ts';
 import type { Stream } from './stream.ts';
-import { workloadId } from '../../../lib/kube/workload-id.ts';
 
 export type Pod = {
   readonly name: string;

@@ -1,3 +1,4 @@
+import { actionsAreAcknowledgedOnce } from './promises/actions.ts';
 import { attempts } from './promises/attempts.ts';
 import { hooked } from './promises/hooks.ts';
 import { budgetAndReach } from './promises/i01-budget-and-reach.ts';
@@ -17,9 +18,8 @@ import { rolloutsEnd } from './promises/i14-rollouts-end.ts';
 import { probesAreAwaited } from './promises/i25-probes-are-awaited.ts';
 import { createJudge } from './promises/judge.ts';
 import { quarantineLasts } from './promises/quarantine.ts';
-import { rolloutsAreCounted } from './promises/rollouts.ts';
-import { actionsAreAcknowledgedOnce } from './promises/actions.ts';
 import { requestsAreAnswered } from './promises/requests.ts';
+import { rolloutsAreCounted } from './promises/rollouts.ts';
 import type { Context } from './world.ts';
 
 /**

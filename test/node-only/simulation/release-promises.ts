@@ -7,12 +7,12 @@
  */
 
 import type { Pod } from '../../../lib/kube/pods.ts';
+import { templateOfPod } from '../../../operator/observe/workloads/observe-workloads.ts';
+import { allowedUnavailable, countReached } from '../../../operator/plan/pods/index.ts';
 import type { Fleet } from '../fleet/index.ts';
 import { isPromoted, isStableBroken, trackEditAtZero } from './broken-stable.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { armed, ENOUGH_SERVE, ONE_POD, WITHIN_WAVE } from './release-floors.ts';
-import { templateOfPod } from '../../../operator/observe/workloads/observe-workloads.ts';
-import { allowedUnavailable, countReached } from '../../../operator/plan/pods/index.ts';
 
 /**
  * I1: the candidate reaches no more pods than the open wave allows, and config that every app

@@ -16,11 +16,11 @@ import { type AssertPromise, promisesOf } from './fleet-report.ts';
 import { playLag } from './lag.ts';
 import { checkOldCode } from './old-code.ts';
 import { seeded } from './random.ts';
-import type { Script } from './script.ts';
-import { checkAvailability, checkReach } from './release-promises.ts';
-import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { armed, ROLLOUT_ENDS } from './release-floors.ts';
+import { checkAvailability, checkReach } from './release-promises.ts';
+import type { Script } from './script.ts';
+import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkReloadBudget } from './slow-reloads.ts';
 
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24));

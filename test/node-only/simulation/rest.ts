@@ -1,9 +1,9 @@
 import { millis } from '../../../crds/duration.ts';
+import { progressOf } from '../../../lib/policy/policy-status.ts';
 import { policyIn } from './api.ts';
 import { due, nextDue } from './due.ts';
 import { happen } from './happenings.ts';
 import type { Context } from './world.ts';
-import { progressOf } from '../../../lib/policy/policy-status.ts';
 
 /** A fleet that does not come to rest in so many steps never will. */
 const MAX_STEPS = 4_000;

@@ -8,21 +8,21 @@
  */
 
 import { test } from 'node:test';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Policy, Progress, Situation } from '../../../lib/model/situation.ts';
+import { isTargetPod } from '../../../operator/observe/pods/selected-pods.ts';
+import { allowedUnavailable, countReached, timeoutMs } from '../../../operator/plan/pods/index.ts';
+import { judgeStatus } from '../../../operator/plan/status/index.ts';
+import { createArmedChecks } from '../../support/armed-checks.ts';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken, trackEditAtZero } from './broken-stable.ts';
 import { type AssertPromise, promisesOf } from './fleet-report.ts';
 import { playLag } from './lag.ts';
 import { type Random, seeded } from './random.ts';
+import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import type { Script } from './script.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
-import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
-import { createArmedChecks } from '../../support/armed-checks.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import { isTargetPod } from '../../../operator/observe/pods/selected-pods.ts';
-import type { Policy, Progress, Situation } from '../../../lib/model/situation.ts';
-import { allowedUnavailable, countReached, timeoutMs } from '../../../operator/plan/pods/index.ts';
-import { judgeStatus } from '../../../operator/plan/status/index.ts';
 
 /**
  * The random events. One that is listed more often is more likely.

@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { SIMULATIONS } from '../../known-failures.ts';

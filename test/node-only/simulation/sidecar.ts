@@ -4,15 +4,15 @@
  */
 
 import { createHash } from 'node:crypto';
+import type { FromSidecar } from '../../../lib/protocol/protocol.ts';
+import { mayStart, resume } from '../../../sidecar/decide/decide.ts';
+import { buildHello, parseOperatorFrame } from '../../../sidecar/link/operator-frames.ts';
+import { createDriver, type Driver } from '../../../sidecar/runtime/drive.ts';
+import { createProbeRepeater } from '../../../sidecar/runtime/repeat-probes.ts';
+import { EMPTY_JOURNAL, type Journal } from '../../../sidecar/state/journal.ts';
+import type { Work, WorkResult } from '../../../sidecar/state/work.ts';
 import { STABLE } from './api.ts';
 import { revisionFor, textOfBytes } from './content.ts';
-import { type Driver, createDriver } from '../../../sidecar/runtime/drive.ts';
-import { createProbeRepeater } from '../../../sidecar/runtime/repeat-probes.ts';
-import { parseOperatorFrame, buildHello } from '../../../sidecar/link/operator-frames.ts';
-import { EMPTY_JOURNAL, type Journal } from '../../../sidecar/state/journal.ts';
-import { mayStart, resume } from '../../../sidecar/decide/decide.ts';
-import type { FromSidecar } from '../../../lib/protocol/protocol.ts';
-import type { WorkResult, Work } from '../../../sidecar/state/work.ts';
 import { boots, isAnswering, type Pod, startApp, type tell } from './pod.ts';
 import { move, resultOf } from './work.ts';
 import type { Context } from './world.ts';

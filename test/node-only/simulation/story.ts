@@ -4,12 +4,12 @@
  * Both can finish with the same epilogue, in which the fleet must come to rest and stay there.
  */
 
-import { beginning, pickStoryOptions, nextLine } from './chance.ts';
+import { beginning, nextLine, pickStoryOptions } from './chance.ts';
 import { happen } from './happenings.ts';
 import { drawLag, hasLag } from './lag.ts';
 import { seeded } from './random.ts';
 import { restartWithoutOperator } from './rest.ts';
-import { createContext, type Context } from './world.ts';
+import { type Context, createContext } from './world.ts';
 
 export type Story = {
   readonly lines: readonly string[];

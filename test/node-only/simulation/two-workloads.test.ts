@@ -13,9 +13,9 @@ import {
 import { promisesOf } from './fleet-report.ts';
 import { playLag } from './lag.ts';
 import { type Random, seeded } from './random.ts';
-import type { Script } from './script.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { checkAvailability } from './release-promises.ts';
+import type { Script } from './script.ts';
 import { chooseSeeds, playSeeds } from './seeds.ts';
 
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 12));

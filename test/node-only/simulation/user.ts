@@ -2,11 +2,11 @@
 
 import { API_VERSION } from '../../../crds/kind.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { ReloadRequest, type RequestAction } from '../../../crds/reload-request.ts';
 import { metadataIn, NAMESPACE, POLICY, policyIn, put, SOURCE, sourceText } from './api.ts';
 import { dataOf, revisionFor, type Text } from './content.ts';
 import { specOf } from './settings.ts';
 import type { Context } from './world.ts';
-import { ReloadRequest, type RequestAction } from '../../../crds/reload-request.ts';
 
 /** kubectl apply of the source. */
 export function edit(context: Context, text: Text): void {

@@ -4,9 +4,9 @@
  * logic requests each piece of work, and gets its result.
  */
 
-import type { DiskRevision } from '../../../sidecar/state/journal.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
-import type { WorkResult, Work } from '../../../sidecar/state/work.ts';
+import type { DiskRevision } from '../../../sidecar/state/journal.ts';
+import type { Work, WorkResult } from '../../../sidecar/state/work.ts';
 import { beginLoading } from './kubelet.ts';
 import { isAnswering, type Pod, tell } from './pod.ts';
 import type { Sidecar } from './sidecar.ts';

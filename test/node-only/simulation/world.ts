@@ -1,8 +1,8 @@
-import { keptName } from '../../../lib/sources/revisions.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
+import { keptName } from '../../../lib/sources/revisions.ts';
 import { type Api, createApi, SOURCE } from './api.ts';
-import { revisionFor, type Text } from './content.ts';
 import { tellCluster } from './cluster.ts';
+import { revisionFor, type Text } from './content.ts';
 import type { AppLag } from './kubelet.ts';
 import type { Operator } from './operator.ts';
 import type { Pod } from './pod.ts';

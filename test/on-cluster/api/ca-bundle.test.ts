@@ -5,9 +5,9 @@
 
 import { randomBytes } from 'node:crypto';
 import { after, afterEach, before, test } from 'node:test';
-import { keepWebhookConfiguration } from '../../../operator/runtime/leader/webhook-configuration.ts';
 import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { makeAuthority } from '../../../lib/pki/certificates.ts';
+import { keepWebhookConfiguration } from '../../../operator/runtime/leader/webhook-configuration.ts';
 import { stays } from '../../support/stays.ts';
 import { HANG_MS, until } from '../../support/until.ts';
 

@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { connect, connectAs, type Kube, pathOf } from '../../../lib/kube/client.ts';
-import { serviceAccount } from '../../../lib/kube/transport.ts';
 import { isKube } from '../../../lib/kube/errors.ts';
-import { type FaultProxy, createFaultProxy } from '../../support/fault-proxy.ts';
+import { serviceAccount } from '../../../lib/kube/transport.ts';
+import { createFaultProxy, type FaultProxy } from '../../support/fault-proxy.ts';
 import { HANG_MS, until } from '../../support/until.ts';
 
 const NAMESPACE = `client-${process.pid}`;

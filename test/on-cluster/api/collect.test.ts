@@ -3,17 +3,17 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { connect, type Kube } from '../../../lib/kube/client.ts';
-import { createLeaderCache } from '../../../operator/runtime/context.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/installation/rights.ts';
 import { digestOf } from '../../../lib/sources/content.ts';
-import { keptName, createRevisions } from '../../../lib/sources/revisions.ts';
+import { createRevisions, keptName } from '../../../lib/sources/revisions.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/installation/rights.ts';
 import {
   ADMISSION_MS,
-  collectRevisions,
   type Collecting,
+  collectRevisions,
 } from '../../../operator/report/history/collect.ts';
-import { HANG_MS, until } from '../../support/until.ts';
 import { aReload } from '../../../operator/report/history/testing/a-shop.ts';
+import { createLeaderCache } from '../../../operator/runtime/context.ts';
+import { HANG_MS, until } from '../../support/until.ts';
 
 const NAMESPACE = `collect-${process.pid}`;
 const TEN_MINUTES = 600_000;

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { inject } from '../../../lib/inject/inject.ts';
-import type { PodManifest } from '../../../lib/kube/pod-spec.ts';
 import { OPTIONS, type Shape, shapes } from '../../../lib/inject/testing/shapes.ts';
+import type { PodManifest } from '../../../lib/kube/pod-spec.ts';
 import { anApiUser, eventually } from '../../support/api-user.ts';
 import { letsNoRootIn } from '../../support/pod-security.ts';
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { connect, type Kube, pathOf } from '../../../lib/kube/client.ts';
 import { type Durations, type Election, elect, type Lease } from '../../../lib/kube/lease.ts';
-import { type FaultProxy, createFaultProxy } from '../../support/fault-proxy.ts';
+import { createFaultProxy, type FaultProxy } from '../../support/fault-proxy.ts';
 import { HANG_MS, until } from '../../support/until.ts';
 
 const NAMESPACE = `lease-${process.pid}`;

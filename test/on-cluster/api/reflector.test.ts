@@ -7,7 +7,7 @@ import type { Change } from '../../../lib/kube/cache.ts';
 import { connect, type Kube, pathOf } from '../../../lib/kube/client.ts';
 import { isKube } from '../../../lib/kube/errors.ts';
 import { reflect, type Store, type Tuning } from '../../../lib/kube/reflector.ts';
-import { type FaultProxy, createFaultProxy } from '../../support/fault-proxy.ts';
+import { createFaultProxy, type FaultProxy } from '../../support/fault-proxy.ts';
 import { createPodWithRawByte } from '../../support/raw-bytes.ts';
 import { HANG_MS, until } from '../../support/until.ts';
 

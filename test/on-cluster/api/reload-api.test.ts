@@ -7,10 +7,10 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Reload } from '../../../crds/reload.ts';
+import { ReloadRequest } from '../../../crds/reload-request.ts';
 import { anApiUser, eventually } from '../../support/api-user.ts';
 import { renderAdmissionPolicies } from '../../support/definitions.ts';
 import { requestManifest } from '../../support/requests.ts';
-import { ReloadRequest } from '../../../crds/reload-request.ts';
 
 const { run, kubectl, create, patch, columns, alike, leave, namespace } = await anApiUser();
 /** The operator's account. */

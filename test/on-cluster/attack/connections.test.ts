@@ -3,7 +3,7 @@ import { isReady } from '../../support/containers.ts';
 import type { Operator } from '../../support/operator.ts';
 import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aTargetPod, aStranger, injects } from './pods.ts';
+import { aStranger, aTargetPod, injects } from './pods.ts';
 
 /** Longer than the kubelet needs to find a replica not Ready: three probes that wait 5 s each. */
 const HELD_MS = 20_000;

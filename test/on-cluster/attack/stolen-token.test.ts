@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { makeUnlabelled } from '../../support/fleet.ts';
-import { podsAreLetIn } from '../../support/pods-let-in.ts';
-import { aDeployment, aTargetPod } from './pods.ts';
-import { until } from '../../support/until.ts';
-import { kubectl } from '../../support/kubectl.ts';
 import { connectAsAccount } from '../../support/account-client.ts';
+import { makeUnlabelled } from '../../support/fleet.ts';
+import { kubectl } from '../../support/kubectl.ts';
 import { SYSTEM } from '../../support/operator.ts';
+import { podsAreLetIn } from '../../support/pods-let-in.ts';
+import { until } from '../../support/until.ts';
 import { aSource, attack } from './attack.ts';
+import { aDeployment, aTargetPod } from './pods.ts';
 
 const REFUSED = /ValidatingAdmissionPolicy 'fleet-reload-account-(objects|pods)' .* denied request/;
 /** Two rules refuse a write in kube-system, and the API server names only one. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { aReview } from '../../../lib/inject/testing/a-review.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, review } from './pods.ts';
-import { levelsOff, LONG } from './ten-thousand.ts';
+import { LONG, levelsOff } from './ten-thousand.ts';
 
 attack('a stranger sends the webhook 10,000 reviews: no memory leaks', async (scene) => {
   const { tenant, operator } = scene;

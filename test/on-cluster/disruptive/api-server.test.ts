@@ -1,9 +1,9 @@
 /** A watch of ours, while the API server is killed and started again. */
 
 import assert from 'node:assert/strict';
-import { isExpired } from '../../../lib/kube/errors.ts';
-import { reflect, eventsOf } from '../../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../../lib/kube/client.ts';
+import { isExpired } from '../../../lib/kube/errors.ts';
+import { eventsOf, reflect } from '../../../lib/kube/reflector.ts';
 import { eventually } from '../../support/api-user.ts';
 import { makeAnew } from '../../support/fleet.ts';
 import { onCluster } from '../../support/kubectl.ts';

@@ -9,9 +9,9 @@ import { isGolden } from '../../support/golden.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { applyOperator, helm, type Operator, SYSTEM } from '../../support/operator.ts';
+import { createRequest } from '../../support/requests.ts';
 import { storiesOf, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
-import { createRequest } from '../../support/requests.ts';
 
 const WAVES = [
   { upTo: 1, bake: '2s' },

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { appConfig } from '../../support/app-fleet.ts';
 import { createFleet } from '../../support/fleet.ts';
-import { gated, GATED_FLEET } from '../../support/gated-fleet.ts';
+import { GATED_FLEET, gated } from '../../support/gated-fleet.ts';
 import { createListener } from '../../support/listener.ts';
 import { machine } from '../../support/machine.ts';
 import { applyOperator, PATIENT_VALUES } from '../../support/operator.ts';

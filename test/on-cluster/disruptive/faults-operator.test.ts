@@ -15,8 +15,8 @@ import { kubectl, onCluster } from '../../support/kubectl.ts';
 import {
   atRest,
   canaryBakes,
-  succeeds,
   reloadCountsExcept,
+  succeeds,
   whileSilent,
 } from '../../support/one-rollout.ts';
 import { stays } from '../../support/stays.ts';

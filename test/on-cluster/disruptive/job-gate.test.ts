@@ -8,7 +8,7 @@
 
 import assert from 'node:assert/strict';
 import { appConfig } from '../../support/app-fleet.ts';
-import { comesBack, gated, GATED_FLEET } from '../../support/gated-fleet.ts';
+import { comesBack, GATED_FLEET, gated } from '../../support/gated-fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { applyOperator } from '../../support/operator.ts';
 import { storiesOf } from '../../support/story.ts';

@@ -8,8 +8,8 @@
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
-import { linesOf, pidOf, type Pod } from '../../support/containers.ts';
-import { counts, each, type Fleet, since, type ReloadCounts } from '../../support/fleet.ts';
+import { linesOf, type Pod, pidOf } from '../../support/containers.ts';
+import { counts, each, type Fleet, type ReloadCounts, since } from '../../support/fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { SYSTEM } from '../../support/operator.ts';
 import { storiesOf } from '../../support/story.ts';

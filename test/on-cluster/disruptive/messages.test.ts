@@ -12,12 +12,12 @@ import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { linesOf } from '../../support/containers.ts';
 import { createFleet } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { type ReceivedRequest, type Listener, createListener } from '../../support/listener.ts';
+import { createListener, type Listener, type ReceivedRequest } from '../../support/listener.ts';
 import { applyOperator, SYSTEM } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
+import { createRequest } from '../../support/requests.ts';
 import { type Stage, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
-import { createRequest } from '../../support/requests.ts';
 
 const KINDS = ['CloudEvents', 'Slack', 'Teams', 'Webhook'] as const;
 const TEMPLATE = '{"title": "{{policy}} {{kind}}", "dedup": "{{id}}"}';

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { pidOf, restartsOf } from '../../support/containers.ts';
-import { each, makeAnew, createFleet, since } from '../../support/fleet.ts';
+import { createFleet, each, makeAnew, since } from '../../support/fleet.ts';
 import { canI, kubectl } from '../../support/kubectl.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { applyOperator, SYSTEM } from '../../support/operator.ts';

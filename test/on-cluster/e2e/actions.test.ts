@@ -7,14 +7,14 @@
 
 import assert from 'node:assert/strict';
 import type { Reload } from '../../../crds/reload.ts';
+import { readAnswer } from '../../../lib/policy/request-answer.ts';
 import { counts, each, type Fleet, since } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { badPage, nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { createRequest, type RequestFields, untilAnswered } from '../../support/requests.ts';
 import { stays } from '../../support/stays.ts';
 import { storiesOf } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
-import { createRequest, type RequestFields, untilAnswered } from '../../support/requests.ts';
-import { readAnswer } from '../../../lib/policy/request-answer.ts';
 
 const QUICK = [
   { upTo: 1, bake: '1s' },

@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { type Fleet, makeAnew } from '../../support/fleet.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { plugin } from '../../support/plugin.ts';
-import { storiesOf, story } from '../../support/story.ts';
-import { transcript, type Transcript } from '../../support/transcript.ts';
 import { createUser } from '../../support/plugin-user.ts';
+import { storiesOf, story } from '../../support/story.ts';
+import { type Transcript, transcript } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
 const GOLDEN = 'test/on-cluster/e2e/cli-rights.golden.txt';

@@ -13,7 +13,7 @@ import { before, suite } from 'node:test';
 import { parse } from 'yaml';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import type { Fleet } from '../../support/fleet.ts';
-import { gated, GATED_FLEET } from '../../support/gated-fleet.ts';
+import { GATED_FLEET, gated } from '../../support/gated-fleet.ts';
 import { importImage, kubectl } from '../../support/kubectl.ts';
 import { plugin } from '../../support/plugin.ts';
 import { prometheus } from '../../support/prometheus.ts';

@@ -13,12 +13,12 @@ import { each, type Fleet, type Kind, since } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import {
   atRest,
-  canaryBakes,
   canaryBakeStarts,
+  canaryBakes,
   canaryIsTold,
   ENDLESS_BAKE,
-  SHORT_BAKE,
   reloadCountsExcept,
+  SHORT_BAKE,
   whileSilent,
 } from '../../support/one-rollout.ts';
 import { storiesOf } from '../../support/story.ts';

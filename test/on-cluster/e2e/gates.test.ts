@@ -11,7 +11,7 @@ import { before } from 'node:test';
 import { appConfig } from '../../support/app-fleet.ts';
 import { pidOf, restartsOf } from '../../support/containers.ts';
 import { since } from '../../support/fleet.ts';
-import { comesBack, gated, GATED_FLEET } from '../../support/gated-fleet.ts';
+import { comesBack, GATED_FLEET, gated } from '../../support/gated-fleet.ts';
 import { importImage } from '../../support/kubectl.ts';
 import { ENDLESS_BAKE } from '../../support/one-rollout.ts';
 import { prometheus } from '../../support/prometheus.ts';

@@ -18,18 +18,18 @@ import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { type Fleet, makeAnew } from '../../support/fleet.ts';
 import {
   action,
+  createdBy,
   enabled,
   type Parameters,
   type Seen,
   seen,
-  createdBy,
 } from '../../support/gitops.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { SYSTEM } from '../../support/operator.ts';
+import { createRequest, untilAnswered } from '../../support/requests.ts';
 import { stays } from '../../support/stays.ts';
 import { storiesOf, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
-import { createRequest, untilAnswered } from '../../support/requests.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s, approval: Required }]';
 

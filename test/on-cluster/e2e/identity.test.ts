@@ -8,7 +8,6 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
-import { aHello, aSidecar, type Closed } from '../../../operator/link/testing/a-link.ts';
 import {
   type Assign,
   contentOf,
@@ -17,6 +16,7 @@ import {
   LINK_PATH,
   SUBPROTOCOL,
 } from '../../../lib/protocol/protocol.ts';
+import { aHello, aSidecar, type Closed } from '../../../operator/link/testing/a-link.ts';
 import { type BoundPod, makeNamespace, tokenOfPod } from '../../support/bound-tokens.ts';
 import { CANARY } from '../../support/canary.ts';
 import { kubectl } from '../../support/kubectl.ts';

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { networkInterfaces } from 'node:os';
 import { aServer } from '../../../lib/gates/testing/a-bake.ts';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
+import { appConfig } from '../../support/app-fleet.ts';
 import { CANARY } from '../../support/canary.ts';
 import { linesOf } from '../../support/containers.ts';
 import { counts, createFleet, makeAnew } from '../../support/fleet.ts';
 import { GATED_FLEET } from '../../support/gated-fleet.ts';
-import { appConfig } from '../../support/app-fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { story } from '../../support/story.ts';
 

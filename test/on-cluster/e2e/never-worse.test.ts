@@ -10,10 +10,10 @@ import assert from 'node:assert/strict';
 import { KEY_ANNOTATION } from '../../../lib/sources/revisions.ts';
 import { SOME_CPU } from '../../support/containers.ts';
 import { kubectl } from '../../support/kubectl.ts';
+import { createRequest } from '../../support/requests.ts';
 import { ask, createStartingFleet, type StartingFleet } from '../../support/starting-fleet.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
-import { createRequest } from '../../support/requests.ts';
 
 const inNamespace = ({ namespace }: StartingFleet, ...args: string[]) =>
   kubectl([...args, '-n', namespace]);

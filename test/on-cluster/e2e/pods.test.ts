@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { pidOf, restartsOf } from '../../support/containers.ts';
-import { counts, each, type Fleet, since, type ReloadCounts } from '../../support/fleet.ts';
+import { counts, each, type Fleet, type ReloadCounts, since } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { canaryBakeStarts, ENDLESS_BAKE, SHORT_BAKE } from '../../support/one-rollout.ts';
 import { storiesOf } from '../../support/story.ts';

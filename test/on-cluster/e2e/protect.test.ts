@@ -13,7 +13,6 @@ import { join } from 'node:path';
 import { SOME_CPU } from '../../support/containers.ts';
 import { importImage, kubectl, onCluster } from '../../support/kubectl.ts';
 import { plugin } from '../../support/plugin.ts';
-import { type Stage, story } from '../../support/story.ts';
 import {
   API,
   configOf,
@@ -26,6 +25,7 @@ import {
   READINESS,
   workloadOf,
 } from '../../support/shop.ts';
+import { type Stage, story } from '../../support/story.ts';
 
 await importImage('busybox');
 

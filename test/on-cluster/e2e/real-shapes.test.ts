@@ -12,9 +12,9 @@ import {
   allContainers,
   type Container,
   type PodManifest as PodTemplate,
-  type Volume,
-  referencesIn,
   type Referring,
+  referencesIn,
+  type Volume,
 } from '../../../lib/kube/pod-spec.ts';
 import type { Shape } from '../../node-only/coverage/coverage.ts';
 import { mostDifferent } from '../../node-only/coverage/most-different.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { createUser } from '../../support/plugin-user.ts';
 import { plugin } from '../../support/plugin.ts';
+import { createUser } from '../../support/plugin-user.ts';
 import { configOf, createShop, servingTemplate, workloadOf } from '../../support/shop.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';

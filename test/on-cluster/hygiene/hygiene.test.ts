@@ -7,9 +7,9 @@
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { CANARY, hitsIn } from '../../support/canary.ts';
+import { collectClusterText } from '../../support/cluster-text.ts';
 import { type Fleet, makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { collectClusterText } from '../../support/cluster-text.ts';
 import { storiesOf, story } from '../../support/story.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]';

@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { type Managed, managedBefore, managedIn, type Manager } from '../../support/managers.ts';
+import { type Managed, type Manager, managedBefore, managedIn } from '../../support/managers.ts';
 import { storiesOf } from '../../support/story.ts';
 
 const WAVES = '[{ upTo: 100%, bake: 0s }]';

@@ -12,16 +12,16 @@ import { type TestContext, test } from 'node:test';
 import { connect as dial } from 'node:tls';
 import { connect } from '../../../lib/kube/client.ts';
 import { keepAuthority } from '../../../lib/pki/authority.ts';
-import { keepServing, certificatesIn } from '../../../lib/pki/certificates.ts';
+import { certificatesIn, keepServing } from '../../../lib/pki/certificates.ts';
+import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { claimsOf } from '../../../operator/link/authenticate.ts';
 import { createLink } from '../../../operator/link/link.ts';
 import {
-  anAssignment,
   aPod as aKnownPod,
+  anAssignment,
   managed,
   tokenOf,
 } from '../../../operator/link/testing/a-link.ts';
-import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { HUP } from '../../../sidecar/testing/operator-double.ts';
 import { aPod } from '../../../sidecar/testing/pod.ts';
 import { createFaultProxy } from '../../support/fault-proxy.ts';

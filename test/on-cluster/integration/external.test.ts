@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import type { ExternalConfig } from '../../../crds/external-config.ts';
+import { configAt } from '../../../external/copy/poll.ts';
 import { createExternal } from '../../../external/external.ts';
 import { aSource } from '../../../external/testing/a-shop.ts';
 import { connect, connectAs, type Kube } from '../../../lib/kube/client.ts';
@@ -17,7 +18,6 @@ import { makeAnew } from '../../support/fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { bindRole } from '../../support/role-bindings.ts';
 import { until } from '../../support/until.ts';
-import { configAt } from '../../../external/copy/poll.ts';
 
 const OWN = 'external-system';
 const SHOP = 'external-shop';

@@ -8,15 +8,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
+import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
+import { PING_MS } from '../../../lib/protocol/protocol.ts';
 import { createLink } from '../../../operator/link/link.ts';
 import {
-  anAssignment,
   aPod as aKnownPod,
+  anAssignment,
   managed,
   tokenOf,
 } from '../../../operator/link/testing/a-link.ts';
-import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
-import { PING_MS } from '../../../lib/protocol/protocol.ts';
 import type { App } from '../../../sidecar/testing/app.ts';
 import { HUP } from '../../../sidecar/testing/operator-double.ts';
 import { aPod } from '../../../sidecar/testing/pod.ts';

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
+import type { Ack, Assign } from '../../../lib/protocol/protocol.ts';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
 import {
   anAssignment,
@@ -14,10 +15,9 @@ import {
   type OperatorDouble,
   operatorDouble,
 } from '../../../sidecar/testing/operator-double.ts';
-import type { Ack, Assign } from '../../../lib/protocol/protocol.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { podsAreLetIn } from '../../support/pods-let-in.ts';
 import { machine } from '../../support/machine.ts';
+import { podsAreLetIn } from '../../support/pods-let-in.ts';
 import { until } from '../../support/until.ts';
 
 type SourceRef = {

@@ -11,11 +11,13 @@ import { type ClientOptions, WebSocket } from 'ws';
 import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { keepAuthority } from '../../../lib/pki/authority.ts';
 import { issue } from '../../../lib/pki/certificates.ts';
-import { type Link, createLink } from '../../../operator/link/link.ts';
-import { aHello, aSidecar, refusal } from '../../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
-import { createMetrics } from '../../../operator/report/metrics/registry.ts';
 import { LINK_PATH, type SourcePath, SUBPROTOCOL } from '../../../lib/protocol/protocol.ts';
+import { createLink, type Link } from '../../../operator/link/link.ts';
+import { aHello, aSidecar, refusal } from '../../../operator/link/testing/a-link.ts';
+import { tokenReview } from '../../../operator/link/token-review.ts';
+import { keysReader, withSignatureCheck } from '../../../operator/link/token-signatures.ts';
+import { createMetrics } from '../../../operator/report/metrics/registry.ts';
 import { anAssignment } from '../../../sidecar/testing/operator-double.ts';
 import {
   type BoundPod,
@@ -26,8 +28,6 @@ import {
   tokenOf,
   tokenOfPod,
 } from '../../support/bound-tokens.ts';
-import { tokenReview } from '../../../operator/link/token-review.ts';
-import { keysReader, withSignatureCheck } from '../../../operator/link/token-signatures.ts';
 
 const POD_IP = '127.0.0.1';
 const OTHER_IP = '127.0.0.2';

@@ -15,9 +15,10 @@ import { WebSocket } from 'ws';
 import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { keepAuthority, publishCa } from '../../../lib/pki/authority.ts';
 import { issue } from '../../../lib/pki/certificates.ts';
-import { type Link, createLink } from '../../../operator/link/link.ts';
-import { aHello, anAssignment, aSidecar, refusal } from '../../../operator/link/testing/a-link.ts';
 import { LINK_PATH, SUBPROTOCOL } from '../../../lib/protocol/protocol.ts';
+import { createLink, type Link } from '../../../operator/link/link.ts';
+import { aHello, anAssignment, aSidecar, refusal } from '../../../operator/link/testing/a-link.ts';
+import { tokenReview } from '../../../operator/link/token-review.ts';
 import {
   type BoundPod,
   makeNamespace,
@@ -28,7 +29,6 @@ import {
   tokenOfPod,
 } from '../../support/bound-tokens.ts';
 import { until } from '../../support/until.ts';
-import { tokenReview } from '../../../operator/link/token-review.ts';
 
 const namespace = `link-${randomBytes(4).toString('hex')}`;
 const serverName = `fleet-reload.${namespace}.svc`;

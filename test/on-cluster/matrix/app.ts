@@ -3,7 +3,7 @@
  * `crashes`, it exits after 8 s. With `errors`, it stays Ready but every request for /orders fails.
  */
 
-import { readFileSync, writeFileSync, watch } from 'node:fs';
+import { readFileSync, watch, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 
 const counts = { 200: 0, 500: 0 };

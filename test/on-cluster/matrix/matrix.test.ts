@@ -15,7 +15,7 @@ import { makeUnlabelled } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { type Stage, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
-import { type Cell, CELLS } from './cells.ts';
+import { CELLS, type Cell } from './cells.ts';
 import { manifestsOf } from './manifests.ts';
 import { allServe, observe, type Seen } from './observe.ts';
 

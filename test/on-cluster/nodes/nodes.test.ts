@@ -10,7 +10,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { after, test, type TestContext } from 'node:test';
+import { after, type TestContext, test } from 'node:test';
 import { isReady, restartsOf } from '../../support/containers.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { SYSTEM } from '../../support/operator.ts';

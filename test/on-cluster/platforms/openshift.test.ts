@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after } from 'node:test';
-import { pidOf, type Pod } from '../../support/containers.ts';
+import { type Pod, pidOf } from '../../support/containers.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { CHART, PATIENT_VALUES, SYSTEM } from '../../support/operator.ts';
 import { createPlainNginx, REPLICAS } from '../../support/plain-nginx.ts';

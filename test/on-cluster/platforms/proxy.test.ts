@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
 import { appConfig } from '../../support/app-fleet.ts';
-import { gated, GATED_FLEET } from '../../support/gated-fleet.ts';
+import { GATED_FLEET, gated } from '../../support/gated-fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { createListener } from '../../support/listener.ts';
 import { machine } from '../../support/machine.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { appConfig } from '../../support/app-fleet.ts';
-import { gated, GATED_FLEET } from '../../support/gated-fleet.ts';
+import { GATED_FLEET, gated } from '../../support/gated-fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { storiesOf } from '../../support/story.ts';
 

@@ -11,15 +11,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
-import { type Link, createLink } from '../../../operator/link/link.ts';
+import type { Assign, Handle } from '../../../lib/protocol/protocol.ts';
+import { createLink, type Link } from '../../../operator/link/link.ts';
 import {
-  anAssignment,
   aPod as aKnownPod,
+  anAssignment,
   managed,
   tokenOf,
 } from '../../../operator/link/testing/a-link.ts';
 import { createMetrics } from '../../../operator/report/metrics/registry.ts';
-import type { Assign, Handle } from '../../../lib/protocol/protocol.ts';
 import { anAssignment as aFrame } from '../../../sidecar/testing/operator-double.ts';
 import { aPod, type Pod } from '../../../sidecar/testing/pod.ts';
 import { createFaultProxy } from '../../support/fault-proxy.ts';

@@ -5,8 +5,8 @@ import { each, type Fleet } from '../../support/fleet.ts';
 import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { letsNoRootIn } from '../../support/pod-security.ts';
-import { storiesOf } from '../../support/story.ts';
 import { createRequest } from '../../support/requests.ts';
+import { storiesOf } from '../../support/story.ts';
 
 const WAVES = [
   { upTo: 1, bake: '1s' },

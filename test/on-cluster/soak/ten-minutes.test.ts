@@ -8,13 +8,13 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { KubeObject } from '../../../lib/kube/client.ts';
+import { seeded } from '../../node-only/simulation/random.ts';
 import { createCluster } from '../../support/cluster.ts';
 import { isReady, linesOf, type Pod } from '../../support/containers.ts';
 import { makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { installOperator } from '../../support/operator.ts';
 import { until } from '../../support/until.ts';
-import { seeded } from '../../node-only/simulation/random.ts';
 import { apply, editOf, policyOf, workloadOf } from './apps.ts';
 
 const NAMESPACE = 'soak-minutes';

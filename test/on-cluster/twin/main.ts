@@ -5,7 +5,7 @@ import { setMaxListeners } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { TWIN } from '../../known-failures.ts';
 import { type Check, pickChecks } from './checks.ts';
-import { createTally, type ArmedTally } from './judge/armed.ts';
+import { type ArmedTally, createTally } from './judge/armed.ts';
 import type { Sample } from './judge/facts.ts';
 import { findObstacle, type Options, parseOptions } from './options.ts';
 import { type Context, type Outcome, UNPLAYED } from './play.ts';

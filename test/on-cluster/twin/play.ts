@@ -6,7 +6,7 @@
 
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathOf, PODS } from '../../../lib/kube/client.ts';
+import { PODS, pathOf } from '../../../lib/kube/client.ts';
 import type { Barrier } from './barrier.ts';
 import { hasArrived, isRefusedForGood, judgeEnd, runsTemplate } from './judge/end.ts';
 import {
@@ -23,7 +23,7 @@ import { describeView, type Twins, type View } from './judge/view.ts';
 import { hasRealPods, type Options } from './options.ts';
 import { type Recording, SAMPLE_MS, startRecording } from './recording.ts';
 import { causeOutage } from './stage/outages.ts';
-import { act, refuseWrites, setUpSide, type Side, tearDownSide } from './stage/side.ts';
+import { act, refuseWrites, type Side, setUpSide, tearDownSide } from './stage/side.ts';
 import type { Stage } from './stage/stage.ts';
 import { stallRequest } from './stage/stall.ts';
 import { beginHistory, type Commit, commitStep, isGood, listHeads } from './story/commits.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { type HttpClient, createHttpClient } from '../../../http/http-client.ts';
+import { createHttpClient, type HttpClient } from '../../../http/http-client.ts';
 import { workloadId } from '../../../kube/workload-id.ts';
 import { turnedClock } from '../../../process/testing/turned-clock.ts';
 import type { GateContext } from '../../gate.ts';

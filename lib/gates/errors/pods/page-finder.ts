@@ -6,7 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
-import { findByName, pathIn, PODS } from '../../../kube/client.ts';
+import { findByName, PODS, pathIn } from '../../../kube/client.ts';
 import type { PodManifest } from '../../../kube/pod-spec.ts';
 import type { Clock } from '../../../process/process.ts';
 import type { FoundPage, GateContext, PageFinder } from '../../gate.ts';

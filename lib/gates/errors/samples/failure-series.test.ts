@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { samplePage } from './sample-page.ts';
 import { increase } from './sample.ts';
+import { samplePage } from './sample-page.ts';
 
 for (const [page, keys, why] of [
   ['put_errors_total{pod="10.0.0.7"} 3', ['put_errors_total'], 'its name, without other labels'],

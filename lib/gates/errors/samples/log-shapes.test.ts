@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { saysFailure, shapeOf } from './log-shapes.ts';
-import { sampleLog } from './sample-log.ts';
 import { sumValues } from './sample.ts';
+import { sampleLog } from './sample-log.ts';
 
 for (const [line, isFailure, why] of [
   ['LOG link 7 is closing: connect failed', true, 'a word, at any level'],

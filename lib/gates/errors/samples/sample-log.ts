@@ -4,9 +4,9 @@
  * Logs are untrusted input, so each regular expression must run in linear time.
  */
 
-import { firstMatch, levelOf, type LineLevel } from './log-levels.ts';
+import { firstMatch, type LineLevel, levelOf } from './log-levels.ts';
 import { saysFailure, shapeOf } from './log-shapes.ts';
-import { addTo, NO_SAMPLE, type Lines, type Sample, type Tally } from './sample.ts';
+import { addTo, type Lines, NO_SAMPLE, type Sample, type Tally } from './sample.ts';
 import { GOOD, groupStatus, PROBE } from './statuses.ts';
 
 /** Formats of access logs. The group is the answer's status. The first row that matches counts. */

@@ -7,8 +7,8 @@
 import { type Series, sumFailureSeries } from './failure-series.ts';
 import { firstMatch } from './log-levels.ts';
 import { addTo, NO_SAMPLE, NO_TALLY, type Sample, type Tally } from './sample.ts';
-import { GOOD, groupStatus, PROBE, SERVER_ERROR } from './statuses.ts';
 import { ACCESS_LOG_RANK } from './sample-log.ts';
+import { GOOD, groupStatus, PROBE, SERVER_ERROR } from './statuses.ts';
 
 /**
  * - `name` is shown in verdicts, and `series` matches the metric's name on the page.

@@ -5,9 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { countAnswers, type Sample } from './sample.ts';
 import { sampleLog } from './sample-log.ts';
 import { sampleOwnCounters, samplePage } from './sample-page.ts';
-import { countAnswers, type Sample } from './sample.ts';
 
 /** The number of responses in each group of statuses, such as `{ good: 2, 404: 1, '5xx': 2 }`. */
 const answersIn = ({ tallies }: Sample) => Object.fromEntries(tallies[0]?.answers ?? []);

@@ -2,7 +2,7 @@
 
 import { GOOD, SERVER_ERROR } from '../samples/statuses.ts';
 import { errorLines, errorsBesideAnswers } from './error-lines.ts';
-import { rejections, serverErrors, allRejections } from './failing-status.ts';
+import { allRejections, rejections, serverErrors } from './failing-status.ts';
 import { failureCounters } from './failure-counters.ts';
 import { failureShapes } from './failure-shapes.ts';
 import type { Side, Signal } from './signal-kind.ts';

@@ -5,17 +5,17 @@
 
 import type { Reload, ReloadSpec, ReloadStatus } from '../../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
-import { KubeError } from '../../../../lib/kube/errors.ts';
-import type { Observed } from '../../../observe/observe.ts';
-import type { Progress } from '../../../../lib/model/situation.ts';
-import { createLeaderCache, type LeaderCache, type Context } from '../../../runtime/context.ts';
-import { keepHistory } from '../history.ts';
-import { revisionName } from '../../../../lib/sources/content.ts';
 import type {
   ReloadRequest,
   ReloadRequestSpec,
   RequestAction,
 } from '../../../../crds/reload-request.ts';
+import { KubeError } from '../../../../lib/kube/errors.ts';
+import type { Progress } from '../../../../lib/model/situation.ts';
+import { revisionName } from '../../../../lib/sources/content.ts';
+import type { Observed } from '../../../observe/observe.ts';
+import { type Context, createLeaderCache, type LeaderCache } from '../../../runtime/context.ts';
+import { keepHistory } from '../history.ts';
 
 export const NOW = Date.parse('2026-02-01T00:00:00Z');
 

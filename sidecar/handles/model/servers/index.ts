@@ -3,20 +3,20 @@
  * An `id` names one version on the server, such as `fraud-2`. To swap is to send the clients to that version.
  */
 
-import { TensorFlow } from './tensorflow.ts';
 import type { ServerName } from '../../../../crds/access.ts';
+import type { Fields } from '../../frame-fields.ts';
+import { idOf, isVersionOf, type Model } from '../pointer.ts';
 import {
-  type ModelServer,
-  records,
-  record,
   type Call,
-  type HttpStep,
   type Connection,
+  type HttpStep,
   type HttpSteps,
+  type ModelServer,
+  record,
+  records,
   textIn,
 } from './server.ts';
-import { isVersionOf, idOf, type Model } from '../pointer.ts';
-import type { Fields } from '../../frame-fields.ts';
+import { TensorFlow } from './tensorflow.ts';
 
 /** The repository API of the Open Inference Protocol, V2: MLServer, KServe's runtimes, and Triton. */
 const V2: ModelServer = {

@@ -3,8 +3,8 @@
  * The steps are computed purely, so interrupted work resumes from the server's state. An `id` names one version, such as `fraud-2`.
  */
 
-import type { Model } from '../pointer.ts';
 import { isObject } from '../../../../lib/text/json.ts';
+import type { Model } from '../pointer.ts';
 
 /** One request to the server. */
 export type Call = {

@@ -4,9 +4,9 @@
  */
 
 import { once } from 'node:events';
+import { errorSummary, seconds, summaryLine } from '../../../../lib/text/one-line.ts';
 import { idOf, type Model } from '../pointer.ts';
-import { type Connection, record, records, type ModelServer, textIn } from './server.ts';
-import { seconds, errorSummary, summaryLine } from '../../../../lib/text/one-line.ts';
+import { type Connection, type ModelServer, record, records, textIn } from './server.ts';
 
 /** Clients use this label: `/v1/models/fraud/labels/stable:predict`. */
 const LABEL = 'stable';

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
+import type { Acknowledged } from '../../../../lib/model/situation.ts';
+import { progressOf, rememberedIn } from '../../../../lib/policy/policy-status.ts';
+import { requestId } from '../../../../operator/observe/policies/actions-and-requests.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { progressOf, rememberedIn } from '../../../../lib/policy/policy-status.ts';
-import type { Acknowledged } from '../../../../lib/model/situation.ts';
-import { requestId } from '../../../../operator/observe/policies/actions-and-requests.ts';
 
 /**
  * Each action that the status acknowledges was requested by a user, and is handled at most once. A

@@ -4,21 +4,21 @@
  * it has not answered yet (`asked`), and the one that it has `refused`.
  */
 
-import { phaseOf, readReason } from '../../../../lib/model/reasons.ts';
 import { millis } from '../../../../crds/duration.ts';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import type { Share } from '../../../../crds/schedule.ts';
 import type { Pod as KubePod } from '../../../../lib/kube/pods.ts';
-import { type Report, afterAssign } from '../../../../operator/link/report.ts';
-import { ACK_GRACE_MS, countReached } from '../../../../operator/plan/pods/index.ts';
+import { phaseOf, readReason } from '../../../../lib/model/reasons.ts';
+import { rememberedIn, shareOf } from '../../../../lib/policy/policy-status.ts';
 import type { Assign } from '../../../../lib/protocol/protocol.ts';
+import { afterAssign, type Report } from '../../../../operator/link/report.ts';
+import { ACK_GRACE_MS, countReached } from '../../../../operator/plan/pods/index.ts';
 import { longestLagMs } from '../kubelet.ts';
 import type { Operator } from '../operator.ts';
 import { isReady, type Pod } from '../pod.ts';
 import type { Context } from '../world.ts';
 import type { Judge } from './judge.ts';
-import { rememberedIn, shareOf } from '../../../../lib/policy/policy-status.ts';
 
 /** An outgoing assignment, classified by what the sending operator knows. */
 export type Frame = {

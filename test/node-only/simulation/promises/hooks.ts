@@ -1,11 +1,11 @@
 import type { Reload } from '../../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
-import type { Journal } from '../../../../sidecar/state/journal.ts';
+import type { ReloadRequest } from '../../../../crds/reload-request.ts';
 import type { Ack, Assign, Hello } from '../../../../lib/protocol/protocol.ts';
+import type { Assignment } from '../../../../operator/link/roster.ts';
+import type { Journal } from '../../../../sidecar/state/journal.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
-import type { Assignment } from '../../../../operator/link/roster.ts';
-import type { ReloadRequest } from '../../../../crds/reload-request.ts';
 
 /**
  * The events of the sidecar simulation. Each invariant ("promise") in this folder implements the

@@ -1,13 +1,13 @@
 import { millis } from '../../../../crds/duration.ts';
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
+import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
+import { allowedFailures } from '../../../../operator/plan/pods/index.ts';
 import { temperOf } from '../content.ts';
 import type { Operator } from '../operator.ts';
 import { accepted, frameOf, holds, isAllReady, isLate, isLive } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { wrongGates } from './measured.ts';
-import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
-import { allowedFailures } from '../../../../operator/plan/pods/index.ts';
 
 /** The tempers (see content.ts) that no app can reload or start with. */
 const NEVER_PASS = ['bad', 'crash'];

@@ -1,7 +1,7 @@
+import { compareEpochs } from '../../../../lib/protocol/protocol.ts';
 import type { Journal } from '../../../../sidecar/state/journal.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { compareEpochs } from '../../../../lib/protocol/protocol.ts';
 
 /**
  * I3 in docs/design/promises.md: a sidecar never applies an assignment with a lower epoch than one

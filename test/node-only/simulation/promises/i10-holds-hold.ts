@@ -1,10 +1,10 @@
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import { windowOf } from '../../../../lib/policy/planned-policy.ts';
+import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import type { Observed } from '../observed.ts';
 import { accepted, frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 
 /**
  * I10: a held rollout opens no wave and moves no further pod forward. The holds are a freeze, a

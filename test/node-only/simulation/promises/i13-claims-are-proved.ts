@@ -1,7 +1,7 @@
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import { policyIn } from '../api.ts';
 import type { Operator } from '../operator.ts';
-import { isRollingBack, isLive } from './facts.ts';
+import { isLive, isRollingBack } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 

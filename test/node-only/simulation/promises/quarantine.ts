@@ -1,10 +1,10 @@
+import { isUnproved } from '../../../../lib/model/reasons.ts';
+import { toPlannerPolicy } from '../../../../lib/policy/planned-policy.ts';
+import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import { requestName } from '../../../../operator/observe/policies/actions-and-requests.ts';
 import { frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { toPlannerPolicy } from '../../../../lib/policy/planned-policy.ts';
-import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
-import { isUnproved } from '../../../../lib/model/reasons.ts';
 
 const MAX_QUARANTINED = 20;
 

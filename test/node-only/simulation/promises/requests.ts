@@ -1,9 +1,9 @@
-import { requestName, isOpen } from '../../../../operator/observe/policies/actions-and-requests.ts';
+import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
+import { readAnswer } from '../../../../lib/policy/request-answer.ts';
+import { isOpen, requestName } from '../../../../operator/observe/policies/actions-and-requests.ts';
 import { policyIn, sourceText } from '../api.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
-import { readAnswer } from '../../../../lib/policy/request-answer.ts';
 
 /** A request, or a retry, begins at most one rollout, and is answered in the end. */
 export function requestsAreAnswered({ context: contextOf, check }: Judge): Partial<Hooks> {

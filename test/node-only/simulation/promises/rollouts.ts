@@ -1,7 +1,7 @@
 import { millis } from '../../../../crds/duration.ts';
+import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 
 const MAX_STATUS_BYTES = 16 * 1024;
 

@@ -7,7 +7,7 @@
  * A "bare edit" changes the ConfigMap, but not the pod template.
  */
 
-import { type Commit, CONFIG_NAME, isBad, isGood } from '../story/commits.ts';
+import { CONFIG_NAME, type Commit, isBad, isGood } from '../story/commits.ts';
 import { mustKeepItsPods } from '../story/shape.ts';
 import {
   type Action,
@@ -16,8 +16,8 @@ import {
   hasChange,
   type OutageVerb,
   RECREATING,
-  takesPods,
   type RefusedWrite,
+  takesPods,
 } from '../story/story.ts';
 import {
   findFirstLimit,

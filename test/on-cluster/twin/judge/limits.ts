@@ -3,7 +3,7 @@
  * limit switches the promise off until the workload has recovered, which facts.ts decides.
  */
 
-import { type Commit, CONFIG_NAME, isBad, isGood, isMismatch } from '../story/commits.ts';
+import { CONFIG_NAME, type Commit, isBad, isGood, isMismatch } from '../story/commits.ts';
 import { canHaveWaves, maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
 import { type Action, hasChange, RECREATING, takesPods } from '../story/story.ts';
 import type { Facts, Sample } from './facts.ts';

@@ -12,7 +12,7 @@ import type { PodView } from '../judge/view.ts';
 import { beginHistory } from '../story/commits.ts';
 import { parseStory } from '../story/story.ts';
 import { apply, isRefusal, manifest, pathTo } from './api.ts';
-import { podSpec, PORT, RUN_LABEL, SHAM_SCHEDULER } from './manifests.ts';
+import { PORT, podSpec, RUN_LABEL, SHAM_SCHEDULER } from './manifests.ts';
 import { hasSidecar, isReady, type RawPod, viewPod } from './objects.ts';
 import { endShamPod, runShamPod } from './sham-kubelet.ts';
 

@@ -3,9 +3,9 @@
 import { type Condition, findTrueCondition, type KubeObject } from '../../../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../../../lib/kube/pod-marks.ts';
 import type { PodSpec } from '../../../../lib/kube/pod-spec.ts';
+import { FINDINGS } from '../../../../lib/model/public-status.ts';
 import type { PodView, PolicyView, SetView } from '../judge/view.ts';
 import { imageTag } from './images.ts';
-import { FINDINGS } from '../../../../lib/model/public-status.ts';
 
 type ContainerState = { readonly terminated?: { readonly message?: string } };
 

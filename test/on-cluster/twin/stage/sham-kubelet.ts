@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Kube, pathOf, PODS } from '../../../../lib/kube/client.ts';
+import { type Kube, PODS, pathOf } from '../../../../lib/kube/client.ts';
 import { type Content, isBad, isMismatch } from '../story/commits.ts';
 import { manifest, pathTo } from './api.ts';
 import { imageTag } from './images.ts';

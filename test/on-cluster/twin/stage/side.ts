@@ -6,7 +6,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathOf, PODS } from '../../../../lib/kube/client.ts';
+import { PODS, pathOf } from '../../../../lib/kube/client.ts';
 import { CLASS_ANNOTATION, PROTECT_LABEL } from '../../../../lib/kube/pod-marks.ts';
 import { kubectl } from '../../../support/kubectl.ts';
 import { until } from '../../../support/until.ts';

@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { type Kube, pathOf, POLICIES } from '../../../../lib/kube/client.ts';
+import { type Kube, POLICIES, pathOf } from '../../../../lib/kube/client.ts';
 import { createCluster } from '../../../support/cluster.ts';
 import { until } from '../../../support/until.ts';
 import type { View } from '../judge/view.ts';
