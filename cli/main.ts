@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** The entry point of `kubectl reload`. kubectl finds the plugin as a file `kubectl-reload` on the PATH. */
+/**
+ * The entry point of `kubectl reload`. kubectl finds the plugin as a file `kubectl-reload` on the
+ * PATH.
+ */
 
 import { CommanderError } from 'commander';
 
@@ -26,7 +29,8 @@ if (major < OLDEST_NODE.major || (major === OLDEST_NODE.major && minor < OLDEST_
 }
 
 try {
-  // The program is loaded after the version check. On an older Node, its imports fail with a stack trace.
+  // The program is loaded after the version check. On an older Node, its imports fail with a stack
+  // trace.
   const { completeForKubectl, createProgram } = await import('./program.ts');
   if (command === '__complete') process.stdout.write(await completeForKubectl(args));
   else await createProgram().parseAsync();

@@ -1,4 +1,6 @@
-/** Builds the command line of `kubectl reload` from its commands, and completes words for the shell. */
+/**
+ * Builds the command line of `kubectl reload` from its commands, and completes words for the shell.
+ */
 
 import { Command, type Option } from 'commander';
 import type { KubeObject } from '../lib/kube/client.ts';
@@ -71,7 +73,10 @@ function printOutcome({ stdout, stderr, exitCode }: Outcome): void {
 const NO_FILES = ':4\n';
 const FILES = ':0\n';
 
-/** The output of `kubectl_complete-reload`: one candidate a line, then a directive for the shell. Errors of the cluster give no candidates. */
+/**
+ * The output of `kubectl_complete-reload`: one candidate a line, then a directive for the shell.
+ * Errors of the cluster give no candidates.
+ */
 export async function completeForKubectl(words: readonly string[]): Promise<string> {
   const program = createProgram();
   const command = program.commands.find((it) => it.name() === words[0]);
@@ -135,7 +140,10 @@ function parseFlags(typed: readonly string[]): ClusterFlags {
   };
 }
 
-/** Lists the values for a command's first argument or for an option. Returns null if it names no object. */
+/**
+ * Lists the values for a command's first argument or for an option. Returns null if it names no
+ * object.
+ */
 type ListNames = (argument: string) => Promise<readonly string[] | null>;
 
 /** The candidates for the last word, which may be empty. */
@@ -161,7 +169,8 @@ async function findCandidates(
   if (option) return option.argChoices ?? (await names(option.name())) ?? [];
   if (words.at(-1)?.startsWith('-')) return command.options.flatMap(({ long }) => long ?? []);
   const [argument] = command.registeredArguments;
-  // True if each word after the command is an option or an option's value. `previousWords[i]` is the word before `word`.
+  // True if each word after the command is an option or an option's value. `previousWords[i]` is
+  // the word before `word`.
   const isFirstArgument = previousWords
     .slice(1)
     .every((word, i) => word.startsWith('-') || optionWithValue(command, previousWords[i]));

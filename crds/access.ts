@@ -1,6 +1,7 @@
 /**
- * `scheme`, `ca`, `auth` and `expect` say how a request reaches an app. `handle.http`, `verify.http` and `gates.http` share them.
- * The sidecar imports this file, so it must not import zod. The schemas are in http.ts.
+ * `scheme`, `ca`, `auth` and `expect` say how a request reaches an app. `handle.http`,
+ * `verify.http` and `gates.http` share them. The sidecar imports this file, so it must not import
+ * zod. The schemas are in http.ts.
  */
 
 /** `configmaps/NAME` or `secrets/NAME`. */
@@ -9,7 +10,10 @@ export type SourcePath = `configmaps/${string}` | `secrets/${string}`;
 /** A key of a ConfigMap or Secret that is mounted only into the sidecar. */
 export type MountedKey = { readonly source: SourcePath; readonly key: string };
 
-/** The scheme, CA and login of a request, and the expected response. `auth` has only the name of a Secret, never a password. */
+/**
+ * The scheme, CA and login of a request, and the expected response. `auth` has only the name of a
+ * Secret, never a password.
+ */
 export type Access = {
   readonly scheme: 'HTTP' | 'HTTPS';
   readonly ca: MountedKey | null;
@@ -34,11 +38,17 @@ export type OAuth2 = {
   readonly ca: MountedKey | null;
 };
 
-/** `unavailable`: there was no login to send, as when the token server is down. `rejected`: the app did not accept it. */
+/**
+ * `unavailable`: there was no login to send, as when the token server is down. `rejected`: the app
+ * did not accept it.
+ */
 export const LOGIN_FAULTS = ['unavailable', 'rejected'] as const;
 export type LoginFault = (typeof LOGIN_FAULTS)[number];
 
-/** Describes a good response. A null `status` accepts any 2xx. A null `jsonPath` selects the whole body. A null `matches` accepts any value. */
+/**
+ * Describes a good response. A null `status` accepts any 2xx. A null `jsonPath` selects the whole
+ * body. A null `matches` accepts any value.
+ */
 export type Expect = {
   readonly status: readonly number[] | null;
   readonly jsonPath: string | null;
@@ -82,7 +92,10 @@ type LoginSpec = {
     | undefined;
 };
 
-/** Converts the policy's fields into the form that the operator sends to a sidecar. An absent field becomes null. */
+/**
+ * Converts the policy's fields into the form that the operator sends to a sidecar. An absent field
+ * becomes null.
+ */
 export function accessToWire({ scheme, ca, auth, expect }: AccessSpec): Access {
   return {
     scheme,

@@ -1,4 +1,7 @@
-/** Decimal numbers are strings in the API, because floats do not survive a round trip through every client. */
+/**
+ * Decimal numbers are strings in the API, because floats do not survive a round trip through every
+ * client.
+ */
 
 import { z } from 'zod';
 import { matches, ruled } from './rule.ts';

@@ -4,7 +4,10 @@ import { celText, ruled } from './rule.ts';
 const UNIT_MS = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const;
 export const DURATION = /^([0-9]{1,5}(h|m|s|ms))+$/;
 
-/** Converts `1h30m` to 5,400,000 ms. Throws a RangeError for other text, which `durationField` has already rejected. */
+/**
+ * Converts `1h30m` to 5,400,000 ms. Throws a RangeError for other text, which `durationField` has
+ * already rejected.
+ */
 export function millis(duration: string): number {
   if (!DURATION.test(duration))
     throw new RangeError(`"${duration}" is no duration such as 30s or 1h30m`);

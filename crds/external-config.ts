@@ -1,4 +1,5 @@
-// The ExternalConfig kind: it copies config from a server outside Kubernetes into a ConfigMap or Secret.
+// The ExternalConfig kind: it copies config from a server outside Kubernetes into a ConfigMap or
+// Secret.
 
 import { z } from 'zod';
 import { durationField } from './duration.ts';

@@ -45,7 +45,10 @@ function caKeyRef(kind: string) {
   });
 }
 
-/** The schema of a reference to a CA. `namespaceOwner` names the owner of the namespace in descriptions, such as "the policy's". */
+/**
+ * The schema of a reference to a CA. `namespaceOwner` names the owner of the namespace in
+ * descriptions, such as "the policy's".
+ */
 export function caIn(namespaceOwner: string) {
   return ruled(
     z.object({

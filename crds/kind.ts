@@ -1,4 +1,7 @@
-/** What all our kinds share: the API group, the description of a CRD, metadata, and the messages, timestamps and conditions of a status. */
+/**
+ * What all our kinds share: the API group, the description of a CRD, metadata, and the messages,
+ * timestamps and conditions of a status.
+ */
 
 import { z } from 'zod';
 import { mapOf, matches, ruled } from './rule.ts';
@@ -22,7 +25,10 @@ export type Kind = {
   /** Rules for the whole object. Rules for single fields are in `spec` and `status`. */
   readonly rules?: readonly ObjectRule[];
   readonly spec: z.ZodType;
-  /** Fields of the spec, such as `gates.readiness`, whose defaults stay out of the CRD. A stored default would hide the value of a class. */
+  /**
+   * Fields of the spec, such as `gates.readiness`, whose defaults stay out of the CRD. A stored
+   * default would hide the value of a class.
+   */
   readonly inherited?: readonly string[];
   readonly status?: z.ZodType;
   readonly columns: readonly Column[];
@@ -30,7 +36,10 @@ export type Kind = {
   readonly selectable?: readonly string[];
 };
 
-/** A CEL rule over metadata, spec and status. `self` is the new object, and `oldSelf` the old one. The error names `fieldPath`. */
+/**
+ * A CEL rule over metadata, spec and status. `self` is the new object, and `oldSelf` the old one.
+ * The error names `fieldPath`.
+ */
 export type ObjectRule = {
   readonly cel: string;
   readonly message: string;
@@ -45,7 +54,10 @@ type Column = {
   readonly priority?: number;
 };
 
-/** The schema of a whole object as the API server returns it. Parsing drops fields that this version does not know. */
+/**
+ * The schema of a whole object as the API server returns it. Parsing drops fields that this version
+ * does not know.
+ */
 export function objectOf<K extends string, Spec extends z.ZodType, Status extends z.ZodType>(
   kind: K,
   spec: Spec,
@@ -94,18 +106,30 @@ const ObjectMeta = z.looseObject({
     .optional(),
 });
 
-/** An ExternalConfig writes its ConfigMap or Secret with this field manager. The operator then reads the annotations below. */
+/**
+ * An ExternalConfig writes its ConfigMap or Secret with this field manager. The operator then reads
+ * the annotations below.
+ */
 export const COPIER = 'fleet-reload-external';
-/** Annotations with the server's version of the content, and with the author of the change on that server. */
+/**
+ * Annotations with the server's version of the content, and with the author of the change on that
+ * server.
+ */
 export const COPIED_VERSION = 'fleetreload.dev/version';
 export const CHANGED_BY = 'fleetreload.dev/changed-by';
 
 /** The maximum length of the message of a policy, a rollout or a condition, in characters. */
 export const MESSAGE_MAX = 512;
-/** The maximum length of a message in a list of pods or revisions. This limit keeps the status small. */
+/**
+ * The maximum length of a message in a list of pods or revisions. This limit keeps the status
+ * small.
+ */
 export const LISTED_MESSAGE_MAX = 180;
 
-/** A message for people. It must not contain secrets. The API server rejects a longer message, so writers shorten it with `cut`. */
+/**
+ * A message for people. It must not contain secrets. The API server rejects a longer message, so
+ * writers shorten it with `cut`.
+ */
 export function messageField(max: typeof MESSAGE_MAX | typeof LISTED_MESSAGE_MAX) {
   return z.string().max(max);
 }
@@ -126,7 +150,10 @@ const Condition = conditionOf(
     ),
 );
 
-/** The conditions follow kstatus, so that kubectl wait, Argo CD, Flux and Helm read them the same way. */
+/**
+ * The conditions follow kstatus, so that kubectl wait, Argo CD, Flux and Helm read them the same
+ * way.
+ */
 export const Conditions = mapOf('type', z.array(Condition).max(8));
 
 export function conditionOf<Type extends z.ZodType<string>>(type: Type) {

@@ -1,4 +1,7 @@
-/** Schemas for names that Kubernetes restricts (objects, containers, data keys and labels), and for a label selector. */
+/**
+ * Schemas for names that Kubernetes restricts (objects, containers, data keys and labels), and for
+ * a label selector.
+ */
 
 import { z } from 'zod';
 import { celText, matches, type Rule, ruled, setOf } from './rule.ts';
@@ -117,7 +120,10 @@ const valuesFitOperator: Rule<Expression> = {
     (operator === 'In' || operator === 'NotIn') === values.length > 0,
 };
 
-/** Selects pods in the policy's namespace. An empty selector would select all pods, so it is rejected. */
+/**
+ * Selects pods in the policy's namespace. An empty selector would select all pods, so it is
+ * rejected.
+ */
 export const Selector = ruled(
   z.object({
     matchLabels: MatchLabels.optional().describe(

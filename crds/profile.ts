@@ -1,4 +1,5 @@
-// The schema of a profile: what we know about one program. profiles/ has the built-in ones, and a ReloadClass can add more.
+// The schema of a profile: what we know about one program. profiles/ has the built-in ones, and a
+// ReloadClass can add more.
 
 import { z } from 'zod';
 import { SIGNALS } from './access.ts';

@@ -1,4 +1,5 @@
-// Validates the regular expressions that users write in a policy, and detects those that would be slow to compile.
+// Validates the regular expressions that users write in a policy, and detects those that would be
+// slow to compile.
 
 import { RE2JS } from 're2js';
 import { z } from 'zod';
@@ -7,19 +8,26 @@ import { ruled } from './rule.ts';
 const MUST_BE_RE2 =
   'must be a valid RE2 regular expression; lookarounds and backreferences are not supported';
 
-/** The schema of a regular expression in RE2 syntax. RE2 matches in linear time, so no text can block the operator. */
+/**
+ * The schema of a regular expression in RE2 syntax. RE2 matches in linear time, so no text can
+ * block the operator.
+ */
 export function expression(field: string) {
   return ruled(z.string().min(1).max(256), {
-    // This rule is true for every valid expression. An invalid expression raises an error, which || or && could hide.
+    // This rule is true for every valid expression. An invalid expression raises an error, which ||
+    // or && could hide.
     cel: "''.matches(self) in [true, false]",
     message: `${field} ${MUST_BE_RE2}`,
-    // Compiling can take 50 ms, and each replica parses every policy. The API server has already checked those policies.
-    // `checkExpressions` checks policies that come from files.
+    // Compiling can take 50 ms, and each replica parses every policy. The API server has already
+    // checked those policies. `checkExpressions` checks policies that come from files.
     holds: () => true,
   });
 }
 
-/** A refinement for a policy that the API server has not seen: compiles each `expect.matches` and `errors.pattern` in it. */
+/**
+ * A refinement for a policy that the API server has not seen: compiles each `expect.matches` and
+ * `errors.pattern` in it.
+ */
 export function checkExpressions(
   value: unknown,
   context: z.RefinementCtx,
@@ -36,11 +44,17 @@ function isExpressionField(path: readonly (string | number)[]): boolean {
   return ['expect.matches', 'errors.pattern'].includes(path.slice(-2).join('.'));
 }
 
-/** Two things make RE2 slow to compile: counts such as `{1000}`, and large character classes that ignore case. */
+/**
+ * Two things make RE2 slow to compile: counts such as `{1000}`, and large character classes that
+ * ignore case.
+ */
 const MAX_EXPANDED_LENGTH = 2_256;
 const MAX_CASE_INSENSITIVE_CLASSES = 3;
 
-/** Returns true if compiling could take seconds, as for `a{0,1000}|` repeated many times. The API server accepts such expressions. */
+/**
+ * Returns true if compiling could take seconds, as for `a{0,1000}|` repeated many times. The API
+ * server accepts such expressions.
+ */
 export function isSlowToCompile(text: string): boolean {
   // Large classes look like `\pL`, `k-\x{10ffff}` or `A-ſ`.
   const caseInsensitiveClasses = /\(\?[a-zA-Z]*i/.test(text)

@@ -1,4 +1,5 @@
-// The schema of a ReloadPolicy's status. Each `describe` text becomes the field's description in the CRD.
+// The schema of a ReloadPolicy's status. Each `describe` text becomes the field's description in
+// the CRD.
 
 import { z } from 'zod';
 import { DECIMAL_MAX } from './decimal.ts';
@@ -17,7 +18,10 @@ import {
 } from './rollout.ts';
 import { SOURCES_MAX } from './source.ts';
 
-/** The API server rejects longer lists. The operator keeps the newest entries of `quarantined`, and any entries of `failedPods`. */
+/**
+ * The API server rejects longer lists. The operator keeps the newest entries of `quarantined`, and
+ * any entries of `failedPods`.
+ */
 export const QUARANTINED_MAX = 20;
 export const FAILED_PODS_MAX = 20;
 
@@ -174,7 +178,10 @@ const Gate = z.object({
     ),
 });
 
-/** The operator's only persistent state. A new leader continues a rollout from it. `rollout` is set after the first plan. */
+/**
+ * The operator's only persistent state. A new leader continues a rollout from it. `rollout` is set
+ * after the first plan.
+ */
 export type ReloadPolicyStatus = z.output<typeof ReloadPolicyStatus>;
 export const ReloadPolicyStatus = z.object({
   observedGeneration: count()

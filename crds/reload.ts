@@ -68,7 +68,10 @@ export const ReloadSpec = ruled(
   IMMUTABLE_SPEC,
 );
 
-/** The maximum number of notification receivers in `status.messages`. It leaves room for receivers that were removed from the chart. */
+/**
+ * The maximum number of notification receivers in `status.messages`. It leaves room for receivers
+ * that were removed from the chart.
+ */
 const RECEIVERS_MAX = 64;
 
 const PodCounts = z.object({
@@ -187,7 +190,8 @@ export const reloadKind: Kind = {
   shortName: 'rl',
   description:
     'A Reload records one rollout of a policy. Only the operator can create it, with the name <policy>-<n>. To control a rollout, create a ReloadRequest.',
-  // This is Kubernetes' own limit. Stating it lowers the estimated cost of the CEL rules on the name.
+  // This is Kubernetes' own limit. Stating it lowers the estimated cost of the CEL rules on the
+  // name.
   nameMax: 253,
   rules: RELOAD_RULES,
   spec: ReloadSpec.describe('What was rolled out, and why. Cannot be updated.'),

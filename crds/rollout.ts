@@ -1,4 +1,7 @@
-/** Fields that describe a rollout, in a policy's status and in a Reload: the actions of people, revisions, waves and pod templates. */
+/**
+ * Fields that describe a rollout, in a policy's status and in a Reload: the actions of people,
+ * revisions, waves and pod templates.
+ */
 
 import { z } from 'zod';
 import { LISTED_MESSAGE_MAX, messageField, time } from './kind.ts';
@@ -26,7 +29,10 @@ const Acknowledged = z.object({
     .describe('Why the operator refused the action. Absent if it was accepted.'),
 });
 
-/** The result of each action. Each action has at most two entries: an accepted one, and a later refused one. */
+/**
+ * The result of each action. Each action has at most two entries: an accepted one, and a later
+ * refused one.
+ */
 export const AcknowledgedActions = z.array(Acknowledged).max(8);
 
 const HEX_16 = /^[0-9a-f]{16}$/;

@@ -2,7 +2,10 @@
 
 import type { z } from 'zod';
 
-/** One rule in two forms: `cel` for the API server, and `holds` for zod. Both forms must accept the same values. */
+/**
+ * One rule in two forms: `cel` for the API server, and `holds` for zod. Both forms must accept the
+ * same values.
+ */
 export type Rule<T> = {
   /** `self` is the field's value. */
   readonly cel: string;
@@ -11,7 +14,10 @@ export type Rule<T> = {
   readonly holds: (value: T) => boolean;
 };
 
-/** Adds rules to a schema. Call it only once for each schema, because a second call replaces the CEL rules of the first. */
+/**
+ * Adds rules to a schema. Call it only once for each schema, because a second call replaces the CEL
+ * rules of the first.
+ */
 export function ruled<S extends z.ZodType>(schema: S, ...rules: readonly Rule<z.output<S>>[]): S {
   const refined = rules.reduce(
     (current, { holds, message }) => current.refine(holds, message),
@@ -29,7 +35,10 @@ export const IMMUTABLE_SPEC: Rule<unknown> = {
   holds: () => true,
 };
 
-/** A rule that a string matches `pattern`. The API server uses RE2, so the pattern must have no look-around. */
+/**
+ * A rule that a string matches `pattern`. The API server uses RE2, so the pattern must have no
+ * look-around.
+ */
 export function matches(pattern: RegExp, message: string): Rule<string> {
   return { cel: `self.matches(${celText(pattern)})`, message, holds: (text) => pattern.test(text) };
 }

@@ -11,8 +11,8 @@ export type Share = number | `${number}%`;
 /** 1% to 100%, in order. */
 const PERCENTS: readonly string[] = Array.from({ length: 100 }, (_, i) => `${i + 1}%`);
 /**
- * `PERCENTS` as a CEL list. API servers up to 1.33 reject a regular expression on an int-or-string field:
- * they ignore `maxLength`, and estimate the cost for a string of 3 MB.
+ * `PERCENTS` as a CEL list. API servers up to 1.33 reject a regular expression on an int-or-string
+ * field: they ignore `maxLength`, and estimate the cost for a string of 3 MB.
  */
 export const CEL_PERCENTS = JSON.stringify(PERCENTS);
 /** The largest count. A policy never has this many pods. */
@@ -61,7 +61,10 @@ const Wave = z.object({
 
 // In CEL, `[value].all(name, …)` gives a value a name: it is computed once.
 
-/** Counts must rise, and percents must rise. A count is not compared with a percent here, because that needs the number of pods. */
+/**
+ * Counts must rise, and percents must rise. A count is not compared with a percent here, because
+ * that needs the number of pods.
+ */
 const countsRise: Rule<readonly Wave[]> = {
   cel: '[self.map(w, type(w.upTo) == int, int(w.upTo))].all(counts, counts.isSorted() && counts.all(a, counts.exists_one(b, a == b)))',
   message: 'pod counts in upTo must increase with each wave',
@@ -77,7 +80,10 @@ const percentsRise: Rule<readonly Wave[]> = {
     ),
 };
 
-/** A revision that passes the last gate becomes stable for all pods. So the last wave must test it on all pods. */
+/**
+ * A revision that passes the last gate becomes stable for all pods. So the last wave must test it
+ * on all pods.
+ */
 const lastWaveReachesAll: Rule<readonly Wave[]> = {
   cel: "self.size() == 0 || self[self.size() - 1].upTo == '100%'",
   message: 'the last wave must reach 100%',

@@ -54,7 +54,10 @@ export type Source = {
   /** Null means all keys. */
   readonly keys: readonly string[] | null;
   readonly optional: boolean;
-  /** The app rereads this source by itself, so pods keep reading the object itself, and not an immutable copy. */
+  /**
+   * The app rereads this source by itself, so pods keep reading the object itself, and not an
+   * immutable copy.
+   */
   readonly live?: boolean | undefined;
   /** All pods need the same content, so an edit of this source has no waves. */
   readonly together?: boolean | undefined;
@@ -117,14 +120,18 @@ export type Sourced = {
 };
 type RevisionSource = Pick<Source, 'kind' | 'name'> & { readonly digest?: string | undefined };
 
-/** Returns `spec.sources`. If that list is empty, returns the sources in the status, which the operator discovered in the pods. */
+/**
+ * Returns `spec.sources`. If that list is empty, returns the sources in the status, which the
+ * operator discovered in the pods.
+ */
 export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
   if (spec.sources.length > 0) return sourcesOf(spec.sources);
   const sourcesByRef = new Map<string, Source>();
   for (const { kind, name, digest } of (status?.revisions ?? []).flatMap(
     ({ sources }) => sources,
   )) {
-    // A source without a digest was absent. The source is optional only if it was absent in every revision.
+    // A source without a digest was absent. The source is optional only if it was absent in every
+    // revision.
     const optional =
       digest === undefined && (sourcesByRef.get(`${kind}/${name}`)?.optional ?? true);
     sourcesByRef.set(`${kind}/${name}`, { kind, name, keys: null, optional });

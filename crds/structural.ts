@@ -29,7 +29,10 @@ const KEYWORDS = [
   'x-kubernetes-validations',
 ] as const;
 
-/** The part of OpenAPI v3 that Kubernetes calls structural: a type at every field, no references, no unions. */
+/**
+ * The part of OpenAPI v3 that Kubernetes calls structural: a type at every field, no references, no
+ * unions.
+ */
 export type Structural = Partial<
   Pick<z.core.JSONSchema.JSONSchema, Exclude<(typeof KEYWORDS)[number], keyof NarrowedKeywords>>
 > &
@@ -46,14 +49,18 @@ type NarrowedKeywords = {
 };
 
 /**
- * Put this key into a field's meta to keep the field's default out of the CRD. Only zod then applies the default.
- * Example: a stored default `handle.restart` would stay when a user later applies `handle.signal`, and only one handle is allowed.
+ * Put this key into a field's meta to keep the field's default out of the CRD. Only zod then
+ * applies the default. Example: a stored default `handle.restart` would stay when a user later
+ * applies `handle.signal`, and only one handle is allowed.
  */
 export const UNWRITTEN = 'x-unwritten';
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Converts a zod schema into a structural schema. Throws, with the field's path, if a keyword has no structural form. */
+/**
+ * Converts a zod schema into a structural schema. Throws, with the field's path, if a keyword has
+ * no structural form.
+ */
 export function structural(schema: z.ZodType, path = 'spec'): Structural {
   return convertNode(
     z.toJSONSchema(schema, {
@@ -91,7 +98,9 @@ function convertNode(jsonSchema: Json, path: string): Structural {
   );
 }
 
-/** Kubernetes' API conventions require a size for each integer, and a merge strategy for each list. */
+/**
+ * Kubernetes' API conventions require a size for each integer, and a merge strategy for each list.
+ */
 function conventionalKeywords({ type, maximum }: Json): Json {
   if (type === 'array') return { 'x-kubernetes-list-type': 'atomic' };
   if (type !== 'integer') return {};
@@ -131,7 +140,10 @@ function dropUnneededKeywords(node: Json): Json {
   );
 }
 
-/** Drops the defaults of these fields, such as `gates.readiness`. `prefix` is the path of `schema`, such as `gates.`. */
+/**
+ * Drops the defaults of these fields, such as `gates.readiness`. `prefix` is the path of `schema`,
+ * such as `gates.`.
+ */
 function withoutDefaults(schema: Structural, fields: readonly string[], prefix = ''): Structural {
   if (schema.properties === undefined) return schema;
   const properties = Object.entries(schema.properties).map(

@@ -1,7 +1,8 @@
 /**
- * An ExternalConfig names config on a server outside Kubernetes, such as Consul or S3, and a ConfigMap or Secret to copy it into.
- * This file connects the parts: a watch of the ExternalConfigs, the polls of their servers, and the listeners for message
- * brokers, whose messages start a poll early.
+ * An ExternalConfig names config on a server outside Kubernetes, such as Consul or S3, and a
+ * ConfigMap or Secret to copy it into. This file connects the parts: a watch of the
+ * ExternalConfigs, the polls of their servers, and the listeners for message brokers, whose
+ * messages start a poll early.
  */
 
 import { ExternalConfig } from '../crds/external-config.ts';
@@ -22,7 +23,10 @@ type Options = EgressLists & {
   readonly signal: AbortSignal;
   /** Null: all namespaces. */
   readonly namespaces: readonly string[] | null;
-  /** Finds a server's address, and checks that it is allowed. Tests replace it, because their servers are on the loopback. */
+  /**
+   * Finds a server's address, and checks that it is allowed. Tests replace it, because their
+   * servers are on the loopback.
+   */
   readonly locate?: Locate;
 };
 
@@ -59,7 +63,8 @@ export function createExternal({
       listeners.onChange(change);
     },
   });
-  // Nothing waits for the first sync, so its error is ignored here. The readiness probe reports unsynced watches through `missing`.
+  // Nothing waits for the first sync, so its error is ignored here. The readiness probe reports
+  // unsynced watches through `missing`.
   reflectors.known().catch(() => {});
   return {
     /** The cache of the watched ExternalConfigs, by `namespace/name`. */
@@ -74,7 +79,10 @@ export function createExternal({
   };
 }
 
-/** Throws if a newer version wrote an object that this one cannot parse. The store then keeps the old object, and logs the error. */
+/**
+ * Throws if a newer version wrote an object that this one cannot parse. The store then keeps the
+ * old object, and logs the error.
+ */
 export function readConfig(object: KubeObject): ExternalConfig {
   const { metadata, ...config } = ExternalConfig.parse(object);
   // The cache keeps only this metadata, because labels, finalizers and the like may take megabytes.

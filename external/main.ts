@@ -1,4 +1,7 @@
-/** The entry point of `fleet-reload external`. It copies config from servers outside Kubernetes into ConfigMaps and Secrets. */
+/**
+ * The entry point of `fleet-reload external`. It copies config from servers outside Kubernetes into
+ * ConfigMaps and Secrets.
+ */
 
 import { once } from 'node:events';
 import type { Registry } from 'prom-client';
@@ -61,7 +64,10 @@ runProgram(
   run,
 );
 
-/** Copies config until SIGTERM or SIGINT. Two replicas do no harm, because both write the same content. */
+/**
+ * Copies config until SIGTERM or SIGINT. Two replicas do no harm, because both write the same
+ * content.
+ */
 async function run(flags: FlagValues<typeof FLAGS>, signal: AbortSignal): Promise<void> {
   const options = {
     ...flags,

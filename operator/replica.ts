@@ -68,7 +68,9 @@ export async function connectReplica(options: Options, signal: AbortSignal) {
   };
 }
 
-/** Reads the CA, and issues this replica's certificate. `renewals` reports later changes of both. */
+/**
+ * Reads the CA, and issues this replica's certificate. `renewals` reports later changes of both.
+ */
 export async function loadCertificates({ options, kube, namespace, clock, log, metrics }: Replica) {
   const renewals = new EventEmitter<{ serving: [Serving]; bundle: [string] }>();
   const ca = await createCa({
@@ -87,7 +89,10 @@ export async function loadCertificates({ options, kube, namespace, clock, log, m
   return { ca, renewals };
 }
 
-/** `lead` passes the watches' events on to the leader's parts, and drops them while another replica leads. */
+/**
+ * `lead` passes the watches' events on to the leader's parts, and drops them while another replica
+ * leads.
+ */
 export function watchCluster(replica: Replica, { ca }: Certificates) {
   const { options, kube, namespace, log, metrics, traces, signal } = replica;
   const { rights, messages, podName, copyLabels, webhookPort } = options;
@@ -108,7 +113,8 @@ export function watchCluster(replica: Replica, { ca }: Certificates) {
   const watches = createWatches({ kube, rights, namespace, listener: lead.listener, log, signal });
   metrics.watches(watches.stores);
   const synced = watches.known();
-  // It is awaited only after the probes are served. Until then a rejection must not count as unhandled.
+  // It is awaited only after the probes are served. Until then a rejection must not count as
+  // unhandled.
   synced.catch(() => {});
   return { lead, watches, synced };
 }
@@ -177,7 +183,9 @@ export async function serveProbes(
   return await serveMonitoring(options, metrics.registry, whyUnready);
 }
 
-/** Waits until the watches have their first lists. From now on, the heap follows the number of pods. */
+/**
+ * Waits until the watches have their first lists. From now on, the heap follows the number of pods.
+ */
 export async function awaitFirstLists(
   watches: Watches,
   watchesSynced: Promise<void>,

@@ -59,8 +59,9 @@ type WebhookContext = {
 };
 
 /**
- * Runs the admission webhook until SIGTERM or SIGINT. It watches policies, and asks the leader which revision a new pod gets.
- * The webhook stores nothing and never leads, so a flood or a crash here stops no rollout.
+ * Runs the admission webhook until SIGTERM or SIGINT. It watches policies, and asks the leader
+ * which revision a new pod gets. The webhook stores nothing and never leads, so a flood or a crash
+ * here stops no rollout.
  */
 async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> {
   const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined });

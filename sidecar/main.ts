@@ -49,7 +49,8 @@ import { answerStartup } from './runtime/startup-probe.ts';
 import { readJournal, storedRevisions, writeJournal } from './state/journal.ts';
 
 /**
- * The sidecar owns the files that the app reads, and reloads the app when they change. It starts in this order:
+ * The sidecar owns the files that the app reads, and reloads the app when they change. It starts in
+ * this order:
  * 1. Open the volumes.
  * 2. Restore the journal (the persistent state), and start the state machine.
  * 3. Connect to the operator, which sends assignments: the revisions to run.
@@ -89,7 +90,8 @@ function main(): void {
     state: () => driver.state(),
     post: (event) => {
       driver.post(event);
-      // The pod now has the bootstrap files. The last hello reported no files, so the operator needs a new one.
+      // The pod now has the bootstrap files. The last hello reported no files, so the operator
+      // needs a new one.
       stream?.send(currentHello(sidecar));
     },
     log,
@@ -156,7 +158,8 @@ function startStateMachine({ options, folders, log }: Setup, send: (frame: Want 
     log('warn', message),
   );
   deleteReplacedFiles(folders);
-  // Tests use a failpoint to kill the sidecar at a chosen step. The release build sets this variable to ''.
+  // Tests use a failpoint to kill the sidecar at a chosen step. The release build sets this
+  // variable to ''.
   const buildDriver = process.env['FLEETRELOAD_FAILPOINT']
     ? withFailpoint(process.env['FLEETRELOAD_FAILPOINT'])
     : createDriver;
@@ -187,7 +190,8 @@ function connectToOperator(
   );
   const onAssign = (frame: Assign | null): void => {
     if (frame === null) return;
-    // The journal stores assignments. It must not store file contents, which may come from a Secret.
+    // The journal stores assignments. It must not store file contents, which may come from a
+    // Secret.
     const { enclosed = {}, probes: _probes, ...assign } = frame;
     probeRepeater.assigned(frame);
     runner.enclose(enclosed);

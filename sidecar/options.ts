@@ -23,9 +23,15 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
       env['FLEETRELOAD_VOLUMES'] === undefined ? null : parseVolumes(env['FLEETRELOAD_VOLUMES']),
     /** The parent folder of the volumes, and of all paths below. */
     root,
-    /** The folder where the kubelet mounts the stable copy of each source. The pod starts with it if the operator does not answer. */
+    /**
+     * The folder where the kubelet mounts the stable copy of each source. The pod starts with it if
+     * the operator does not answer.
+     */
     bootstrap: path.join(root, 'bootstrap'),
-    /** The folder where the kubelet mounts the live sources. Null unless the policy is a generated one. */
+    /**
+     * The folder where the kubelet mounts the live sources. Null unless the policy is a generated
+     * one.
+     */
     live: env['FLEETRELOAD_LIVE'] === undefined ? null : path.join(root, 'live'),
     /**
      * The live sources had a refused edit when the pod was created, so the pod must not start with
@@ -44,7 +50,10 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
     models: path.join(root, 'models'),
     /** Null for `none`, which injected pods use: their probe connects to a Unix socket. */
     healthPort,
-    /** For pods that were not injected: the sources that may be missing at the start, such as `secrets/a,secrets/b`. */
+    /**
+     * For pods that were not injected: the sources that may be missing at the start, such as
+     * `secrets/a,secrets/b`.
+     */
     optional: new Set((env['FLEETRELOAD_OPTIONAL'] ?? '').split(',').map((each) => each.trim())),
   };
 }

@@ -5,7 +5,10 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
 import { test } from 'node:test';
 
-/** A folder imports only folders that come before it. A file belongs to the longest entry that its path begins with. */
+/**
+ * A folder imports only folders that come before it. A file belongs to the longest entry that its
+ * path begins with.
+ */
 const LAYERS = [
   'crds',
   'lib/text',
@@ -146,7 +149,10 @@ test('a unit test is named after its source file: swap.test.ts, or swap.TOPIC.te
   assert.deepEqual(orphans, []);
 });
 
-/** These files write a policy's status, or report it. Other code that names a policy must read codes. */
+/**
+ * These files write a policy's status, or report it. Other code that names a policy must read
+ * codes.
+ */
 const SHOWS_STATUS = [
   'lib/policy/policy-status.ts',
   'lib/policy/protection.ts',
@@ -167,6 +173,12 @@ test("no decision reads the phase, the conditions or the message of a policy's s
   assert.deepEqual(readers, []);
 });
 
+test('comments fit the line width, which the formatter does not check', () => {
+  const isTooLong = (line: string) => line.length > 100 && /^\s*(\/\/|\/?\*+) \S/.test(line);
+  const files = ALL_FILES.filter((file) => readFileSync(file, 'utf8').split('\n').some(isTooLong));
+  assert.deepEqual(files, []);
+});
+
 type Import = { readonly file: string; readonly target: string; readonly isType: boolean };
 
 function assertNone(isWrong: (it: Import) => boolean): void {
@@ -180,7 +192,10 @@ function subfolders(parent: string, folders: string): readonly string[] {
   return folders.split(' ').map((folder) => `${parent}/${folder}`);
 }
 
-/** The index in LAYERS, or -1. A folder is listed before its parent, so the first match is the longest. */
+/**
+ * The index in LAYERS, or -1. A folder is listed before its parent, so the first match is the
+ * longest.
+ */
 function layerOf(file: string): number {
   return LAYERS.findIndex((layer) => file.startsWith(`${layer}/`));
 }

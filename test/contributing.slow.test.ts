@@ -1,4 +1,7 @@
-/** Applies the examples of CONTRIBUTING.md to a copy of the project, to check that they are complete. */
+/**
+ * Applies the examples of CONTRIBUTING.md to a copy of the project, to check that they are
+ * complete.
+ */
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -1,6 +1,6 @@
 /**
- * `portable-files.ts PATTERN...` prints the test files that do not need Linux, and reports the others as left out.
- * hack/make/tiers.sh calls it on other systems.
+ * `portable-files.ts PATTERN...` prints the test files that do not need Linux, and reports the
+ * others as left out. hack/make/tiers.sh calls it on other systems.
  */
 
 import { globSync, readFileSync } from 'node:fs';

@@ -11,7 +11,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { type TestContext, test } from 'node:test';
 
-/** Runs each text as a test file in a `node --test` of its own. Returns the closing lines, and their exit code. */
+/**
+ * Runs each text as a test file in a `node --test` of its own. Returns the closing lines, and their
+ * exit code.
+ */
 function runAndSummarize(t: TestContext, texts: readonly string[], env = {}) {
   const folder = createFolder(t);
   const options = {

@@ -68,7 +68,10 @@ async function* recordResults(events: AsyncIterable<TestEvent>): AsyncGenerator<
   }
 }
 
-/** `file` is where `test()` was called, which may be a helper. `entryFile` is not in Node's types yet. */
+/**
+ * `file` is where `test()` was called, which may be a helper. `entryFile` is not in Node's types
+ * yet.
+ */
 function testFile({
   file = '',
   entryFile = file,

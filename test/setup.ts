@@ -10,7 +10,8 @@ const LINGER_MS = 30_000;
 // With a fixed seed, only a change of the code can fail a property test. SEED=… tries other inputs.
 configureGlobal({ seed: Number(process.env['SEED'] ?? 1) });
 
-// Coverage is recorded only in this process. The programs that tests start have tight memory limits.
+// Coverage is recorded only in this process. The programs that tests start have tight memory
+// limits.
 if (process.env['NODE_V8_COVERAGE']) {
   delete process.env['NODE_V8_COVERAGE'];
   delete process.env['NODE_DISABLE_COMPILE_CACHE'];

@@ -1,4 +1,7 @@
-/** Decides which request each policy gets when a user steers a shared change. The functions here are pure. */
+/**
+ * Decides which request each policy gets when a user steers a shared change. The functions here are
+ * pure.
+ */
 
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -9,7 +12,10 @@ import { type RequestFields, retryableRevisions } from './request.ts';
 
 export type GroupVerb = 'abort' | 'approve' | 'retry' | 'undo';
 
-/** `skip` leaves a policy alone by design. `blocked` makes the command fail, because it leaves work undone. */
+/**
+ * `skip` leaves a policy alone by design. `blocked` makes the command fail, because it leaves work
+ * undone.
+ */
 export type GroupStep =
   | { readonly kind: 'request'; readonly text: string; readonly request: RequestFields }
   | { readonly kind: 'skip' | 'blocked'; readonly text: string };
@@ -43,7 +49,9 @@ function retryFailure({ status }: ReloadPolicy, change: SharedChange): GroupStep
   return ask(text, { action: 'Retry', rollout: failure.rollout, queue: true });
 }
 
-/** The fleet's own stop is not enough: it allows `maxFailures`, and never holds an earlier stage. */
+/**
+ * The fleet's own stop is not enough: it allows `maxFailures`, and never holds an earlier stage.
+ */
 function stopChange({ status = {} }: ReloadPolicy, change: SharedChange): GroupStep | null {
   const { candidateRevision, stableRevision, rollout } = status;
   if (candidateRevision === change.revision)

@@ -1,6 +1,7 @@
 /**
  * The steps of `kubectl reload uninstall`. No step needs the operator.
- * Each phase lists objects and returns a step for each of them, so the command can count the steps without running them.
+ * Each phase lists objects and returns a step for each of them, so the command can count the steps
+ * without running them.
  */
 
 import { API_VERSION } from '../../crds/kind.ts';
@@ -28,7 +29,10 @@ import { MANAGER, poll } from '../cluster/cluster.ts';
 import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/operators.ts';
 import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';
 
-/** Steps with the same description are counted together. A step without `run` is a task for the user. */
+/**
+ * Steps with the same description are counted together. A step without `run` is a task for the
+ * user.
+ */
 export type RemovalStep = { readonly description: string; readonly run?: () => Promise<unknown> };
 
 type Metadata = KubeObject['metadata'];
@@ -140,7 +144,8 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
     'app.kubernetes.io/name in (fleet-reload, fleet-reload-webhook, fleet-reload-external)';
   const arePodsGone = async () =>
     (await listObjects(kube, PODS, { labelSelector })).length === 0 ? true : null;
-  // A running operator would recreate the deleted objects. The wait has a limit: a pod on an unreachable node does no harm.
+  // A running operator would recreate the deleted objects. The wait has a limit: a pod on an
+  // unreachable node does no harm.
   const waitStep = {
     description: 'operators that must stop first',
     run: () => poll(arePodsGone, DELETION_TIMEOUT_MS),
@@ -149,8 +154,9 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
 }
 
 /**
- * Gives detached pods back to their ReplicaSet. The operator detaches a pod by adding a prefix to its pod-template-hash label. The ReplicaSet
- * then deletes one surplus pod, and prefers a pod that is not Ready.
+ * Gives detached pods back to their ReplicaSet. The operator detaches a pod by adding a prefix to
+ * its pod-template-hash label. The ReplicaSet then deletes one surplus pod, and prefers a pod that
+ * is not Ready.
  */
 export async function reattachPods(kube: Kube, scope?: string): Promise<readonly RemovalStep[]> {
   const pods = (
@@ -165,7 +171,8 @@ export async function reattachPods(kube: Kube, scope?: string): Promise<readonly
   return pods.map(({ metadata }) => {
     const { name, namespace, uid, labels = {}, ownerReferences = [] } = metadata;
     const hash = labels[TEMPLATE_HASH]?.slice(DETACHED_PREFIX.length) ?? '';
-    // A ReplicaSet of an older template wants no pods, and would delete this one before its successor serves.
+    // A ReplicaSet of an older template wants no pods, and would delete this one before its
+    // successor serves.
     const isWanted = replicaSets.some(
       (set) =>
         set.metadata.namespace === namespace &&
@@ -189,7 +196,10 @@ export async function reattachPods(kube: Kube, scope?: string): Promise<readonly
   });
 }
 
-/** A copy that is in use gets its pods and workloads as owners, so Kubernetes deletes the copy after them. Other copies are deleted now. */
+/**
+ * A copy that is in use gets its pods and workloads as owners, so Kubernetes deletes the copy after
+ * them. Other copies are deleted now.
+ */
 async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]> {
   const [configMaps, caConfigMaps, secrets] = await Promise.all([
     listObjects(kube, CONFIG_MAPS, { labelSelector: COPY_LABEL }),
@@ -223,7 +233,10 @@ async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]>
   });
 }
 
-/** Apps read the objects that an ExternalConfig wrote. Without their owner reference, these objects outlive the ExternalConfig. */
+/**
+ * Apps read the objects that an ExternalConfig wrote. Without their owner reference, these objects
+ * outlive the ExternalConfig.
+ */
 async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]> {
   const externalConfigs = await listObjects<ExternalConfig>(kube, {
     apiVersion: API_VERSION,
@@ -246,7 +259,10 @@ async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]>
   return (await Promise.all(steps)).flat();
 }
 
-/** Lists the pods and workloads of a namespace, each with the ConfigMaps and Secrets that it refers to. */
+/**
+ * Lists the pods and workloads of a namespace, each with the ConfigMaps and Secrets that it refers
+ * to.
+ */
 async function findReaders(kube: Kube, namespace: string) {
   const pods = await listObjects<Pod>(kube, PODS, { namespace });
   const toReader = (
@@ -343,7 +359,10 @@ async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
   ];
 }
 
-/** This deletion is last, because it deletes all policies and Reloads. Finalizers are removed first: their controller may be gone. */
+/**
+ * This deletion is last, because it deletes all policies and Reloads. Finalizers are removed first:
+ * their controller may be gone.
+ */
 async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
   const ourCrds = (await listObjects(kube, CRDS)).filter(({ metadata }) =>
     metadata.name.endsWith('.fleetreload.dev'),
@@ -361,7 +380,8 @@ async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
   });
   const deleteCrd = async ({ metadata }: Listed) => {
     await kube.remove(pathOf(CRDS, metadata));
-    // The API server deletes the CRD's objects first. Until then, the CRD cannot be installed again.
+    // The API server deletes the CRD's objects first. Until then, the CRD cannot be installed
+    // again.
     const isGone = async () =>
       (await listObjects(kube, CRDS)).some((it) => it.metadata.name === metadata.name)
         ? null

@@ -19,7 +19,10 @@ export type ActionFields = { readonly wave?: number; readonly reason?: string };
 /** A running operator acknowledges an action at once. */
 const ACK_TIMEOUT_MS = 10_000;
 
-/** Requests an action for the open rollout. A rollout is open until it has an outcome. `successText` ends the success message, such as `is paused`. */
+/**
+ * Requests an action for the open rollout. A rollout is open until it has an outcome. `successText`
+ * ends the success message, such as `is paused`.
+ */
 export async function requestAction(
   cluster: Cluster,
   policy: ReloadPolicy,
@@ -53,7 +56,10 @@ export async function requestRevision(
 
 export type RequestFields = Omit<ReloadRequestSpec, 'policy' | 'by'>;
 
-/** Creates a ReloadRequest in the user's name, and waits for the answer. The answer is null after a timeout. */
+/**
+ * Creates a ReloadRequest in the user's name, and waits for the answer. The answer is null after a
+ * timeout.
+ */
 async function submitRequest(
   cluster: Cluster,
   target: ReloadPolicy,
@@ -140,8 +146,8 @@ export type Retryable = {
 };
 
 /**
- * The revisions that can be retried, oldest first. Under `onFailure: Pause`, the failed revision is still the candidate, and is not in
- * quarantine.
+ * The revisions that can be retried, oldest first. Under `onFailure: Pause`, the failed revision is
+ * still the candidate, and is not in quarantine.
  */
 export function retryableRevisions(status: ReloadPolicyStatus = {}): readonly Retryable[] {
   const { candidateRevision: revision, rollout = 0 } = status;

@@ -41,7 +41,10 @@ function areUnchanged(before: Fingerprints, after: Fingerprints): boolean {
   return [...before].every(([source, value]) => !after.has(source) || after.get(source) === value);
 }
 
-/** A ConfigMap's fingerprint is a hash of its data. A Secret's is its resourceVersion, so that a pipeline downloads no Secret data. */
+/**
+ * A ConfigMap's fingerprint is a hash of its data. A Secret's is its resourceVersion, so that a
+ * pipeline downloads no Secret data.
+ */
 async function readFingerprints(
   { kube, namespace }: Cluster,
   versions: SourceVersions,

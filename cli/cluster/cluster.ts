@@ -1,4 +1,7 @@
-/** The connection of `kubectl reload` to a cluster, and helpers that many commands use: the user's name and rights, and polling. */
+/**
+ * The connection of `kubectl reload` to a cluster, and helpers that many commands use: the user's
+ * name and rights, and polling.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { V1SelfSubjectAccessReview, V1SelfSubjectReview } from '@kubernetes/client-node';
@@ -9,7 +12,10 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/transport.ts';
 import { VERSION } from '../../lib/process/process.ts';
 
-/** The field manager of our writes. In `managedFields`, it tells the plugin's writes from the operator's. */
+/**
+ * The field manager of our writes. In `managedFields`, it tells the plugin's writes from the
+ * operator's.
+ */
 export const MANAGER = { fieldManager: 'kubectl-reload' };
 
 export type ClusterFlags = {
@@ -26,7 +32,10 @@ export type Cluster = { readonly kube: Kube; readonly namespace: string };
  */
 export type ContextCluster = { readonly context: string; readonly open: () => Cluster };
 
-/** Finds the cluster as kubectl does, and sends no request. Throws a message for the user if there is no usable kubeconfig. */
+/**
+ * Finds the cluster as kubectl does, and sends no request. Throws a message for the user if there
+ * is no usable kubeconfig.
+ */
 export async function createCluster({
   kubeconfig,
   context,
@@ -59,8 +68,8 @@ function shortenYamlError(error: Error): never {
 const SELF_REVIEWS_PATH = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 
 /**
- * The `by` field of a request such as `approve`: the user's name at the API server. If the name is unknown or too long, the result is empty, and the operator
- * records the field manager.
+ * The `by` field of a request such as `approve`: the user's name at the API server. If the name is
+ * unknown or too long, the result is empty, and the operator records the field manager.
  */
 export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: string }> {
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
@@ -75,7 +84,10 @@ export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: 
 
 const ACCESS_REVIEWS_PATH = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 
-/** Asks the API server whether the user has a right, such as `{ namespace, verb: 'list', group: '', resource: 'pods' }`. */
+/**
+ * Asks the API server whether the user has a right, such as
+ * `{ namespace, verb: 'list', group: '', resource: 'pods' }`.
+ */
 export async function isAllowed(kube: Kube, resourceAttributes: object): Promise<boolean> {
   const body = {
     apiVersion: 'authorization.k8s.io/v1',
@@ -93,8 +105,9 @@ export async function isAllowed(kube: Kube, resourceAttributes: object): Promise
 const POLL_INTERVAL_MS = 500;
 
 /**
- * Calls `attempt` until it returns a value other than null. Returns null after `timeoutMs`. An outage of the API server is retried,
- * and thrown if it lasts until then. Unlike a watch, polling needs no extra right.
+ * Calls `attempt` until it returns a value other than null. Returns null after `timeoutMs`. An
+ * outage of the API server is retried, and thrown if it lasts until then. Unlike a watch, polling
+ * needs no extra right.
  */
 export async function poll<T>(
   attempt: () => Promise<T | null>,

@@ -1,6 +1,6 @@
 /**
- * Reads ReloadPolicies, Reloads, and the immutable copies in which the operator keeps the content of revisions.
- * At the end are the warnings about a policy that several commands show.
+ * Reads ReloadPolicies, Reloads, and the immutable copies in which the operator keeps the content
+ * of revisions. At the end are the warnings about a policy that several commands show.
  */
 
 import { gatesIn } from '../../crds/gates/gates.ts';
@@ -52,7 +52,10 @@ export async function listPolicies(
   );
 }
 
-/** The policies in one context of the kubeconfig. `failing` is the error message if they cannot be listed. */
+/**
+ * The policies in one context of the kubeconfig. `failing` is the error message if they cannot be
+ * listed.
+ */
 export type ContextPolicies = {
   readonly context: string;
   readonly policies: readonly ReloadPolicy[];
@@ -71,7 +74,10 @@ export async function listPoliciesIn(
   }
 }
 
-/** `name` is the name of a policy or of its workload. Throws a message for the user if the policy does not exist. */
+/**
+ * `name` is the name of a policy or of its workload. Throws a message for the user if the policy
+ * does not exist.
+ */
 export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadPolicy> {
   const policy = await resolvePolicy(cluster, name).catch((error: unknown) => {
     if (!isKube(error, 'Forbidden') || name.includes('/')) throw error;
@@ -125,7 +131,10 @@ export async function findPolicy(
   return policy && withEffectiveSpec(policy, await readClasses(kube, [policy]));
 }
 
-/** Adds the defaults and the fields of the class to a stored policy. Unknown fields are kept, so that `get -o yaml` shows them. */
+/**
+ * Adds the defaults and the fields of the class to a stored policy. Unknown fields are kept, so
+ * that `get -o yaml` shows them.
+ */
 export function withEffectiveSpec(policy: ReloadPolicy, classOf: ClassLookup): ReloadPolicy {
   return {
     ...policy,
@@ -192,7 +201,10 @@ export async function readContents(
   );
 }
 
-/** Like `readContents`, for a revision in the history. Its Secrets are not kept, and its ConfigMaps give way to a quota. */
+/**
+ * Like `readContents`, for a revision in the history. Its Secrets are not kept, and its ConfigMaps
+ * give way to a quota.
+ */
 export function readRemainingContents(
   { kube, namespace }: Cluster,
   sources: readonly SourceRef[],
@@ -212,7 +224,10 @@ export function readRemainingContents(
   );
 }
 
-/** Reads the sources as they are now. The resourceVersion stands in for the digest, which only the operator can compute. */
+/**
+ * Reads the sources as they are now. The resourceVersion stands in for the digest, which only the
+ * operator can compute.
+ */
 export function readLiveContents(
   { kube, namespace }: Cluster,
   { status }: ReloadPolicy,
@@ -233,7 +248,10 @@ export function readLiveContents(
   );
 }
 
-/** Messages and the dashboard show the first 8 digits of a revision. Returns the one revision that begins with `typed`, or else `typed` itself. */
+/**
+ * Messages and the dashboard show the first 8 digits of a revision. Returns the one revision that
+ * begins with `typed`, or else `typed` itself.
+ */
 export function expandRevision(typed: string, revisions: Iterable<string>): string {
   const [only, another] = new Set(
     [...revisions].filter((revision) => typed.length >= 4 && revision.startsWith(typed)),
@@ -256,8 +274,8 @@ export function provesEdits({
 }
 
 /**
- * A warning such as `3 told, 0 proved: set handle.verify`: three apps were told to reload, and nothing checked that they did.
- * Null if edits are checked, or if no pod is unconfirmed.
+ * A warning such as `3 told, 0 proved: set handle.verify`: three apps were told to reload, and
+ * nothing checked that they did. Null if edits are checked, or if no pod is unconfirmed.
  */
 export function describeUnproved({
   spec,

@@ -1,6 +1,7 @@
 /**
- * Finds the installed operators by their Deployments. Also sets and reads freezes, which depend on the operator's namespace.
- * A freeze is an annotation on a Namespace that makes its rollouts wait. A freeze of the operator's namespace applies to all namespaces.
+ * Finds the installed operators by their Deployments. Also sets and reads freezes, which depend on
+ * the operator's namespace. A freeze is an annotation on a Namespace that makes its rollouts wait.
+ * A freeze of the operator's namespace applies to all namespaces.
  */
 
 import type {
@@ -52,7 +53,10 @@ export type Operator = {
   readonly webhookPort: string | null;
 };
 
-/** Finds operators by the labels of their Deployments: in `operatorNamespace` if given, else in all namespaces, else in the default one. */
+/**
+ * Finds operators by the labels of their Deployments: in `operatorNamespace` if given, else in all
+ * namespaces, else in the default one.
+ */
 export async function findOperators(
   { kube }: Cluster,
   operatorNamespace?: string,
@@ -70,7 +74,10 @@ export async function findOperators(
   );
 }
 
-/** The operator's namespace, or the default one if no operator is found. A freeze of this namespace freezes all namespaces. */
+/**
+ * The operator's namespace, or the default one if no operator is found. A freeze of this namespace
+ * freezes all namespaces.
+ */
 export async function findOperatorNamespace(cluster: Cluster): Promise<string> {
   const [operator] = await findOperators(cluster).catch(() => []);
   return operator?.namespace ?? DEFAULT_NAMESPACE;
@@ -155,8 +162,8 @@ export function getNamespace({ kube }: Cluster, name: string): Promise<Namespace
 }
 
 /**
- * Sets the freeze annotation of a Namespace, or removes it if `reason` is null. Returns the previous value. Throws if the Namespace does
- * not exist.
+ * Sets the freeze annotation of a Namespace, or removes it if `reason` is null. Returns the
+ * previous value. Throws if the Namespace does not exist.
  */
 export async function annotateFreeze(
   cluster: Cluster,
@@ -170,7 +177,10 @@ export async function annotateFreeze(
   return found.metadata.annotations?.[FREEZE_ANNOTATION];
 }
 
-/** The message for a freeze of this namespace or of the operator's. Null if neither is frozen, or if the user may not read Namespaces. */
+/**
+ * The message for a freeze of this namespace or of the operator's. Null if neither is frozen, or if
+ * the user may not read Namespaces.
+ */
 export async function readFreeze(cluster: Cluster): Promise<string | null> {
   const { namespace } = cluster;
   const operatorNamespace = await findOperatorNamespace(cluster);

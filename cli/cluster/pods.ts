@@ -1,5 +1,6 @@
-// Finds the pods of a policy, and the revision that each pod runs. A pod with a sidecar reports the revision in its log.
-// Under `handle.restart`, a pod has a pin in place of a sidecar: it refers to immutable copies of one revision's sources.
+// Finds the pods of a policy, and the revision that each pod runs. A pod with a sidecar reports the
+// revision in its log. Under `handle.restart`, a pod has a pin in place of a sidecar: it refers to
+// immutable copies of one revision's sources.
 
 import { text } from 'node:stream/consumers';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -20,9 +21,15 @@ export type ObservedPod = {
   readonly name: string;
   readonly ready: boolean;
   readonly managed: boolean;
-  /** Why a container crashes or cannot start. Absent if the cause is not the config, such as a missing image. */
+  /**
+   * Why a container crashes or cannot start. Absent if the cause is not the config, such as a
+   * missing image.
+   */
   readonly failure?: string | undefined;
-  /** The report from the sidecar's log, or from the pin. A Problem says why the log cannot be read. Null means that the log was not read. */
+  /**
+   * The report from the sidecar's log, or from the pin. A Problem says why the log cannot be read.
+   * Null means that the log was not read.
+   */
   readonly report: PodReport | Problem | null;
 };
 
@@ -48,7 +55,9 @@ export async function listPods(
   return selectPods(pods, spec);
 }
 
-/** The pods that the policy selects, sorted by name. Ended, terminating and Job pods are left out. */
+/**
+ * The pods that the policy selects, sorted by name. Ended, terminating and Job pods are left out.
+ */
 export function selectPods(
   pods: readonly Pod[],
   { targets }: ReloadPolicy['spec'],
@@ -60,7 +69,10 @@ export function selectPods(
     .toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** Leaves out the pods that a workload has only while it replaces pods: detached pods, and the oldest pods beyond a Deployment's replicas. */
+/**
+ * Leaves out the pods that a workload has only while it replaces pods: detached pods, and the
+ * oldest pods beyond a Deployment's replicas.
+ */
 export async function withoutSurge(
   { kube, namespace }: Cluster,
   pods: readonly Pod[],
@@ -95,7 +107,10 @@ export async function observePods(
   return withReports(policy, pods, (pod) => reports[podsToRead.indexOf(pod)]);
 }
 
-/** Gives each pod the report from its pin or its log. `loggedBy` returns undefined for a log that was not read. */
+/**
+ * Gives each pod the report from its pin or its log. `loggedBy` returns undefined for a log that
+ * was not read.
+ */
 export function withReports(
   policy: ReloadPolicy,
   pods: readonly Pod[],
@@ -111,25 +126,33 @@ export function withReports(
   }));
 }
 
-/** A pod is managed if it has the sidecar or, under `handle.restart`, a pin. A pod that gets its pin in the next rollout also counts. */
+/**
+ * A pod is managed if it has the sidecar or, under `handle.restart`, a pin. A pod that gets its pin
+ * in the next rollout also counts.
+ */
 export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
   const sidecarName = sidecarOf(policy);
   if (!alwaysReplacesPods(policy)) return (pod) => sidecarName(pod) !== null;
   // Pods get pins only if their Namespace has our label. We do not read that label here: if the
   // operator counts no managed pods, we assume that the label is missing.
   const mayHaveOptedIn = policy.status?.pods?.managed !== 0;
-  // Only a pinned pod has a `slot`. A pod gets a pin later if a workload owns it and nothing prevents the pin.
+  // Only a pinned pod has a `slot`. A pod gets a pin later if a workload owns it and nothing
+  // prevents the pin.
   return ({ slot, owner, unpinnable }) =>
     slot !== undefined || (mayHaveOptedIn && owner !== null && unpinnable === undefined);
 }
 
-/** The report of a pod without a sidecar. The pod runs the revision whose copies it refers to. A pod without `slot` has no pin. */
+/**
+ * The report of a pod without a sidecar. The pod runs the revision whose copies it refers to. A pod
+ * without `slot` has no pin.
+ */
 function reportFromPin(
   { slot, refersTo = [], bornAt }: Pod,
   { status = {} }: ReloadPolicy,
 ): PodReport {
   const { candidateRevision, stableRevision, revisions = [], rollout = 0, startTime = '' } = status;
-  // The pod runs a revision if each of its references to a copy of a source names the copy of that revision.
+  // The pod runs a revision if each of its references to a copy of a source names the copy of that
+  // revision.
   const refersOnlyTo = ({ kind, name, digest }: (typeof revisions)[number]['sources'][number]) =>
     refersTo.every((ref) => {
       const object = ref.slice(kind.length + 1);

@@ -1,4 +1,7 @@
-/** An HTTP client that reaches Services through the API server's proxy, because the CLI runs outside of the cluster. */
+/**
+ * An HTTP client that reaches Services through the API server's proxy, because the CLI runs outside
+ * of the cluster.
+ */
 
 import type { HttpAnswer, HttpClient } from '../../lib/http/http-client.ts';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -7,7 +10,10 @@ import { readAtMost } from '../../lib/limits/limiters.ts';
 
 type Api = Pick<Kube, 'watch'>;
 
-/** Parses `prometheus.monitoring` or `prometheus.monitoring.svc.cluster.local`. Returns null for a host of another form. */
+/**
+ * Parses `prometheus.monitoring` or `prometheus.monitoring.svc.cluster.local`. Returns null for a
+ * host of another form.
+ */
 export function parseServiceHost(
   host: string,
 ): { readonly service: string; readonly namespace: string } | null {
@@ -16,7 +22,9 @@ export function parseServiceHost(
   return service && namespace ? { service, namespace } : null;
 }
 
-/** Sends HTTP requests to Services through the API server. The user needs `get` on `services/proxy`. */
+/**
+ * Sends HTTP requests to Services through the API server. The user needs `get` on `services/proxy`.
+ */
 export function createServiceProxy(kube: Api): HttpClient {
   return async ({ origin, path, body, timeoutMs, maxBytes }, signal) => {
     const [, scheme = '', host = '', port] =

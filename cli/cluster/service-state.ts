@@ -1,4 +1,7 @@
-/** Finds out whether Fleet Reload is switched off, frozen or without a leader. The policies' statuses may not show that. */
+/**
+ * Finds out whether Fleet Reload is switched off, frozen or without a leader. The policies'
+ * statuses may not show that.
+ */
 
 import { NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/kube/pod-marks.ts';

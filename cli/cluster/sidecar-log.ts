@@ -1,12 +1,21 @@
-/** Parses a sidecar's log into a report: which revision the pod runs, and which one it was assigned or has refused. */
+/**
+ * Parses a sidecar's log into a report: which revision the pod runs, and which one it was assigned
+ * or has refused.
+ */
 
 import { isObject, parseJson } from '../../lib/text/json.ts';
 
 /** The latest state of a pod, as its sidecar logged it. */
 export type PodReport = {
-  /** The last revision that the sidecar applied. `proof` says how the sidecar knows that the app has it. */
+  /**
+   * The last revision that the sidecar applied. `proof` says how the sidecar knows that the app has
+   * it.
+   */
   readonly running: { readonly revision: string; readonly proof: string } | null;
-  /** The last revision that the operator assigned, or null. `attempt` is such as `7.1` (rollout 7, first try). `at` is in ms since 1970. */
+  /**
+   * The last revision that the operator assigned, or null. `attempt` is such as `7.1` (rollout 7,
+   * first try). `at` is in ms since 1970.
+   */
   readonly assignment: {
     readonly attempt: string;
     readonly revision: string;
@@ -35,7 +44,10 @@ export const EMPTY_REPORT: PodReport = {
   trouble: null,
 };
 
-/** The CLI has no connection to the sidecars. It learns their state from the JSON lines in their logs. */
+/**
+ * The CLI has no connection to the sidecars. It learns their state from the JSON lines in their
+ * logs.
+ */
 export function parseSidecarLog(log: string): PodReport {
   return log.split('\n').reduce((report, line) => applyLine(report, parseLine(line)), EMPTY_REPORT);
 }
@@ -74,7 +86,10 @@ function applyLine(report: PodReport, line: Line): PodReport {
   return report;
 }
 
-/** A line that is not a JSON object counts as empty. The first line may be cut, and a container may print other text. */
+/**
+ * A line that is not a JSON object counts as empty. The first line may be cut, and a container may
+ * print other text.
+ */
 function parseLine(line: string): Line {
   const value = parseJson(line);
   return isObject(value) ? value : {};

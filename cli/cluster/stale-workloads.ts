@@ -1,4 +1,7 @@
-/** Finds the workloads whose pods get no config edits without the operator, and says how to restart them. */
+/**
+ * Finds the workloads whose pods get no config edits without the operator, and says how to restart
+ * them.
+ */
 
 import { type Kube, listInPages, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { isJob } from '../../lib/kube/pod-config.ts';
@@ -55,7 +58,10 @@ export function describeStaleWorkload({ namespace, workload, remedy }: StaleWork
   return `${workload} in ${namespace} gets no edits until its pods are replaced: ${remedy}`;
 }
 
-/** A pinned pod reads immutable copies. A sidecar passes edits on only if it mounts the live sources, and has lost the operator. */
+/**
+ * A pinned pod reads immutable copies. A sidecar passes edits on only if it mounts the live
+ * sources, and has lost the operator.
+ */
 function needsOperatorForEdits(
   { metadata, spec = {}, status }: RawPod,
   staysConnected: boolean,

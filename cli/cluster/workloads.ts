@@ -17,7 +17,9 @@ const SHORT_KINDS: Readonly<Record<string, string>> = {
   ds: 'daemonset',
 };
 
-/** The workloads that a name can stand for: one for `deploy/web`, and one of each kind for `web`. */
+/**
+ * The workloads that a name can stand for: one for `deploy/web`, and one of each kind for `web`.
+ */
 export function parseWorkload(
   typed: string,
 ): readonly (WorkloadType & { readonly name: string })[] {

@@ -1,4 +1,5 @@
-// Defines subcommands for commander. The helpers add the help text and the cluster flags, and turn errors into exit codes.
+// Defines subcommands for commander. The helpers add the help text and the cluster flags, and turn
+// errors into exit codes.
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { DURATION } from '../../crds/duration.ts';
@@ -102,7 +103,10 @@ const CONTEXTS_FLAGS = [
   ]),
 ];
 
-/** A command for one cluster, or with `--contexts` for several. `inContexts` handles several. By default it calls `run` for each. */
+/**
+ * A command for one cluster, or with `--contexts` for several. `inContexts` handles several. By
+ * default it calls `run` for each.
+ */
 export function multiClusterCommand<O extends object>(
   ownHelp: Help,
   run: (call: ClusterCall<O>) => Promise<Outcome>,
@@ -155,7 +159,8 @@ async function runOnContexts<O>(
 
 /**
  * Runs a command in all contexts side by side, and prints each outcome as it comes.
- * The command succeeds only if it did in all of them. Otherwise the lowest exit code of a failure counts.
+ * The command succeeds only if it did in all of them. Otherwise the lowest exit code of a failure
+ * counts.
  */
 export async function runInEach<O>(
   { clusters, print, ...call }: ContextsCall<O>,
@@ -187,7 +192,10 @@ export async function runInEach<O>(
   );
 }
 
-/** A command that reads files, or else the cluster. `inFiles` returns null if no file is named. Only then is the cluster opened. */
+/**
+ * A command that reads files, or else the cluster. `inFiles` returns null if no file is named. Only
+ * then is the cluster opened.
+ */
 export function filesOrClusterCommand<O extends object>(
   help: Help,
   inFiles: (input: CommandInput<O>) => Outcome | null,

@@ -321,7 +321,10 @@ async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Ou
   return done('');
 }
 
-/** Reads a policy, its current or last rollout, and its pods, and renders them as a tree. `maxColumns` cuts the lines below it. */
+/**
+ * Reads a policy, its current or last rollout, and its pods, and renders them as a tree.
+ * `maxColumns` cuts the lines below it.
+ */
 async function renderPolicyTree(
   cluster: Cluster,
   name: string,

@@ -136,7 +136,10 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
   return done(`${name}: ${range}\n${text || 'nothing differs'}`);
 }
 
-/** Unchanged sources are not read, so a user without access to Secrets still sees the edit of a ConfigMap. */
+/**
+ * Unchanged sources are not read, so a user without access to Secrets still sees the edit of a
+ * ConfigMap.
+ */
 function changedSources(
   sources: readonly SourceRef[],
   others: readonly SourceRef[],

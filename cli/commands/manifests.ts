@@ -97,7 +97,8 @@ const MAX_NAME_LENGTH = 63;
 
 /**
  * Prints the policy that the operator would generate in a namespace with the label
- * `fleetreload.dev/protect=true`. Without `httpGate`, it prefers reloading the app to restarting it.
+ * `fleetreload.dev/protect=true`. Without `httpGate`, it prefers reloading the app to restarting
+ * it.
  */
 export function proposePolicy(
   kind: WorkloadKind,

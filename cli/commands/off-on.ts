@@ -1,4 +1,7 @@
-/** `kubectl reload off` and `on` set and remove a label of the Namespace. `off` needs none of our pods. */
+/**
+ * `kubectl reload off` and `on` set and remove a label of the Namespace. `off` needs none of our
+ * pods.
+ */
 
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
@@ -137,7 +140,10 @@ async function switchOn(
   );
 }
 
-/** `scope` is the namespace on the command line, or null for -A. The kubeconfig's namespace does not count. */
+/**
+ * `scope` is the namespace on the command line, or null for -A. The kubeconfig's namespace does not
+ * count.
+ */
 async function readScope({ cluster, args, options }: ClusterCall<ScopeOptions>) {
   const scope = args[0] ?? options.namespace ?? null;
   if ((scope === null) !== (options.allNamespaces === true))

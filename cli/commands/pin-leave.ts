@@ -1,6 +1,7 @@
 /**
- * The commands `pin`, `leave` and `uninstall`. A pod with a pin refers to immutable copies of one revision in place of the sources.
- * `pin` and `leave` set the policy's `spec.mode`, and wait while the operator replaces the pods.
+ * The commands `pin`, `leave` and `uninstall`. A pod with a pin refers to immutable copies of one
+ * revision in place of the sources. `pin` and `leave` set the policy's `spec.mode`, and wait while
+ * the operator replaces the pods.
  */
 
 import { Option } from 'commander';
@@ -95,7 +96,10 @@ function isEnforcing({ spec: { mode } }: ReloadPolicy): boolean {
   return mode !== 'Observe' && mode !== 'Leave';
 }
 
-/** `skipped`: a restart would do harm, or would change nothing. `leftOut`: some pods cannot be protected. */
+/**
+ * `skipped`: a restart would do harm, or would change nothing. `leftOut`: some pods cannot be
+ * protected.
+ */
 type PinResult = {
   readonly kind: 'protected' | 'skipped' | 'leftOut' | 'unfinished';
   readonly message: string;
@@ -161,7 +165,9 @@ function hasFinishedPinning(status: ReloadPolicyStatus): boolean {
   return pods !== undefined && pods.protected === pods.managed && candidateRevision === undefined;
 }
 
-/** Waits until the status describes the present spec, and `holds`. Prints what it is waiting for. */
+/**
+ * Waits until the status describes the present spec, and `holds`. Prints what it is waiting for.
+ */
 async function waitForPolicy(
   cluster: Cluster,
   name: string,
@@ -268,7 +274,10 @@ export const leave = clusterCommand<Options>(
   },
 );
 
-/** After `leave`, new pods start on the live sources. If that content has failed before, they would fail too. */
+/**
+ * After `leave`, new pods start on the live sources. If that content has failed before, they would
+ * fail too.
+ */
 async function warnOfFailedSources(
   cluster: Cluster,
   policy: ReloadPolicy,

@@ -1,5 +1,6 @@
-// `kubectl reload plan` is a dry run of a rollout. It compares the proposed content with the stable revision, runs the preflight checks,
-// and prints the waves, the gates and everything that would make the rollout wait.
+// `kubectl reload plan` is a dry run of a rollout. It compares the proposed content with the stable
+// revision, runs the preflight checks, and prints the waves, the gates and everything that would
+// make the rollout wait.
 
 import { Option } from 'commander';
 import { stringify } from 'yaml';
@@ -74,7 +75,8 @@ export const plan = clusterCommand<Options>(
     ]);
     const sourcesByRevision = indexRevisions([...policies, policy], reloads);
     const stableSources = sourcesByRevision.get(policy.status?.stableRevision ?? '') ?? [];
-    // `forbiddenSources` are the sources that the user may not read. Its keys are such as `Secret web`.
+    // `forbiddenSources` are the sources that the user may not read. Its keys are such as
+    // `Secret web`.
     const { stableContents, proposedContents, forbiddenSources } = await readComparison(
       cluster,
       policy,
@@ -92,7 +94,8 @@ export const plan = clusterCommand<Options>(
     const readableSchemas = jsonSchema.filter(
       ({ source }) => ![...forbiddenSources.keys()].some((label) => label.endsWith(` ${source}`)),
     );
-    // The first failure counts: of the comparison with stable, of the JSON Schemas, or of the policy's own checker.
+    // The first failure counts: of the comparison with stable, of the JSON Schemas, or of the
+    // policy's own checker.
     const preflightFailure =
       compareWithStable(stableContents, proposedContents, policy.spec.preflight) ??
       faultsBySchema(buildSchemaInput(proposedContents, readableSchemas)) ??
@@ -142,8 +145,8 @@ function specAsFile({ kind, metadata: { name }, spec }: ReloadPolicy): Comparabl
 type SourcesByRevision = ReadonlyMap<string, readonly SourceRef[]>;
 
 /**
- * Says why this content failed before, or returns null if it is not in quarantine. Bytes are compared, because a revision's name is a keyed
- * digest, and only the operator has the key.
+ * Says why this content failed before, or returns null if it is not in quarantine. Bytes are
+ * compared, because a revision's name is a keyed digest, and only the operator has the key.
  */
 async function findQuarantineMessage(
   cluster: Cluster,
@@ -160,7 +163,10 @@ async function findQuarantineMessage(
   return null;
 }
 
-/** Whether the stored copies of a revision equal `contents`. False if the revision is unknown, or if the user may not read it. */
+/**
+ * Whether the stored copies of a revision equal `contents`. False if the revision is unknown, or if
+ * the user may not read it.
+ */
 async function hasSameContent(
   cluster: Cluster,
   revision: readonly SourceRef[] | undefined,
@@ -176,7 +182,10 @@ async function hasSameContent(
   );
 }
 
-/** The name of an older policy that conflicts with this one over a pod, or null. The older policy wins. */
+/**
+ * The name of an older policy that conflicts with this one over a pod, or null. The older policy
+ * wins.
+ */
 function findOlderPolicy(
   policy: ReloadPolicy,
   pods: readonly Pod[],

@@ -7,13 +7,18 @@ import { formatDuration, renderTable } from '../show/screen.ts';
 
 type TableOptions = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 
-/** Renders one line for each policy. `UP-TO-DATE` counts the pods on the candidate, or on stable between rollouts. */
+/**
+ * Renders one line for each policy. `UP-TO-DATE` counts the pods on the candidate, or on stable
+ * between rollouts.
+ */
 export function renderPolicies(policies: readonly ReloadPolicy[], options: TableOptions): string {
   const { heads, rows } = tableOf(policies, options);
   return renderTable(heads, rows);
 }
 
-/** The same for several contexts. A context that cannot be read has a line with the phase Unknown. */
+/**
+ * The same for several contexts. A context that cannot be read has a line with the phase Unknown.
+ */
 export function renderContexts(
   contexts: readonly ContextPolicies[],
   options: TableOptions,
@@ -77,7 +82,10 @@ function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: T
   };
 }
 
-/** The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 is baking`. */
+/**
+ * The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 is
+ * baking`.
+ */
 export function renderSummary({ metadata, spec, status = {} }: ReloadPolicy): string {
   const { phase, message, wave, candidateRevision, pods } = status;
   if (!phase) return `${metadata.name} has not been reconciled yet\n`;

@@ -1,4 +1,7 @@
-/** Renders the output of `kubectl reload plan`: the diff, the waves, anything that would delay the rollout, and the gates. */
+/**
+ * Renders the output of `kubectl reload plan`: the diff, the waves, anything that would delay the
+ * rollout, and the gates.
+ */
 
 import { timeOf } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
@@ -97,7 +100,10 @@ function lines(all: readonly string[]): string {
   return all.map((it) => `${it}\n`).join('');
 }
 
-/** One sentence for each thing that would delay the rollout. `durationMs` is the rollout's estimated duration. */
+/**
+ * One sentence for each thing that would delay the rollout. `durationMs` is the rollout's estimated
+ * duration.
+ */
 function describeHolds(
   { policy, freeze, quarantineMessage, isCandidate, olderPolicy, now }: PlanFacts,
   durationMs: Millis,

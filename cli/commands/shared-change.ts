@@ -1,4 +1,7 @@
-/** Runs `get`, `abort`, `approve`, `retry` and `undo` for `change/NAME`, with the user's own rights in each namespace. */
+/**
+ * Runs `get`, `abort`, `approve`, `retry` and `undo` for `change/NAME`, with the user's own rights
+ * in each namespace.
+ */
 
 import { Option } from 'commander';
 import pLimit from 'p-limit';
@@ -29,7 +32,9 @@ export const YES = new Option(
 const MAX_CALLS_AT_ONCE = 25;
 const SINGLE_POLICY_OPTIONS = ['wave', 'to', 'now', 'policy'];
 
-/** Lists the policies of all namespaces that the user may read, and warns if some may be missing. */
+/**
+ * Lists the policies of all namespaces that the user may read, and warns if some may be missing.
+ */
 export async function listVisiblePolicies({ cluster, print }: ClusterCall<object>) {
   try {
     return await listPolicies(cluster, { everywhere: true });

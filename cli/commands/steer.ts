@@ -1,4 +1,7 @@
-/** The commands that steer rollouts. `freeze` and `unfreeze` annotate a Namespace. The others create a ReloadRequest. */
+/**
+ * The commands that steer rollouts. `freeze` and `unfreeze` annotate a Namespace. The others create
+ * a ReloadRequest.
+ */
 
 import { InvalidArgumentError, Option } from 'commander';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -42,7 +45,10 @@ const REASON = new Option(
 
 type WithReason = { readonly reason?: string };
 
-/** The reason on one line, as the operator acknowledges it. The result is empty if no reason was given. */
+/**
+ * The reason on one line, as the operator acknowledges it. The result is empty if no reason was
+ * given.
+ */
 function reasonField({ reason }: WithReason): { readonly reason?: string } {
   return reason ? { reason: oneLine(reason) } : {};
 }

@@ -1,4 +1,7 @@
-/** `kubectl reload wait`: waits until the last edit of a policy's sources has reached all pods, or has failed. */
+/**
+ * `kubectl reload wait`: waits until the last edit of a policy's sources has reached all pods, or
+ * has failed.
+ */
 
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';

@@ -1,4 +1,5 @@
-// The server's side of the dashboard's buttons: lists the actions that the user may take, and runs one as a CLI command.
+// The server's side of the dashboard's buttons: lists the actions that the user may take, and runs
+// one as a CLI command.
 
 import { isDeepStrictEqual } from 'node:util';
 import { Command } from 'commander';
@@ -26,7 +27,10 @@ import { type OfferedAction, offeredActions, type Right } from './offered-action
 
 const COMMANDS = [approve, pause, resume, promote, abort, retry, undo, freeze, unfreeze];
 
-/** The body of a POST: the action, with the `effect` and the target that the user confirmed. `why` is the user's reason. */
+/**
+ * The body of a POST: the action, with the `effect` and the target that the user confirmed. `why`
+ * is the user's reason.
+ */
 export type ActionRequest = z.input<typeof ActionRequest>;
 const ActionRequest = z.object({
   namespace: z.string(),
@@ -66,7 +70,8 @@ export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloa
         target,
         why,
       } = ActionRequest.parse(body);
-      // The policy is read anew: the watch may be behind, and the next wave or another rollout may have begun.
+      // The policy is read anew: the watch may be behind, and the next wave or another rollout may
+      // have begun.
       const policy = await getPolicy({ kube, namespace }, policyName);
       // The action runs only if it still does what the user confirmed.
       const action = (await listActions(policy)).find(

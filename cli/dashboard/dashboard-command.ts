@@ -1,4 +1,6 @@
-/** The command `kubectl reload dashboard` and its options. dashboard.ts has the dashboard itself. */
+/**
+ * The command `kubectl reload dashboard` and its options. dashboard.ts has the dashboard itself.
+ */
 
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';

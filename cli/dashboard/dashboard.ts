@@ -1,4 +1,5 @@
-// Joins the parts of `kubectl reload dashboard`: the watches of the cluster, the buttons' actions, and the local HTTP server.
+// Joins the parts of `kubectl reload dashboard`: the watches of the cluster, the buttons' actions,
+// and the local HTTP server.
 
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,7 +12,10 @@ import { createActions } from './actions.ts';
 import { type Live, type LiveView, watchCluster } from './live.ts';
 import { type Dashboard, type ServeOptions, type Site, serve, type Write } from './server.ts';
 
-/** The whole state of the page, sent as one line after each change. `now` is this machine's time in ms: the browser's clock may differ. */
+/**
+ * The whole state of the page, sent as one line after each change. `now` is this machine's time in
+ * ms: the browser's clock may differ.
+ */
 export type PageUpdate = LiveView & {
   readonly now: number;
   /** The address of the API server. */
@@ -26,7 +30,10 @@ const MIN_INTERVAL_MS = 400;
 /** An update is also sent without a change, because the page reconnects after a long silence. */
 const HEARTBEAT_MS = 10_000;
 
-/** Starts the dashboard's server, which runs until the signal aborts. A null `namespace` means all namespaces. */
+/**
+ * Starts the dashboard's server, which runs until the signal aborts. A null `namespace` means all
+ * namespaces.
+ */
 export function createDashboard(
   cluster: Pick<Cluster, 'kube'>,
   namespace: string | null,
@@ -49,7 +56,8 @@ export function createSite(
     openPageCount += 1;
     try {
       while (!disconnected.aborted) {
-        // The promise is taken before the state is read, so that a change during the write or the sleep is not missed.
+        // The promise is taken before the state is read, so that a change during the write or the
+        // sleep is not missed.
         const nextChange = clusterWatch.changed();
         const update: PageUpdate = {
           ...clusterWatch.currentView(),
@@ -111,7 +119,10 @@ async function diffRevisions(
   return { lines: lines.filter((line) => line !== '').map(parseDiffLine) };
 }
 
-/** `diffRevisions` writes a coloured line as `colour`, NUL, `text`. A line without a NUL has no colour. No shown text contains a NUL. */
+/**
+ * `diffRevisions` writes a coloured line as `colour`, NUL, `text`. A line without a NUL has no
+ * colour. No shown text contains a NUL.
+ */
 function parseDiffLine(line: string): DiffLine {
   const end = line.indexOf('\0');
   return end < 0

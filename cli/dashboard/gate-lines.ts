@@ -1,4 +1,5 @@
-// Fetches the dashboard's line charts: one chart for each metrics gate, from a range query to Prometheus.
+// Fetches the dashboard's line charts: one chart for each metrics gate, from a range query to
+// Prometheus.
 
 import { readDecimal } from '../../crds/decimal.ts';
 import type { GatesSpec } from '../../crds/gates/gates.ts';
@@ -33,7 +34,10 @@ const POINTS_PER_CHART = 60;
 const TIMEOUT_MS = 5_000;
 const NO_CHARTS: ReadonlyMap<string, GateLine> = new Map();
 
-/** Queries Prometheus through the API server, with the user's rights. The charts of the last rollout stay until the next rollout. */
+/**
+ * Queries Prometheus through the API server, with the user's rights. The charts of the last rollout
+ * stay until the next rollout.
+ */
 export function createGateLines(kube: Kube) {
   let chartsByPolicyUid = new Map<string, CachedCharts>();
   const ask = createServiceProxy(kube);

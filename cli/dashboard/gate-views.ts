@@ -1,4 +1,7 @@
-/** Turns a policy into the list of gates that the dashboard shows. A gate is a check that each wave must pass for a time, called the bake. */
+/**
+ * Turns a policy into the list of gates that the dashboard shows. A gate is a check that each wave
+ * must pass for a time, called the bake.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { mapGates } from '../../lib/gates/table.ts';
@@ -13,7 +16,10 @@ type Status = NonNullable<ReloadPolicy['status']>;
 
 type GateResult = Pick<NonNullable<Status['gates']>[number], 'verdict' | 'message' | 'rates'>;
 
-/** `verdict` is null if the status has no result of the gate. `line` is the chart of a metrics gate, or null if the CLI cannot query it. */
+/**
+ * `verdict` is null if the status has no result of the gate. `line` is the chart of a metrics gate,
+ * or null if the CLI cannot query it.
+ */
 export type GateView = {
   readonly name: string;
   readonly verdict: string | null;
@@ -49,7 +55,10 @@ function gateView(name: string, result: GateResult | null, line: GateLine | null
   };
 }
 
-/** The status has results only during a bake. After a rollback, the failure's message names the gate that failed. */
+/**
+ * The status has results only during a bake. After a rollback, the failure's message names the gate
+ * that failed.
+ */
 function findLastResult(gate: string, status: Status): GateResult | null {
   const current = status.gates?.find(({ name }) => name === gate);
   if (current !== undefined) return current;
@@ -58,10 +67,16 @@ function findLastResult(gate: string, status: Status): GateResult | null {
   return afterPrefix ? { verdict: 'Fail', message: afterPrefix } : null;
 }
 
-/** With these reasons, pods crashed or were not Ready. Undecided says that pods on stable may have the same problem. */
+/**
+ * With these reasons, pods crashed or were not Ready. Undecided says that pods on stable may have
+ * the same problem.
+ */
 const READINESS_FAILURES = ['PodRestarted', 'PodNotReady', 'Undecided'];
 
-/** Every policy has the gate `readiness`. The status has no verdict for it: a bake runs only while the gate passes. */
+/**
+ * Every policy has the gate `readiness`. The status has no verdict for it: a bake runs only while
+ * the gate passes.
+ */
 function readinessView(status: Status): GateView {
   const failure = lastFailure(status);
   const { podFailures } = rememberedIn(status);
@@ -81,7 +96,9 @@ function readinessView(status: Status): GateView {
   };
 }
 
-/** Why the current or last rollout failed: it waits for a person, or its revision is in quarantine. */
+/**
+ * Why the current or last rollout failed: it waits for a person, or its revision is in quarantine.
+ */
 function lastFailure(status: Status) {
   return (
     rememberedIn(status).failed ??

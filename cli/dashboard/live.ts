@@ -1,4 +1,5 @@
-// Keeps the dashboard's data current. Policies, Reloads and pods are watched. Sidecar logs and the charts of gates are polled.
+// Keeps the dashboard's data current. Policies, Reloads and pods are watched. Sidecar logs and the
+// charts of gates are polled.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
@@ -52,7 +53,10 @@ export const POLL_INTERVAL_MS = 1000;
 /** The page shows failures from `health()`, so nothing is logged to the terminal. */
 const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Watches one namespace, or all if `namespace` is null. Logs are read only while `isPageOpen` returns true. */
+/**
+ * Watches one namespace, or all if `namespace` is null. Logs are read only while `isPageOpen`
+ * returns true.
+ */
 export function watchCluster(
   kube: Kube,
   namespace: string | null,
@@ -206,7 +210,10 @@ function createReportCache(kube: Kube) {
   return {
     pods: ({ policy, pods }: PolicyPods) =>
       withReports(policy, pods, (pod) => cache.get(keyOf(policy, pod))?.report),
-    /** Reads the next batch of logs. `hasOutdated`: more logs are outdated, so the next batch should follow at once. */
+    /**
+     * Reads the next batch of logs. `hasOutdated`: more logs are outdated, so the next batch should
+     * follow at once.
+     */
     read: async (targets: readonly PolicyPods[]) => {
       batchNumber += 1;
       const due = targets.flatMap((target) => listDueLogs(target, cache));

@@ -1,4 +1,7 @@
-/** The buttons of the page. Each action is a CLI command: the page shows it, and the server runs it. The functions here are pure. */
+/**
+ * The buttons of the page. Each action is a CLI command: the page shows it, and the server runs it.
+ * The functions here are pure.
+ */
 
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -25,7 +28,10 @@ export type OfferedAction = {
   readonly whyUnavailable: string | null;
 };
 
-/** The rollout and the revision that the person saw. A policy that is made anew counts its rollouts from 1 again, and has another `uid`. */
+/**
+ * The rollout and the revision that the person saw. A policy that is made anew counts its rollouts
+ * from 1 again, and has another `uid`.
+ */
 type ActionTarget = {
   readonly uid: string;
   readonly rollout: number;
@@ -83,7 +89,10 @@ export function offeredActions({
       }
     : { args: ['freeze', namespace], effect: freezeEffect };
 
-  /** By default a button needs a running rollout. A missing right wins over any other reason why it is unavailable. */
+  /**
+   * By default a button needs a running rollout. A missing right wins over any other reason why it
+   * is unavailable.
+   */
   const offer = (right: Right, button: Button): OfferedAction => {
     const action = {
       name: button.args[0] ?? '',

@@ -1,4 +1,5 @@
-// The dashboard for several clusters: a table of policies by clusters. Each cell leads to the usual page of its cluster.
+// The dashboard for several clusters: a table of policies by clusters. Each cell leads to the usual
+// page of its cluster.
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -16,7 +17,10 @@ type Cell = {
   readonly message: string;
 };
 
-/** `failing` says why nothing is known of the cluster. `cells` has its policies, by `NAMESPACE/NAME`. */
+/**
+ * `failing` says why nothing is known of the cluster. `cells` has its policies, by
+ * `NAMESPACE/NAME`.
+ */
 type Column = {
   readonly context: string;
   readonly failing: string | null;

@@ -1,4 +1,5 @@
-// The dashboard's local HTTP server. It serves the page's files to the browser, and data only to requests with the secret token.
+// The dashboard's local HTTP server. It serves the page's files to the browser, and data only to
+// requests with the secret token.
 
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
@@ -25,7 +26,10 @@ export type Site = {
  */
 export type SiteOf = (context: string) => Site;
 
-/** `files` are the texts of the static files by name, such as `page.css`. They have no data of the cluster, so they need no token. */
+/**
+ * `files` are the texts of the static files by name, such as `page.css`. They have no data of the
+ * cluster, so they need no token.
+ */
 type Content = { readonly siteOf: SiteOf; readonly files: ReadonlyMap<string, string> };
 
 /** Resolves when the connection can take more data. Rejects if the connection has ended. */
@@ -39,7 +43,10 @@ export type ServeOptions = {
 
 export type Dashboard = { readonly port: number; readonly url: string };
 
-/** The page may load from and connect to this server only. The browser enforces that, even if a name in the cluster contains markup. */
+/**
+ * The page may load from and connect to this server only. The browser enforces that, even if a name
+ * in the cluster contains markup.
+ */
 const headersFor = (contentType: string) => ({
   'content-type': `${contentType}; charset=utf-8`,
   'content-security-policy':
@@ -54,8 +61,8 @@ const headersFor = (contentType: string) => ({
 const MAX_BODY_BYTES = 10_000;
 
 /**
- * Listens on 127.0.0.1 only, until the signal aborts. Other websites in the same browser can still reach it: `isSameOrigin` and `hasToken`
- * keep them out. `path` is the first page.
+ * Listens on 127.0.0.1 only, until the signal aborts. Other websites in the same browser can still
+ * reach it: `isSameOrigin` and `hasToken` keep them out. `path` is the first page.
  */
 export async function serve(
   siteOf: SiteOf,
@@ -129,14 +136,20 @@ async function routeRequest(
   sendJson(response, 404, { message: 'there is nothing here' });
 }
 
-/** Whether the request comes from our own page. The check of `Host` stops DNS rebinding. The check of `Origin` stops other websites. */
+/**
+ * Whether the request comes from our own page. The check of `Host` stops DNS rebinding. The check
+ * of `Origin` stops other websites.
+ */
 function isSameOrigin({ headers, socket }: IncomingMessage): boolean {
   const hosts = ['127.0.0.1', 'localhost'].map((name) => `${name}:${socket.localPort}`);
   const { host = '', origin } = headers;
   return hosts.includes(host) && (origin === undefined || origin === `http://${host}`);
 }
 
-/** The token is in a header, which no other website can send. A cookie would go to every port of this machine. */
+/**
+ * The token is in a header, which no other website can send. A cookie would go to every port of
+ * this machine.
+ */
 function hasToken({ headers }: IncomingMessage, token: string): boolean {
   // `timingSafeEqual` needs equal lengths, so the digests are compared.
   return timingSafeEqual(
@@ -171,7 +184,10 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** The released plugin is one file. Its build replaces this expression with the page's files, as JSON by name. */
+/**
+ * The released plugin is one file. Its build replaces this expression with the page's files, as
+ * JSON by name.
+ */
 const BUNDLED_PAGE_JSON = process.env['FLEETRELOAD_PAGE'];
 
 /** The texts of the page's files, by name. */

@@ -1,6 +1,6 @@
 /**
- * Turns a policy, its Reloads (one object for each rollout) and its pods into the data that the dashboard shows. `dashboard -o json` prints
- * the same data. The functions here are pure.
+ * Turns a policy, its Reloads (one object for each rollout) and its pods into the data that the
+ * dashboard shows. `dashboard -o json` prints the same data. The functions here are pure.
  */
 
 import type { Reload } from '../../crds/reload.ts';
@@ -19,7 +19,10 @@ import { type WaveView, waveViews } from './wave-views.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
-/** `mark` is ✓ healthy, ● assigned, ! has a problem, ✗ refused, or ? unknown. `revision` is empty if it is unknown. */
+/**
+ * `mark` is ✓ healthy, ● assigned, ! has a problem, ✗ refused, or ? unknown. `revision` is empty if
+ * it is unknown.
+ */
 export type PodView = {
   readonly name: string;
   readonly revision: string;
@@ -74,7 +77,9 @@ export type PolicyView = {
 /** The page shows at most this many rollouts. */
 const MAX_ROLLOUTS = 20;
 
-/** `reloads` are all Reloads of the namespace. A Problem in `pods` says why the pods are unknown. */
+/**
+ * `reloads` are all Reloads of the namespace. A Problem in `pods` says why the pods are unknown.
+ */
 export type ViewInput = {
   readonly policy: ReloadPolicy;
   readonly reloads: readonly Reload[];
@@ -116,7 +121,10 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
   };
 }
 
-/** The revision of this rollout, if the rollout put it in quarantine: the list of revisions that have failed. */
+/**
+ * The revision of this rollout, if the rollout put it in quarantine: the list of revisions that
+ * have failed.
+ */
 function findFailedRevision(
   { quarantined = [] }: Status,
   reload: Reload | undefined,
@@ -155,7 +163,9 @@ function podView(pod: ObservedPod, status: Status): PodView {
   };
 }
 
-/** A report in place of the sidecar's log, if the status says that all pods run stable. Else null. */
+/**
+ * A report in place of the sidecar's log, if the status says that all pods run stable. Else null.
+ */
 function reportFromCounts(status: Status): ObservedPod['report'] {
   const revision = stableIfAllPodsRunIt(status);
   if (!revision) return null;

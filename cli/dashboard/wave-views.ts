@@ -8,7 +8,10 @@ import { oneLine } from '../../lib/text/one-line.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
-/** One step of a rollout. The bake is the time for which the gates must pass. `bake.startTime` is null unless the wave is baking now. */
+/**
+ * One step of a rollout. The bake is the time for which the gates must pass. `bake.startTime` is
+ * null unless the wave is baking now.
+ */
 export type WaveView = {
   /** How many pods the wave reaches, such as `1` or `50%`. */
   readonly upTo: string;

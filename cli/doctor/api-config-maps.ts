@@ -9,7 +9,10 @@ import { recognizePrograms } from '../../lib/delivery/recognize-programs.ts';
 import { appsOf } from '../../lib/inject/identity.ts';
 import type { Container, PodManifest } from '../../lib/kube/pod-spec.ts';
 
-/** Such as `--configmap`, `--tcp-services-configmap`, `--config-map-name` or `--configmap-errorfiles`. */
+/**
+ * Such as `--configmap`, `--tcp-services-configmap`, `--config-map-name` or
+ * `--configmap-errorfiles`.
+ */
 const CONFIG_MAP_FLAG = /^-.*config[-_.]?map/i;
 /** The flag's value is not a name, or the app only writes that ConfigMap. */
 const OTHER_FLAG =

@@ -1,4 +1,7 @@
-/** What all checks of `kubectl reload doctor` share, and its short checks: the user's rights, each policy's status, and other reload tools. */
+/**
+ * What all checks of `kubectl reload doctor` share, and its short checks: the user's rights, each
+ * policy's status, and other reload tools.
+ */
 
 import { GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -20,8 +23,8 @@ import {
 import { describeError } from '../terminal/outcome.ts';
 
 /**
- * The result of one check. `problem` says what is wrong and what to change, and is null if the check passed. With `unknown`, the check
- * could not decide, and does not count as failed.
+ * The result of one check. `problem` says what is wrong and what to change, and is null if the
+ * check passed. With `unknown`, the check could not decide, and does not count as failed.
  */
 export type Finding = {
   readonly title: string;
@@ -29,7 +32,10 @@ export type Finding = {
   readonly unknown?: true;
 };
 
-/** `findProblem` returns the problem, or null. An error of the API server makes the finding unknown, unless the kind is missing. */
+/**
+ * `findProblem` returns the problem, or null. An error of the API server makes the finding unknown,
+ * unless the kind is missing.
+ */
 export async function runCheck(
   title: string,
   findProblem: () => Promise<string | null>,
@@ -146,7 +152,10 @@ export async function checkOtherTools(cluster: Cluster): Promise<readonly Findin
   }
 }
 
-/** Names the policies' workloads that another tool also restarts, or returns null. With such a tool, an edit reaches all pods without waves. */
+/**
+ * Names the policies' workloads that another tool also restarts, or returns null. With such a tool,
+ * an edit reaches all pods without waves.
+ */
 export function findOtherRestarts(
   policies: readonly ReloadPolicy[],
   objects: readonly AnnotatedObject[],

@@ -144,7 +144,10 @@ export function describeUnexamined(
   };
 }
 
-/** The pods are read directly, because a policy reports failing pods only after a while, and may not exist. */
+/**
+ * The pods are read directly, because a policy reports failing pods only after a while, and may not
+ * exist.
+ */
 export function findProblem(
   {
     namespace,

@@ -1,5 +1,5 @@
-// The checks of `kubectl reload doctor` for the installation. A function such as `webhookMissing` or `crdSkew` returns the problem
-// and its remedy as a sentence, or null if all is well.
+// The checks of `kubectl reload doctor` for the installation. A function such as `webhookMissing`
+// or `crdSkew` returns the problem and its remedy as a sentence, or null if all is well.
 
 import type { V1MutatingWebhook, V1ObjectMeta } from '@kubernetes/client-node';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

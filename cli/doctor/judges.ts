@@ -21,7 +21,9 @@ const SOURCE_NAMES: Readonly<Record<string, string>> = {
   LogLines: 'log lines',
 } satisfies Record<SignalSource, string>;
 
-/** The checks that detect a bad edit. Without a readiness probe, only a crash makes a pod unready. */
+/**
+ * The checks that detect a bad edit. Without a readiness probe, only a crash makes a pod unready.
+ */
 export function listJudges(
   policy: ReloadPolicy,
   template: PodManifest,

@@ -1,4 +1,7 @@
-/** No program of ours runs when somebody deletes the CRDs or our namespace. So `status` and `doctor` name the workloads that are left behind. */
+/**
+ * No program of ours runs when somebody deletes the CRDs or our namespace. So `status` and `doctor`
+ * name the workloads that are left behind.
+ */
 
 import { POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';

@@ -1,4 +1,7 @@
-/** Checks that NetworkPolicies let the sidecars reach the operator, and prints the rules that are missing. */
+/**
+ * Checks that NetworkPolicies let the sidecars reach the operator, and prints the rules that are
+ * missing.
+ */
 
 import type {
   V1NetworkPolicyEgressRule,
@@ -45,7 +48,10 @@ const CLUSTER_DNS: Destination = { namespace: 'kube-system', podLabels: { 'k8s-a
 const LINK_PORT = { protocol: 'TCP', port: 8443, name: 'link' };
 const DNS_PORT = { protocol: 'UDP', port: 53, name: 'dns' };
 
-/** The check is skipped if no NetworkPolicy limits egress, no pod has a sidecar, or the user may not list them. */
+/**
+ * The check is skipped if no NetworkPolicy limits egress, no pod has a sidecar, or the user may not
+ * list them.
+ */
 export async function checkNetworkPolicies(
   cluster: Cluster,
   { pod, system }: { readonly pod: string | undefined; readonly system: string | undefined },
@@ -135,7 +141,10 @@ function limitsEgress({ spec }: NetworkPolicy): boolean {
   return spec.policyTypes.includes('Egress');
 }
 
-/** Clusters have their name servers in different places. So a rule that names the port counts, whatever its peer. */
+/**
+ * Clusters have their name servers in different places. So a rule that names the port counts,
+ * whatever its peer.
+ */
 function allowsDns(rule: EgressRule): boolean {
   return rule.ports?.length ? allowsPort(rule, DNS_PORT) : allowsPeer(rule, CLUSTER_DNS);
 }

@@ -1,5 +1,5 @@
-// The checks of `kubectl reload doctor POD`. Each check returns a finding: its title says what should be true, and its `problem` says
-// what to change. In these texts, "it" is the pod.
+// The checks of `kubectl reload doctor POD`. Each check returns a finding: its title says what
+// should be true, and its `problem` says what to change. In these texts, "it" is the pod.
 
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -26,8 +26,9 @@ import type { Finding } from './checks.ts';
 const HAS_SIDECAR_TITLE = 'it has the sidecar';
 
 /**
- * Checks one pod against each policy that selects it. `getReport` returns the state from a sidecar's log, or the error of reading the log.
- * `isNamespaceLabelled` says whether the Namespace has opted in, and is null if the user may not read the Namespace.
+ * Checks one pod against each policy that selects it. `getReport` returns the state from a
+ * sidecar's log, or the error of reading the log. `isNamespaceLabelled` says whether the Namespace
+ * has opted in, and is null if the user may not read the Namespace.
  */
 export function checkPod(
   pod: PodManifest,
@@ -45,7 +46,8 @@ export function checkPod(
       },
     ];
   const strippedPod = stripPod(pod as unknown as RawPod);
-  // A policy either replaces pods (`handle.restart`) or reloads them through a sidecar. A reload by signal needs three more checks.
+  // A policy either replaces pods (`handle.restart`) or reloads them through a sidecar. A reload by
+  // signal needs three more checks.
   const checkForPolicy = (policy: ReloadPolicy): readonly Finding[] => {
     if (policy.spec.handle.restart !== undefined)
       return checkRestartedPod(pod as unknown as RawPod, isNamespaceLabelled);
@@ -81,7 +83,10 @@ export function checkPod(
   return [{ title: selectedTitle, problem: null }, ...policyFindings];
 }
 
-/** Tries the injection on a copy of the pod, with placeholder options, to learn whether the webhook would refuse the pod now. */
+/**
+ * Tries the injection on a copy of the pod, with placeholder options, to learn whether the webhook
+ * would refuse the pod now.
+ */
 function explainMissingSidecar(
   pod: PodManifest,
   policy: ReloadPolicy,
@@ -126,7 +131,10 @@ function checkTargetContainer(
   };
 }
 
-/** A process can signal only processes of the same user. Root is the exception: injection gives a root sidecar the capability. */
+/**
+ * A process can signal only processes of the same user. Root is the exception: injection gives a
+ * root sidecar the capability.
+ */
 function checkUsers(pod: PodManifest, sidecarName: string, { container }: SignalTarget): Finding {
   const title = 'the sidecar may signal the app';
   const podUser = pod.spec.securityContext?.runAsUser;
@@ -163,8 +171,9 @@ function annotatedUser({ metadata }: PodManifest): number | undefined {
 }
 
 /**
- * Makes up to three findings from the sidecar's log: the connection to the operator, the result of the last assignment, and the running
- * revision. `trouble` says why the sidecar is disconnected or waits for files.
+ * Makes up to three findings from the sidecar's log: the connection to the operator, the result of
+ * the last assignment, and the running revision. `trouble` says why the sidecar is disconnected or
+ * waits for files.
  */
 function checkReport(
   report: PodReport | Problem,
@@ -201,7 +210,10 @@ function checkReport(
   ];
 }
 
-/** Compares the revision in the sidecar's log with the policy's status. The files themselves are not read. */
+/**
+ * Compares the revision in the sidecar's log with the policy's status. The files themselves are not
+ * read.
+ */
 function checkFiles(
   { running, assignment }: PodReport,
   { metadata, status = {} }: ReloadPolicy,
@@ -237,8 +249,9 @@ const PINNED_TITLE = 'its config is pinned';
 const LABEL_TITLE = `it is managed through the label ${PROTECT_LABEL}`;
 
 /**
- * Checks a pod whose policy has `handle.restart`. Such a pod has no sidecar. The webhook pins it: the pod refers to immutable copies of one
- * revision in place of the sources. Only a pinned pod has the slot annotation.
+ * Checks a pod whose policy has `handle.restart`. Such a pod has no sidecar. The webhook pins it:
+ * the pod refers to immutable copies of one revision in place of the sources. Only a pinned pod has
+ * the slot annotation.
  */
 function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): readonly Finding[] {
   const { annotations = {} } = pod.metadata;
@@ -261,7 +274,10 @@ function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): re
   ];
 }
 
-/** Checks that a controller recreates the pod. A detached pod has been taken out of its ReplicaSet, and serves until its successor is Ready. */
+/**
+ * Checks that a controller recreates the pod. A detached pod has been taken out of its ReplicaSet,
+ * and serves until its successor is Ready.
+ */
 function checkOwner(pod: RawPod): Finding {
   const title = 'its owner creates a replacement';
   const { owner, isDetached } = stripPod(pod);

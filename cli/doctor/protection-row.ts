@@ -1,6 +1,6 @@
 /**
- * A workload is protected if a bad edit of its config would be stopped before it reaches all pods. There is one row for each
- * workload that reads config or is broken.
+ * A workload is protected if a bad edit of its config would be stopped before it reaches all pods.
+ * There is one row for each workload that reads config or is broken.
  *
  * "The label" is `fleetreload.dev/protect=true` on a Namespace: the operator then generates a
  * policy for each workload. A "gap" is the reason why a workload is not protected. A source with

@@ -1,4 +1,7 @@
-/** Reads which workloads of a cluster are protected. `kubectl reload status` prints the rows, and `doctor` sums them up. */
+/**
+ * Reads which workloads of a cluster are protected. `kubectl reload status` prints the rows, and
+ * `doctor` sums them up.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { listInPages, PODS, pathIn } from '../../lib/kube/client.ts';

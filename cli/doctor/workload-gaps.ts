@@ -23,7 +23,8 @@ export function findGap(
   const { namespace, policies, pods } = state;
   const gap = gapIn(namespace);
   const restart = `rollout restart ${name}`;
-  // A pinned pod refers to immutable copies of its sources. If no policy follows such a source, the pod never gets an edit of it.
+  // A pinned pod refers to immutable copies of its sources. If no policy follows such a source, the
+  // pod never gets an edit of it.
   const followed = new Set(
     policies
       .filter((it) => it.spec.mode !== 'Observe')

@@ -24,7 +24,10 @@ export function readFiles(names: readonly string[]): readonly ManifestFile[] {
 
 const STDIN_POLL_MS = 20;
 
-/** Node.js can make a pipe non-blocking. A read then fails until a slow writer, such as Helm, writes. */
+/**
+ * Node.js can make a pipe non-blocking. A read then fails until a slow writer, such as Helm,
+ * writes.
+ */
 function readStdin(): string {
   const chunks: Buffer[] = [];
   const buffer = Buffer.alloc(64 * 1024);
@@ -83,7 +86,10 @@ export function parseObjects(files: readonly ManifestFile[]): readonly LocatedOb
   return files.flatMap(parseDocuments).flatMap(unpackList);
 }
 
-/** Like `parseDocuments`, but adds the error of an invalid file to `problems`, so that a command can report all files. */
+/**
+ * Like `parseDocuments`, but adds the error of an invalid file to `problems`, so that a command can
+ * report all files.
+ */
 export function parseOrReport(
   file: ManifestFile,
   problems: string[],
@@ -110,10 +116,15 @@ export function sameNamespace({ metadata }: ReloadPolicy, namespace: string | un
   return metadata.namespace === '' || namespace === undefined || metadata.namespace === namespace;
 }
 
-/** The options for an injection whose pod is not used: the caller only asks whether the webhook would refuse the pod. */
+/**
+ * The options for an injection whose pod is not used: the caller only asks whether the webhook
+ * would refuse the pod.
+ */
 export const DRY_RUN_INJECTION = { image: 'sidecar', operator: 'fleet-reload:8443' };
 
-/** `policy` is null if the schema rejects the object. `problems` has one sentence for each error. */
+/**
+ * `policy` is null if the schema rejects the object. `problems` has one sentence for each error.
+ */
 type ParsedPolicy = { readonly policy: ReloadPolicy | null; readonly problems: readonly string[] };
 
 /** Parses and validates a policy from a file. Returns null for any other kind. */
@@ -177,7 +188,10 @@ function formatPath(path: readonly PropertyKey[]): string {
     .join('');
 }
 
-/** The paths of fields that parsing dropped, such as `spec.wavs`. The API server may drop them silently. */
+/**
+ * The paths of fields that parsing dropped, such as `spec.wavs`. The API server may drop them
+ * silently.
+ */
 export function unknownFields(written: unknown, parsed: unknown, path = ''): readonly string[] {
   if (Array.isArray(written))
     return written.flatMap((it, i) =>

@@ -1,6 +1,7 @@
 /**
- * `kubectl reload lint` checks the ReloadPolicies in files, alone and against the workloads and sources in the same files.
- * An object that is in no file is not a mistake: it may be in the cluster.
+ * `kubectl reload lint` checks the ReloadPolicies in files, alone and against the workloads and
+ * sources in the same files. An object that is in no file is not a mistake: it may be in the
+ * cluster.
  */
 
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
@@ -30,8 +31,8 @@ import {
 } from './files.ts';
 
 /**
- * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a file is wrong or has no policy; 3 nothing
- * checks the apps after an edit.
+ * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a
+ * file is wrong or has no policy; 3 nothing checks the apps after an edit.
  */
 export function lintFiles(files: readonly ManifestFile[]): Outcome {
   const problems: string[] = [];
@@ -185,7 +186,8 @@ function sourceMistakes(policy: ReloadPolicy, sources: readonly Source[]): reado
       ),
     );
     const missing = (keys ?? []).filter((key) => !existingKeys.has(key));
-    // A source with a hash in its name, as from Kustomize, may be immutable: each edit is a new object.
+    // A source with a hash in its name, as from Kustomize, may be immutable: each edit is a new
+    // object.
     const hasHash = source.metadata?.name !== withoutHash(name);
     const isImmutable = source.immutable === true && !hasHash;
     return [

@@ -3,7 +3,10 @@
 import { parseAllDocuments, type Tags } from 'yaml';
 import { isObject } from '../../lib/text/json.ts';
 
-/** kubectl reads YAML 1.1: 0644 is octal, and `on` is a boolean. kubectl does not parse timestamps or base-60 numbers. */
+/**
+ * kubectl reads YAML 1.1: 0644 is octal, and `on` is a boolean. kubectl does not parse timestamps
+ * or base-60 numbers.
+ */
 const PARSE_OPTIONS = {
   version: '1.1',
   customTags: (tags: Tags) =>

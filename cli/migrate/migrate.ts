@@ -1,5 +1,6 @@
-// `kubectl reload init --migrate` writes a ReloadPolicy for each workload that another reload tool acts on.
-// The second half of this file reads the setups of these tools: Stakater Reloader, wave-k8s, and the Spring configuration watcher.
+// `kubectl reload init --migrate` writes a ReloadPolicy for each workload that another reload tool
+// acts on. The second half of this file reads the setups of these tools: Stakater Reloader,
+// wave-k8s, and the Spring configuration watcher.
 
 import { stringify } from 'yaml';
 import { DURATION } from '../../crds/duration.ts';
@@ -40,7 +41,10 @@ type ToolSetup = {
   readonly gaps: readonly string[];
 };
 
-/** The setup of each tool that acts on this workload. To support another tool, add its reader to this list. */
+/**
+ * The setup of each tool that acts on this workload. To support another tool, add its reader to
+ * this list.
+ */
 export function findToolSetups(
   workload: AnnotatedObject,
   objects: readonly AnnotatedObject[],
@@ -57,10 +61,14 @@ function mayShareNamespace(
   return !a.namespace || !b.namespace || a.namespace === b.namespace;
 }
 
-/** Prints policies that replace the other tools, as YAML. stderr lists settings without an equivalent. The exit code is 1 if no tool is found. */
+/**
+ * Prints policies that replace the other tools, as YAML. stderr lists settings without an
+ * equivalent. The exit code is 1 if no tool is found.
+ */
 export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
   const workloads = objects.filter(({ spec }) => spec?.template !== undefined);
-  // If several tools act on one workload, the first tool gives the policy. The others only cause a warning.
+  // If several tools act on one workload, the first tool gives the policy. The others only cause a
+  // warning.
   const found = workloads.flatMap((workload) => {
     const [setup, ...others] = findToolSetups(workload, objects);
     return setup === undefined ? [] : [{ setup, others }];
@@ -114,7 +122,10 @@ function buildPolicy(setup: ToolSetup, name: string): object {
   };
 }
 
-/** A policy without `sources` restarts pods for everything that they refer to. So such a setup needs no list of sources. */
+/**
+ * A policy without `sources` restarts pods for everything that they refer to. So such a setup needs
+ * no list of sources.
+ */
 function restartsForAllReferences({ workload, sources, handle }: ToolSetup): boolean {
   return (
     'restart' in handle &&
@@ -144,7 +155,10 @@ const KINDS = [
   { kind: 'Secret', apiVersion: 'v1', plural: 'secrets' },
 ] as const;
 
-/** Lists the objects that other tools read. Only the metadata of ConfigMaps and Secrets is fetched. Secrets are skipped if they are forbidden. */
+/**
+ * Lists the objects that other tools read. Only the metadata of ConfigMaps and Secrets is fetched.
+ * Secrets are skipped if they are forbidden.
+ */
 export async function readNamespace({
   kube,
   namespace,
@@ -171,13 +185,18 @@ function describeUnusedSource(source: string): string {
 const RELOADER = 'reloader.stakater.com';
 export const STAKATER_RELOADER = 'Stakater Reloader';
 
-/** Reloader's word for each kind, as in `configmap.reloader.stakater.com/reload` and `configmaps.exclude.reloader.stakater.com/reload`. */
+/**
+ * Reloader's word for each kind, as in `configmap.reloader.stakater.com/reload` and
+ * `configmaps.exclude.reloader.stakater.com/reload`.
+ */
 const RELOADER_KINDS = [
   { kind: 'ConfigMap', word: 'configmap' },
   { kind: 'Secret', word: 'secret' },
 ] as const;
 
-/** Reads the annotations of Stakater Reloader 1.4. Returns null if Reloader ignores the workload. */
+/**
+ * Reads the annotations of Stakater Reloader 1.4. Returns null if Reloader ignores the workload.
+ */
 function readReloader(
   workload: AnnotatedObject,
   objects: readonly AnnotatedObject[],
@@ -203,7 +222,8 @@ function readReloader(
     for (const pattern of patterns)
       if (!ofKind.some((source) => matchesName(source, pattern)))
         gaps.push(describeUnusedSource(`${kind} ${pattern}`));
-    // The first rule that applies decides: `ignore` on the source, a name in `reload`, a name in `exclude`, then `auto` or `search`.
+    // The first rule that applies decides: `ignore` on the source, a name in `reload`, a name in
+    // `exclude`, then `auto` or `search`.
     return ofKind.filter((source) => {
       if (isTrue(annotationsOf(source)[`${RELOADER}/ignore`])) return false;
       if (patterns.some((pattern) => matchesName(source, pattern))) return true;
@@ -232,7 +252,10 @@ function readReloader(
   };
 }
 
-/** Reloader treats a name as a regular expression that must match the whole name. An invalid expression matches only itself. */
+/**
+ * Reloader treats a name as a regular expression that must match the whole name. An invalid
+ * expression matches only itself.
+ */
 function matchesName(source: string, pattern: string): boolean {
   const name = source.slice(source.indexOf('/') + 1);
   if (name === pattern) return true;
@@ -263,7 +286,10 @@ function readWave(workload: AnnotatedObject): ToolSetup | null {
   };
 }
 
-/** `word` names the kind in annotations. `mark` is the label that tells the watcher to watch a source. */
+/**
+ * `word` names the kind in annotations. `mark` is the label that tells the watcher to watch a
+ * source.
+ */
 const SPRING_KINDS = [
   { kind: 'ConfigMap', word: 'configmap', mark: 'spring.cloud.kubernetes.config' },
   { kind: 'Secret', word: 'secret', mark: 'spring.cloud.kubernetes.secret' },
@@ -271,8 +297,8 @@ const SPRING_KINDS = [
 const ACTUATOR = 'boot.spring.io/actuator';
 
 /**
- * Reads the setup of the Spring Cloud Kubernetes Configuration Watcher, which refreshes the apps behind a Service. Returns null if the
- * watcher ignores the workload.
+ * Reads the setup of the Spring Cloud Kubernetes Configuration Watcher, which refreshes the apps
+ * behind a Service. Returns null if the watcher ignores the workload.
  */
 function readSpring(
   workload: AnnotatedObject,
@@ -304,7 +330,10 @@ function readSpring(
   };
 }
 
-/** Whether an edit of the source refreshes this Service's app. The `labels` annotation wins over `apps`. Without both, the names must be equal. */
+/**
+ * Whether an edit of the source refreshes this Service's app. The `labels` annotation wins over
+ * `apps`. Without both, the names must be equal.
+ */
 function isRefreshedBy({ kind, metadata }: AnnotatedObject, service: AnnotatedObject): boolean {
   const ofKind = SPRING_KINDS.find((it) => it.kind === kind);
   if (ofKind === undefined) return false;
@@ -333,7 +362,10 @@ function hasLabels({ metadata }: AnnotatedObject, labels: string): boolean {
   });
 }
 
-/** The refresh endpoint comes from the Service's annotation, such as `http://:9090/myactuator`, or else from the Service's first port. */
+/**
+ * The refresh endpoint comes from the Service's annotation, such as `http://:9090/myactuator`, or
+ * else from the Service's first port.
+ */
 function refreshEndpoint(
   { metadata, spec }: AnnotatedObject,
   template: PodTemplate | undefined,

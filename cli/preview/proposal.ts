@@ -23,14 +23,20 @@ import { findPolicy, getPolicy, readClasses, readContents } from '../cluster/obj
 import { type LocatedObject, parseObjects, parsePolicy, readFiles } from '../manifests/files.ts';
 import { describeError, Misuse } from '../terminal/outcome.ts';
 
-/** The input of `plan`. `policyInCluster` is the policy in the cluster, or null if the policy is new. */
+/**
+ * The input of `plan`. `policyInCluster` is the policy in the cluster, or null if the policy is
+ * new.
+ */
 export type Proposal = {
   readonly policy: ReloadPolicy;
   readonly policyInCluster: ReloadPolicy | null;
   readonly edits: readonly EditedSource[];
 };
 
-/** The command line of `plan`. `filename` has files with a policy, and `with` has files with edited sources. */
+/**
+ * The command line of `plan`. `filename` has files with a policy, and `with` has files with edited
+ * sources.
+ */
 export type ProposalArguments = {
   readonly name: string | undefined;
   readonly filename?: readonly string[];
@@ -38,7 +44,10 @@ export type ProposalArguments = {
   readonly namespace?: string;
 };
 
-/** Reads the policy from the cluster or from files, and edited sources from files. Throws `Misuse` if the arguments or files are wrong. */
+/**
+ * Reads the policy from the cluster or from files, and edited sources from files. Throws `Misuse`
+ * if the arguments or files are wrong.
+ */
 export async function readProposal(cluster: Cluster, args: ProposalArguments): Promise<Proposal> {
   const { name, filename = [], with: editedFiles = [], namespace } = args;
   if (filename.length === 0) {
@@ -145,7 +154,10 @@ function pickSourceEdits(
   );
 }
 
-/** Like `pickSourceEdits`, but throws `Misuse` for an object that is not a source of the policy. The object's namespace does not matter. */
+/**
+ * Like `pickSourceEdits`, but throws `Misuse` for an object that is not a source of the policy. The
+ * object's namespace does not matter.
+ */
 function requireSourceEdits(
   objects: readonly LocatedObject[],
   policy: ReloadPolicy,
@@ -162,7 +174,10 @@ function requireSourceEdits(
   });
 }
 
-/** Returns null if the object is not a source of the policy. Throws `Misuse` if the source is malformed. */
+/**
+ * Returns null if the object is not a source of the policy. Throws `Misuse` if the source is
+ * malformed.
+ */
 function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): EditedSource | null {
   const { kind, metadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
   const name = String(metadata?.name);
@@ -180,14 +195,20 @@ function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): Ed
   );
 }
 
-/** A source that the user may not read is in neither list. `forbiddenSources` maps its name, such as `ConfigMap web`, to the error. */
+/**
+ * A source that the user may not read is in neither list. `forbiddenSources` maps its name, such as
+ * `ConfigMap web`, to the error.
+ */
 export type Comparison = {
   readonly stableContents: readonly SourceContent[];
   readonly proposedContents: readonly SourceContent[];
   readonly forbiddenSources: ReadonlyMap<string, string>;
 };
 
-/** Reads the stable revision and the live sources. `edits` replace live sources. Throws if a required source is missing. */
+/**
+ * Reads the stable revision and the live sources. `edits` replace live sources. Throws if a
+ * required source is missing.
+ */
 export async function readComparison(
   cluster: Cluster,
   policy: ReloadPolicy,
@@ -261,7 +282,10 @@ function asStored({
 /** This limit is only a fallback: the check has its own timeout. */
 const MAX_WAIT_MS = 2 * 60 * 60_000;
 
-/** Runs the policy's checker on these sources as the operator would, but with the user's rights. Returns the failure message, or null. */
+/**
+ * Runs the policy's checker on these sources as the operator would, but with the user's rights.
+ * Returns the failure message, or null.
+ */
 export async function runChecker(
   { kube }: Cluster,
   policy: ReloadPolicy,

@@ -1,4 +1,7 @@
-/** Groups the policies of a fleet by shared change, for the commands and the dashboard. The functions here are pure. */
+/**
+ * Groups the policies of a fleet by shared change, for the commands and the dashboard. The
+ * functions here are pure.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isSameChange, isUnderWay, type SharedChange } from '../../lib/model/fleet.ts';
@@ -90,7 +93,10 @@ const STATES = {
   NotReceived: 'NotReceived',
 } as const;
 
-/** The members of a stage with the same state and reason. `policy` and `why` belong to the first one. */
+/**
+ * The members of a stage with the same state and reason. `policy` and `why` belong to the first
+ * one.
+ */
 type GroupRow = {
   readonly stage: string;
   readonly state: (typeof STATES)[keyof typeof STATES];

@@ -1,13 +1,20 @@
-/** Renders the differences between two versions of ConfigMaps and Secrets, for `kubectl reload diff` and `plan`. */
+/**
+ * Renders the differences between two versions of ConfigMaps and Secrets, for `kubectl reload diff`
+ * and `plan`.
+ */
 
-// An older Node has no `util.diff`. A named import would fail before the version check can explain why.
+// An older Node has no `util.diff`. A named import would fail before the version check can explain
+// why.
 import * as util from 'node:util';
 import type { SourceFile } from '../../lib/sources/content.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Paint } from './screen.ts';
 
 const CONTEXT_LINES = 3;
-/** Longer files are not compared line by line, because the time grows with the square of the changes. */
+/**
+ * Longer files are not compared line by line, because the time grows with the square of the
+ * changes.
+ */
 const MAX_LINES = 5000;
 
 /** Anything with files, such as the content of a source. */
@@ -20,7 +27,10 @@ export type Comparable = {
   readonly isGone?: boolean;
 };
 
-/** Renders the differences by source and key. The text is empty if there are none. Secrets show only key names and sizes. */
+/**
+ * Renders the differences by source and key. The text is empty if there are none. Secrets show only
+ * key names and sizes.
+ */
 export function renderChanges(
   from: readonly Comparable[],
   to: readonly Comparable[],

@@ -13,9 +13,10 @@ const RECENT_ROLLOUTS = 5;
 export type Estimate = { readonly ms: number; readonly message: string };
 
 /**
- * Estimates the duration of a rollout: its bakes (the time for which each wave's gates must pass), plus the extra time of each wave in
- * recent successful rollouts. Waves that waited for an approval are ignored.
- * `reloads` are the policy's own, oldest first. `pods` is the number of pods, if known.
+ * Estimates the duration of a rollout: its bakes (the time for which each wave's gates must pass),
+ * plus the extra time of each wave in recent successful rollouts. Waves that waited for an approval
+ * are ignored. `reloads` are the policy's own, oldest first. `pods` is the number of pods, if
+ * known.
  */
 export function estimateRollout(
   waves: readonly Wave[],
@@ -61,7 +62,10 @@ function totalBakeMs(waves: readonly Wave[], pods: number | undefined): number {
   );
 }
 
-/** The time of each wave without its bake. A Reload does not record the bake time, so the policy's current one is used. */
+/**
+ * The time of each wave without its bake. A Reload does not record the bake time, so the policy's
+ * current one is used.
+ */
 function waveOverheads(
   waves: readonly Wave[],
   { status }: Reload,

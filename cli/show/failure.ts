@@ -4,7 +4,9 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import type { Failure } from '../cluster/failure.ts';
 
-/** The lines that follow the state of a policy. They are not cut, so that a command can be copied. */
+/**
+ * The lines that follow the state of a policy. They are not cut, so that a command can be copied.
+ */
 export function renderFailure(failure: Failure | null): readonly string[] {
   if (failure === null) return [];
   const mount = failure.mountError === null ? [] : ['', oneLine(failure.mountError)];

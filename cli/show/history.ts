@@ -6,7 +6,9 @@ import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { formatDuration, renderTable } from './screen.ts';
 
-/** Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far. */
+/**
+ * Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far.
+ */
 export function renderRollouts(
   reloads: readonly Reload[],
   { wide, now }: { readonly wide: boolean; readonly now: number },
@@ -42,7 +44,10 @@ export function withEditor(message: string, changedBy: string | undefined): stri
   return changedBy ? `${message} (edited by ${changedBy})` : message;
 }
 
-/** For a policy with `mode: Observe`: one line for each edit, newest first. `READY` counts the pods that started on that edit. */
+/**
+ * For a policy with `mode: Observe`: one line for each edit, newest first. `READY` counts the pods
+ * that started on that edit.
+ */
 export function renderObservedEdits(edits: readonly ObservedEdit[], now: number): string {
   const rows = edits.toReversed().map((edit, i) => {
     const stoppedBy = edit.wave === null ? '' : `wave ${edit.wave}`;

@@ -1,6 +1,7 @@
 /**
- * Builds the tree that `kubectl reload get` prints: the policy, its rollout, the waves, and the pods of each wave.
- * Stable is the last revision that passed all waves. The candidate is the revision that is rolling out.
+ * Builds the tree that `kubectl reload get` prints: the policy, its rollout, the waves, and the
+ * pods of each wave. Stable is the last revision that passed all waves. The candidate is the
+ * revision that is rolling out.
  */
 
 import type { Reload } from '../../crds/reload.ts';
@@ -17,7 +18,10 @@ import type { PodReport } from '../cluster/sidecar-log.ts';
 import { withEditor } from './history.ts';
 import { type Branch, type Colour, formatDuration, type Piece, progressBar } from './screen.ts';
 
-/** `reload` belongs to the current or last rollout, and is null if there is none. `pods` is a Problem if the user may not read pods. */
+/**
+ * `reload` belongs to the current or last rollout, and is null if there is none. `pods` is a
+ * Problem if the user may not read pods.
+ */
 export type PolicySnapshot = {
   readonly policy: ReloadPolicy;
   readonly reload: Reload | null;
@@ -114,7 +118,10 @@ function rolloutBranch(
   };
 }
 
-/** A gate's result in the current bake. A gate that compares errors also shows the rates of its last intervals. */
+/**
+ * A gate's result in the current bake. A gate that compares errors also shows the rates of its last
+ * intervals.
+ */
 function gateBranch({
   name,
   verdict,
@@ -130,7 +137,10 @@ function gateBranch({
   return { line, message, branches: [rateRow('canary'), rateRow('stable')] };
 }
 
-/** Returns [pods on the candidate, managed pods]. The pods' reports are counted. If a report is missing, the status gives the numbers. */
+/**
+ * Returns [pods on the candidate, managed pods]. The pods' reports are counted. If a report is
+ * missing, the status gives the numbers.
+ */
 function countOnCandidate(
   candidate: string,
   pods: readonly ObservedPod[],
@@ -167,7 +177,10 @@ function waveLine(
   ];
 }
 
-/** Maps a pod's name to the index of the wave that assigned it the candidate. Other pods are left out. */
+/**
+ * Maps a pod's name to the index of the wave that assigned it the candidate. Other pods are left
+ * out.
+ */
 function waveIndexByPod(
   pods: readonly ObservedPod[],
   { rollout, candidateRevision, waves = [] }: ReloadPolicyStatus,
@@ -175,11 +188,13 @@ function waveIndexByPod(
   const indexes = new Map<string, number>();
   for (const { name, report } of pods) {
     const assignment = report instanceof Problem ? null : report?.assignment;
-    // An attempt starts with the rollout's number, as in `7.1`. A pod that starts during the rollout may get stable in the same attempt.
+    // An attempt starts with the rollout's number, as in `7.1`. A pod that starts during the
+    // rollout may get stable in the same attempt.
     if (!assignment?.attempt.startsWith(`${rollout}.`) || assignment.revision !== candidateRevision)
       continue;
     const index = waves.findLastIndex(({ openTime }) => Date.parse(openTime) <= assignment.at);
-    // A node's clock may be behind the operator's, so the assignment may seem older than the first wave.
+    // A node's clock may be behind the operator's, so the assignment may seem older than the first
+    // wave.
     indexes.set(name, Math.max(0, index));
   }
   return indexes;
@@ -231,7 +246,8 @@ export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodSt
 function describeWithoutReadiness(pod: ObservedPod, status: ReloadPolicyStatus): PodState {
   const { name, managed, ready, failure, report } = pod;
   if (!managed) return { mark: ['yellow', '!'], state: 'not protected' };
-  // `status.failedPods` lists the pods that refused or failed. It is the only source if the pod's log was not read.
+  // `status.failedPods` lists the pods that refused or failed. It is the only source if the pod's
+  // log was not read.
   const failedPod = status.failedPods?.find((it) => it.name === name);
   // A crash shows in the pod before the operator has judged it.
   if (failedPod?.failing || failure)
@@ -263,7 +279,10 @@ function describeReport(report: PodReport, ready: boolean): PodState {
   };
 }
 
-/** The pod's refusal in the current rollout, or in the last rollout if that one failed. The wording equals the operator's. */
+/**
+ * The pod's refusal in the current rollout, or in the last rollout if that one failed. The wording
+ * equals the operator's.
+ */
 function currentRefusal(
   { refused, running }: PodReport,
   { rollout = 0, outcome }: ReloadPolicyStatus,

@@ -11,7 +11,10 @@ export type Paint = (colour: Colour, text: string) => string;
 export const plain: Paint = (_, text) => text;
 export const coloured: Paint = (colour, text) => styleText(colour, text, { validateStream: false });
 
-/** The output device. If it is not a terminal, `columns` and `rows` are null, and `paint` adds no colour. */
+/**
+ * The output device. If it is not a terminal, `columns` and `rows` are null, and `paint` adds no
+ * colour.
+ */
 export type Screen = {
   readonly columns: number | null;
   readonly rows: number | null;
@@ -41,8 +44,9 @@ export function createLineWriter(write: Draw): Draw {
 }
 
 /**
- * Draws each text over the previous one. The caller must cut lines to the terminal's width, because wrapped lines are not counted. A text
- * is cut to `rows` - 1 lines, because lines that have scrolled away cannot be redrawn.
+ * Draws each text over the previous one. The caller must cut lines to the terminal's width, because
+ * wrapped lines are not counted. A text is cut to `rows` - 1 lines, because lines that have
+ * scrolled away cannot be redrawn.
  */
 export function createRedrawer(write: Draw, rows: number): Draw {
   let drawnLineCount = 0;
@@ -93,7 +97,10 @@ const UNITS = [
   ['s', 1000],
 ] as const;
 
-/** Formats a duration as kubectl does: `42s`, `10m`, `3h`, `12d`. A negative duration, from clock skew, is `0s`. */
+/**
+ * Formats a duration as kubectl does: `42s`, `10m`, `3h`, `12d`. A negative duration, from clock
+ * skew, is `0s`.
+ */
 export function formatDuration(ms: number): string {
   // A unit above seconds is used from 2 on: 90 seconds are `90s`, and 120 seconds are `2m`.
   const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? [
@@ -125,7 +132,10 @@ export function renderTree(root: Branch, options: RenderOptions): string {
     .join('');
 }
 
-/** Returns the lines of a branch and of its children. `firstPrefix` begins its own line, and `prefix` begins all other lines. */
+/**
+ * Returns the lines of a branch and of its children. `firstPrefix` begins its own line, and
+ * `prefix` begins all other lines.
+ */
 function renderBranch(
   { line, message, branches = [] }: Branch,
   firstPrefix: string,

@@ -4,8 +4,9 @@ import { KubeError, sayNetworkError } from '../../lib/kube/errors.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 /**
- * The result of a command. Exit codes: 0 done; 1 failed or refused; 2 the files or the command line are wrong; 3 done, but nothing checks
- * that the apps load an edit. Only `wait` uses 4 to 6. Each entry of `stderr` is one message.
+ * The result of a command. Exit codes: 0 done; 1 failed or refused; 2 the files or the command line
+ * are wrong; 3 done, but nothing checks that the apps load an edit. Only `wait` uses 4 to 6. Each
+ * entry of `stderr` is one message.
  */
 export type Outcome = {
   readonly exitCode: 0 | 1 | 2 | 3 | 4 | 5 | 6;
@@ -32,7 +33,10 @@ export function misused(message: string | readonly string[]): Outcome {
   return refused(message, 2);
 }
 
-/** The command line is wrong, or a file that it names. The command prints the message and exits with 2. */
+/**
+ * The command line is wrong, or a file that it names. The command prints the message and exits with
+ * 2.
+ */
 export class Misuse extends Error {}
 
 /** For `.catch`, where a command goes on after an error and shows it to the user. */

@@ -1,4 +1,7 @@
-/** Schemas of an ExternalConfig: `spec.from` for each kind of server, and `spec.refreshOn` for each broker that announces changes. */
+/**
+ * Schemas of an ExternalConfig: `spec.from` for each kind of server, and `spec.refreshOn` for each
+ * broker that announces changes.
+ */
 
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../access.ts';
@@ -118,7 +121,9 @@ export const Model = z.object({
     .describe("The path of the object relative to the version's directory, such as 1/model.onnx."),
 });
 
-/** The fields that all kinds of buckets share. `ownFields` has the additional fields of one kind. */
+/**
+ * The fields that all kinds of buckets share. `ownFields` has the additional fields of one kind.
+ */
 function objectFields<OwnFields extends z.ZodRawShape, Credentials extends z.ZodType>(
   ownFields: OwnFields,
   signedWith: Credentials,
@@ -138,7 +143,10 @@ function objectFields<OwnFields extends z.ZodRawShape, Credentials extends z.Zod
   });
 }
 
-/** The message filter of webhooks and brokers. It searches the raw text, so it also finds an S3 event inside an SNS message. */
+/**
+ * The message filter of webhooks and brokers. It searches the raw text, so it also finds an S3
+ * event inside an SNS message.
+ */
 export const contains = z
   .string()
   .min(1)
@@ -287,7 +295,10 @@ const mlflow = {
   }),
 };
 
-/** `spec.from.<kind>`: the servers that config is copied from. external/presets/ has the code for each. */
+/**
+ * `spec.from.<kind>`: the servers that config is copied from. external/presets/ has the code for
+ * each.
+ */
 export const SERVERS = {
   http,
   consul,
@@ -360,5 +371,8 @@ const sqs = {
   }),
 };
 
-/** `spec.refreshOn[].<kind>`: the brokers whose messages start a refresh. external/events/ has the code for each. */
+/**
+ * `spec.refreshOn[].<kind>`: the brokers whose messages start a refresh. external/events/ has the
+ * code for each.
+ */
 export const BROKERS = { kafka, rabbitmq, sqs } as const;

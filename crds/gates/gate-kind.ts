@@ -4,17 +4,23 @@ import { DNS_LABEL } from '../names.ts';
 import { mapOf, matches, ruled } from '../rule.ts';
 
 /**
- * A gate is a check that must pass before a rollout reaches more pods. This type defines a kind of gate for the API and the docs.
- * The code that measures the gate is in lib/gates/.
+ * A gate is a check that must pass before a rollout reaches more pods. This type defines a kind of
+ * gate for the API and the docs. The code that measures the gate is in lib/gates/.
  */
 export type GateKind<Schema extends z.ZodType, Entry> = {
   /** `spec.gates.<kind>`. */
   readonly schema: Schema;
   /** The number of gates of this kind that a policy may have. */
   readonly maxGates: number;
-  /** True: each entry has a `name`, unique in the policy. False: the gate is named after its kind. Add that name to `RESERVED_GATE_NAMES`. */
+  /**
+   * True: each entry has a `name`, unique in the policy. False: the gate is named after its kind.
+   * Add that name to `RESERVED_GATE_NAMES`.
+   */
   readonly isNamed: boolean;
-  /** Returns the gates in `spec.gates.<kind>` as a list, also for a kind with only one gate. `otherNames`: those of the policy's named gates. */
+  /**
+   * Returns the gates in `spec.gates.<kind>` as a list, also for a kind with only one gate.
+   * `otherNames`: those of the policy's named gates.
+   */
   readonly entries: (spec: z.output<Schema>, otherNames: readonly string[]) => readonly Entry[];
   /** The spec for a policy without the field. Absent if the kind is off by default. */
   readonly byDefault?: z.output<Schema>;
@@ -25,7 +31,10 @@ type GateDescription<Entry> = {
   readonly describe: string;
   /** The gate's paragraph in docs/guides/reloadpolicy.md. */
   readonly docs: string;
-  /** The keys of Secrets and ConfigMaps that this gate needs. They are mounted only into the sidecars. */
+  /**
+   * The keys of Secrets and ConfigMaps that this gate needs. They are mounted only into the
+   * sidecars.
+   */
   readonly mounts?: (entry: Entry) => readonly MountedKey[];
 };
 

@@ -1,5 +1,6 @@
 // The schema of `spec.gates`: the checks that must pass before a rollout reaches more pods.
-// Readiness is always checked. The other kinds are "measured": the operator sends a request or runs a Job for them.
+// Readiness is always checked. The other kinds are "measured": the operator sends a request or runs
+// a Job for them.
 
 import { z } from 'zod';
 import { fieldsOfKinds, type Rule, ruled } from '../rule.ts';

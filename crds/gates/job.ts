@@ -2,7 +2,10 @@ import { z } from 'zod';
 import { durationField } from '../duration.ts';
 import { oneOf } from './gate-kind.ts';
 
-/** Keeps the field as the user wrote it. The API server validates it later, when the operator creates the Job. */
+/**
+ * Keeps the field as the user wrote it. The API server validates it later, when the operator
+ * creates the Job.
+ */
 const unvalidatedObject = () =>
   z.looseObject({}).meta({ 'x-kubernetes-preserve-unknown-fields': true });
 

@@ -1,4 +1,5 @@
-// The schema of `spec.handle`: how the app in a pod gets new config. Either the pod is replaced (`restart`), or a sidecar reloads the app.
+// The schema of `spec.handle`: how the app in a pod gets new config. Either the pod is replaced
+// (`restart`), or a sidecar reloads the app.
 
 import { z } from 'zod';
 import { keysOf, type MountedKey } from '../access.ts';
@@ -207,13 +208,18 @@ export const Handle = ruled(
 
 type HandleSpec = z.output<typeof Handle>;
 
-/** Returns the handle as the operator sends it to a sidecar, without `verify`. Throws for `restart`. */
+/**
+ * Returns the handle as the operator sends it to a sidecar, without `verify`. Throws for `restart`.
+ */
 export function handleToWire(handle: HandleSpec): { readonly kind: HandleName } {
   const { name, kind, spec } = findChosenKind(handle);
   return { ...kind.toWire(spec), kind: name };
 }
 
-/** Returns the keys of the logins and CAs that the sidecar needs to reload the app and to verify the reload. */
+/**
+ * Returns the keys of the logins and CAs that the sidecar needs to reload the app and to verify the
+ * reload.
+ */
 export function handleKeys(handle: HandleSpec): readonly MountedKey[] {
   if (handle.restart !== undefined) return [];
   const { kind, spec } = findChosenKind(handle);
@@ -228,7 +234,10 @@ export function writtenVolume(handle: HandleSpec): string | null {
   return kind.writes?.(spec) ?? null;
 }
 
-/** Returns the process that the sidecar signals, with the name of the handle. Null if the handle sends no signal. */
+/**
+ * Returns the process that the sidecar signals, with the name of the handle. Null if the handle
+ * sends no signal.
+ */
 export function signalTarget(
   handle: HandleSpec,
 ): (Target & { readonly handle: HandleName }) | null {
@@ -237,7 +246,10 @@ export function signalTarget(
   return kind.target === undefined ? null : { ...kind.target(spec), handle: name };
 }
 
-/** Returns the kind of the handle, and its name in `spec.handle`. Null for `restart`, which needs no sidecar. */
+/**
+ * Returns the kind of the handle, and its name in `spec.handle`. Null for `restart`, which needs no
+ * sidecar.
+ */
 export function handleKindIn(
   handle: HandleSpec,
 ): { readonly name: HandleName; readonly kind: AnyKind } | null {

@@ -1,4 +1,5 @@
-// The schema of `spec.handle.model`: the sidecar makes an ML model server load a new version of a model, and then switch to it.
+// The schema of `spec.handle.model`: the sidecar makes an ML model server load a new version of a
+// model, and then switch to it.
 
 import { z } from 'zod';
 import { accessToWire, keysOf, SERVER_NAMES, signingKeys } from '../access.ts';

@@ -28,7 +28,10 @@ const DENIED: HttpAnswer = {
   body: '<ErrorResponse><Error><Code>AccessDenied</Code><Message>token-of-reader</Message></Error></ErrorResponse>',
 };
 
-/** The namespace shop with the ServiceAccount reader, and an STS that gives these answers and then GRANTED. */
+/**
+ * The namespace shop with the ServiceAccount reader, and an STS that gives these answers and then
+ * GRANTED.
+ */
 function aCluster(answers: HttpAnswer[] = []) {
   const shop = aShop();
   const annotate = (annotations: object) =>

@@ -1,6 +1,7 @@
 /**
- * Gets the credentials of an AWS role for a ServiceAccount of the ExternalConfig's namespace: a TokenRequest, and then
- * AssumeRoleWithWebIdentity at AWS STS. The SDK's default providers are never used: they would find the identity of our own pod or node.
+ * Gets the credentials of an AWS role for a ServiceAccount of the ExternalConfig's namespace: a
+ * TokenRequest, and then AssumeRoleWithWebIdentity at AWS STS. The SDK's default providers are
+ * never used: they would find the identity of our own pod or node.
  */
 
 import type { V1ObjectMeta, V1TokenRequestStatus } from '@kubernetes/client-node';
@@ -14,7 +15,10 @@ import { SEND_TO } from '../../lib/kube/secret-keys.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { type Refused, RefusedError, type Role, refused } from '../presets/preset.ts';
 
-/** Returns the access key's id, its secret, and the session token. `origin` is the server that they are for. Throws if the API server fails. */
+/**
+ * Returns the access key's id, its secret, and the session token. `origin` is the server that they
+ * are for. Throws if the API server fails.
+ */
 export type AssumeRole = (
   role: Role,
   origin: string,
@@ -44,7 +48,10 @@ const TOKEN_LIFETIME_S = 600;
  * the token to an S3 bucket named `sts`, which anybody could own.
  */
 const AWS_REGION = /^[a-z]{2,4}(-[a-z]+)+-[0-9]{1,2}$/;
-/** Credentials are valid for an hour. They are renewed long before, so that a clock that is off does no harm. */
+/**
+ * Credentials are valid for an hour. They are renewed long before, so that a clock that is off does
+ * no harm.
+ */
 const CREDENTIALS_CACHE_MS = 30 * 60_000;
 const STS_TIMEOUT_MS = 10_000;
 const MAX_ANSWER_BYTES = 64 * 1024;

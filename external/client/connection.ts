@@ -11,7 +11,10 @@ import {
   TOO_SLOW,
 } from '../../lib/http/http-client.ts';
 
-/** Returns the socket options for a protocol other than HTTP. The same rules for addresses apply. Throws if the address is not allowed. */
+/**
+ * Returns the socket options for a protocol other than HTTP. The same rules for addresses apply.
+ * Throws if the address is not allowed.
+ */
 export function toSocketAddress(
   { origin, servername, mayAsk = isAllowedAddress }: Destination,
   tls: HttpRequest['tls'],

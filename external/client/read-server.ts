@@ -1,4 +1,7 @@
-/** Sends one request to the server of an ExternalConfig. A failure of the server is returned as `Refused`, with a reason for the status. */
+/**
+ * Sends one request to the server of an ExternalConfig. A failure of the server is returned as
+ * `Refused`, with a reason for the status.
+ */
 
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
@@ -42,13 +45,19 @@ export type ReadDependencies = {
   readonly fits?: Reservation['fits'];
 };
 
-/** The bytes of all answers that are in memory at once. Without a limit, 2 MiB for each of a thousand ExternalConfigs would crash the program. */
+/**
+ * The bytes of all answers that are in memory at once. Without a limit, 2 MiB for each of a
+ * thousand ExternalConfigs would crash the program.
+ */
 const BYTES_IN_MEMORY = { perNamespace: 8 << 20, total: 32 << 20 };
 /** The first bytes of each answer do not count. Most answers are smaller than this. */
 const UNCOUNTED_BYTES = 64 * 1024;
 export const OVER_BUDGET = 'too many reads are in progress';
 
-/** Returns a function that reserves memory for one poll or one listener. The reservation counts bytes. */
+/**
+ * Returns a function that reserves memory for one poll or one listener. The reservation counts
+ * bytes.
+ */
 export function createMemoryBudget(): (namespace: string) => Reservation {
   const limiter = createLimiter(BYTES_IN_MEMORY);
   return (namespace) => {
@@ -67,7 +76,10 @@ export const UNEXPECTED_NOT_MODIFIED = refused(
   'the server answered that nothing has changed, but the request was not conditional',
 );
 
-/** Finds a server's address and credentials. It uses only the Secrets and ServiceAccounts of this namespace. */
+/**
+ * Finds a server's address and credentials. It uses only the Secrets and ServiceAccounts of this
+ * namespace.
+ */
 export async function resolveServer(
   server: ServerAccess,
   namespace: string,
@@ -89,7 +101,10 @@ export async function resolveServer(
   return 'reason' in login ? login : { url, credentials: { ...credentials, login }, located };
 }
 
-/** Reads from a server once. `since` marks the last content, such as an ETag. Null asks for the whole content. */
+/**
+ * Reads from a server once. `since` marks the last content, such as an ETag. Null asks for the
+ * whole content.
+ */
 export async function readServer(
   server: Server,
   since: string | null,
@@ -180,7 +195,10 @@ function keepFirstValues(headers: IncomingHttpHeaders): IncomingHttpHeaders {
 
 export type Credentials = { readonly login: readonly string[]; readonly tls: HttpRequest['tls'] };
 
-/** Reads the client certificate, the login and the CA. A Secret is used only if its annotation allows this `origin`. */
+/**
+ * Reads the client certificate, the login and the CA. A Secret is used only if its annotation
+ * allows this `origin`.
+ */
 async function readCredentials(
   server: ServerAccess,
   origin: string,
@@ -278,7 +296,10 @@ function refuseUnanswered(answer: Unanswered, { host }: URL): Refused {
   }
 }
 
-/** These codes mean that the server is down. Other codes, such as TLS errors, may come from the settings of one ExternalConfig. */
+/**
+ * These codes mean that the server is down. Other codes, such as TLS errors, may come from the
+ * settings of one ExternalConfig.
+ */
 const SERVER_DOWN_CODES = [
   'ECONNREFUSED',
   'EHOSTUNREACH',

@@ -31,7 +31,10 @@ export function createCircuitBreaker() {
       outage.waiting.add(key);
       return outage.result;
     },
-    /** Records the result of a poll. If the server answers again, returns the keys that were waiting. */
+    /**
+     * Records the result of a poll. If the server answers again, returns the keys that were
+     * waiting.
+     */
     record: (
       server: string,
       key: string,
@@ -70,7 +73,10 @@ export function createCircuitBreaker() {
     outages.set(server, { pollingKey: nextToPoll, result, waiting });
   }
 
-  /** Forgets an ExternalConfig that was deleted or changed. If it was the one that polled, another one takes over. */
+  /**
+   * Forgets an ExternalConfig that was deleted or changed. If it was the one that polled, another
+   * one takes over.
+   */
   function leave(key: string): void {
     for (const [server, { pollingKey, waiting }] of outages) {
       waiting.delete(key);

@@ -1,7 +1,8 @@
 /**
  * Schedules the polls that copy config from external servers into ConfigMaps and Secrets.
  * A key is the `namespace/name` of an ExternalConfig.
- * Some servers support a long poll: the request names the last version (`since`), and the server answers when there is a newer one.
+ * Some servers support a long poll: the request names the last version (`since`), and the server
+ * answers when there is a newer one.
  */
 
 import { millis } from '../../crds/duration.ts';
@@ -53,7 +54,10 @@ const RECOVERY_SPREAD_MS = 5_000;
 /** The maximum number of concurrent polls. A long poll needs little more than a socket. */
 export const MAX_CONCURRENT_POLLS = 1_000;
 const MAX_POLLS_PER_NAMESPACE = 100;
-/** A long poll holds its worker for a minute. Only 80 % of the workers may wait: the rest is for new ExternalConfigs and webhooks. */
+/**
+ * A long poll holds its worker for a minute. Only 80 % of the workers may wait: the rest is for new
+ * ExternalConfigs and webhooks.
+ */
 const LONG_POLLS = {
   perNamespace: 0.8 * MAX_POLLS_PER_NAMESPACE,
   total: 0.8 * MAX_CONCURRENT_POLLS,
@@ -102,7 +106,10 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     },
   };
 
-  /** Polls once, unless the circuit breaker knows that the server is down. Then it schedules the next poll, and writes the status. */
+  /**
+   * Polls once, unless the circuit breaker knows that the server is down. Then it schedules the
+   * next poll, and writes the status.
+   */
   async function pollAndReschedule(key: string): Promise<void> {
     const config = configs(key);
     // A poll during the deletion would create the ConfigMap again.

@@ -1,6 +1,6 @@
 /**
- * One poll of an ExternalConfig, and the status after it. An ExternalConfig names config on a server outside Kubernetes.
- * Its target is the ConfigMap or Secret that gets the server's content.
+ * One poll of an ExternalConfig, and the status after it. An ExternalConfig names config on a
+ * server outside Kubernetes. Its target is the ConfigMap or Secret that gets the server's content.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -29,12 +29,18 @@ export type PollDependencies = ReadDependencies & {
   readonly inWriteSlot?: InTurn;
 };
 
-/** The state after a successful poll. The next poll asks only for changes, unless the ConfigMap or the spec has changed. */
+/**
+ * The state after a successful poll. The next poll asks only for changes, unless the ConfigMap or
+ * the spec has changed.
+ */
 export type LastPoll = {
   /** Undefined: there is no ConfigMap yet. */
   readonly resourceVersion: string | undefined;
   readonly generation: number | undefined;
-  /** The server's marker for the last content, such as an ETag. Null: the next poll reads the whole content. */
+  /**
+   * The server's marker for the last content, such as an ETag. Null: the next poll reads the whole
+   * content.
+   */
   readonly since: string | null;
 };
 
@@ -48,7 +54,10 @@ export type Copied = {
   readonly restMs: number;
 };
 
-/** The next poll must follow at once: the content is not read yet, or another writer changed the target first. */
+/**
+ * The next poll must follow at once: the content is not read yet, or another writer changed the
+ * target first.
+ */
 export type Again = { readonly kind: 'again'; readonly lastPoll: LastPoll };
 
 /** Asks the server once, and writes the ConfigMap or Secret if the content has changed. */
@@ -113,7 +122,8 @@ async function copyOnce(
   const inWriteSlot: InTurn = dependencies.inWriteSlot ?? pLimit(1);
   const written = await inWriteSlot(async () => {
     const before = await dependencies.kube.get<Target>(path);
-    // Do not write if the target changed during the request. Another replica may have written newer content.
+    // Do not write if the target changed during the request. Another replica may have written newer
+    // content.
     return before?.metadata.resourceVersion === target?.resourceVersion
       ? await writeTarget(dependencies.kube, config, before, content)
       : null;
@@ -142,7 +152,8 @@ function withSafeLabels(
   { data, version, changedBy, isEtag }: Content,
   config: ExternalConfig,
 ): Content {
-  // An ETag may be a digest of the Secret. Anybody who can read the status could test passwords against it.
+  // An ETag may be a digest of the Secret. Anybody who can read the status could test passwords
+  // against it.
   const mayShowVersion = !isEtag || config.spec.to.secret === undefined;
   return {
     data,
@@ -169,7 +180,10 @@ function explainKubeError(error: KubeError, config: ExternalConfig): Again | Ref
   );
 }
 
-/** Returns null if the target does not exist. Only two fields are kept: a thousand polls may wait, and metadata may take megabytes. */
+/**
+ * Returns null if the target does not exist. Only two fields are kept: a thousand polls may wait,
+ * and metadata may take megabytes.
+ */
 async function readTargetVersion(
   path: string,
   config: ExternalConfig,

@@ -22,7 +22,10 @@ export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConf
   return { isSecret, kind, name, label: `${kind} ${name}`, collectionPath, path };
 }
 
-/** Creates the object, or replaces all its content. Returns its resourceVersion, and whether anything was written. */
+/**
+ * Creates the object, or replaces all its content. Returns its resourceVersion, and whether
+ * anything was written.
+ */
 export async function writeTarget(
   kube: Pick<Kube, 'create' | 'replace'>,
   config: ExternalConfig,

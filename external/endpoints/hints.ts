@@ -1,6 +1,7 @@
 /**
- * The endpoint for webhooks. A webhook is only a hint that the server of an ExternalConfig has changed, and starts a poll.
- * If the ExternalConfig sets `contains`, only a body with that text starts a poll.
+ * The endpoint for webhooks. A webhook is only a hint that the server of an ExternalConfig has
+ * changed, and starts a poll. If the ExternalConfig sets `contains`, only a body with that text
+ * starts a poll.
  */
 
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
@@ -31,12 +32,18 @@ type WebhookCheck = {
   isFound: boolean;
 };
 
-/** The key in a webhook's Secret. The name is fixed, so that this endpoint cannot be used to guess the values of other Secrets. */
+/**
+ * The key in a webhook's Secret. The name is fixed, so that this endpoint cannot be used to guess
+ * the values of other Secrets.
+ */
 const HINT_KEY = 'webhookSecret';
 /** A Secret is cached for this long. */
 const SECRET_CACHE_MS = 5_000;
 const MAX_SECRETS = 1_000;
-/** The body is searched in pieces that overlap by the longest `contains`: 256 characters, each up to 12 bytes when URL-encoded. */
+/**
+ * The body is searched in pieces that overlap by the longest `contains`: 256 characters, each up to
+ * 12 bytes when URL-encoded.
+ */
 const OVERLAP_BYTES = 256 * 12;
 const SHA256_BLOCK_BYTES = 64;
 const UNSIGNED: Reply = [
@@ -45,8 +52,9 @@ const UNSIGNED: Reply = [
 ];
 
 /**
- * `POST /refresh/NAMESPACE/NAME` starts a poll. The request needs a signature in the format of GitHub, Gitea or MLflow.
- * The body is only searched for `contains`. So a lost, repeated or forged request changes only the time of a poll.
+ * `POST /refresh/NAMESPACE/NAME` starts a poll. The request needs a signature in the format of
+ * GitHub, Gitea or MLflow. The body is only searched for `contains`. So a lost, repeated or forged
+ * request changes only the time of a poll.
  */
 export async function serveHints({
   port,
@@ -61,7 +69,8 @@ export async function serveHints({
     const signature = signatureIn(request.headers);
     const config = configs(key);
     if (request.method !== 'POST' || signature === null || config === undefined) return UNSIGNED;
-    // One check for each webhook of the ExternalConfig. The body is streamed through all of them, and never kept whole.
+    // One check for each webhook of the ExternalConfig. The body is streamed through all of them,
+    // and never kept whole.
     const checks: WebhookCheck[] = [];
     const webhooks = (config.spec.refreshOn ?? []).flatMap(({ webhook }) => webhook ?? []);
     for (const { secret, contains = '' } of webhooks) {

@@ -1,4 +1,7 @@
-/** The relay publishes the operator's notifications about rollouts to Kafka, RabbitMQ or SQS. A receiver is one configured destination. */
+/**
+ * The relay publishes the operator's notifications about rollouts to Kafka, RabbitMQ or SQS. A
+ * receiver is one configured destination.
+ */
 
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -153,7 +156,9 @@ const Broker = z
     `needs exactly one of ${Object.keys(BROKER_KINDS).join(', ')}`,
   );
 
-/** Parses `{"bus": {"kafka": {"address": …, "topic": …}}}`. Throws an error that says what is wrong. */
+/**
+ * Parses `{"bus": {"kafka": {"address": …, "topic": …}}}`. Throws an error that says what is wrong.
+ */
 export function parseBrokers(json: string): Brokers {
   const receivers = Object.entries(parseJsonFlag(z.record(z.string(), Broker), json));
   return new Map(

@@ -1,6 +1,7 @@
 /**
- * The worker thread that runs the Kafka and RabbitMQ libraries. A job listens to a broker, or publishes one message.
- * Each job has its own port, on which it sends reports to the main thread (broker-worker.ts).
+ * The worker thread that runs the Kafka and RabbitMQ libraries. A job listens to a broker, or
+ * publishes one message. Each job has its own port, on which it sends reports to the main thread
+ * (broker-worker.ts).
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';

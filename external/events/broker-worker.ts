@@ -1,6 +1,7 @@
 /**
- * Runs the libraries for Kafka and RabbitMQ in a worker thread. A hostile broker can make them throw outside of any promise, fill the heap, or loop for ever.
- * That may end the thread, but not the program. broker-thread.ts is the other side.
+ * Runs the libraries for Kafka and RabbitMQ in a worker thread. A hostile broker can make them
+ * throw outside of any promise, fill the heap, or loop for ever. That may end the thread, but not
+ * the program. broker-thread.ts is the other side.
  */
 
 import { ADDRCONFIG } from 'node:dns';
@@ -25,14 +26,18 @@ const MAX_HEAP_MB = 96;
 /** The watchdog's interval. A thread that is unresponsive or idle for this long is stopped. */
 const CHECK_MS = 60_000;
 
-/** All jobs share one thread, which starts with the first job. If the thread ends, all its jobs throw, and the next job starts a new one. */
+/**
+ * All jobs share one thread, which starts with the first job. If the thread ends, all its jobs
+ * throw, and the next job starts a new one.
+ */
 export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
   let thread: Thread | null = null;
   return async (job, { login, findAddress, onMessage = () => {}, fits = () => true, signal }) => {
     signal.throwIfAborted();
     if (thread === null || thread.hasEnded) thread = startThread(checkMs);
     const { worker, jobs } = thread;
-    // Each job has its own channel. The thread sends reports on it, and gets the answers to `locate`.
+    // Each job has its own channel. The thread sends reports on it, and gets the answers to
+    // `locate`.
     const { port1: port, port2: workerPort } = new MessageChannel();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     // Both threads share this counter. The worker drops messages while too many are unread.

@@ -1,7 +1,8 @@
 /**
  * The kinds of message brokers: Kafka, RabbitMQ and Amazon SQS. Each kind has two uses.
- * `open` listens for messages, which start a poll of an ExternalConfig. `publisher` sends notifications about rollouts.
- * The clients for Kafka and RabbitMQ run in a worker thread, which `runJob` reaches.
+ * `open` listens for messages, which start a poll of an ExternalConfig. `publisher` sends
+ * notifications about rollouts. The clients for Kafka and RabbitMQ run in a worker thread, which
+ * `runJob` reaches.
  */
 
 import { z } from 'zod';
@@ -31,7 +32,10 @@ export const kafka: EventKind<typeof BROKERS.kafka.schema> = {
     .transform((topic) => publishInThread({ kafka: topic })),
 };
 
-/** The listener has its own temporary queue. So it takes no messages from other consumers, and none pile up while it is disconnected. */
+/**
+ * The listener has its own temporary queue. So it takes no messages from other consumers, and none
+ * pile up while it is disconnected.
+ */
 export const rabbitmq: EventKind<typeof BROKERS.rabbitmq.schema> = {
   open: ({ address, login, ca, vhost, exchange, routingKey }) => ({
     address,
@@ -60,7 +64,10 @@ const ReceiveResponse = z.object({
 });
 const SendResponse = z.object({ MessageId: z.string() });
 const ErrorResponse = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
-/** These errors concern only one message. InvalidParameterValue is the answer to a message that is too long for the queue. */
+/**
+ * These errors concern only one message. InvalidParameterValue is the answer to a message that is
+ * too long for the queue.
+ */
 const MESSAGE_ERRORS = /(^|[#.])(InvalidMessageContents|InvalidParameterValue(Exception)?)$/;
 
 /** Amazon SQS speaks HTTP, so it needs no client library and no worker thread. */
@@ -171,7 +178,10 @@ async function signRequest(spec: Queue, login: readonly string[], action: string
   return { path: '/', headers: await sign(new URL('/', spec.queue), signing), body };
 }
 
-/** The kinds of brokers. A new one needs its code in this folder, an entry here, and its fields in crds/external/servers.ts. */
+/**
+ * The kinds of brokers. A new one needs its code in this folder, an entry here, and its fields in
+ * crds/external/servers.ts.
+ */
 export const BROKER_KINDS = { kafka, rabbitmq, sqs } as const satisfies Record<
   keyof typeof BROKERS,
   unknown

@@ -1,6 +1,6 @@
 /**
- * The types for message brokers. A broker has two uses: its messages start a poll of an ExternalConfig (listening), and it gets
- * notifications about rollouts (publishing).
+ * The types for message brokers. A broker has two uses: its messages start a poll of an
+ * ExternalConfig (listening), and it gets notifications about rollouts (publishing).
  */
 
 import { setTimeout } from 'node:timers/promises';
@@ -12,7 +12,10 @@ import type { HttpAnswer, HttpRequest } from '../../lib/http/http-client.ts';
 import type { SocketAddress } from '../client/connection.ts';
 import type { ReadResult, Server, ServerAccess } from '../presets/preset.ts';
 
-/** A kind of broker whose messages start a poll, such as Kafka. Each kind has an entry in brokers.ts. */
+/**
+ * A kind of broker whose messages start a poll, such as Kafka. Each kind has an entry in
+ * brokers.ts.
+ */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {
   /** Takes an entry of `spec.refreshOn`. Nothing connects until `listen` is called. */
   readonly open: (spec: z.output<Schema>) => ServerAccess & {
@@ -24,7 +27,10 @@ export type EventKind<Schema extends z.ZodType = z.ZodType> = {
 };
 
 export type Publisher = {
-  /** The keys of the receiver's Secret that make the login, in the order in which `publish` gets their values. */
+  /**
+   * The keys of the receiver's Secret that make the login, in the order in which `publish` gets
+   * their values.
+   */
   readonly loginKeys: readonly string[];
   /** Resolves when the broker has confirmed the message. Throws otherwise. */
   readonly publish: (message: OutgoingMessage, context: PublishContext) => Promise<void>;
@@ -62,7 +68,10 @@ export type ListenContext = {
   readonly runJob: RunJob;
   /** Sends one HTTP request. */
   readonly read: (server: Server, since: string | null) => Promise<ReadResult>;
-  /** Reports a message. Null means that its content is unknown, or that earlier messages may have been missed. */
+  /**
+   * Reports a message. Null means that its content is unknown, or that earlier messages may have
+   * been missed.
+   */
   readonly onMessage: (message: string | null) => void;
   readonly signal: AbortSignal;
 };
@@ -70,12 +79,16 @@ export type ListenContext = {
 /** The limit for one message. A larger one ends the connection, and the reconnect starts a poll. */
 export const MAX_BYTES = 512 * 1024;
 
-/** Waits between two requests, or until the signal aborts. Otherwise a server that always answers at once would cause a busy loop. */
+/**
+ * Waits between two requests, or until the signal aborts. Otherwise a server that always answers at
+ * once would cause a busy loop.
+ */
 export async function pause(signal: AbortSignal, ms = 1_000): Promise<void> {
   await setTimeout(ms, undefined, { signal }).catch(() => {});
 }
 
-// The types below are the protocol between the program and the worker thread that runs the clients for Kafka and RabbitMQ.
+// The types below are the protocol between the program and the worker thread that runs the clients
+// for Kafka and RabbitMQ.
 
 /** A message about a rollout. `headers` has its id and its signature. */
 export type OutgoingMessage = {

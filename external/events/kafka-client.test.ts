@@ -197,7 +197,10 @@ test('if the library throws outside of any promise, only that listener ends', as
   assert.equal(await Promise.race([other, setImmediate('listens')]), 'listens');
 });
 
-/** The second record has a value of the length -7, which leads the library back to the end of the first record. */
+/**
+ * The second record has a value of the length -7, which leads the library back to the end of the
+ * first record.
+ */
 const ENDLESS = aForgedBatch(0, 2 ** 31 - 1, Buffer.of(0, 0, 0, 0, 1, 1, 0, 0, 0, 0, 0, 1, 13));
 
 test('a batch that fills the heap stops the thread, and the next listener gets a new one', async (t) => {

@@ -1,7 +1,8 @@
 /**
- * Listens and publishes to Kafka with @platformatic/kafka. This code runs in a worker thread, and a job is one listener or one message.
- * The library's Consumer and Producer connect wherever a broker sends them, but each address must pass our check (`context.locate`).
- * So this file uses the layer below them: connections and requests, in the oldest versions that Kafka 4 takes.
+ * Listens and publishes to Kafka with @platformatic/kafka. This code runs in a worker thread, and a
+ * job is one listener or one message. The library's Consumer and Producer connect wherever a broker
+ * sends them, but each address must pass our check (`context.locate`). So this file uses the layer
+ * below them: connections and requests, in the oldest versions that Kafka 4 takes.
  */
 
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
@@ -72,7 +73,8 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
       await pause(signal);
     }
   });
-  // Partitions without a leader are skipped. When one of them gets a leader, the listener must start again.
+  // Partitions without a leader are skipped. When one of them gets a leader, the listener must
+  // start again.
   const watchLeaders = async () => {
     while ((await findLeaders(bootstrapBroker, spec)).leaderless >= leaderless) await pause(signal);
     throw new Error(`a partition of the topic ${topic} has a leader again: connecting to it`);
@@ -152,7 +154,9 @@ export async function openBroker(
   return broker;
 }
 
-/** Kafka's own limit. The server chooses the number, and a million rounds take a second of our CPU. */
+/**
+ * Kafka's own limit. The server chooses the number, and a million rounds take a second of our CPU.
+ */
 const MAX_SCRAM_ROUNDS = 16_384;
 
 function saslOptions(
@@ -317,7 +321,10 @@ function explain(
     : (ERRORS[error.apiCode ?? 0]?.(topic) ?? error);
 }
 
-/** The limit for all compressed batches of one answer together. The library has none, and a thread's heap limit does not count Buffers. */
+/**
+ * The limit for all compressed batches of one answer together. The library has none, and a thread's
+ * heap limit does not count Buffers.
+ */
 const MAX_UNPACKED_BYTES = 1024 * 1024;
 /**
  * LZ4 data need not declare its unpacked size, so limit the input. It expands at most 255 times.

@@ -1,6 +1,7 @@
 /**
- * An ExternalConfig may name message brokers in `spec.refreshOn`. This file keeps a connection to each of them.
- * A message only says that the config may have changed, so it starts a poll of the ExternalConfig's server.
+ * An ExternalConfig may name message brokers in `spec.refreshOn`. This file keeps a connection to
+ * each of them. A message only says that the config may have changed, so it starts a poll of the
+ * ExternalConfig's server.
  */
 
 import type { ExternalConfig } from '../../crds/external-config.ts';
@@ -29,13 +30,16 @@ const BACKOFF = { baseMs: 2_000, maxMs: 60_000, random: Math.random };
 type Listener = {
   readonly namespace: string;
   readonly abortController: AbortController;
-  /** The `contains` texts of each ExternalConfig. A message must contain one of them. Undefined matches every message. */
+  /**
+   * The `contains` texts of each ExternalConfig. A message must contain one of them. Undefined
+   * matches every message.
+   */
   readonly subscribers: Map<string, readonly (string | undefined)[]>;
 };
 
 /**
- * ExternalConfigs with the same queue share a listener, because a queue delivers each message only once.
- * A lost, repeated or forged message changes only the time of a poll.
+ * ExternalConfigs with the same queue share a listener, because a queue delivers each message only
+ * once. A lost, repeated or forged message changes only the time of a poll.
  */
 export function createBrokerListeners({ log, pollNow, ...dependencies }: Options) {
   const listeners = new Map<string, Listener>();
@@ -137,8 +141,8 @@ const SEARCH_OVERHEAD_CHARACTERS = 64;
 
 /**
  * Returns a function that starts a poll for each subscriber whose text is in a message.
- * Each subscriber polls at most once per turn of the event loop, because one read of a socket may bring 3,000 messages. If there is too
- * much to search, all subscribers poll.
+ * Each subscriber polls at most once per turn of the event loop, because one read of a socket may
+ * bring 3,000 messages. If there is too much to search, all subscribers poll.
  */
 export function createMessageFilter(
   subscribers: Listener['subscribers'],
@@ -166,7 +170,10 @@ export function createMessageFilter(
 type Broker = { readonly kind: EventKind; readonly spec: object };
 type WantedListener = Broker & { readonly texts: readonly (string | undefined)[] };
 
-/** Returns the listeners that an ExternalConfig needs. Entries that differ only in `contains` share one. */
+/**
+ * Returns the listeners that an ExternalConfig needs. Entries that differ only in `contains` share
+ * one.
+ */
 function wantedBy({
   metadata: { namespace },
   spec: { refreshOn = [] },

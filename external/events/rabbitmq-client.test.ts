@@ -1,6 +1,6 @@
 /**
- * Tests the RabbitMQ client against a fake server. `listenWith` replaces some of the server's replies,
- * and listens until the connection ends. It returns the messages as `received`, where null
+ * Tests the RabbitMQ client against a fake server. `listenWith` replaces some of the server's
+ * replies, and listens until the connection ends. It returns the messages as `received`, where null
  * means "something may have changed", and the listener's error as `message`.
  */
 

@@ -1,4 +1,7 @@
-/** Listens and publishes to RabbitMQ with amqplib. This code runs in a worker thread, and a job is one listener or one message. */
+/**
+ * Listens and publishes to RabbitMQ with amqplib. This code runs in a worker thread, and a job is
+ * one listener or one message.
+ */
 
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
@@ -125,7 +128,10 @@ const CODES: Readonly<Record<number, string>> = {
 /** The answer to a message that is larger than max_message_size. */
 const PRECONDITION_FAILED = 406;
 
-/** Puts AMQP's reply code into words. While a connection opens, amqplib has the code only in its message. */
+/**
+ * Puts AMQP's reply code into words. While a connection opens, amqplib has the code only in its
+ * message.
+ */
 function explain(error: Error & { readonly code?: unknown }): Error {
   if (error.message.startsWith('Expected ConnectionOpenOk; got <ConnectionClose'))
     return new Error(`RabbitMQ ${CODES[530]}`);

@@ -16,7 +16,10 @@ import {
   type ServerAnswer,
 } from './preset.ts';
 
-/** Names the source of the AWS credentials: the keys of a Secret, in the order that `sign` expects, or the role of a ServiceAccount. */
+/**
+ * Names the source of the AWS credentials: the keys of a Secret, in the order that `sign` expects,
+ * or the role of a ServiceAccount.
+ */
 export function awsLogin(spec: {
   readonly credentials: AwsCredentials;
   readonly region: string;
@@ -43,7 +46,10 @@ type Signing = {
   readonly body?: string;
 };
 
-/** The headers of a request, with its signature (AWS Signature Version 4). The path of `url` must be escaped as AWS escapes it. */
+/**
+ * The headers of a request, with its signature (AWS Signature Version 4). The path of `url` must be
+ * escaped as AWS escapes it.
+ */
 export async function sign(
   url: URL,
   { service, region, login, method, headers, body }: Signing,
@@ -84,7 +90,8 @@ export const gcs: Preset<typeof SERVERS.gcs.schema> = (spec) => s3({ ...spec, re
 
 /**
  * Reads one object from S3 or Cloud Storage. `since` is the ETag of the last read.
- * With `spec.model`, the object is an ML model and is not downloaded. Its headers become a manifest that tells the pods where it is.
+ * With `spec.model`, the object is an ML model and is not downloaded. Its headers become a manifest
+ * that tells the pods where it is.
  */
 export function s3(spec: z.output<typeof SERVERS.s3.schema>): ReturnType<Preset> {
   const { region, model } = spec;
@@ -124,7 +131,10 @@ export function s3(spec: z.output<typeof SERVERS.s3.schema>): ReturnType<Preset>
   };
 }
 
-/** Returns the object's version, if the bucket keeps versions. `field` is the query parameter that selects it. */
+/**
+ * Returns the object's version, if the bucket keeps versions. `field` is the query parameter that
+ * selects it.
+ */
 function versionIn({
   headers,
 }: ServerAnswer): { readonly field: string; readonly id: string } | null {
@@ -133,7 +143,10 @@ function versionIn({
   return found === undefined ? null : { field: found[0], id: String(found[1]) };
 }
 
-/** Builds `model.json`. The version has the date and the digest, so equal bytes that are uploaded twice on one day are one version. */
+/**
+ * Builds `model.json`. The version has the date and the digest, so equal bytes that are uploaded
+ * twice on one day are one version.
+ */
 function createManifest(
   answer: ServerAnswer,
   { name, path }: z.output<typeof Model>,
@@ -219,7 +232,10 @@ export const appConfig: Preset<typeof SERVERS.appConfig.schema> = (spec) => ({
   },
 });
 
-/** Returns null if a new session is needed. `since` has the time when the token arrived, and the token. */
+/**
+ * Returns null if a new session is needed. `since` has the time when the token arrived, and the
+ * token.
+ */
 function tokenIn(since: string | null): string | null {
   const [, receivedAt = '0', token = ''] = /^(\d+) (.+)$/.exec(since ?? '') ?? [];
   return Date.now() - Number(receivedAt) < MAX_TOKEN_AGE_MS ? token : null;

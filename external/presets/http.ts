@@ -1,6 +1,6 @@
 /**
- * Reads config from servers that take a plain GET with an optional login: any web server, MLflow, and Spring Cloud Config Server.
- * `request` builds the HTTP request, and `read` parses its answer.
+ * Reads config from servers that take a plain GET with an optional login: any web server, MLflow,
+ * and Spring Cloud Config Server. `request` builds the HTTP request, and `read` parses its answer.
  */
 
 import { z } from 'zod';
@@ -48,7 +48,10 @@ export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
   },
 });
 
-/** The memory limit for the parsed JSON. It is higher than the default, because no schema checks the values of the user's own document. */
+/**
+ * The memory limit for the parsed JSON. It is higher than the default, because no schema checks the
+ * values of the user's own document.
+ */
 const MAX_PARSED_BYTES = 12 << 20;
 
 /** Reads the version or the author from the header or the JSON path that the spec names. */
@@ -70,7 +73,10 @@ const ModelVersion = z.object({
   }),
 });
 
-/** Asks MLflow's model registry which version an alias points at. The result is the file that `handle.model` of a ReloadPolicy reads. */
+/**
+ * Asks MLflow's model registry which version an alias points at. The result is the file that
+ * `handle.model` of a ReloadPolicy reads.
+ */
 export const mlflow: Preset<typeof SERVERS.mlflow.schema> = (spec) => ({
   auth: spec.auth,
   request: () => ({
@@ -91,7 +97,10 @@ export const mlflow: Preset<typeof SERVERS.mlflow.schema> = (spec) => ({
   },
 });
 
-/** Reads from a Spring Cloud Config Server, and merges its property sources into one .properties file. */
+/**
+ * Reads from a Spring Cloud Config Server, and merges its property sources into one .properties
+ * file.
+ */
 export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> = (spec) => ({
   auth: spec.auth,
   request: () => {
@@ -120,7 +129,8 @@ export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> 
         'Empty',
         `the server has no properties of ${spec.application} in the profile ${spec.profile}`,
       );
-    // For a value that it cannot decrypt, the server returns invalid.db.password=<n/a> in place of db.password.
+    // For a value that it cannot decrypt, the server returns invalid.db.password=<n/a> in place of
+    // db.password.
     if ([...properties].some(([name, value]) => name.startsWith('invalid.') && value === '<n/a>'))
       return NOT_DECRYPTED;
     const minBytes = [...properties].reduce(
@@ -151,7 +161,10 @@ const Environment = z.object({
   propertySources: z.array(z.object({ source: z.record(z.string(), Value) })),
 });
 
-/** The first source that has a property wins. A list counts as one property, as in Spring: `hosts[0]` hides `hosts[1]` and `hosts` of later sources. */
+/**
+ * The first source that has a property wins. A list counts as one property, as in Spring:
+ * `hosts[0]` hides `hosts[1]` and `hosts` of later sources.
+ */
 function mergeSources(
   sources: z.output<typeof Environment>['propertySources'],
 ): ReadonlyMap<string, string> {

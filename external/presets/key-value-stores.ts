@@ -1,6 +1,7 @@
 /**
- * Reads config from the key-value stores Consul and etcd. Both hold a request until there is a change (a long poll).
- * `request` builds the HTTP request, and `read` parses its answer. `since` marks the last content, and is null in the first request.
+ * Reads config from the key-value stores Consul and etcd. Both hold a request until there is a
+ * change (a long poll). `request` builds the HTTP request, and `read` parses its answer. `since`
+ * marks the last content, and is null in the first request.
  */
 
 import { z } from 'zod';
@@ -13,7 +14,10 @@ const FILTERED_BY_ACL =
   'the token may not read all keys there, and Consul leaves the others out: grant access, or name a narrower prefix';
 const Pairs = z.array(z.object({ Key: z.string(), Value: z.string().nullable() }));
 
-/** Reads a key or a prefix from Consul's KV store, with blocking queries. `since` is the X-Consul-Index of the last answer. */
+/**
+ * Reads a key or a prefix from Consul's KV store, with blocking queries. `since` is the
+ * X-Consul-Index of the last answer.
+ */
 export const consul: Preset<typeof SERVERS.consul.schema> = (spec) => ({
   supportsLongPoll: true,
   login: spec.token === undefined ? [] : [spec.token],
@@ -54,7 +58,10 @@ const Range = z.object({
     .default([]),
 });
 
-/** Uses etcd's JSON gateway. A watch reports a change, and the next request reads the keys. `since` is the revision of the last read. */
+/**
+ * Uses etcd's JSON gateway. A watch reports a change, and the next request reads the keys. `since`
+ * is the revision of the last read.
+ */
 export const etcd: Preset<typeof SERVERS.etcd.schema> = (spec) => ({
   supportsLongPoll: true,
   request: (since) => {
@@ -92,7 +99,10 @@ export const etcd: Preset<typeof SERVERS.etcd.schema> = (spec) => ({
   },
 });
 
-/** etcd confirms each watch at once. An answer without the confirmation comes from another server, such as a proxy. */
+/**
+ * etcd confirms each watch at once. An answer without the confirmation comes from another server,
+ * such as a proxy.
+ */
 function readWatch(body: string, since: string): ReadResult {
   if (hasChanged(body, since)) return { kind: 'news', since: null };
   if (/"created":\s*true/.test(body)) return { kind: 'same' };
@@ -108,7 +118,8 @@ function readWatch(body: string, since: string): ReadResult {
  * so they cannot match these patterns.
  */
 function hasChanged(body: string, since: string): boolean {
-  // After a restore from a backup, etcd has an earlier revision. The watch would stay silent until etcd reaches `since`.
+  // After a restore from a backup, etcd has an earlier revision. The watch would stay silent until
+  // etcd reaches `since`.
   const [, revision = since] = /"revision":"([0-9]{1,19})"/.exec(body) ?? [];
   return BigInt(revision) < BigInt(since) || /"events":|"canceled":true|"error":/.test(body);
 }

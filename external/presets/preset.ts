@@ -1,6 +1,7 @@
 /**
- * The types that all kinds of config servers share. A preset is the code for one kind, such as Consul.
- * `since` is a preset's own marker for the last content, such as an ETag. The next request uses it to ask only for changes.
+ * The types that all kinds of config servers share. A preset is the code for one kind, such as
+ * Consul. `since` is a preset's own marker for the last content, such as an ETag. The next request
+ * uses it to ask only for changes.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -11,7 +12,10 @@ import type { password, Tree } from '../../crds/external/servers.ts';
 import type { authIn, caIn } from '../../crds/http.ts';
 import { sizeOfJson } from '../../lib/limits/limiters.ts';
 
-/** A kind of server that config is copied from. Each kind has an entry in table.ts, which adds `address`, `ca` and `certificate` of the spec. */
+/**
+ * A kind of server that config is copied from. Each kind has an entry in table.ts, which adds
+ * `address`, `ca` and `certificate` of the spec.
+ */
 export type Preset<Schema extends z.ZodType = z.ZodType> = (
   spec: z.output<Schema>,
 ) => Protocol & Partial<ServerAccess>;
@@ -20,7 +24,10 @@ export type Server = ServerAccess & Protocol;
 
 /** A server speaks HTTP, or its own protocol. */
 type Protocol = (HttpProtocol | SocketProtocol) & {
-  /** True if the server holds a request until there is a change (a long poll). Then `spec.refresh` is not used. */
+  /**
+   * True if the server holds a request until there is a change (a long poll). Then `spec.refresh`
+   * is not used.
+   */
   readonly supportsLongPoll?: true;
 };
 
@@ -43,7 +50,9 @@ export type ServerAccess = {
 export type Role = { readonly serviceAccount: string; readonly region: string };
 
 type HttpProtocol = {
-  /** Builds a request. `since` comes from the last `ReadResult`. Null asks for the whole content. */
+  /**
+   * Builds a request. `since` comes from the last `ReadResult`. Null asks for the whole content.
+   */
   readonly request: (since: string | null, login: readonly string[]) => Request | Promise<Request>;
   /** Parses an answer with the status 200 or 201. */
   readonly read: (answer: ServerAnswer, since: string | null) => ReadResult;
@@ -53,7 +62,10 @@ type HttpProtocol = {
 type SocketProtocol = {
   /** The longest time that `talk` waits for a change. */
   readonly waitMs: number;
-  /** Reads over a new connection, which is closed afterwards. Throws if the answer is invalid, or the connection breaks. */
+  /**
+   * Reads over a new connection, which is closed afterwards. Throws if the answer is invalid, or
+   * the connection breaks.
+   */
   readonly talk: (
     socket: Socket,
     since: string | null,
@@ -80,7 +92,10 @@ type Request = {
 
 export type ServerAnswer = { readonly headers: IncomingHttpHeaders; readonly body: string };
 
-/** The result of one request. `restMs` is the pause that the server asks for before the next request. */
+/**
+ * The result of one request. `restMs` is the pause that the server asks for before the next
+ * request.
+ */
 export type ReadResult =
   | {
       readonly kind: 'content';
@@ -88,7 +103,10 @@ export type ReadResult =
       readonly since: string | null;
       readonly restMs?: number;
     }
-  /** Nothing has changed since the last answer. Without `since`, the next request asks with the same one. */
+  /**
+   * Nothing has changed since the last answer. Without `since`, the next request asks with the same
+   * one.
+   */
   | { readonly kind: 'same'; readonly since?: string; readonly restMs?: number }
   /**
    * The answer has no content yet, so another request must follow at once. For example, an etcd
@@ -105,7 +123,10 @@ export type Refused = {
   readonly message: string;
   /** The server accepts no connections. */
   readonly isServerDown?: true;
-  /** The answer was 502, 503 or 504, or did not come in time. The cause may be the whole server, or only this path. */
+  /**
+   * The answer was 502, 503 or 504, or did not come in time. The cause may be the whole server, or
+   * only this path.
+   */
   readonly isFailing?: true;
   /** The server asks for this pause before the next request. */
   readonly restMs?: number;
@@ -124,7 +145,10 @@ export function refused(reason: Reason, message: string): Refused {
   return { kind: 'refused', reason, message };
 }
 
-/** Returns the origin as fleetreload.dev/send-to lists it. `URL.origin` does not work for tcp:// and tls://. */
+/**
+ * Returns the origin as fleetreload.dev/send-to lists it. `URL.origin` does not work for tcp:// and
+ * tls://.
+ */
 export function originOf({ protocol, host }: URL): string {
   return `${protocol}//${host}`;
 }
@@ -148,7 +172,10 @@ export function refuseIfTooLarge(bytes: number): Refused | null {
     : null;
 }
 
-/** Why an ExternalConfig is Ready, or not. The table in docs/guides/external-config.md has the same codes. Each but Copied keeps the last content. */
+/**
+ * Why an ExternalConfig is Ready, or not. The table in docs/guides/external-config.md has the same
+ * codes. Each but Copied keeps the last content.
+ */
 export const REASONS = {
   Copied: 'The ConfigMap or Secret is in sync with the server.',
   Unreachable: 'The server does not answer, is too slow, or answers 429 or 5xx.',
@@ -179,7 +206,10 @@ export class RefusedError extends Error {
   }
 }
 
-/** Converts the paths and values of a key-value store into the content of a ConfigMap. `a/b` becomes the key `a.b`. */
+/**
+ * Converts the paths and values of a key-value store into the content of a ConfigMap. `a/b` becomes
+ * the key `a.b`.
+ */
 export function toContent(
   { prefix }: Tree,
   pairs: readonly { readonly path: string; readonly base64: string }[],
@@ -214,8 +244,9 @@ const MAX_SIZE = 6 << 20;
 export class TooManyValues extends Error {}
 
 /**
- * Parses JSON with a schema. Returns null if it is invalid, or has another shape. Throws TooManyValues.
- * Numbers reach the schema as their original text, because a double would change 1234567890123456789 and 1.10.
+ * Parses JSON with a schema. Returns null if it is invalid, or has another shape. Throws
+ * TooManyValues. Numbers reach the schema as their original text, because a double would change
+ * 1234567890123456789 and 1.10.
  */
 export function parseAnswer<Schema extends z.ZodType>(
   schema: Schema,

@@ -1,4 +1,7 @@
-/** Finds the code for the server that an ExternalConfig names in `spec.from`. A preset is the code for one kind of server. */
+/**
+ * Finds the code for the server that an ExternalConfig names in `spec.from`. A preset is the code
+ * for one kind of server.
+ */
 
 import type { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
@@ -8,7 +11,10 @@ import { consul, etcd } from './key-value-stores.ts';
 import type { Preset, Server, ServerAccess } from './preset.ts';
 import { zookeeper } from './zookeeper.ts';
 
-/** The kinds of servers. A new one needs its code in this folder, an entry here, and its fields in crds/external/servers.ts. */
+/**
+ * The kinds of servers. A new one needs its code in this folder, an entry here, and its fields in
+ * crds/external/servers.ts.
+ */
 const PRESETS: Record<keyof typeof SERVERS, object> = {
   http,
   consul,

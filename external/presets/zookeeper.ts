@@ -1,6 +1,7 @@
 /**
- * Reads config from ZooKeeper, which speaks its own binary protocol over TCP. The preset comes first, and then the client.
- * `since` is a digest of the nodes in the last poll, and is null in the first one.
+ * Reads config from ZooKeeper, which speaks its own binary protocol over TCP. The preset comes
+ * first, and then the client. `since` is a digest of the nodes in the last poll, and is null in the
+ * first one.
  */
 
 import { createHash } from 'node:crypto';
@@ -20,7 +21,10 @@ const MAX_NODES = 2_000;
 /** The longest session timeout that a server grants by default. */
 const SESSION_MS = 40_000;
 
-/** Each poll opens a session, and reads the nodes. If they have not changed, it waits for one of their watches. */
+/**
+ * Each poll opens a session, and reads the nodes. If they have not changed, it waits for one of
+ * their watches.
+ */
 export const zookeeper: Preset<typeof SERVERS.zookeeper.schema> = (spec) => ({
   supportsLongPoll: true,
   login: passwordKeys(spec.login),
@@ -42,7 +46,8 @@ export const zookeeper: Preset<typeof SERVERS.zookeeper.schema> = (spec) => ({
         paths = (await Promise.all(parents.map(({ path }) => client.childrenOf(path)))).flat();
       }
       const digest = digestOf(nodes);
-      // `since` is the digest of the last poll. If nothing has changed, wait for a watch. After `news`, the caller polls again.
+      // `since` is the digest of the last poll. If nothing has changed, wait for a watch. After
+      // `news`, the caller polls again.
       if (digest === since)
         return (await client.waitForChange(signal)) ? { kind: 'news', since } : { kind: 'same' };
       return nodesToContent(nodes, spec, rootPath, digest);
@@ -79,7 +84,8 @@ function nodesToContent(
   rootPath: string,
   digest: string,
 ): ReadResult {
-  // The root is copied only if the spec names a single key. An empty node with children is a folder.
+  // The root is copied only if the spec names a single key. An empty node with children is a
+  // folder.
   const isCopied = ({ path, data, hasChildren }: Node) =>
     path === rootPath ? spec.key !== undefined : data.length > 0 || !hasChildren;
   const pairs = nodes
@@ -113,8 +119,9 @@ const STAT = { bytes: 68, mzxid: 8, children: 56, pzxid: 60 };
 const STRING_BYTES = 64;
 
 /**
- * A minimal read-only client for ZooKeeper. Answers come in the order of the requests. `read` and `childrenOf` both set a watch.
- * The npm packages for ZooKeeper have no TLS, and cannot use our address checks.
+ * A minimal read-only client for ZooKeeper. Answers come in the order of the requests. `read` and
+ * `childrenOf` both set a watch. The npm packages for ZooKeeper have no TLS, and cannot use our
+ * address checks.
  */
 function openZooKeeper(socket: Socket) {
   const pendingRequests: {
@@ -139,7 +146,8 @@ function openZooKeeper(socket: Socket) {
   return {
     /** Starts the session. `login` is user:password, or null. */
     begin: async (login: string | null) => {
-      // A ConnectRequest: protocol version, last zxid, timeout, session id, password, read-only flag.
+      // A ConnectRequest: protocol version, last zxid, timeout, session id, password, read-only
+      // flag.
       const session = [
         int(0),
         long(0n),
@@ -185,7 +193,9 @@ function openZooKeeper(socket: Socket) {
       }
       return names;
     },
-    /** Resolves with true if a watch fires, and with false shortly before the session would expire. */
+    /**
+     * Resolves with true if a watch fires, and with false shortly before the session would expire.
+     */
     waitForChange: async (signal: AbortSignal) => {
       // This client sends no pings, so the wait must end before the session expires.
       const abortedOrTimedOut = AbortSignal.any([
@@ -239,8 +249,8 @@ const MAX_BYTES = 2 * 1024 * 1024;
 const LENGTH_PREFIX_BYTES = 4;
 
 /**
- * ZooKeeper writes the length of each message before it. If `onMessage` throws, the connection ends.
- * `fail` may be called more than once.
+ * ZooKeeper writes the length of each message before it. If `onMessage` throws, the connection
+ * ends. `fail` may be called more than once.
  */
 export function onEachMessage(
   socket: Socket,

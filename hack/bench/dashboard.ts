@@ -1,4 +1,5 @@
-// Benchmarks the server of `kubectl reload dashboard`, with fake pods in the middle of a rollout. No browser runs.
+// Benchmarks the server of `kubectl reload dashboard`, with fake pods in the middle of a rollout.
+// No browser runs.
 
 import { loadavg } from 'node:os';
 import { createInterface } from 'node:readline';
@@ -54,7 +55,10 @@ export async function dashboardBench(): Promise<Findings> {
   return { tables: [{ title: 'Dashboard', description, ...bySize(measured) }], broken };
 }
 
-/** Starts a dashboard, and reads its updates as the page does, until each pod has a state or an error. */
+/**
+ * Starts a dashboard, and reads its updates as the page does, until each pod has a state or an
+ * error.
+ */
 async function openPage(kube: Kube, namespace: string, size: number) {
   const shutdown = new AbortController();
   const startedAt = performance.now();

@@ -32,7 +32,10 @@ type ExternalSource = {
   readonly change: Change;
 };
 
-/** Measures the time from a change in etcd, Consul or Git (behind Spring Cloud Config) until the first pod serves it. */
+/**
+ * Measures the time from a change in etcd, Consul or Git (behind Spring Cloud Config) until the
+ * first pod serves it.
+ */
 export async function externalBench(cluster: BenchCluster): Promise<Findings> {
   const hostIp = machine();
   cluster.after(() =>

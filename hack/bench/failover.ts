@@ -27,7 +27,10 @@ type Round = {
   readonly twice: number;
 };
 
-/** Kills the leader during a rollout. Measures the time until another replica leads, and until the next pod gets the edit. */
+/**
+ * Kills the leader during a rollout. Measures the time until another replica leads, and until the
+ * next pod gets the edit.
+ */
 export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
   const operator = await installOperator(cluster, USUAL_LEASE);
   const kind = appFleet({
@@ -60,7 +63,8 @@ export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
     'target',
   ];
   const rows = [toRow('hot reload', hotReloads), toRow('restart', restarts)];
-  // Only hot reloads count. A pod that is created without a leader starts on stable, so it may be replaced twice.
+  // Only hot reloads count. A pod that is created without a leader starts on stable, so it may be
+  // replaced twice.
   const broken = hotReloads
     .filter(({ twice }) => twice > 0)
     .map(({ twice }) => `${twice} pods were told twice`);
@@ -78,7 +82,10 @@ export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
   };
 }
 
-/** On a busy machine an app may respond too late, and the edit is rolled back. Such a round is null, and is repeated. */
+/**
+ * On a busy machine an app may respond too late, and the edit is rolled back. Such a round is null,
+ * and is repeated.
+ */
 async function runRounds(
   runRound: (version: string) => Promise<Round | null>,
 ): Promise<readonly Round[]> {

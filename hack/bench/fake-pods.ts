@@ -1,4 +1,5 @@
-// Creates Pod objects on a real API server that look Ready, but never run. Benchmarks use them to simulate a large cluster.
+// Creates Pod objects on a real API server that look Ready, but never run. Benchmarks use them to
+// simulate a large cluster.
 
 import { execFile } from 'node:child_process';
 import { hash, randomUUID } from 'node:crypto';
@@ -18,7 +19,10 @@ export type FakePod = {
   readonly metadata: { readonly namespace: string; readonly name: string; readonly uid: string };
 };
 
-/** This node has no kubelet, so its pods never run. They have no grace period, so they can still be deleted. */
+/**
+ * This node has no kubelet, so its pods never run. They have no grace period, so they can still be
+ * deleted.
+ */
 const NODE = 'made-up';
 const MAX_CONCURRENT_REQUESTS = 32;
 
@@ -121,7 +125,8 @@ export function readyPod(
     apiVersion: 'v1',
     kind: 'Pod',
     metadata,
-    // Without a toleration, the API server adds some at the first update. The chart forbids the operator such a change of the spec.
+    // Without a toleration, the API server adds some at the first update. The chart forbids the
+    // operator such a change of the spec.
     spec: {
       ...spec,
       nodeName: NODE,
@@ -140,8 +145,9 @@ function timestamp(): string {
 const OBJECTS_PER_PROCESS = 500;
 
 /**
- * Writes objects of built-in kinds straight into etcd, with their status. That takes far less CPU time than the API.
- * Each object gets its own write. Objects of one transaction would share a resourceVersion, and a watch that resumes there would miss some.
+ * Writes objects of built-in kinds straight into etcd, with their status. That takes far less CPU
+ * time than the API. Each object gets its own write. Objects of one transaction would share a
+ * resourceVersion, and a watch that resumes there would miss some.
  */
 export async function store(
   objects: readonly (FakePod & { readonly kind: string })[],
@@ -168,7 +174,9 @@ export async function store(
   }
 }
 
-/** Returns the address, the CA and the token that the kubelet would give to the sidecar of each pod. */
+/**
+ * Returns the address, the CA and the token that the kubelet would give to the sidecar of each pod.
+ */
 export async function dialsFor(
   kube: Kube,
   pods: readonly FakePod[],
@@ -208,7 +216,10 @@ export async function mapConcurrently<A, B>(
   return await pLimit(MAX_CONCURRENT_REQUESTS).map(items, work);
 }
 
-/** A policy `name` for the ConfigMap and the pods of that name, whose sidecars reload. `spec` has further fields. */
+/**
+ * A policy `name` for the ConfigMap and the pods of that name, whose sidecars reload. `spec` has
+ * further fields.
+ */
 export function sidecarPolicy(name: string, spec: object): object {
   const handle = { signal: { signal: 'SIGHUP', process: 'nginx' }, timeout: '5m' };
   return {
@@ -224,7 +235,10 @@ export function sidecarPolicy(name: string, spec: object): object {
   };
 }
 
-/** Creates a namespace with the ConfigMap `web` and its policy, and waits until the operator has adopted that source. */
+/**
+ * Creates a namespace with the ConfigMap `web` and its policy, and waits until the operator has
+ * adopted that source.
+ */
 export async function makeTenant(
   { kube, follow, after }: BenchCluster,
   namespace: string,

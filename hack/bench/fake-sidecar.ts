@@ -1,4 +1,5 @@
-// A sidecar for benchmarks. The operator assigns it a revision; it asks for the files, waits a moment, and acknowledges.
+// A sidecar for benchmarks. The operator assigns it a revision; it asks for the files, waits a
+// moment, and acknowledges.
 
 import { hash } from 'node:crypto';
 import {
@@ -14,13 +15,19 @@ import {
 } from '../../lib/protocol/protocol.ts';
 import { createStream, type OperatorStream } from '../../sidecar/link/operator-stream.ts';
 
-/** What a sidecar needs to connect: the operator's HOST:PORT, the pod's token, and the CA certificate. */
+/**
+ * What a sidecar needs to connect: the operator's HOST:PORT, the pod's token, and the CA
+ * certificate.
+ */
 export type Dial = { readonly operator: string; readonly token: string; readonly ca: string };
 
 /** Every fake sidecar refuses a revision that has a file with this name. */
 export const REFUSED_KEY = 'refuse-me';
 
-/** The delay from an assignment to its ack. It is random, so that acks arrive one by one, as from real pods. */
+/**
+ * The delay from an assignment to its ack. It is random, so that acks arrive one by one, as from
+ * real pods.
+ */
 export const ACK_DELAY_MS: Range = { least: 20, most: 600 };
 
 export type Range = { readonly least: number; readonly most: number };
@@ -44,7 +51,10 @@ type Running = {
 };
 type Refused = { readonly assign: Assign; readonly message: string; readonly at: number };
 
-/** Starts a fake sidecar. It speaks the real protocol over a real session, but has no files and no app. */
+/**
+ * Starts a fake sidecar. It speaks the real protocol over a real session, but has no files and no
+ * app.
+ */
 export function startFakeSidecar(
   { operator, token, ca }: Dial,
   watch: Watch,

@@ -2,7 +2,10 @@
 
 import type { Cluster } from '../../test/support/cluster.ts';
 
-/** The cluster of one benchmark. `after` registers a cleanup. Cleanups run when the benchmark ends or throws, the last one first. */
+/**
+ * The cluster of one benchmark. `after` registers a cleanup. Cleanups run when the benchmark ends
+ * or throws, the last one first.
+ */
 export type BenchCluster = Cluster & { readonly after: (cleanup: () => unknown) => void };
 
 /**
@@ -12,7 +15,10 @@ export type BenchCluster = Cluster & { readonly after: (cleanup: () => unknown) 
  */
 export type Findings = { readonly tables: readonly Table[]; readonly broken: readonly string[] };
 
-/** `description` describes how the values were measured. A number in the column `target` is the upper limit of its row. */
+/**
+ * `description` describes how the values were measured. A number in the column `target` is the
+ * upper limit of its row.
+ */
 export type Table = {
   readonly title: string;
   readonly description: string;
@@ -22,7 +28,10 @@ export type Table = {
   readonly rows: readonly (readonly (string | number)[])[];
 };
 
-/** Renders Markdown that is also aligned in a terminal. The first column is text, and the others are numbers. */
+/**
+ * Renders Markdown that is also aligned in a terminal. The first column is text, and the others are
+ * numbers.
+ */
 export function renderTable({ title, description, columns, rows }: Table): string {
   const cells = [columns, ...rows].map((row) => row.map(String));
   const widths = columns.map((_, i) => Math.max(3, ...cells.map((row) => row[i]?.length ?? 0)));
@@ -33,7 +42,9 @@ export function renderTable({ title, description, columns, rows }: Table): strin
   return [`### ${title}`, '', description, '', line(head), rule, ...body.map(line)].join('\n');
 }
 
-/** Renders rows for the table in docs/operations/limits.md: benchmark, what, measured and target. */
+/**
+ * Renders rows for the table in docs/operations/limits.md: benchmark, what, measured and target.
+ */
 export function renderRows(benchmark: string, { tables, broken }: Findings): readonly string[] {
   const rows = [
     ...tables.flatMap((table) => table.rows.map((row) => summarizeRow(table, row.map(String)))),
@@ -59,7 +70,10 @@ function summarizeRow({ columns, judged = columns }: Table, row: readonly string
 /** One measured value, with its name and its target. */
 export type Figure = readonly [what: string, target: string, value: number];
 
-/** Returns the cells of a table with a row for each figure, and a column for each size at which the figures were measured. */
+/**
+ * Returns the cells of a table with a row for each figure, and a column for each size at which the
+ * figures were measured.
+ */
 export function bySize(
   measured: ReadonlyMap<string, readonly Figure[]>,
 ): Pick<Table, 'columns' | 'rows'> {

@@ -1,4 +1,7 @@
-/** Benchmarks one good edit to many namespaces, with and without a fleet. Each side gets a new cluster. */
+/**
+ * Benchmarks one good edit to many namespaces, with and without a fleet. Each side gets a new
+ * cluster.
+ */
 
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -67,7 +70,9 @@ export async function fleetBench(): Promise<Findings> {
   return { tables: [table], broken };
 }
 
-/** The operator also works between rollouts. So a quicker side is watched for `windowSeconds`, too. */
+/**
+ * The operator also works between rollouts. So a quicker side is watched for `windowSeconds`, too.
+ */
 async function measureOnNewCluster(hasFleet: boolean, windowSeconds: number): Promise<Side> {
   const workspace = createWorkspace();
   try {

@@ -1,4 +1,7 @@
-/** The child process of sidecar-crowd.ts. It runs many fake sidecars and counts their events. It ends when its parent disconnects. */
+/**
+ * The child process of sidecar-crowd.ts. It runs many fake sidecars and counts their events. It
+ * ends when its parent disconnects.
+ */
 
 import { syncBuiltinESMExports } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';

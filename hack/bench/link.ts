@@ -15,12 +15,18 @@ import { connectCrowd } from './sidecar-crowd.ts';
 const SIZES = (process.env.LINK_SIZES ?? '10000').split(' ').map(Number);
 /** One edit can cost twice as much as the next, so a median needs many. */
 const ROUNDS = Number(process.env.ROUNDS ?? 9);
-/** A checkout of an earlier commit, with its node_modules. Its operator runs beside ours, with a fleet of the same size. */
+/**
+ * A checkout of an earlier commit, with its node_modules. Its operator runs beside ours, with a
+ * fleet of the same size.
+ */
 const BASELINE = process.env.BASELINE;
 const IDLE_MS = 30_000;
 /** After a burst, V8 runs a few more garbage collections. */
 const SETTLE_MS = 45_000;
-/** A starved operator runs for a tenth of the time, and for longer than a sidecar waits for a lost one. */
+/**
+ * A starved operator runs for a tenth of the time, and for longer than a sidecar waits for a lost
+ * one.
+ */
 const STARVED = { runMs: 20, stopMs: 180, forMs: CUT_OFF_MS + 30_000 };
 /** The target of the counts that fail the run. */
 const NONE = '0';
@@ -30,7 +36,10 @@ type Restarted = Awaited<ReturnType<typeof measureRestart>>;
 type Rested = Awaited<ReturnType<typeof measureRest>>;
 type Edit = Awaited<ReturnType<typeof measureEdit>>;
 
-/** Measures the memory of one stream, and the CPU time of all streams: after the operator restarts, at rest, and in a rollout. */
+/**
+ * Measures the memory of one stream, and the CPU time of all streams: after the operator restarts,
+ * at rest, and in a rollout.
+ */
 export async function linkBench(): Promise<Findings> {
   const cluster = await createCluster();
   const baseline = new Map<string, readonly Figure[]>();
@@ -68,7 +77,10 @@ export async function linkBench(): Promise<Findings> {
   };
 }
 
-/** Creates a policy with that many pods, starts an operator, and waits until all sidecars have their first files. */
+/**
+ * Creates a policy with that many pods, starts an operator, and waits until all sidecars have their
+ * first files.
+ */
 async function connectFleet(kube: Kube, size: number, checkout = '.') {
   const namespace = `${checkout === '.' ? 'link' : 'baseline'}-${size}`;
   const options = { checkout, ...(BASELINE && { namespace }) };
@@ -98,7 +110,10 @@ async function connectFleet(kube: Kube, size: number, checkout = '.') {
     crowd,
     unconnectedMb,
     edit: () => kube.patch(`${sources}/web`, { data: newData() }, 'merge'),
-    /** Returns the pid of the new operator, when it is ready. An edit reaches the pods' live volumes meanwhile. */
+    /**
+     * Returns the pid of the new operator, when it is ready. An edit reaches the pods' live volumes
+     * meanwhile.
+     */
     restart: async () => {
       crowd.setEndpoint(false);
       await operator.stop();
@@ -118,7 +133,10 @@ async function connectFleet(kube: Kube, size: number, checkout = '.') {
   };
 }
 
-/** Returns the figures of each fleet. The fleets take turns, because a shared machine changes its speed within minutes. */
+/**
+ * Returns the figures of each fleet. The fleets take turns, because a shared machine changes its
+ * speed within minutes.
+ */
 async function measureInTurns(fleets: readonly Fleet[]): Promise<readonly (readonly Figure[])[]> {
   const restarted = [];
   for (const fleet of fleets) restarted.push(await measureRestart(fleet));
@@ -165,7 +183,8 @@ function figuresOf(run: Rested, edits: readonly Edit[]): readonly Figure[] {
     ['CPU at rest, % of a core', '2.5', restingShare * 100],
     ['edit: until all have confirmed 1 KiB, s', '1.5', median(edits.map(({ ms }) => ms)) / 1000],
     ['edit: CPU of the operator, s', '2', median(edits.map(({ cpuMs }) => cpuMs)) / 1000],
-    // The median leaves out the first edit, which compiles code, and a rare full garbage collection.
+    // The median leaves out the first edit, which compiles code, and a rare full garbage
+    // collection.
     [
       'edit: the same as a mean, s',
       '',
@@ -179,7 +198,10 @@ function figuresOf(run: Rested, edits: readonly Edit[]): readonly Figure[] {
   ];
 }
 
-/** `ms`: from the first assignment to the last ack. `cpuMs`: from the edit until the operator is idle, less its use at rest. */
+/**
+ * `ms`: from the first assignment to the last ack. `cpuMs`: from the edit until the operator is
+ * idle, less its use at rest.
+ */
 async function measureEdit({ fleet: { crowd, size, edit }, pid, restingShare }: Rested) {
   crowd.resetCounts();
   const [from, cpuBefore] = [performance.now(), cpuMsOf(pid)];
@@ -193,7 +215,10 @@ async function measureEdit({ fleet: { crowd, size, edit }, pid, restingShare }: 
   };
 }
 
-/** On a fast machine, all sidecars are back before any could give up. This restart keeps them waiting. */
+/**
+ * On a fast machine, all sidecars are back before any could give up. This restart keeps them
+ * waiting.
+ */
 async function starveRestart({
   crowd,
   size,

@@ -3,12 +3,16 @@
  *
  *     node hack/bench/main.ts [plan] [errors] [sidecar] [fleet] [writes] [scale] [tenants] [link] [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared] [peers]
  *
- * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0 skips that part), LINK_SIZES=10000 BASELINE=folder (`link`), SHARED_SIZES='1 100' (`shared`), POLICIES=100 EDITS=10 (`tenants`),
- * FLEET_STAGES='25 175' FLEET_LIMIT=25 FLEET_BAKE=8 (`fleet`, which starts its control planes from KUBE_BIN),
- * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
- * `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane. `rollout`, `start`, `releases`, `upgrade`, `failover`, `webhook`, `external`, `shared` and `peers` need a whole cluster.
- * hack/suites/bench.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds its promised limit. Times never change the exit code.
- * dist/bench/measurements.md has the last result of each benchmark, as the table of docs/operations/limits.md.
+ * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0
+ * skips that part), LINK_SIZES=10000 BASELINE=folder (`link`), SHARED_SIZES='1 100' (`shared`),
+ * POLICIES=100 EDITS=10 (`tenants`), FLEET_STAGES='25 175' FLEET_LIMIT=25 FLEET_BAKE=8 (`fleet`,
+ * which starts its control planes from KUBE_BIN), and NODE_FLAGS='--max-semi-space-size=2' for the
+ * operator. `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane.
+ * `rollout`, `start`, `releases`, `upgrade`, `failover`, `webhook`, `external`, `shared` and
+ * `peers` need a whole cluster. hack/suites/bench.sh starts both. The exit code is 1 if a benchmark
+ * throws, or a count exceeds its promised limit. Times never change the exit code.
+ * dist/bench/measurements.md has the last result of each benchmark, as the table of
+ * docs/operations/limits.md.
  */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,6 @@
-/** Reads the memory and CPU time of a process from /proc, and waits without disturbing that process. */
+/**
+ * Reads the memory and CPU time of a process from /proc, and waits without disturbing that process.
+ */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,7 +16,8 @@ export function memoryOf(pid: number): { readonly rssMb: number; readonly peakMb
 /** CPU time of a process so far, in ms. The kernel counts in hundredths of a second. */
 export function cpuMsOf(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  // The name in brackets may have spaces; user and system time are the 12th and 13th field behind it.
+  // The name in brackets may have spaces; user and system time are the 12th and 13th field behind
+  // it.
   const [user, system] = stat
     .slice(stat.lastIndexOf(')') + 2)
     .split(' ')
@@ -42,7 +45,10 @@ export function privateMb(pid: number): number {
   return (kb * 1024) / 1e6;
 }
 
-/** CPU time of all live threads, in ms. It is more precise than `cpuMsOf`, because the kernel counts it in nanoseconds. */
+/**
+ * CPU time of all live threads, in ms. It is more precise than `cpuMsOf`, because the kernel counts
+ * it in nanoseconds.
+ */
 export function threadsCpuMs(pid: number): number {
   const ns = readdirSync(`/proc/${pid}/task`).map((tid) =>
     Number(readFileSync(`/proc/${pid}/task/${tid}/schedstat`, 'utf8').split(' ')[0]),
@@ -54,7 +60,10 @@ const POLL_MS = 250;
 /** The timeout is long, because a busy machine may be slow. */
 const TIMEOUT_MS = 900_000;
 
-/** Polls slowly, to leave the CPU to the measured process. Throws after 15 minutes, with `description` in the message. */
+/**
+ * Polls slowly, to leave the CPU to the measured process. Throws after 15 minutes, with
+ * `description` in the message.
+ */
 export async function waitUntil(
   description: string,
   condition: () => boolean | Promise<boolean>,

@@ -12,7 +12,10 @@ import { nullIf } from '../../lib/kube/errors.ts';
 import type * as Programs from '../images/programs.ts';
 import { waitUntil } from './measure.ts';
 
-/** A running operator. It has the bundle, flags and variables of its image, and uses the chart's ServiceAccount. */
+/**
+ * A running operator. It has the bundle, flags and variables of its image, and uses the chart's
+ * ServiceAccount.
+ */
 export type Operator = {
   readonly pid: number;
   /** HOST:PORT that sidecars dial. */
@@ -23,7 +26,9 @@ export type Operator = {
   readonly stop: () => Promise<void>;
 };
 
-/** Pass the old ports to `startOperator` after a restart, so that the sidecars find the new process. */
+/**
+ * Pass the old ports to `startOperator` after a restart, so that the sidecars find the new process.
+ */
 type Ports = { readonly link: number; readonly http: number; readonly metrics: number };
 
 const FOLDER = 'dist/bench';
@@ -46,13 +51,16 @@ type StartOptions = {
   readonly ports?: Ports;
   /** The folder with the operator's sources and node_modules. */
   readonly checkout?: string;
-  /** Limits the operator to one namespace, with a Lease of that name. Several can then lead at once. bench.sh gives them the rights. */
+  /**
+   * Limits the operator to one namespace, with a Lease of that name. Several can then lead at once.
+   * bench.sh gives them the rights.
+   */
   readonly namespace?: string;
 };
 
 /**
- * Starts the operator and waits until it is ready. Throws if it exits first. Its log is dist/bench/operator.log.
- * Calls must not overlap, because they write the same files.
+ * Starts the operator and waits until it is ready. Throws if it exits first. Its log is
+ * dist/bench/operator.log. Calls must not overlap, because they write the same files.
  */
 export async function startOperator(
   kube: Kube,
@@ -102,7 +110,10 @@ export async function startOperator(
   };
 }
 
-/** Writes a token of the operator's ServiceAccount, so that RBAC applies and the audit log shows that user. */
+/**
+ * Writes a token of the operator's ServiceAccount, so that RBAC applies and the audit log shows
+ * that user.
+ */
 async function writeAccount(kube: Kube): Promise<void> {
   const path = `/api/v1/namespaces/${NAMESPACE}/serviceaccounts/${ACCOUNT}/token`;
   const body = {
@@ -134,7 +145,9 @@ function addressOf({ server }: Kube): NodeJS.ProcessEnv {
   return { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port || '443' };
 }
 
-/** These are below the ephemeral ports, which a connection could take while the operator restarts. */
+/**
+ * These are below the ephemeral ports, which a connection could take while the operator restarts.
+ */
 let nextPort = 21_000;
 
 function pickPorts(): Ports {
@@ -172,7 +185,10 @@ export function operatorsWrites(auditLog = AUDIT_LOG): readonly ApiRequest[] {
   return operatorsRequests(auditLog).filter(({ verb }) => !READ_VERBS.has(verb));
 }
 
-/** Returns all requests except watches, including rejected ones. The API server logs a request before it responds. */
+/**
+ * Returns all requests except watches, including rejected ones. The API server logs a request
+ * before it responds.
+ */
 export function operatorsRequests(auditLog = AUDIT_LOG): readonly ApiRequest[] {
   return readFileSync(auditLog, 'utf8')
     .split('\n')

@@ -1,4 +1,7 @@
-/** The app of the benchmark `peers`: a web server with an access log, a readiness probe and a preStop hook. */
+/**
+ * The app of the benchmark `peers`: a web server with an access log, a readiness probe and a
+ * preStop hook.
+ */
 
 import { type Manifest, manifest } from '../../test/on-cluster/twin/stage/api.ts';
 import { containerOf, POD_SECURITY } from '../../test/support/shop.ts';

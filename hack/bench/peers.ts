@@ -1,6 +1,6 @@
 /**
- * Benchmarks Stakater Reloader, a plain mount and Fleet Reload side by side, each with its defaults.
- * Each contender has one install of the app for each edit, so no edit follows another.
+ * Benchmarks Stakater Reloader, a plain mount and Fleet Reload side by side, each with its
+ * defaults. Each contender has one install of the app for each edit, so no edit follows another.
  */
 
 import assert from 'node:assert/strict';
@@ -169,7 +169,9 @@ async function measureEdit({ kube }: BenchCluster, install: Install): Promise<re
   ];
 }
 
-/** Asks the pods for their version during the window. A pod serves the edit once it is also Ready. */
+/**
+ * Asks the pods for their version during the window. A pod serves the edit once it is also Ready.
+ */
 async function watchPods({ client, pods }: Install) {
   const startedAt = performance.now();
   const elapsedSeconds = () => (performance.now() - startedAt) / 1000;

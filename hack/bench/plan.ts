@@ -42,7 +42,9 @@ export function planBench(): Findings {
   };
 }
 
-/** Returns the CPU time of each round, in ms. Other load on the machine would distort the wall time. */
+/**
+ * Returns the CPU time of each round, in ms. Other load on the machine would distort the wall time.
+ */
 function measurePlan(situation: Situation): readonly number[] {
   for (let i = 0; i < WARM_UP_ROUNDS; i++) plan(situation);
   const times: number[] = [];
@@ -56,7 +58,10 @@ function measurePlan(situation: Situation): readonly number[] {
   return times;
 }
 
-/** The planner's input at each point of a rollout: two waves pass, the third is refused, all pods roll back. "Asked" pods have an assignment. */
+/**
+ * The planner's input at each point of a rollout: two waves pass, the third is refused, all pods
+ * roll back. "Asked" pods have an assignment.
+ */
 function moments(): ReadonlyMap<string, Situation> {
   const found = new Map<string, Situation>();
   const fleet = createFleet('100%');

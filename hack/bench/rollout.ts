@@ -12,7 +12,10 @@ import { waitUntil } from './measure.ts';
 const PODS = Number(process.env.PODS ?? 20);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 
-/** Compares a hot reload with a restart: the same edit, the same number of pods, one wave, on a real node. */
+/**
+ * Compares a hot reload with a restart: the same edit, the same number of pods, one wave, on a real
+ * node.
+ */
 export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
   await installOperator(cluster, USUAL_LEASE);
   const createFleet = async (namespace: string, handle: object) => {

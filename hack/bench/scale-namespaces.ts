@@ -1,4 +1,5 @@
-// The first part of the bench `scale`: the cost of one watch of Secrets for each labelled namespace.
+// The first part of the bench `scale`: the cost of one watch of Secrets for each labelled
+// namespace.
 
 import { loadavg } from 'node:os';
 import { text } from 'node:stream/consumers';
@@ -14,7 +15,10 @@ const SECRETS_PER_NAMESPACE = 10;
 /** Each watch is renewed once in this time. */
 const IDLE_MS = 55_000;
 
-/** Compares the same namespaces without and with the label. It removes the label again, for the benchmarks that follow. */
+/**
+ * Compares the same namespaces without and with the label. It removes the label again, for the
+ * benchmarks that follow.
+ */
 export async function measureNamespaces(kube: Kube, count: number): Promise<Findings> {
   const names = Array.from({ length: count }, (_, i) => `watched-${i}`);
   await mapConcurrently(names, (name) => kube.create('/api/v1/namespaces', { metadata: { name } }));

@@ -1,4 +1,5 @@
-// Benchmarks one operator in a large cluster: protected namespaces whose Deployments have a generated policy each, and pinned fake pods.
+// Benchmarks one operator in a large cluster: protected namespaces whose Deployments have a
+// generated policy each, and pinned fake pods.
 
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -234,7 +235,10 @@ async function grow(kube: Kube, size: number): Promise<void> {
   await operator.stop();
 }
 
-/** A ConfigMap, a Deployment that mounts it, its ReplicaSet, and pods that are pinned to a copy of the ConfigMap. */
+/**
+ * A ConfigMap, a Deployment that mounts it, its ReplicaSet, and pods that are pinned to a copy of
+ * the ConfigMap.
+ */
 function objectsOf(namespace: string, name: string, digestKey: Buffer) {
   const labels = { app: name, 'app.kubernetes.io/managed-by': 'Helm' };
   const hashed = { ...labels, [TEMPLATE_HASH]: HASH };

@@ -9,7 +9,10 @@ import type { Dial, Range } from './fake-sidecar.ts';
 import type { Count, CrowdCommand } from './link-sidecars.ts';
 import { waitUntil } from './measure.ts';
 
-/** Thousands of fake sidecars. They run in child processes, so that their cost is not counted for the operator. */
+/**
+ * Thousands of fake sidecars. They run in child processes, so that their cost is not counted for
+ * the operator.
+ */
 export type Crowd = {
   readonly count: () => Promise<Count>;
   /** Resets all counts except `connected`. */

@@ -7,10 +7,15 @@ import { connectAs, type Kube } from '../../lib/kube/client.ts';
 import { findCredentials } from '../../lib/kube/transport.ts';
 import type { BenchCluster } from './findings.ts';
 
-/** A W3C `traceparent` header with the sampled flag. All requests share one trace, so spans are matched by their times. */
+/**
+ * A W3C `traceparent` header with the sampled flag. All requests share one trace, so spans are
+ * matched by their times.
+ */
 const TRACEPARENT = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-01`;
 
-/** Returns a client whose requests the API server traces. The API server does that only for admins. */
+/**
+ * Returns a client whose requests the API server traces. The API server does that only for admins.
+ */
 export async function connectTraced(): Promise<Kube> {
   const credentials = await findCredentials(undefined, process.env);
   const read = async () => {
@@ -23,7 +28,10 @@ export async function connectTraced(): Promise<Kube> {
 /** The bytes before each gRPC message: a compression flag and the length. */
 const GRPC_PREFIX_BYTES = 5;
 
-/** Receives OTLP over gRPC at `unix://SOCKET`, until the benchmark ends. The returned list grows by the spans that `isWanted` accepts. */
+/**
+ * Receives OTLP over gRPC at `unix://SOCKET`, until the benchmark ends. The returned list grows by
+ * the spans that `isWanted` accepts.
+ */
 export async function collectSpans(
   socket: string,
   isWanted: (span: Span) => boolean,
@@ -70,7 +78,10 @@ const FIELDS = {
 };
 const WIRE_TYPES = { varint: 0, fixed64: 1, lengthDelimited: 2, fixed32: 5 };
 
-/** Decodes an ExportTraceServiceRequest. It reads a few fields by their protobuf numbers and skips the rest, so it needs no schema. */
+/**
+ * Decodes an ExportTraceServiceRequest. It reads a few fields by their protobuf numbers and skips
+ * the rest, so it needs no schema.
+ */
 export function spansIn(request: Buffer): readonly Span[] {
   const resourceSpans = fieldValues(request, FIELDS.request.resourceSpans);
   const scopeSpans = resourceSpans.flatMap((each) =>
@@ -148,7 +159,10 @@ function valueOffsets(
   }
 }
 
-/** Reads a varint: seven bits in each byte, lowest first. The result is exact up to 2^53, which is enough for tags and lengths. */
+/**
+ * Reads a varint: seven bits in each byte, lowest first. The result is exact up to 2^53, which is
+ * enough for tags and lengths.
+ */
 function varint(message: Buffer, offset: number): [value: number, after: number] {
   let value = 0;
   for (let scale = 1; ; scale *= 128) {

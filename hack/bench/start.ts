@@ -1,4 +1,6 @@
-/** Benchmarks how much later a pod is Ready with our sidecar, and how much of that is the kubelet's. */
+/**
+ * Benchmarks how much later a pod is Ready with our sidecar, and how much of that is the kubelet's.
+ */
 
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -59,7 +61,10 @@ export async function startBench(cluster: BenchCluster): Promise<Findings> {
   return { tables: [{ title: "A pod's start", description, columns, rows }], broken: [] };
 }
 
-/** The timer scales a Deployment to one pod and back, and returns the seconds until that pod was Ready. */
+/**
+ * The timer scales a Deployment to one pod and back, and returns the seconds until that pod was
+ * Ready.
+ */
 async function createStartTimer({ kube, follow }: BenchCluster) {
   const readyAt = new Map<string | undefined, number>();
   const pods = await follow<Pod>(`/api/v1/namespaces/${NAMESPACE}/pods`, (pod) => {

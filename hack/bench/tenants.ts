@@ -35,7 +35,10 @@ const WORKERS = 20;
 const WORKER_INTERVAL_MS = (WORKERS * 1000) / EDITS_PER_SECOND;
 const WARM_UP_MS = 10_000;
 
-/** Measures the time until a rollout reaches its first pod, while another namespace causes heavy load. */
+/**
+ * Measures the time until a rollout reaches its first pod, while another namespace causes heavy
+ * load.
+ */
 export async function tenantsBench(cluster: BenchCluster): Promise<Findings> {
   const { kube, after } = cluster;
   const operator = await startOperator(kube);
@@ -48,7 +51,8 @@ export async function tenantsBench(cluster: BenchCluster): Promise<Findings> {
   await mapConcurrently(names, (name, i) =>
     kube.create(NOISY_SOURCES_PATH, sourceOf(name, i)).catch(nullIf('AlreadyExists')),
   );
-  // The API server, etcd and this benchmark share the cores. This phase measures their load without the operator's work.
+  // The API server, etcd and this benchmark share the cores. This phase measures their load without
+  // the operator's work.
   const withEdits = await whileEditing(kube, names, measureQuietTenant);
   const createPolicy = (name: string) =>
     kube.create(NOISY_POLICIES_PATH, sidecarPolicy(name, { waves: WAVES }));
@@ -104,7 +108,10 @@ export async function tenantsBench(cluster: BenchCluster): Promise<Findings> {
 const NOISY_SOURCES_PATH = `/api/v1/namespaces/${NOISY_NAMESPACE}/configmaps`;
 const NOISY_POLICIES_PATH = `/apis/fleetreload.dev/v1alpha1/namespaces/${NOISY_NAMESPACE}/reloadpolicies`;
 
-/** Keeps editing the sources while `measure` runs. Returns its times, and the rate of edits that was reached during the warm-up. */
+/**
+ * Keeps editing the sources while `measure` runs. Returns its times, and the rate of edits that was
+ * reached during the warm-up.
+ */
 async function whileEditing(
   kube: Kube,
   names: readonly string[],
@@ -138,7 +145,10 @@ async function countUnreconciled(kube: Kube): Promise<number> {
   return items.filter(({ status }) => status?.phase === undefined).length;
 }
 
-/** Returns a function that runs some rollouts. Its result has the ms from each edit until the first pod has its assignment. */
+/**
+ * Returns a function that runs some rollouts. Its result has the ms from each edit until the first
+ * pod has its assignment.
+ */
 async function createQuietTenant(cluster: BenchCluster, link: string) {
   const { status, edit } = await makeTenant(cluster, QUIET_NAMESPACE, WAVES);
   const pods = await makePods(QUIET_NAMESPACE, ['web-0', 'web-1', 'web-2'], { app: 'web' });

@@ -103,7 +103,10 @@ async function isInjected(
   return created.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER;
 }
 
-/** Matches the API server's span for a call of our webhook. The span has the events `Request completed` and `Patch applied`. */
+/**
+ * Matches the API server's span for a call of our webhook. The span has the events
+ * `Request completed` and `Patch applied`.
+ */
 function isWebhookCall({ name, attributes }: Span): boolean {
   return (
     name === 'Call mutating webhook' && attributes['webhook'] === 'inject.webhook.fleetreload.dev'
@@ -164,7 +167,10 @@ async function makePolicies({ kube, after }: BenchCluster): Promise<void> {
     await kube.create(pathIn(POLICIES, NAMESPACE), sidecarPolicy(name, spec));
 }
 
-/** Returns a pod with 15 containers and 40 volumes. Half of the volumes use the sources `config-0` to `config-15`. */
+/**
+ * Returns a pod with 15 containers and 40 volumes. Half of the volumes use the sources `config-0`
+ * to `config-15`.
+ */
 function largePod(): PodManifest {
   const items = Array.from({ length: 20 }, (_, i) => ({
     key: `key-${i}.conf`,

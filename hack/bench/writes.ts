@@ -15,7 +15,10 @@ import { connectCrowd } from './sidecar-crowd.ts';
 const SIZES = (process.env.SIZES ?? '10 100 1000').split(' ').map(Number);
 const WAVES = [1, '50%', '100%'].map((upTo) => ({ upTo, bake: '2s' }));
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
-/** The operator refreshes pod counts at least 10 s after a rollout's last write. That write counts as part of the rollout. */
+/**
+ * The operator refreshes pod counts at least 10 s after a rollout's last write. That write counts
+ * as part of the rollout.
+ */
 const QUIET_MS = 13_000;
 const EXPECTED_RESOURCES = ['reloadpolicies', 'reloads', 'events', 'configmaps'];
 
@@ -26,7 +29,10 @@ const MAX_SOURCE_EVENTS = 3;
 
 type EditKind = 'good' | 'refused';
 
-/** Counts the operator's writes in a rollout, from the API server's audit log. The pods have fake sidecars. */
+/**
+ * Counts the operator's writes in a rollout, from the API server's audit log. The pods have fake
+ * sidecars.
+ */
 export async function writesBench(cluster: BenchCluster): Promise<Findings> {
   const operator = await startOperator(cluster.kube);
   cluster.after(operator.stop);
@@ -36,7 +42,8 @@ export async function writesBench(cluster: BenchCluster): Promise<Findings> {
   for (let round = 1; round <= ROUNDS; round++)
     for (const kind of ['good', 'refused'] as const) {
       const before = operatorsWrites().length;
-      // All fleets roll out at the same time. Each fleet has its own namespace, which identifies its writes in the log.
+      // All fleets roll out at the same time. Each fleet has its own namespace, which identifies
+      // its writes in the log.
       const ended = await Promise.all(fleets.map((rollOut) => rollOut(kind, round)));
       await waitUntilNoWrites();
       const writes = operatorsWrites().slice(before);
@@ -104,7 +111,10 @@ async function waitUntilNoWrites(): Promise<void> {
   await waitUntil('the operator writes nothing any more', isQuiet);
 }
 
-/** Returns a function that makes an edit, and waits for the end of its rollout. That function throws if the outcome is unexpected. */
+/**
+ * Returns a function that makes an edit, and waits for the end of its rollout. That function throws
+ * if the outcome is unexpected.
+ */
 async function createFleet(pods: number, link: string, cluster: BenchCluster) {
   const namespace = `writes-${pods}`;
   const { status, edit } = await makeTenant(cluster, namespace, WAVES);

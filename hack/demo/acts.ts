@@ -1,6 +1,7 @@
 /**
- * The acts of the demo. Each act edits the config of nginx, collects facts about the rollout, and checks promises against them.
- * A promise is a claim that the demo checks, such as "no request failed".
+ * The acts of the demo. Each act edits the config of nginx, collects facts about the rollout, and
+ * checks promises against them. A promise is a claim that the demo checks, such as "no request
+ * failed".
  */
 
 import type { Reload } from '../../crds/reload.ts';
@@ -47,7 +48,10 @@ export type Facts = {
   readonly answers: readonly LoggedAck[];
   /** The number of reloads in all pods after the edit, for any revision. */
   readonly fired: number;
-  /** `reached` counts the pods that got the edit's files. `servedBy` counts those that ever served its version. */
+  /**
+   * `reached` counts the pods that got the edit's files. `servedBy` counts those that ever served
+   * its version.
+   */
   readonly reached: number;
   readonly servedBy: number;
   /** The number of pods that serve each version now. */

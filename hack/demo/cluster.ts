@@ -1,7 +1,8 @@
 /**
- * Installs the demo in a cluster, and observes its rollouts: the policy's status, the operator's log, the Reloads, and each pod.
- * By default the cluster runs on this machine and has the images. For another cluster, hack/install/demo.ts sets DEMO_IMAGES,
- * and single pods are asked through `kubectl proxy`. The load always comes from a pod.
+ * Installs the demo in a cluster, and observes its rollouts: the policy's status, the operator's
+ * log, the Reloads, and each pod. By default the cluster runs on this machine and has the images.
+ * For another cluster, hack/install/demo.ts sets DEMO_IMAGES, and single pods are asked through
+ * `kubectl proxy`. The load always comes from a pod.
  */
 
 import { readFileSync } from 'node:fs';
@@ -84,7 +85,9 @@ export async function startLoadInPod(): Promise<Load> {
   return { report };
 }
 
-/** Returns a pod's answer. The timeout is long, because a slow API server is no fault of the pod. */
+/**
+ * Returns a pod's answer. The timeout is long, because a slow API server is no fault of the pod.
+ */
 export function askPod(url: string): Promise<string> {
   return fetchOnce(url, 30_000);
 }
@@ -122,7 +125,8 @@ export async function install(signal: AbortSignal): Promise<void> {
   await applyFiles(`${EXAMPLE}/1-namespace.yaml`, `${EXAMPLE}/2-config.yaml`);
   await applyText(JSON.stringify(readQuickPolicy()));
   await kubectl('label', '--overwrite', 'namespace', 'shop', 'fleetreload.dev/protect=true');
-  // Wait for the CA first. If an optional ConfigMap is missing when a pod starts, the kubelet retries only after a minute or more.
+  // Wait for the CA first. If an optional ConfigMap is missing when a pod starts, the kubelet
+  // retries only after a minute or more.
   await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', 'shop', '--timeout=60s');
   live('ten nginx pods with the sidecar, five plain pods, and a chart of four pods');
   await applyFiles(`${EXAMPLE}/4-web.yaml`, 'hack/demo/plain.yaml');

@@ -1,4 +1,7 @@
-/** Takes the screenshots of `kubectl reload dashboard` in docs/pictures with Chromium. The page is real, and its data is fake. */
+/**
+ * Takes the screenshots of `kubectl reload dashboard` in docs/pictures with Chromium. The page is
+ * real, and its data is fake.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';

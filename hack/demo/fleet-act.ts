@@ -1,4 +1,7 @@
-/** The last act of both demos: one bad edit goes to a fleet of three namespaces, with one pod in each. */
+/**
+ * The last act of both demos: one bad edit goes to a fleet of three namespaces, with one pod in
+ * each.
+ */
 
 import { readFileSync } from 'node:fs';
 import { groupChanges, renderGroups, viewGroups } from '../../cli/show/change-groups.ts';

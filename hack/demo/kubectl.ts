@@ -1,4 +1,7 @@
-/** Runs kubectl and Helm for the demos, and waits for results. The variables KUBECTL and HELM have their paths, and KUBECONFIG selects the cluster. */
+/**
+ * Runs kubectl and Helm for the demos, and waits for results. The variables KUBECTL and HELM have
+ * their paths, and KUBECONFIG selects the cluster.
+ */
 
 import { execFile, spawn } from 'node:child_process';
 import { basename } from 'node:path';
@@ -84,7 +87,10 @@ export async function apply(file: string): Promise<Applied> {
   return { answeredAt: Date.now(), resourceVersion };
 }
 
-/** Calls `onLine` for each line of a long-running kubectl, such as a watch. Restarts kubectl until `signal` aborts. */
+/**
+ * Calls `onLine` for each line of a long-running kubectl, such as a watch. Restarts kubectl until
+ * `signal` aborts.
+ */
 export function follow(
   args: readonly string[],
   onLine: (line: string) => void,
@@ -113,7 +119,10 @@ async function run(program: string, args: readonly string[], stdin = '') {
   }
 }
 
-/** Polls until `ask` returns a value other than null or undefined, and returns that value. Returns null after the timeout. */
+/**
+ * Polls until `ask` returns a value other than null or undefined, and returns that value. Returns
+ * null after the timeout.
+ */
 export async function until<T>(
   ask: () => T | null | undefined | Promise<T | null | undefined>,
   seconds: number,

@@ -1,4 +1,7 @@
-/** The pod that sends the demo's load. From outside, the load would also measure a proxy and the API server. */
+/**
+ * The pod that sends the demo's load. From outside, the load would also measure a proxy and the API
+ * server.
+ */
 
 import { readFileSync } from 'node:fs';
 

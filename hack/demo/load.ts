@@ -1,6 +1,7 @@
 /**
- * A load generator with a steady rate. Each request opens a connection, so a reload that drops connections causes failures.
- * A pod runs the text of this file (see load-pod.ts), so it may import only Node.js's own modules.
+ * A load generator with a steady rate. Each request opens a connection, so a reload that drops
+ * connections causes failures. A pod runs the text of this file (see load-pod.ts), so it may import
+ * only Node.js's own modules.
  */
 
 import { createServer, type IncomingMessage, request, type Server } from 'node:http';
@@ -25,7 +26,10 @@ const TIMEOUT_MS = 2000;
 /** The load stops after this time, even if the demo hangs. */
 const MAX_DURATION_MS = 15 * 60_000;
 
-/** Sends requests until the signal aborts. Each response has the version and the pod's name, such as `v2 web-abc`. */
+/**
+ * Sends requests until the signal aborts. Each response has the version and the pod's name, such as
+ * `v2 web-abc`.
+ */
 export function startLoad(
   url: string | (() => string),
   perSecond: number,
@@ -100,7 +104,10 @@ export async function sendOnce(url: string, timeoutMs: number, body?: string) {
   return { status: response.statusCode, body: await text(response) };
 }
 
-/** Calls `call` at a fixed rate. Calls that a busy machine delayed are dropped, so there is no burst. */
+/**
+ * Calls `call` at a fixed rate. Calls that a busy machine delayed are dropped, so there is no
+ * burst.
+ */
 async function callAtFixedRate(
   perSecond: number,
   signal: AbortSignal,

@@ -69,15 +69,19 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   return reportTotals(await load.report(), broken);
 }
 
-/** Returns the time from the response to the PATCH until the first reload, or null if no pod reloaded. */
+/**
+ * Returns the time from the response to the PATCH until the first reload, or null if no pod
+ * reloaded.
+ */
 function msUntilFirstReload({ answers, applied }: Facts): number | null {
   const firedAt = answers[0]?.firedAt;
   return firedAt ? Math.round(firedAt - applied.answeredAt) : null;
 }
 
 /**
- * For contrast, edits the ConfigMap of pods that mount it without Fleet Reload, and polls each pod twice a second in the background.
- * Returns a function that waits for these pods, and prints when the kubelet updated them. That may take a minute more than the acts.
+ * For contrast, edits the ConfigMap of pods that mount it without Fleet Reload, and polls each pod
+ * twice a second in the background. Returns a function that waits for these pods, and prints when
+ * the kubelet updated them. That may take a minute more than the acts.
  */
 async function editPlainPods(signal: AbortSignal): Promise<() => Promise<void>> {
   const urls = await podUrls('plain');

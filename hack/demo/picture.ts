@@ -16,7 +16,10 @@ const MARGIN = 18;
 
 type Line = { readonly kind: 'typed' | 'printed' | 'mistake'; readonly text: string };
 
-/** The terminal in README.md, from the bad edit in the quickstart. A cluster test checks the output on that page. */
+/**
+ * The terminal in README.md, from the bad edit in the quickstart. A cluster test checks the output
+ * on that page.
+ */
 export function picture(): string {
   const blocks = blocksOf(PAGE);
   const at = blocks.findIndex(({ text }) => text.includes(MISTAKE));

@@ -1,4 +1,7 @@
-/** The output of the demos: lines of at most 80 columns. On a terminal it also has colours and a progress line. */
+/**
+ * The output of the demos: lines of at most 80 columns. On a terminal it also has colours and a
+ * progress line.
+ */
 
 import { styleText } from 'node:util';
 
@@ -15,7 +18,10 @@ export function line(label: string, text: string): void {
     say(`   ${styleText('gray', (index === 0 ? label : '').padEnd(9))} ${part}`);
 }
 
-/** Shows a progress line, which the next line replaces. Prints nothing if the output is not a terminal. */
+/**
+ * Shows a progress line, which the next line replaces. Prints nothing if the output is not a
+ * terminal.
+ */
 export function live(text: string): void {
   if (process.stdout.isTTY)
     process.stdout.write(
@@ -29,7 +35,9 @@ export function title(number: number, text: string, note = ''): void {
   say(styleText('bold', `${number}  ${text}`) + (note && styleText('gray', `   ${note}`)));
 }
 
-/** The two lines under an act's heading. Broken promises replace the story, which would be untrue. */
+/**
+ * The two lines under an act's heading. Broken promises replace the story, which would be untrue.
+ */
 export function describeAct(
   { story, result, message }: Readonly<Record<'story' | 'result' | 'message', string>>,
   broken: readonly string[],
@@ -54,7 +62,10 @@ export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-/** Runs a demo in the repository's root. The exit code is 1 if the demo throws, or returns false because a promise was broken. */
+/**
+ * Runs a demo in the repository's root. The exit code is 1 if the demo throws, or returns false
+ * because a promise was broken.
+ */
 export async function runAsMain(runDemo: (signal: AbortSignal) => Promise<boolean>): Promise<void> {
   process.chdir(`${import.meta.dirname}/../..`);
   const stop = new AbortController();

@@ -1,4 +1,7 @@
-/** What each reason code means, and what to do, for docs/operations/troubleshooting.md. The type demands an entry for a new code. */
+/**
+ * What each reason code means, and what to do, for docs/operations/troubleshooting.md. The type
+ * demands an entry for a new code.
+ */
 
 import type { FINDINGS } from '../../lib/model/public-status.ts';
 import type { ReasonCode } from '../../lib/model/reasons.ts';

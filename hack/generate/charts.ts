@@ -1,11 +1,17 @@
-/** Generates two files in charts/: the table of values in the chart's README, from values.yaml, and the ConfigMap for Argo CD. */
+/**
+ * Generates two files in charts/: the table of values in the chart's README, from values.yaml, and
+ * the ConfigMap for Argo CD.
+ */
 
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { isMap, isScalar, type Pair, parseDocument, stringify, type YAMLMap } from 'yaml';
 import { GROUP } from '../../crds/kind.ts';
 
-/** One value of the chart. `fallback` is its default, as JSON. `says` is the comment above it, or null if only its parent has a comment. */
+/**
+ * One value of the chart. `fallback` is its default, as JSON. `says` is the comment above it, or
+ * null if only its parent has a comment.
+ */
 export type Value = {
   readonly path: string;
   readonly fallback: string;
@@ -24,7 +30,10 @@ export function readme(): string {
   return `${handWritten}${HEADING}\n| value | default | |\n|---|---|---|\n${rows.join('\n')}\n`;
 }
 
-/** Returns the values in the order of the file. A map counts as one value, unless its entries have comments. */
+/**
+ * Returns the values in the order of the file. A map counts as one value, unless its entries have
+ * comments.
+ */
 export function values(): readonly Value[] {
   const document = parseDocument(
     readFileSync(new URL('../../charts/fleet-reload/values.yaml', import.meta.url), 'utf8'),
@@ -66,7 +75,10 @@ function toTableCell(comment: string): string {
 const FOLDER = `${import.meta.dirname}/../../charts/argo-cd`;
 export const ARGO_CD_FILE = `${FOLDER}/argocd-cm.yaml`;
 
-/** Returns the Lua scripts of charts/argo-cd as the YAML that users merge into Argo CD's ConfigMap `argocd-cm`. */
+/**
+ * Returns the Lua scripts of charts/argo-cd as the YAML that users merge into Argo CD's ConfigMap
+ * `argocd-cm`.
+ */
 export function argoCdConfigMap(): string {
   const data = Object.fromEntries([
     ...['Reload', 'ReloadPolicy', 'ReloadRequest'].map((kind) => [

@@ -1,4 +1,6 @@
-/** Generates the CustomResourceDefinitions and their reference pages from the zod types in crds/. */
+/**
+ * Generates the CustomResourceDefinitions and their reference pages from the zod types in crds/.
+ */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
@@ -46,7 +48,10 @@ function filesOf(kind: Kind): readonly Generated[] {
   ];
 }
 
-/** docs/guides/reloadpolicy.md is written by hand. Only its lists of handles and gates are generated. */
+/**
+ * docs/guides/reloadpolicy.md is written by hand. Only its lists of handles and gates are
+ * generated.
+ */
 function guide(): Generated {
   const path = fromRoot('docs/guides/reloadpolicy.md');
   const rows = Object.entries(HANDLES).map(

@@ -1,4 +1,7 @@
-/** Generates deploy/install.yaml: the chart with its default values, without the CRDs. This needs Helm 4, and HELM names the program. */
+/**
+ * Generates deploy/install.yaml: the chart with its default values, without the CRDs. This needs
+ * Helm 4, and HELM names the program.
+ */
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -34,7 +37,10 @@ export function renderInstallFile(helm: string): string {
   return `${[HEAD, ...documents].join('\n---\n')}\n`;
 }
 
-/** Drops the hooks of `helm test` and `helm uninstall`. The default class stays, without its comment about hooks. */
+/**
+ * Drops the hooks of `helm test` and `helm uninstall`. The default class stays, without its comment
+ * about hooks.
+ */
 function withoutHook(document: string): readonly string[] {
   if (/^kind: ReloadClass$/m.test(document)) return [document.replaceAll(/^#.*\n/gm, '')];
   return /^ +helm\.sh\/hook: /m.test(document) ? [] : [document];

@@ -1,4 +1,7 @@
-/** Generates the reference pages that follow from the code: the conditions and reason codes, the metrics, and the commands of the CLI. */
+/**
+ * Generates the reference pages that follow from the code: the conditions and reason codes, the
+ * metrics, and the commands of the CLI.
+ */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Help } from '../../cli/commands/command.ts';
@@ -98,7 +101,10 @@ function linkTo(code: string): string {
   return `[\`${code}\`](../operations/troubleshooting.md#${code.toLowerCase()})`;
 }
 
-/** Returns the sentences about `word` from a description such as `Ready: … Stalled: …`. Throws if there are none. */
+/**
+ * Returns the sentences about `word` from a description such as `Ready: … Stalled: …`. Throws if
+ * there are none.
+ */
 function extractMeaning(description: string | undefined, word: string): string {
   const meaning = new RegExp(`\\b${word}: (.*?\\.)(?= [A-Z]\\w+: |$)`).exec(description ?? '')?.[1];
   if (meaning === undefined) throw new Error(`nothing is said of ${word}`);
@@ -162,7 +168,10 @@ These series are removed when the policy is deleted. All other metrics total few
 |---|---|---|---|
 `;
 
-/** Returns the section of docs/reference/kubectl-reload.md for each command, generated from the command's help. */
+/**
+ * Returns the section of docs/reference/kubectl-reload.md for each command, generated from the
+ * command's help.
+ */
 export function commandsReference(): string {
   return commands.map(({ help }) => commandSection(help)).join('\n');
 }

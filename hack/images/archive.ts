@@ -1,6 +1,7 @@
 /**
- * Writes container images as OCI archives, without a container engine. An image is a prebuilt base plus one layer with our files.
- * Equal input gives equal bytes, so an unchanged image is not imported again.
+ * Writes container images as OCI archives, without a container engine. An image is a prebuilt base
+ * plus one layer with our files. Equal input gives equal bytes, so an unchanged image is not
+ * imported again.
  */
 
 import { hash } from 'node:crypto';
@@ -43,7 +44,10 @@ export function archive(image: Image, baseLayer?: Buffer): Buffer {
   return layout(image.ref, manifest, parts);
 }
 
-/** Returns the OCI archive of a multi-platform image, and the digest that the image will have in a registry. */
+/**
+ * Returns the OCI archive of a multi-platform image, and the digest that the image will have in a
+ * registry.
+ */
 export function archiveOfAll(images: readonly (readonly [Image, Buffer])[]): {
   readonly bytes: Buffer;
   readonly digest: string;
@@ -133,7 +137,9 @@ function json(value: unknown): Buffer {
   return Buffer.from(JSON.stringify(value));
 }
 
-/** One file in a tar. The path has at most 100 bytes. The file is owned by root and readable by all. */
+/**
+ * One file in a tar. The path has at most 100 bytes. The file is owned by root and readable by all.
+ */
 export type Entry = {
   readonly path: string;
   readonly bytes: Buffer;

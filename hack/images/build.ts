@@ -1,6 +1,6 @@
 /**
- * Builds the images of the operator and the sidecar into dist/images/*.tar. The local cluster already has their base, so it is left out.
- * A file is written only if its bytes change.
+ * Builds the images of the operator and the sidecar into dist/images/*.tar. The local cluster
+ * already has their base, so it is left out. A file is written only if its bytes change.
  *
  *     test/cluster/images.sh --make node && node hack/images/build.ts
  */
@@ -47,7 +47,10 @@ async function writeImage(
 
 type Config = { architecture: string; config: { Env: string[] }; rootfs: { diff_ids: [string] } };
 
-/** The base is a docker archive of one uncompressed layer, so that the layer's digest is also its diff ID. */
+/**
+ * The base is a docker archive of one uncompressed layer, so that the layer's digest is also its
+ * diff ID.
+ */
 function readBase(file: string): Base {
   const files = untar(readFileSync(file));
   const read = (path: string) => files.get(path) ?? assert.fail(`${file} has no ${path}`);

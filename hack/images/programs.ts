@@ -1,6 +1,7 @@
 /**
- * The programs that have images: their source files, their paths in the image, and the flags with which Node runs them.
- * Each program is bundled into one file, so that an image needs no node_modules and a process loads only the code that it uses.
+ * The programs that have images: their source files, their paths in the image, and the flags with
+ * which Node runs them. Each program is bundled into one file, so that an image needs no
+ * node_modules and a process loads only the code that it uses.
  */
 
 import { readFileSync } from 'node:fs';
@@ -10,7 +11,8 @@ import type { Base, Image } from './archive.ts';
 
 /** These variables make glibc's malloc return freed memory to the kernel. */
 export const MALLOC_ENV = {
-  // All threads share one pool. By default each thread gets a pool, and each pool keeps its freed memory.
+  // All threads share one pool. By default each thread gets a pool, and each pool keeps its freed
+  // memory.
   MALLOC_ARENA_MAX: '1',
   // A block of 64 KiB or more is mapped separately, so `free` unmaps it at once.
   MALLOC_MMAP_THRESHOLD_: '65536',
@@ -18,18 +20,23 @@ export const MALLOC_ENV = {
   MALLOC_TRIM_THRESHOLD_: '65536',
 } as const;
 
-/** The values are tuned for 10,000 pods and 1,000 policies. The operator also calls `keepHeapSmall` after it starts. */
+/**
+ * The values are tuned for 10,000 pods and 1,000 policies. The operator also calls `keepHeapSmall`
+ * after it starts.
+ */
 export const OPERATOR_FLAGS: readonly string[] = [
   // Limits each half of the heap for new objects to 16 MiB.
   '--max-semi-space-size=16',
-  // Starts a full garbage collection when the heap has grown by 20%. With V8's default, half of the memory is garbage.
-  // With 10%, garbage collection takes half of the CPU time.
+  // Starts a full garbage collection when the heap has grown by 20%. With V8's default, half of the
+  // memory is garbage. With 10%, garbage collection takes half of the CPU time.
   '--heap-growing-percent=20',
-  // V8 counts 115 KB outside the heap for each TLS stream. By default it compares that growth with the limit of the heap alone,
-  // and runs a full collection for every 100 new streams. With this flag, V8 compares it with a limit for all memory.
+  // V8 counts 115 KB outside the heap for each TLS stream. By default it compares that growth with
+  // the limit of the heap alone, and runs a full collection for every 100 new streams. With this
+  // flag, V8 compares it with a limit for all memory.
   '--external-memory-accounted-in-global-limit',
-  // That limit for all memory is at most twice this value, in MiB. The default follows the pod's memory limit, and with 1 GiB
-  // 10,000 streams would reach it. This flag reserves no memory, and the kernel still enforces the pod's limit.
+  // That limit for all memory is at most twice this value, in MiB. The default follows the pod's
+  // memory limit, and with 1 GiB 10,000 streams would reach it. This flag reserves no memory, and
+  // the kernel still enforces the pod's limit.
   '--max-old-space-size=4096',
 ];
 
@@ -45,7 +52,10 @@ export const SIDECAR_FLAGS: readonly string[] = [
 ];
 
 export type Program = {
-  /** The source file of each bundle, by the bundle's path in the image. A path that ends in .cjs is CommonJS. */
+  /**
+   * The source file of each bundle, by the bundle's path in the image. A path that ends in .cjs is
+   * CommonJS.
+   */
   readonly files: Readonly<Record<string, string>>;
   /** The file that the image's entrypoint runs. */
   readonly path: string;
@@ -116,7 +126,10 @@ export async function bundle(...args: Parameters<typeof buildBundle>): Promise<B
   return (await buildBundle(...args)).bytes;
 }
 
-/** `variables` replace `process.env.NAME` in the code. Throws esbuild's error, with file and line, if the build fails. */
+/**
+ * `variables` replace `process.env.NAME` in the code. Throws esbuild's error, with file and line,
+ * if the build fails.
+ */
 export async function buildBundle(
   entry: string,
   format: 'cjs' | 'esm',
@@ -124,7 +137,8 @@ export async function buildBundle(
 ): Promise<Bundle> {
   const { outputFiles, metafile } = await build({
     entryPoints: [entry],
-    // The bundle names modules by their paths from ROOT, so its bytes do not depend on the current directory.
+    // The bundle names modules by their paths from ROOT, so its bytes do not depend on the current
+    // directory.
     absWorkingDir: ROOT,
     bundle: true,
     write: false,
@@ -133,14 +147,15 @@ export async function buildBundle(
     target: 'node24',
     format,
     legalComments: 'none',
-    // Node keeps the source text in memory, with two bytes for each character if any character is not Latin-1.
-    // So comments and spaces are removed. Names stay, because stack traces show them.
+    // Node keeps the source text in memory, with two bytes for each character if any character is
+    // not Latin-1. So comments and spaces are removed. Names stay, because stack traces show them.
     minifyWhitespace: true,
     minifySyntax: true,
     logLevel: 'silent',
     // The main file of this package reads its WebAssembly from a file beside it.
     alias: { '@platformatic/wasm-utils': '@platformatic/wasm-utils/bundled' },
-    // Some files of client-node use `require`, and others use `import.meta.url`. Each format lacks one of the two.
+    // Some files of client-node use `require`, and others use `import.meta.url`. Each format lacks
+    // one of the two.
     ...(format === 'esm'
       ? {
           banner: {

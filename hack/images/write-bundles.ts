@@ -1,4 +1,7 @@
-/** The Dockerfile's build step. `write-bundles.ts FOLDER` writes the files of each image to FOLDER/NAME. */
+/**
+ * The Dockerfile's build step. `write-bundles.ts FOLDER` writes the files of each image to
+ * FOLDER/NAME.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';

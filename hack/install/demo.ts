@@ -1,4 +1,7 @@
-/** `make demo` without the embedded cluster: on the current context if REGISTRY is set, and otherwise on a new kind cluster. */
+/**
+ * `make demo` without the embedded cluster: on the current context if REGISTRY is set, and
+ * otherwise on a new kind cluster.
+ */
 
 import { join } from 'node:path';
 import { type BuiltImage, buildImage, sendImage } from './images.ts';

@@ -1,4 +1,7 @@
-/** Builds images with a container engine, and brings them to a cluster. Also the program of `make images`. */
+/**
+ * Builds images with a container engine, and brings them to a cluster. Also the program of
+ * `make images`.
+ */
 
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +28,10 @@ const LOAD_ARGS = {
   minikube: ['image', 'load', '--profile'],
 };
 
-/** Builds an image, and pushes or loads it. The tag is the image's ID, so no node runs an older build that it has cached. */
+/**
+ * Builds an image, and pushes or loads it. The tag is the image's ID, so no node runs an older
+ * build that it has cached.
+ */
 export function deliverImage(
   machine: Machine,
   engine: Engine,

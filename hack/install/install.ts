@@ -1,4 +1,7 @@
-/** `make install`: builds the images, and installs or upgrades the chart in the cluster of the current context. */
+/**
+ * `make install`: builds the images, and installs or upgrades the chart in the cluster of the
+ * current context.
+ */
 
 import { existsSync } from 'node:fs';
 import { GROUP } from '../../crds/kind.ts';
@@ -35,8 +38,8 @@ export async function install(machine: Machine): Promise<void> {
     '--namespace=fleet-reload-system',
     '--create-namespace',
     '--reset-then-reuse-values',
-    // kubectl shares the ownership of the fields that it applied, so Helm 4 could not change the CRDs.
-    // Helm 3 ignores that ownership, and has no such flag.
+    // kubectl shares the ownership of the fields that it applied, so Helm 4 could not change the
+    // CRDs. Helm 3 ignores that ownership, and has no such flag.
     ...(hasVersion(machine, 'helm', '4.0') ? ['--force-conflicts'] : []),
     '--wait',
     ...(values ? [`--values=${values}`] : []),

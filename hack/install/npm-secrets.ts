@@ -1,10 +1,15 @@
-/** Hands this machine's npm mirror and CAs to the Dockerfile's `npm ci`. They are build secrets, so no layer keeps them. */
+/**
+ * Hands this machine's npm mirror and CAs to the Dockerfile's `npm ci`. They are build secrets, so
+ * no layer keeps them.
+ */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Machine } from './machine.ts';
 
-/** npm's own registry needs no settings, and a build cannot reach a mirror on the loopback address. */
+/**
+ * npm's own registry needs no settings, and a build cannot reach a mirror on the loopback address.
+ */
 const SKIPPED_HOSTS = ['registry.npmjs.org', 'localhost', '127.0.0.1', '[::1]'];
 
 /** Returns the arguments for the build. */

@@ -1,4 +1,7 @@
-/** Finds the programs that an install needs. A tool that is missing or too old is fetched into our cache. */
+/**
+ * Finds the programs that an install needs. A tool that is missing or too old is fetched into our
+ * cache.
+ */
 
 import { type Machine, pathOf } from './machine.ts';
 

@@ -68,7 +68,10 @@ export function createContainer(spec: Container, sandbox: Sandbox) {
       started,
       ready,
     }),
-    /** Starts the process if needed, and runs its probes once. Returns true if the next container may start. */
+    /**
+     * Starts the process if needed, and runs its probes once. Returns true if the next container
+     * may start.
+     */
     async sync(): Promise<boolean> {
       if (!state.running) launch();
       started ||= await passes(startupProbe);

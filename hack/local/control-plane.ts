@@ -1,4 +1,7 @@
-/** A real etcd, API server and controller manager, as processes of this user. KUBE_BIN is their folder. */
+/**
+ * A real etcd, API server and controller manager, as processes of this user. KUBE_BIN is their
+ * folder.
+ */
 
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { join, resolve } from 'node:path';
@@ -35,7 +38,10 @@ const CONTROLLERS = [
   'validatingadmissionpolicy-status-controller',
 ];
 
-/** Resolves when pods can be created. From then on, KUBECONFIG of this process names the new cluster. */
+/**
+ * Resolves when pods can be created. From then on, KUBECONFIG of this process names the new
+ * cluster.
+ */
 export async function startControlPlane(
   workspace: Workspace,
   apiServerFlags: Readonly<Record<string, string>> = {},

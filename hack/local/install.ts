@@ -66,7 +66,10 @@ export async function installOnNewNode(
   return pods;
 }
 
-/** No kube-proxy runs. So each program has one replica, and the API server calls the webhook's pod directly. */
+/**
+ * No kube-proxy runs. So each program has one replica, and the API server calls the webhook's pod
+ * directly.
+ */
 function adaptToNode(object: Document, webhookAddress: string): void {
   const kind = object.get('kind');
   if (kind === 'Deployment') object.setIn(['spec', 'replicas'], 1);

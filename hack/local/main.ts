@@ -1,4 +1,7 @@
-/** The demo for Linux without root and without containers. It needs KUBE_BIN and KUBECTL, which `make demo` provides. */
+/**
+ * The demo for Linux without root and without containers. It needs KUBE_BIN and KUBECTL, which
+ * `make demo` provides.
+ */
 
 import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';

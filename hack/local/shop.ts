@@ -1,4 +1,7 @@
-/** Ten pods with a ReloadPolicy, under load, for the acts of hack/demo. Run it in the project's root. */
+/**
+ * Ten pods with a ReloadPolicy, under load, for the acts of hack/demo. Run it in the project's
+ * root.
+ */
 
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { type KubeObject, POLICIES, pathIn } from '../../lib/kube/client.ts';

@@ -1,4 +1,7 @@
-/** A private folder, and the processes that run in it. Both go when this process ends, however it ends. */
+/**
+ * A private folder, and the processes that run in it. Both go when this process ends, however it
+ * ends.
+ */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -39,7 +42,10 @@ export function createWorkspace() {
 
   return {
     folder,
-    /** Such as `127.41.7`. All of 127.0.0.0/8 is loopback on Linux, so each run has its own addresses. */
+    /**
+     * Such as `127.41.7`. All of 127.0.0.0/8 is loopback on Linux, so each run has its own
+     * addresses.
+     */
     subnet: `127.${randomInt(1, 255)}.${randomInt(256)}`,
     signal: end.signal,
     /** Makes each wait throw this error. */

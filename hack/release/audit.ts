@@ -16,7 +16,10 @@ type Vulnerability = {
 };
 type AuditReport = { readonly vulnerabilities?: Readonly<Record<string, Vulnerability>> };
 
-/** Returns a line for each vulnerable package in the output of `npm audit --json`. Null if that output has no report. */
+/**
+ * Returns a line for each vulnerable package in the output of `npm audit --json`. Null if that
+ * output has no report.
+ */
 export function listVulnerabilities(answer: string): readonly string[] | null {
   const { vulnerabilities } = (parseJson(answer) ?? {}) as AuditReport;
   if (vulnerabilities === undefined) return null;

@@ -13,7 +13,10 @@ import { type Bundle, buildBundle } from '../images/programs.ts';
 
 type Archive = { readonly platform: string; readonly archive: string; readonly sha256: string };
 
-/** Returns the manifest for krew, the plugin manager of kubectl. The variable DOWNLOADS is the base URL of the archives. */
+/**
+ * Returns the manifest for krew, the plugin manager of kubectl. The variable DOWNLOADS is the base
+ * URL of the archives.
+ */
 export function krewManifest(version: string, archives: readonly Archive[]): string {
   const downloads = process.env.DOWNLOADS ?? 'https://example.com/fleet-reload';
   return stringify({
@@ -54,7 +57,10 @@ const CHARTS = join(import.meta.dirname, '../../charts');
 
 type Digests = { readonly operator: string; readonly sidecar: string };
 
-/** Packages the chart like `helm package`. The values get the digests of the released images, and their registry if it is known. */
+/**
+ * Packages the chart like `helm package`. The values get the digests of the released images, and
+ * their registry if it is known.
+ */
 export function packagedChart(digests: Digests, registry?: string): Buffer {
   const paths = globSync('fleet-reload/**/*.*', { cwd: CHARTS }).toSorted();
   // Helm wants to read Chart.yaml first.
@@ -90,7 +96,10 @@ function withImages(values: string, digests: Digests, registry?: string): string
   return document.toString({ lineWidth: 0 });
 }
 
-/** The files of deploy/ with the released images, and the CRDs as one file. The keys are the file names. */
+/**
+ * The files of deploy/ with the released images, and the CRDs as one file. The keys are the file
+ * names.
+ */
 export function plainManifests(
   digests: Digests,
   registry?: string,

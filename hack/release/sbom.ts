@@ -1,4 +1,7 @@
-/** The SBOM (CycloneDX) and the provenance (SLSA) of each released file. They have no timestamps, so two builds give equal bytes. */
+/**
+ * The SBOM (CycloneDX) and the provenance (SLSA) of each released file. They have no timestamps, so
+ * two builds give equal bytes.
+ */
 
 /** A component in the format of CycloneDX. */
 export type Component = {
@@ -37,7 +40,10 @@ export function sbom(
   };
 }
 
-/** Returns an unsigned in-toto statement. `fetched` has the downloads other than npm packages, which the commit's lock file pins. */
+/**
+ * Returns an unsigned in-toto statement. `fetched` has the downloads other than npm packages, which
+ * the commit's lock file pins.
+ */
 export function provenance(
   { name, sha256 }: Subject,
   version: string,
@@ -87,7 +93,10 @@ export function fetchedComponent(
   };
 }
 
-/** Returns the section of CHANGELOG.md for one version. Throws if the section is missing, because a release needs notes. */
+/**
+ * Returns the section of CHANGELOG.md for one version. Throws if the section is missing, because a
+ * release needs notes.
+ */
 export function notesOf(changelog: string, version: string): string {
   const section = changelog
     .split(/^(?=## )/m)

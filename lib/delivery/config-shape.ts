@@ -177,7 +177,9 @@ function listDirectories(volumes: readonly Volume[], apps: readonly Container[])
   return directories.filter(({ shows }) => shows.length > 0).slice(0, MAX_MOUNTS);
 }
 
-/** Reads Stakater Reloader's `auto`, and its lists of names. Regular expressions are not matched. */
+/**
+ * Reads Stakater Reloader's `auto`, and its lists of names. Regular expressions are not matched.
+ */
 function readReloaderAnnotations(annotations: Annotations): (source: string) => boolean {
   const read = (prefix: string, key: string) =>
     cut(annotations[`${prefix}reloader.stakater.com/${key}`] ?? '', MAX_TEXT);

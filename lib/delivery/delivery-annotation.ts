@@ -1,4 +1,6 @@
-/** Parses the annotation `fleetreload.dev/delivery`, such as `Restart, flags=Watch, secret/db=Live`. */
+/**
+ * Parses the annotation `fleetreload.dev/delivery`, such as `Restart, flags=Watch, secret/db=Live`.
+ */
 
 import { withoutHash } from '../../crds/source.ts';
 import { DELIVERY_ANNOTATION } from '../kube/pod-marks.ts';

@@ -10,7 +10,9 @@ import { Problem } from '../text/problem.ts';
 import { BUILT_IN_PROFILES } from './built-in-profiles.ts';
 import type { ConfigShape, Program, SourceUse } from './config-shape.ts';
 
-/** A container with a profile. `paths` are its config files and directories, the main file first. */
+/**
+ * A container with a profile. `paths` are its config files and directories, the main file first.
+ */
 export type KnownProgram = {
   readonly container: string;
   readonly profile: Profile;
@@ -104,7 +106,9 @@ export function needsPathIn(program: KnownProgram, { directories }: SourceUse): 
   );
 }
 
-/** Whether the program has the source in one of its directories of trusted keys and certificates. */
+/**
+ * Whether the program has the source in one of its directories of trusted keys and certificates.
+ */
 export function readsAsTrusted(program: KnownProgram, { directories }: SourceUse): boolean {
   const own = directories.filter(({ container }) => container === program.container);
   return own.some(({ path }) => program.profile.trustPaths?.some((it) => isWithin(path, it)));

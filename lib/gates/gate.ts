@@ -1,6 +1,7 @@
 /**
- * Types and helpers for all kinds of gates. A gate is a check that must pass before a rollout opens its next wave.
- * It is measured during the bake: the time after the wave's pods got the new config. Those pods are the canary.
+ * Types and helpers for all kinds of gates. A gate is a check that must pass before a rollout opens
+ * its next wave. It is measured during the bake: the time after the wave's pods got the new config.
+ * Those pods are the canary.
  */
 
 import type { Profile } from '../../crds/profile.ts';
@@ -20,7 +21,9 @@ import type { GateFault, GateQuestion } from '../protocol/protocol.ts';
 
 /** What the operator does for a kind of gate. The kind's fields are in crds/gates/. */
 export type GateRunner<Entry> = {
-  /** Tells the planner how to judge the measurements: as values, as answers of pods, or as a Job. */
+  /**
+   * Tells the planner how to judge the measurements: as values, as answers of pods, or as a Job.
+   */
   readonly plan: (entry: Entry) => Planned;
   /** Creates the gate that measures during one bake. */
   readonly measure: (entry: Entry, context: GateContext) => Gate;
@@ -37,13 +40,19 @@ export type Gate = {
   readonly firstMs: Millis;
   /** The time between the starts of two measurements. */
   readonly everyMs: Millis;
-  /** Takes one measurement. An error counts as `unknown`. A result after the signal has aborted is dropped. */
+  /**
+   * Takes one measurement. An error counts as `unknown`. A result after the signal has aborted is
+   * dropped.
+   */
   readonly measure: (bake: Bake, signal: AbortSignal) => Promise<Outcome>;
   /** Called at the end of the bake. Deletes what the measurements created in the cluster. */
   readonly leave?: (bake: Bake) => Promise<void>;
 };
 
-/** The current bake, from the last reconcile. `measure` has the uids of the pods on the candidate (`canary`) and on stable (`control`). */
+/**
+ * The current bake, from the last reconcile. `measure` has the uids of the pods on the candidate
+ * (`canary`) and on stable (`control`).
+ */
 export type Bake = { readonly policy: ReloadPolicy; readonly measure: Measure };
 
 /** A measurement without its time. The conditional type applies `Omit` to each union member. */
@@ -61,9 +70,15 @@ export type GateContext = {
   readonly ask: HttpClient;
   /** Sends a request to a URL that a user has written, if lib/http/egress.ts allows it. */
   readonly askServer: HttpClient;
-  /** Runs CPU-heavy work, such as parsing, in the namespace's turn. So one namespace cannot block the others. */
+  /**
+   * Runs CPU-heavy work, such as parsing, in the namespace's turn. So one namespace cannot block
+   * the others.
+   */
   readonly inTurn: InTurn;
-  /** Makes that pod's sidecar send a request to its app. Resolves to what is wrong with the answer, or null. */
+  /**
+   * Makes that pod's sidecar send a request to its app. Resolves to what is wrong with the answer,
+   * or null.
+   */
   readonly askPod: AskPod;
   /** The counters that a profile names for the program of this pod. */
   readonly countersOf?: (policy: ReloadPolicy, uid: string) => Profile['counters'];
@@ -72,7 +87,10 @@ export type GateContext = {
 
 /** Finds the metrics pages that pods do not name: see errors/pods/page-finder.ts. */
 export type PageFinder = {
-  /** Tries the ports of these pods on stable, one of each workload. It waits briefly, and never rejects. */
+  /**
+   * Tries the ports of these pods on stable, one of each workload. It waits briefly, and never
+   * rejects.
+   */
   readonly search: (
     policy: ReloadPolicy,
     uids: readonly string[],
@@ -108,7 +126,9 @@ export type PodOf = (
       Partial<Pick<Pod, 'templateHash' | 'controllerUid' | 'containers' | 'managed' | 'sidecars'>>)
   | undefined;
 
-/** A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout. */
+/**
+ * A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout.
+ */
 const MAX_PODS = 256;
 
 export type ReachablePod = { readonly uid: string; readonly name: string; readonly ip: string };

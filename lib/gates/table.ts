@@ -1,4 +1,7 @@
-/** The code for each kind of gate. A gate is a check that must pass before a rollout reaches more pods. */
+/**
+ * The code for each kind of gate. A gate is a check that must pass before a rollout reaches more
+ * pods.
+ */
 
 import { type GateEntry, type GateName, type GatesSpec, gatesIn } from '../../crds/gates/gates.ts';
 import { errors } from './errors/errors-gate.ts';

@@ -1,11 +1,15 @@
 /**
  * Lets a listener empty the kernel's backlog before it spends time on handshakes.
  *
- * Node accepts one connection in each turn of its event loop, and handshakes make turns long. So the
- * backlog overflows, and the kernel ignores further clients. To a sidecar that looks like a firewall.
+ * Node accepts one connection in each turn of its event loop, and handshakes make turns long. So
+ * the backlog overflows, and the kernel ignores further clients. To a sidecar that looks like a
+ * firewall.
  */
 
-/** After this many accepts in a row, only one handshake begins for each that many. So a flood slows handshakes, but never stops them. */
+/**
+ * After this many accepts in a row, only one handshake begins for each that many. So a flood slows
+ * handshakes, but never stops them.
+ */
 const ACCEPTS_PER_HANDSHAKE = 16;
 
 /** `afterTurn` calls its argument at the end of the event loop's next round of I/O. */

@@ -1,4 +1,7 @@
-/** Builds the headers that authenticate our requests: to an app, to AWS, and to a receiver of messages. */
+/**
+ * Builds the headers that authenticate our requests: to an app, to AWS, and to a receiver of
+ * messages.
+ */
 
 import { createHmac, hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -7,7 +10,8 @@ import type { Access } from '../../crds/access.ts';
 
 /**
  * Returns the value of an `Authorization` header. It is a secret: never log it.
- * `values` has the values of the keys from `loginKeys`: [user, password] for Basic, [token] for Bearer.
+ * `values` has the values of the keys from `loginKeys`: [user, password] for Basic, [token] for
+ * Bearer.
  */
 export function authorization(
   type: NonNullable<Access['auth']>['type'],
@@ -20,8 +24,8 @@ export function authorization(
 
 /**
  * Returns the TLS options for a request to a pod. `ca` is PEM.
- * With a CA, the signature is checked, but not the host name: certificates do not name a pod's IP address.
- * Without a CA, nothing is checked, as in a kubelet's probe.
+ * With a CA, the signature is checked, but not the host name: certificates do not name a pod's IP
+ * address. Without a CA, nothing is checked, as in a kubelet's probe.
  */
 export function tlsFor(ca: string | undefined) {
   return ca === undefined
@@ -30,8 +34,9 @@ export function tlsFor(ca: string | undefined) {
 }
 
 /**
- * Returns the headers that sign a GET to a bucket, by AWS Signature Version 4. `login` is [access key ID, secret access key].
- * The sidecar uses this function, because AWS's own library would take memory in every pod.
+ * Returns the headers that sign a GET to a bucket, by AWS Signature Version 4. `login` is [access
+ * key ID, secret access key]. The sidecar uses this function, because AWS's own library would take
+ * memory in every pod.
  */
 export function signS3Request(
   url: URL,
@@ -73,7 +78,9 @@ export function signS3Request(
   };
 }
 
-/** Percent-encodes a part of a path or query for AWS: everything but letters, digits, -, _, . and ~. */
+/**
+ * Percent-encodes a part of a path or query for AWS: everything but letters, digits, -, _, . and ~.
+ */
 export function escapeForAws(text: string): string {
   return encodeURIComponent(text).replace(
     /[!'()*]/g,
@@ -88,7 +95,10 @@ function hmac(key: string | Buffer, text: string): Buffer {
 /** The chart mounts each receiver's Secret here, in a folder with the receiver's name. */
 const RECEIVER_SECRETS = '/etc/fleet-reload/messages';
 
-/** Reads keys of a receiver's Secret, trimmed. A missing key is ''. Nothing is cached, so the Secret may change at any time. */
+/**
+ * Reads keys of a receiver's Secret, trimmed. A missing key is ''. Nothing is cached, so the Secret
+ * may change at any time.
+ */
 export function readReceiverKeys(
   receiver: string,
   keys: readonly string[],
@@ -102,7 +112,8 @@ export function readReceiverKeys(
 }
 
 /**
- * Signs a message by the Standard Webhooks specification. A key `whsec_…` is base64, and any other key is used as it is. `now` is in ms.
+ * Signs a message by the Standard Webhooks specification. A key `whsec_…` is base64, and any other
+ * key is used as it is. `now` is in ms.
  */
 export function signWebhook(key: string, id: string, body: string, now: number) {
   const secret = key.startsWith('whsec_') ? Buffer.from(key.slice('whsec_'.length), 'base64') : key;

@@ -16,8 +16,9 @@ type QueueLimits = {
 };
 
 /**
- * The limits of the sidecars' port. Behind a NAT all pods of a node share an address, so the limits for one address fit a node's pods.
- * `maxWaiting` is the number that can be admitted in 30 s. A sidecar waits 60 s for the first answer, which limits `maxWaitMs`.
+ * The limits of the sidecars' port. Behind a NAT all pods of a node share an address, so the limits
+ * for one address fit a node's pods. `maxWaiting` is the number that can be admitted in 30 s. A
+ * sidecar waits 60 s for the first answer, which limits `maxWaitMs`.
  */
 export const LISTENER_LIMITS: Limits = {
   perSecond: 400,
@@ -28,7 +29,10 @@ export const LISTENER_LIMITS: Limits = {
   maxWaitingPerAddress: 500,
   maxWaitMs: 55_000,
   timeoutMs: 5_000,
-  /** Most handshakes are faster, even when all pods dial. A handshake that is cut has to be repeated. */
+  /**
+   * Most handshakes are faster, even when all pods dial. A handshake that is cut has to be
+   * repeated.
+   */
   slowAfterMs: 1_000,
 };
 
@@ -36,9 +40,10 @@ export const LISTENER_LIMITS: Limits = {
 const RETRY_MS = 20;
 
 /**
- * A queue of connections that wait for their handshake. When all pods dial at once, waiting is cheaper than refusing and redialling.
- * Addresses take turns, so many connections from one address do not delay the others.
- * The queue limits connections per second, and handshakes under way. One address gets only a part of the handshakes.
+ * A queue of connections that wait for their handshake. When all pods dial at once, waiting is
+ * cheaper than refusing and redialling. Addresses take turns, so many connections from one address
+ * do not delay the others. The queue limits connections per second, and handshakes under way. One
+ * address gets only a part of the handshakes.
  */
 export function createAdmission(
   clock: Clock,

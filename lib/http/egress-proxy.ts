@@ -1,4 +1,7 @@
-/** Tunnels through the admin's HTTP proxy. Only listed hosts use the proxy, so traffic inside the cluster never does. */
+/**
+ * Tunnels through the admin's HTTP proxy. Only listed hosts use the proxy, so traffic inside the
+ * cluster never does.
+ */
 
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
@@ -10,12 +13,17 @@ import { reasonOf } from '../text/one-line.ts';
 export type EgressProxy = {
   /** Such as `http://proxy.example.com:3128`. */
   readonly url: string;
-  /** Whole host names. There are no patterns, because the proxy resolves a name where we cannot check it. */
+  /**
+   * Whole host names. There are no patterns, because the proxy resolves a name where we cannot
+   * check it.
+   */
   readonly hosts: readonly string[];
   readonly headers: Readonly<Record<string, string>>;
 };
 
-/** Does not read HTTPS_PROXY, which applies to all hosts, and which some platforms add to every pod. */
+/**
+ * Does not read HTTPS_PROXY, which applies to all hosts, and which some platforms add to every pod.
+ */
 export function readEgressProxy(env: NodeJS.ProcessEnv): EgressProxy | undefined {
   const url = env['EGRESS_PROXY_URL'];
   if (!url) return undefined;

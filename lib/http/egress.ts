@@ -22,7 +22,10 @@ import {
 } from './http-client.ts';
 
 export type EgressLists = {
-  /** Host names, addresses and networks, such as `10.20.0.0/16` and `mimir.monitoring?port=8080&namespace=shop`. */
+  /**
+   * Host names, addresses and networks, such as `10.20.0.0/16` and
+   * `mimir.monitoring?port=8080&namespace=shop`.
+   */
   readonly egressAllow: readonly string[];
   /** Networks that are excluded from the networks in `egressAllow`. */
   readonly egressDeny: readonly string[];
@@ -47,7 +50,10 @@ export const EGRESS_FLAGS = {
   ),
 };
 
-/** The destination of a request, in the form that `ask` needs. `mayAsk` checks each resolved address. */
+/**
+ * The destination of a request, in the form that `ask` needs. `mayAsk` checks each resolved
+ * address.
+ */
 export type Destination = Pick<HttpRequest, 'origin' | 'mayAsk' | 'proxy'> & {
   readonly headers: { readonly host: string };
   readonly servername: string;
@@ -87,7 +93,10 @@ export function createLocate(kube: Reader, lists: EgressLists): Locate {
   };
 }
 
-/** The part of the rule that needs no request, not even to DNS. Null does not mean that the server is allowed. */
+/**
+ * The part of the rule that needs no request, not even to DNS. Null does not mean that the server
+ * is allowed.
+ */
 export function createHostCheck(lists: EgressLists) {
   const selectListed = createSelector(lists);
   return (url: URL, namespace: string): Problem | null => {
@@ -172,7 +181,10 @@ type ServiceHost = {
   readonly hostname: string | undefined;
 };
 
-/** Recognizes a Service of the namespace: `consul`, `consul.shop` or `consul.shop.svc`. `kafka-0.kafka.shop.svc` names one pod of a Service. */
+/**
+ * Recognizes a Service of the namespace: `consul`, `consul.shop` or `consul.shop.svc`.
+ * `kafka-0.kafka.shop.svc` names one pod of a Service.
+ */
 function parseServiceHost(host: string, namespace: string): ServiceHost | null {
   const suffixes = [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`];
   const suffix = suffixes.find((each) => host.endsWith(each)) ?? '';
@@ -242,7 +254,8 @@ function findReadyPod({ endpoints }: EndpointSlice, hostname: string | undefined
 
 /**
  * An EndpointSlice can be written by hand, so the pod must confirm its address. A pod with
- * `hostNetwork` has its node's address, and the address of an ended pod may belong to another by now.
+ * `hostNetwork` has its node's address, and the address of an ended pod may belong to another by
+ * now.
  */
 async function isOwnPod(kube: Reader, namespace: string, { ip, pod: name }: Endpoint) {
   if (!OBJECT_NAME.test(name)) return false;

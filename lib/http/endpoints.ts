@@ -1,4 +1,7 @@
-/** Small HTTP servers for ports that untrusted clients can reach, such as /metrics, /healthz and /readyz, and the registry behind /metrics. */
+/**
+ * Small HTTP servers for ports that untrusted clients can reach, such as /metrics, /healthz and
+ * /readyz, and the registry behind /metrics.
+ */
 
 import { hash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage } from 'node:http';
@@ -16,7 +19,10 @@ export type Endpoints = Readonly<
 >;
 export type OpenPort = Pick<Listener, 'port' | 'close'>;
 
-/** Prometheus times out after 10 s by default. A client that reads more slowly keeps the response in our memory. */
+/**
+ * Prometheus times out after 10 s by default. A client that reads more slowly keeps the response in
+ * our memory.
+ */
 export const METRICS_LIMITS: Limits = {
   perSecond: 50,
   burst: 100,
@@ -41,8 +47,8 @@ export const PROBE_LIMITS: Limits = {
 };
 
 /**
- * `/healthz` and `/readyz`, for the kubelet. They have their own port, so that a NetworkPolicy can close it to everybody else.
- * `unready` returns what the replica still waits for, or null.
+ * `/healthz` and `/readyz`, for the kubelet. They have their own port, so that a NetworkPolicy can
+ * close it to everybody else. `unready` returns what the replica still waits for, or null.
  */
 export function probeEndpoints(unready: () => string | null): Endpoints {
   const toResponse = (message: string | null): HttpReply =>
@@ -57,7 +63,10 @@ export function probeEndpoints(unready: () => string | null): Endpoints {
 
 type MetricsSource = { metrics: () => Promise<string>; contentType: string };
 
-/** `token` is the bearer token that Prometheus must send. Without one, any client can read the names of all policies. */
+/**
+ * `token` is the bearer token that Prometheus must send. Without one, any client can read the names
+ * of all policies.
+ */
 export function metricsEndpoints(
   registry: MetricsSource,
   now: () => number,
@@ -122,7 +131,10 @@ export async function serveHttp(
   return await createListener({ port, limits, clock, enter });
 }
 
-/** Caches the result for nine times as long as `make` took. So `make` uses at most a tenth of a core, however many clients ask. */
+/**
+ * Caches the result for nine times as long as `make` took. So `make` uses at most a tenth of a
+ * core, however many clients ask.
+ */
 function limitCpuShare(make: () => Promise<string>, now: () => number): () => Promise<string> {
   let cached: Promise<string> | null = null;
   let freshUntil = Infinity;
@@ -137,7 +149,10 @@ function limitCpuShare(make: () => Promise<string>, now: () => number): () => Pr
 
 export type Reply = readonly [status: number, text: string];
 
-/** Like `serveHttp`, for requests with a body. Each connection carries one request. If `reply` throws, the answer is 503. */
+/**
+ * Like `serveHttp`, for requests with a body. Each connection carries one request. If `reply`
+ * throws, the answer is 503.
+ */
 export async function serveRequests(
   port: number,
   clock: Clock,
@@ -169,8 +184,8 @@ export type MetricName =
 export type Metered = ReturnType<typeof createRegistry>;
 
 /**
- * `gauge`, `counter` and `histogram` register one metric each. A metric with `collect` is computed at each scrape: its series are removed,
- * and `collect` sets them again.
+ * `gauge`, `counter` and `histogram` register one metric each. A metric with `collect` is computed
+ * at each scrape: its series are removed, and `collect` sets them again.
  */
 export function createRegistry() {
   const registry = new Registry();
@@ -208,7 +223,10 @@ export function createRegistry() {
 
 type Watched = Readonly<Record<string, { readonly health: () => Health }>>;
 
-/** Registers the metrics about the health of watches. Returns a function that sets the watches, by resource. */
+/**
+ * Registers the metrics about the health of watches. Returns a function that sets the watches, by
+ * resource.
+ */
 export function watchMetrics(metered: Metered): (stores: Watched) => void {
   let watched: Watched = {};
   const register = (

@@ -19,7 +19,10 @@ export type JudgeOptions = {
 
 export type MatchResult = 'matches' | 'differs' | 'too long';
 
-/** Returns what is wrong with an answer, such as `answered 500: out of memory`. Returns null if it is as expected. */
+/**
+ * Returns what is wrong with an answer, such as `answered 500: out of memory`. Returns null if it
+ * is as expected.
+ */
 export async function checkAnswer(
   { status, body }: Answered,
   expect: Expect,
@@ -55,8 +58,9 @@ function describeWrongStatus({ status, body }: Answered, { quote }: JudgeOptions
 }
 
 /**
- * RE2's time is the expression's size times the text's length. `(a[ab]{900}c|b[ab]{900}c)` takes seconds for 64 KiB.
- * This many steps take 0.05 s. A usual expression, such as `^(ok|warm)$` with size 13, can search the largest body.
+ * RE2's time is the expression's size times the text's length. `(a[ab]{900}c|b[ab]{900}c)` takes
+ * seconds for 64 KiB. This many steps take 0.05 s. A usual expression, such as `^(ok|warm)$` with
+ * size 13, can search the largest body.
  */
 const MAX_MATCH_STEPS = 1_000_000;
 

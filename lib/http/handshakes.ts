@@ -29,7 +29,10 @@ type Handshake = {
   readonly since: number;
 };
 
-/** Tracks the handshakes of admitted connections. A handshake is TLS, the request and the TokenReview together. */
+/**
+ * Tracks the handshakes of admitted connections. A handshake is TLS, the request and the
+ * TokenReview together.
+ */
 export function createHandshakes(clock: Clock, limits: HandshakeLimits, onEnd: () => void) {
   /** By address and port, the oldest first. */
   const underWay = new Map<string, Handshake>();
@@ -74,7 +77,10 @@ export function createHandshakes(clock: Clock, limits: HandshakeLimits, onEnd: (
       byAddress.set(from, (byAddress.get(from) ?? new Set()).add(socket));
       socket.once('close', onClose);
     },
-    /** Cuts the oldest handshake of the address with the most handshakes, if it is slow and the address has more than `count`. */
+    /**
+     * Cuts the oldest handshake of the address with the most handshakes, if it is slow and the
+     * address has more than `count`.
+     */
     freeSlot: (count: number): boolean => {
       let busiest: Set<Socket> = new Set();
       for (const sockets of byAddress.values()) if (sockets.size > busiest.size) busiest = sockets;

@@ -1,4 +1,7 @@
-/** An HTTP client for URLs that users write. It limits time and size, and refuses addresses such as the cloud's metadata service. */
+/**
+ * An HTTP client for URLs that users write. It limits time and size, and refuses addresses such as
+ * the cloud's metadata service.
+ */
 
 import dns from 'node:dns';
 import type { IncomingHttpHeaders } from 'node:http';
@@ -30,7 +33,10 @@ export type HttpRequest = {
   readonly maxBytes: number;
   /** Overrides the `mayAsk` of `createHttpClient`. */
   readonly mayAsk?: AddressFilter;
-  /** Only for a host that the admin has named: `mayAsk` does not see the address that a proxy connects to. */
+  /**
+   * Only for a host that the admin has named: `mayAsk` does not see the address that a proxy
+   * connects to.
+   */
   readonly proxy?: EgressProxy | undefined;
   /** Called with the headers of the answer: lower-case names. */
   readonly onHeaders?: (headers: IncomingHttpHeaders) => void;
@@ -38,7 +44,10 @@ export type HttpRequest = {
   readonly fits?: (bytes: number) => boolean;
   /** Called with the raw bytes of a complete answer. `body` has them decoded as UTF-8. */
   readonly onBody?: (bytes: Buffer) => void;
-  /** For an endless answer: reading stops when this returns true, or after `timeoutMs`. It is called with the latest bytes. */
+  /**
+   * For an endless answer: reading stops when this returns true, or after `timeoutMs`. It is called
+   * with the latest bytes.
+   */
   readonly isEnough?: (latest: string) => boolean;
 };
 
@@ -70,7 +79,10 @@ export const TOO_SLOW = 'ERR_TOO_SLOW';
 /** The most requests at once, over all policies. Each answer takes memory. */
 const MAX_CONCURRENT_REQUESTS = 32;
 
-/** Creates a client for untrusted servers. Each request has its own connection, follows no redirect, and is limited in time and size. */
+/**
+ * Creates a client for untrusted servers. Each request has its own connection, follows no redirect,
+ * and is limited in time and size.
+ */
 export function createHttpClient(
   clock: Clock,
   mayAsk: AddressFilter = isAllowedAddress,
@@ -150,7 +162,8 @@ async function sendRequest(
       signal,
     });
     onHeaders?.(response.headers);
-    // Copy into one buffer. In a list of chunks, a chunk of one byte would keep a whole read of 64 KiB in memory.
+    // Copy into one buffer. In a list of chunks, a chunk of one byte would keep a whole read of
+    // 64 KiB in memory.
     let received = Buffer.alloc(0);
     let bytes = 0;
     let latest = '';
@@ -167,7 +180,8 @@ async function sendRequest(
         if (size > received.length)
           received = Buffer.concat([received], Math.min(2 * size, maxBytes));
         bytes += chunk.copy(received, bytes);
-        // Pass only the end: an answer may come byte by byte, and searching all of it each time is quadratic.
+        // Pass only the end: an answer may come byte by byte, and searching all of it each time is
+        // quadratic.
         latest = latest.slice(-OVERLAP_CHARS) + chunk.toString('latin1');
         if (isEnough?.(latest)) break;
       }
@@ -242,9 +256,10 @@ const IPV6_METADATA_SERVICES = [
 ];
 
 /**
- * Addresses that a policy must not reach through the operator: its loopback, link-local addresses, and the cloud's metadata service.
- * IPv4 addresses are also blocked in their IPv6 forms: mapped (`::ffff:127.0.0.1`, which BlockList handles), compatible (`::127.0.0.1`) and
- * translated (`64:ff9b::127.0.0.1`).
+ * Addresses that a policy must not reach through the operator: its loopback, link-local addresses,
+ * and the cloud's metadata service. IPv4 addresses are also blocked in their IPv6 forms: mapped
+ * (`::ffff:127.0.0.1`, which BlockList handles), compatible (`::127.0.0.1`) and translated
+ * (`64:ff9b::127.0.0.1`).
  */
 const isBlocked = createNetworkCheck([
   ...LOCAL_NETWORKS,
@@ -257,7 +272,10 @@ export function isAllowedAddress(address: string): boolean {
   return !isBlocked(address);
 }
 
-/** Returns a function that says whether an IP address is in one of these networks or addresses. Entries that are host names are skipped. */
+/**
+ * Returns a function that says whether an IP address is in one of these networks or addresses.
+ * Entries that are host names are skipped.
+ */
 export function createNetworkCheck(entries: readonly string[]): (address: string) => boolean {
   const nets = new BlockList();
   for (const entry of entries) {
@@ -276,13 +294,18 @@ export function createNetworkCheck(entries: readonly string[]): (address: string
   };
 }
 
-/** Throws if the host is a blocked IP address. `lookupOf` checks a host name when it is resolved. */
+/**
+ * Throws if the host is a blocked IP address. `lookupOf` checks a host name when it is resolved.
+ */
 export function assertMayAsk(origin: string, mayAsk: AddressFilter): void {
   const host = new URL(origin).hostname.replace(/^\[|\]$/g, '');
   if (isIP(host) !== 0 && !mayAsk(host)) throw neverAsked(host, host);
 }
 
-/** A DNS lookup that refuses blocked addresses. The connection uses the checked address, so DNS rebinding cannot bypass the check. */
+/**
+ * A DNS lookup that refuses blocked addresses. The connection uses the checked address, so DNS
+ * rebinding cannot bypass the check.
+ */
 export function lookupOf(mayAsk: AddressFilter): LookupFunction {
   return (name, options, done) =>
     dns.lookup(name, { ...options, all: true }, (error, found) => {

@@ -1,6 +1,7 @@
 /**
- * A TCP listener that protects a server from floods of connections. A new connection waits in a queue for its address.
- * It is admitted when the limits allow, and then has a limited time for its handshake: TLS, the request and authentication.
+ * A TCP listener that protects a server from floods of connections. A new connection waits in a
+ * queue for its address. It is admitted when the limits allow, and then has a limited time for its
+ * handshake: TLS, the request and authentication.
  */
 
 import { type AddressInfo, createServer, type ListenOptions, type Socket } from 'node:net';
@@ -17,7 +18,9 @@ export type ListenerOptions = {
   readonly clock: Clock;
   /** Hands an admitted connection to the server. No byte of it has been read yet. */
   readonly enter: (socket: Socket) => void;
-  /** Thousands of clients may dial at once, and the kernel must ignore none: see accept-first.ts. */
+  /**
+   * Thousands of clients may dial at once, and the kernel must ignore none: see accept-first.ts.
+   */
   readonly expectsCrowd?: boolean;
   /** Called when a new connection is dropped because the queue is full. */
   readonly onBusy?: (() => void) | undefined;
@@ -25,9 +28,15 @@ export type ListenerOptions = {
 
 export type Listener = Awaited<ReturnType<typeof createListener>>;
 
-/** The kernel's backlog. The default of 511 is too small when all sidecars dial at once, and a refused dial costs a second. */
+/**
+ * The kernel's backlog. The default of 511 is too small when all sidecars dial at once, and a
+ * refused dial costs a second.
+ */
 const BACKLOG = 4096;
-/** By default, Linux limits one socket's backlog to 4,096 connections. So a crowd gets this many sockets on the same port. */
+/**
+ * By default, Linux limits one socket's backlog to 4,096 connections. So a crowd gets this many
+ * sockets on the same port.
+ */
 const CROWD_SOCKETS = 8;
 
 /** TCP keepalive probes start after this time. Then ten probes follow, one a second. */
@@ -42,8 +51,9 @@ const TCP = {
 } as const;
 
 /**
- * Listens on a port that untrusted clients can reach, and hands connections to a server. Every port of the operator has a listener.
- * Connections are limited before TLS, so a refused connection costs no handshake.
+ * Listens on a port that untrusted clients can reach, and hands connections to a server. Every port
+ * of the operator has a listener. Connections are limited before TLS, so a refused connection costs
+ * no handshake.
  */
 export async function createListener({
   host,

@@ -1,4 +1,7 @@
-/** Turns `auth` into the header or the client certificate of a request. Handles, gates and ExternalConfigs share this. */
+/**
+ * Turns `auth` into the header or the client certificate of a request. Handles, gates and
+ * ExternalConfigs share this.
+ */
 
 import { createSecureContext } from 'node:tls';
 import type { Login, MountedKey } from '../../crds/access.ts';
@@ -22,7 +25,10 @@ export type ClientCertificate = { readonly cert?: string; readonly key?: string 
 export type PreparedLogin = {
   readonly headers: { readonly authorization?: string };
   readonly tls: ClientCertificate;
-  /** Returns a message if this answer or error rejects the login, else null. A rejected token is renewed early. */
+  /**
+   * Returns a message if this answer or error rejects the login, else null. A rejected token is
+   * renewed early.
+   */
   readonly noteRejection: (result: Answered | RequestError) => string | null;
 };
 type RequestError = { readonly message: string; readonly code?: string | null | undefined };
@@ -39,7 +45,10 @@ type LoginDependencies = {
   readonly tokens: TokenCache | undefined;
 };
 
-/** `values` has the values of `loginKeys`. Callers read them each time, so a rotated Secret is used at once. */
+/**
+ * `values` has the values of `loginKeys`. Callers read them each time, so a rotated Secret is used
+ * at once.
+ */
 export async function prepareLogin(
   login: Login,
   values: readonly string[],

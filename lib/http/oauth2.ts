@@ -19,11 +19,16 @@ const DEFAULT_LIFETIME_MS = 5 * 60_000;
 const EXPIRY_MARGIN_MS = 5_000;
 const MAX_CACHED_CLIENTS = 1_000;
 const VALID_TOKEN = /^[!-~]{1,16384}$/;
-/** Only these words of a token server are quoted. Any other text could repeat the client's secret. */
+/**
+ * Only these words of a token server are quoted. Any other text could repeat the client's secret.
+ */
 const ERROR_CODES =
   /^(invalid_(request|client|grant|scope|target)|unauthorized_client|unsupported_grant_type|access_denied)$/;
 
-/** A closed port and a wrong answer look alike. Otherwise a policy's author could scan ports through the operator. */
+/**
+ * A closed port and a wrong answer look alike. Otherwise a policy's author could scan ports through
+ * the operator.
+ */
 export const NO_TOKEN = new Problem(
   'gave no token: check that it is up, that tokenUrl is right and does not redirect, and auth.oauth2.ca',
 );
@@ -62,7 +67,10 @@ type Entry = {
 
 export type TokenCache = ReturnType<typeof createTokenCache>;
 
-/** A token is renewed in the background after half of its lifetime. If that fails, it is used until it expires. */
+/**
+ * A token is renewed in the background after half of its lifetime. If that fails, it is used until
+ * it expires.
+ */
 export function createTokenCache(now: () => number = () => performance.now()) {
   const entries = new Map<string, Entry>();
   const findEntry = (client: OAuth2Client): Entry => {

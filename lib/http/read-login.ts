@@ -1,4 +1,7 @@
-/** Prepares a login in our own pods, which read Secrets from the API server. The sidecar has mounted-login.ts. */
+/**
+ * Prepares a login in our own pods, which read Secrets from the API server. The sidecar has
+ * mounted-login.ts.
+ */
 
 import { type AccessSpec, loginKeys, loginToWire } from '../../crds/access.ts';
 import type { Kube } from '../kube/client.ts';

@@ -3,7 +3,10 @@
 import { type IncomingHttpHeaders, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** The request line and the headers. Header names are in lower case. Of a repeated header, the last one counts. */
+/**
+ * The request line and the headers. Header names are in lower case. Of a repeated header, the last
+ * one counts.
+ */
 export type RequestHead = {
   readonly method: string;
   readonly url: string;
@@ -16,9 +19,10 @@ const MAX_HEADERS = 100;
 const REQUEST_LINE = /^([A-Z]+) (\S+) HTTP\/1\.[01]$/;
 
 /**
- * Reads the head of a connection's first request. Calls `onHead` once, with the head or with the reason why there is none.
- * The socket is then paused, and its bytes can be read again from the start. The listener limits the time.
- * Node's HTTP server is not safe before authentication: it parses all bytes of a read at once, and 2,500 requests take 200 ms of CPU.
+ * Reads the head of a connection's first request. Calls `onHead` once, with the head or with the
+ * reason why there is none. The socket is then paused, and its bytes can be read again from the
+ * start. The listener limits the time. Node's HTTP server is not safe before authentication: it
+ * parses all bytes of a read at once, and 2,500 requests take 200 ms of CPU.
  */
 export function readHead(
   socket: Socket,
@@ -37,7 +41,10 @@ export function readHead(
   socket.on('error', destroySocket).on('data', onData).on('end', onEnd).resume();
 }
 
-/** This is not a closure, because a closure would keep the request and its token in memory as long as the connection. */
+/**
+ * This is not a closure, because a closure would keep the request and its token in memory as long
+ * as the connection.
+ */
 function destroySocket(this: Socket): void {
   this.destroy();
 }
@@ -55,7 +62,10 @@ function parseHead(text: string): RequestHead | 'too large' | 'malformed' {
   return { method, url, headers: Object.fromEntries(headers) as IncomingHttpHeaders };
 }
 
-/** `type` is the content type. Default: plain text. `reason` follows the status. Default: the usual words for the status. */
+/**
+ * `type` is the content type. Default: plain text. `reason` follows the status. Default: the usual
+ * words for the status.
+ */
 export type HttpReply = {
   readonly status: number;
   readonly body: string;

@@ -1,6 +1,7 @@
 /**
- * Decides which policies act on a pod, and which sidecar belongs to which policy. Where policies conflict, the oldest wins.
- * A policy either reloads a pod through a sidecar, or replaces the pod by one that is pinned to a fixed copy of the config.
+ * Decides which policies act on a pod, and which sidecar belongs to which policy. Where policies
+ * conflict, the oldest wins. A policy either reloads a pod through a sidecar, or replaces the pod
+ * by one that is pinned to a fixed copy of the config.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -50,8 +51,9 @@ export function replacingPolicy(
 }
 
 /**
- * The one policy that rolls out a workload's new pod templates in waves: the policy that replaces the pods, or else the oldest.
- * Null if that policy is not ready for it, or has turned it off. `isLabelled`: the namespace has our label.
+ * The one policy that rolls out a workload's new pod templates in waves: the policy that replaces
+ * the pods, or else the oldest. Null if that policy is not ready for it, or has turned it off.
+ * `isLabelled`: the namespace has our label.
  */
 export function boundingPolicy(
   { labels, owner, isTooLarge }: Selectable & { readonly isTooLarge?: true },
@@ -73,8 +75,9 @@ export function boundingPolicy(
 }
 
 /**
- * Whether a controller replaces the pod when it ends. Only then may the pod be pinned: a pod of a Job or a game server would keep its revision for ever.
- * For controllers of other kinds, the policy's status has the answer.
+ * Whether a controller replaces the pod when it ends. Only then may the pod be pinned: a pod of a
+ * Job or a game server would keep its revision for ever. For controllers of other kinds, the
+ * policy's status has the answer.
  */
 export function isRecreatedByController(
   metadata: Metadata | undefined,
@@ -101,8 +104,9 @@ export function alwaysReplacesPods({ spec }: ReloadPolicy): boolean {
 }
 
 /**
- * Whether the policy has begun to leave: its pods are being replaced by pods without a sidecar or a pin.
- * Until then, new pods still get them. Leaving does not begin while a bad edit is in quarantine.
+ * Whether the policy has begun to leave: its pods are being replaced by pods without a sidecar or a
+ * pin. Until then, new pods still get them. Leaving does not begin while a bad edit is in
+ * quarantine.
  */
 export function isLeaving(policy: ReloadPolicy): boolean {
   return policy.spec.mode === 'Leave' && hasReason(policy, 'Leaving', 'Left');
@@ -117,7 +121,10 @@ export function hasReason({ status }: ReloadPolicy, ...codes: readonly string[])
   return status?.reasons?.some(({ reason }) => codes.includes(reason)) ?? false;
 }
 
-/** Whether the operator made the policy for a workload. The label has the policy's name, so a person's copy with another name is not generated. */
+/**
+ * Whether the operator made the policy for a workload. The label has the policy's name, so a
+ * person's copy with another name is not generated.
+ */
 export function isGenerated({ metadata }: Pick<ReloadPolicy, 'metadata'>): boolean {
   return metadata.labels?.[GENERATED_LABEL] === metadata.name;
 }
@@ -144,7 +151,10 @@ export function isOlder({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPo
   return createdA < createdB || (createdA === createdB && a.name < b.name);
 }
 
-/** Returns a test for whether an older policy has a source, too. It reads each policy at most once, and stops at a match. */
+/**
+ * Returns a test for whether an older policy has a source, too. It reads each policy at most once,
+ * and stops at a match.
+ */
 export function sharedWithOlder(
   policy: ReloadPolicy,
   policies: readonly ReloadPolicy[],
@@ -221,8 +231,9 @@ function claimsUnnamedSidecar(spec: ReloadPolicy['spec'], refersTo: Pod['refersT
 }
 
 /**
- * Returns why the older policy keeps this policy from these pods. Returns null if both can share the pods.
- * They conflict if both replace a pod, if both need the same volume, or if both claim the same sidecar.
+ * Returns why the older policy keeps this policy from these pods. Returns null if both can share
+ * the pods. They conflict if both replace a pod, if both need the same volume, or if both claim the
+ * same sidecar.
  */
 export function conflictWith(
   older: ReloadPolicy,

@@ -1,4 +1,7 @@
-/** Decides which policy owns a volume, if several policies select one pod and have the same ConfigMap or Secret as a source. */
+/**
+ * Decides which policy owns a volume, if several policies select one pod and have the same
+ * ConfigMap or Secret as a source.
+ */
 
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -15,7 +18,10 @@ import { appsOf } from './identity.ts';
 /** The volumes that a policy has lost to other policies. Maps each volume's name to its owner's. */
 export type Contested = ReadonlyMap<string, string>;
 
-/** By volume: the sources in it, such as `configmaps/web`. The volume shows them itself, or one of our sidecars writes them there. */
+/**
+ * By volume: the sources in it, such as `configmaps/web`. The volume shows them itself, or one of
+ * our sidecars writes them there.
+ */
 type SourcesByVolume = ReadonlyMap<string, readonly SourcePath[]>;
 
 /**
@@ -80,7 +86,10 @@ function findOwnApps(policy: ReloadPolicy, volumes: readonly ClaimedVolume[]): R
   return new Set(uncontested.flatMap(({ apps }) => [...apps]));
 }
 
-/** A real pod has one sidecar for each policy. The limit keeps a forged pod with thousands from blocking the webhook. */
+/**
+ * A real pod has one sidecar for each policy. The limit keeps a forged pod with thousands from
+ * blocking the webhook.
+ */
 const MAX_SIDECARS = 64;
 
 /** By volume: the containers of the app that mount it. */

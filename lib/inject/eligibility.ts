@@ -1,6 +1,7 @@
 /**
- * Decides whether a pod can get the sidecar, which fills the volumes of the policy's ConfigMaps and Secrets (its sources) with files.
- * Each `check…` function returns a message for the user, or null if the pod passes.
+ * Decides whether a pod can get the sidecar, which fills the volumes of the policy's ConfigMaps and
+ * Secrets (its sources) with files. Each `check…` function returns a message for the user, or null
+ * if the pod passes.
  */
 
 import { posix } from 'node:path';
@@ -74,7 +75,10 @@ function checkNames(input: InjectionInput): string | null {
     : null;
 }
 
-/** Refuses a pod without a writable volume for downloaded models. `writes` is that volume's name, or null if none is needed. */
+/**
+ * Refuses a pod without a writable volume for downloaded models. `writes` is that volume's name, or
+ * null if none is needed.
+ */
 function checkModelVolume({ pod: { spec }, writes }: InjectionInput): string | null {
   if (writes === null) return null;
   const volume = spec.volumes?.find(({ name }) => name === writes);
@@ -121,7 +125,10 @@ function checkPodSize({ pod, found }: InjectionInput): string | null {
     : `the pod's volumes and mounts are ${kib} KiB of JSON, and the limit is ${MAX_VOLUMES_KIB}: mount whole folders, without items`;
 }
 
-/** Refuses a mount inside a filled volume if the sidecar cannot create its folder, because the name is taken. */
+/**
+ * Refuses a mount inside a filled volume if the sidecar cannot create its folder, because the name
+ * is taken.
+ */
 function checkMountPoints({ pod, sources, found }: InjectionInput): string | null {
   for (const { name, sources: mounted, mountPoints = [] } of allFilledBy(sources, pod, found)) {
     const items = new Map(
@@ -153,7 +160,10 @@ function checkVariableSize({ pod, sources, found }: InjectionInput): string | nu
     : `the sidecar's list of the pod's volumes is ${kib} KiB, and an environment variable holds at most ${MAX_VARIABLE_KIB} KiB: mount whole folders, without items`;
 }
 
-/** Refuses a pod in which only init containers read the sources. No reload would bring an edit to the app. */
+/**
+ * Refuses a pod in which only init containers read the sources. No reload would bring an edit to
+ * the app.
+ */
 function checkInitOnlyReaders({ pod, sources, found }: InjectionInput): string | null {
   if (found.kind === 'injected') return null;
   const names = new Set(volumesWithSources(pod, sources).map(({ name }) => name));
@@ -184,7 +194,8 @@ function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string 
       if (mount.subPathExpr || subPath.startsWith('..'))
         return `${description}, which is never updated in a running container: mount the whole folder`;
       const handleKind = handleKindIn(handle);
-      // `reloadsOnSwap`: the app notices the atomic swap of its folder by itself. A file with a subPath is written in place, with no swap.
+      // `reloadsOnSwap`: the app notices the atomic swap of its folder by itself. A file with a
+      // subPath is written in place, with no swap.
       if (handleKind?.kind.reloadsOnSwap)
         return `${description}, and a file that is mounted alone is not swapped at once, as ${handleKind.name} needs it: mount the whole folder`;
     }
@@ -213,7 +224,10 @@ function checkVariables(container: Container, sources: readonly Source[]): strin
   return null;
 }
 
-/** Refuses a pod without a volume for the sources, or with a volume that shows more than the sidecar can fill in. */
+/**
+ * Refuses a pod without a volume for the sources, or with a volume that shows more than the sidecar
+ * can fill in.
+ */
 function checkVolumes({ pod, sources, found }: InjectionInput): string | null {
   const volumes = volumesWithSources(pod, sources);
   if (volumes.length === 0 && found.kind !== 'injected')

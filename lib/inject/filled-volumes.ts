@@ -1,6 +1,7 @@
 /**
- * Injection replaces each volume of a policy's ConfigMaps and Secrets (its sources) by an emptyDir, which the sidecar fills with files.
- * This file describes these filled volumes to the sidecar, and adapts the app's mounts of them.
+ * Injection replaces each volume of a policy's ConfigMaps and Secrets (its sources) by an emptyDir,
+ * which the sidecar fills with files. This file describes these filled volumes to the sidecar, and
+ * adapts the app's mounts of them.
  */
 
 import { posix } from 'node:path';
@@ -39,7 +40,10 @@ const WORLD_BITS = 0o007;
 /** A volume of the app that the sidecar fills. */
 export type FilledVolume = {
   readonly name: string;
-  /** A projected volume may contain several sources. A later source's file replaces an earlier one's of the same path. */
+  /**
+   * A projected volume may contain several sources. A later source's file replaces an earlier one's
+   * of the same path.
+   */
   readonly sources: readonly FilledSource[];
   /** Folders that the sidecar makes, since the pod mounts something there. */
   readonly mountPoints?: readonly string[];
@@ -58,7 +62,10 @@ type FilledSource = {
 /** A ConfigMap or Secret that a volume contains, with the keys that it contains. */
 export type Shown = ShownKeys & { readonly kind: Source['kind']; readonly name: string };
 
-/** The ConfigMaps and Secrets that a volume contains, in order. Null stands for anything else in a projected volume, such as a token. */
+/**
+ * The ConfigMaps and Secrets that a volume contains, in order. Null stands for anything else in a
+ * projected volume, such as a token.
+ */
 export function shownBy(volume: Volume): readonly (Shown | null)[] {
   const { configMap, secret, projected } = volume;
   // Skip the sidecar's own volumes. The webhook may see a pod again after the injection, and must
@@ -73,7 +80,9 @@ export function shownBy(volume: Volume): readonly (Shown | null)[] {
   });
 }
 
-/** The fields of a volume's source, and of its items, that the sidecar applies as the kubelet does. */
+/**
+ * The fields of a volume's source, and of its items, that the sidecar applies as the kubelet does.
+ */
 const SOURCE_FIELDS = ['name', 'secretName', 'sources', 'items', 'optional', 'defaultMode'];
 const ITEM_FIELDS = ['key', 'path', 'mode'];
 
@@ -94,7 +103,10 @@ export function sourceIn<Named extends Pick<Source, 'kind' | 'name'>>(
   return sources.find(({ kind, name }) => kind === mounted?.kind && name === mounted.name);
 }
 
-/** The volumes that contain sources, which the sidecar is going to fill. `owner`: the user that the sidecar runs as. Files are that user's. */
+/**
+ * The volumes that contain sources, which the sidecar is going to fill. `owner`: the user that the
+ * sidecar runs as. Files are that user's.
+ */
 export function filledBy(
   sources: readonly Source[],
   pod: PodManifest,
@@ -138,10 +150,11 @@ function itemsOf(
 }
 
 /**
- * Returns a function that adjusts a file's mode. With an fsGroup, the kubelet makes files readable to owner and group, and so do we.
- * But the kubelet's files belong to root, and ours to the app's user. PostgreSQL, libpq and OpenSSH accept root's key with mode 0640, and
- * their own user's key only with 0600.
- * So a file that is not world-readable loses its group's rights if its owner is the only reader.
+ * Returns a function that adjusts a file's mode. With an fsGroup, the kubelet makes files readable
+ * to owner and group, and so do we. But the kubelet's files belong to root, and ours to the app's
+ * user. PostgreSQL, libpq and OpenSSH accept root's key with mode 0640, and their own user's key
+ * only with 0600. So a file that is not world-readable loses its group's rights if its owner is the
+ * only reader.
  */
 function createModeAdjuster(
   fsGroup: number | undefined,
@@ -154,14 +167,18 @@ function createModeAdjuster(
   };
 }
 
-/** Whether all containers that mount a volume run as the owner of its files. It is false for root, whose files keep the kubelet's modes. */
+/**
+ * Whether all containers that mount a volume run as the owner of its files. It is false for root,
+ * whose files keep the kubelet's modes.
+ */
 function createSoleReaderCheck(
   pod: PodManifest,
   owner: number | undefined,
 ): (volume: string) => boolean {
   if (owner === undefined || owner === 0) return () => false;
   const added = findAddedContainers(pod);
-  // The sidecar runs as the user of the pod's only container, also where the image alone says which user that is.
+  // The sidecar runs as the user of the pod's only container, also where the image alone says which
+  // user that is.
   const hasOneContainer =
     allContainers(pod).filter((it) => !isSidecarContainer(it) && !added.has(it.name)).length === 1;
   const otherUsersContainers = allContainers(pod).filter(({ securityContext }) => {
@@ -204,7 +221,10 @@ export function findSidecar(pod: PodManifest, container: string): FoundSidecar {
     : { kind: 'foreign' };
 }
 
-/** The pod's author may have written the variable. Our sidecar mounts each volume that it lists, and lists none twice. */
+/**
+ * The pod's author may have written the variable. Our sidecar mounts each volume that it lists, and
+ * lists none twice.
+ */
 function canFill(sidecar: Container, filled: readonly FilledVolume[]): boolean {
   const unlisted = new Set(sidecar.volumeMounts?.map(({ name }) => name));
   return isSidecarContainer(sidecar) && filled.every(({ name }) => unlisted.delete(name));
@@ -212,7 +232,8 @@ function canFill(sidecar: Container, filled: readonly FilledVolume[]): boolean {
 
 /** The volumes in a sidecar's variable; null where the text is no such list. */
 export function filledVolumesIn(text: string): readonly FilledVolume[] | null {
-  // We never write a longer text. The size limit of an admission review does not cover JSON inside a string.
+  // We never write a longer text. The size limit of an admission review does not cover JSON inside
+  // a string.
   if (text.length > MAX_VARIABLE_KIB * 1024) return null;
   try {
     // A malformed entry makes `isFilledVolume` throw, too.
@@ -246,7 +267,8 @@ const SINGLE_PATH_PREFIX = 'alone/';
 
 /**
  * Returns the app's own subPath of a mount, or null if it mounts all files.
- * `hasSidecarLayout`: a sidecar fills the volume already, so the subPath begins with one of our two folders.
+ * `hasSidecarLayout`: a sidecar fills the volume already, so the subPath begins with one of our two
+ * folders.
  */
 export function singlePathOf({ subPath }: Mount, hasSidecarLayout: boolean): string | null {
   if (!subPath || (hasSidecarLayout && subPath === ALL_FILES_SUB_PATH)) return null;
@@ -262,7 +284,10 @@ export function alreadyFilled(found: FoundSidecar): ReadonlySet<string> {
   return new Set(found.kind === 'injected' ? found.filled.map(({ name }) => name) : []);
 }
 
-/** All volumes that the sidecar fills after the injection, with their mount points and the paths that containers mount by subPath. */
+/**
+ * All volumes that the sidecar fills after the injection, with their mount points and the paths
+ * that containers mount by subPath.
+ */
 export function allFilledBy(
   sources: readonly Source[],
   pod: PodManifest,
@@ -308,8 +333,9 @@ export function withReadOnlyMounts(
 }
 
 /**
- * Adds to each volume the paths where the pod mounts something inside it, such as `tls`: /etc/app/tls is inside a volume at /etc/app.
- * The kubelet cannot make folders in a read-only volume, so the sidecar makes them.
+ * Adds to each volume the paths where the pod mounts something inside it, such as `tls`:
+ * /etc/app/tls is inside a volume at /etc/app. The kubelet cannot make folders in a read-only
+ * volume, so the sidecar makes them.
  */
 export function withMountPoints(
   volumes: readonly FilledVolume[],
@@ -331,8 +357,8 @@ export function withMountPoints(
 function* nestedIn({
   volumeMounts = [],
 }: Container): Generator<readonly [volume: string, path: string]> {
-  // Sorted paths have a folder before its content: /etc/app/, /etc/app/tls/, /etc/app/tls/keys/, /srv/.
-  // So the last of `enclosing` is the innermost mount.
+  // Sorted paths have a folder before its content: /etc/app/, /etc/app/tls/, /etc/app/tls/keys/,
+  // /srv/. So the last of `enclosing` is the innermost mount.
   const mounts = new Map(
     volumeMounts.map(({ name, mountPath }) => [`${posix.resolve('/', mountPath)}/`, name]),
   );

@@ -1,4 +1,7 @@
-/** Chooses the user that the sidecar runs as, and checks whether the pod's containers may share a process namespace. */
+/**
+ * Chooses the user that the sidecar runs as, and checks whether the pod's containers may share a
+ * process namespace.
+ */
 
 import { signalTarget, writtenVolume } from '../../crds/handles/handle.ts';
 import type { Memory } from '../../crds/memory.ts';
@@ -11,26 +14,33 @@ import type { Pod as RunningPod } from '../kube/pods.ts';
 import { Problem } from '../text/problem.ts';
 import type { FilledVolume } from './filled-volumes.ts';
 
-/** An annotation with the app's user, for pods whose spec does not have it: `101`, or `101:101` with the group. */
+/**
+ * An annotation with the app's user, for pods whose spec does not have it: `101`, or `101:101` with
+ * the group.
+ */
 export const RUN_AS_USER = 'fleetreload.dev/run-as-user';
 
 const MAX_ID = 2 ** 31 - 1;
 /** The user of the sidecar's image. */
 const IMAGE_USER = 65532;
 
-/** The sidecar's user, or why the pod gets no sidecar. Without `runAsUser`, the sidecar's image sets the user. */
+/**
+ * The sidecar's user, or why the pod gets no sidecar. Without `runAsUser`, the sidecar's image sets
+ * the user.
+ */
 export type Identity = User | Problem;
 
 /** The user of that container in another pod of the same owner, such as `101:101`. */
 export type ReportedUser = (container: string) => string | undefined;
 
 /**
- * The sidecar should run as the app's user. Then its signals reach the app, and the app can read files that only their owner may read.
- * The first rule that gives a user wins.
+ * The sidecar should run as the app's user. Then its signals reach the app, and the app can read
+ * files that only their owner may read. The first rule that gives a user wins.
  * 1. The annotation RUN_AS_USER.
- * 2. The pod's spec: the `runAsUser` that all target containers share, or else root if one of them may run as root.
- *    Root counts only if a signal or the files need it.
- * 3. With a signal: the user that all targets share, counting what earlier pods reported. Without a signal, any user will do.
+ * 2. The pod's spec: the `runAsUser` that all target containers share, or else root if one of them
+ *    may run as root. Root counts only if a signal or the files need it.
+ * 3. With a signal: the user that all targets share, counting what earlier pods reported. Without a
+ *    signal, any user will do.
  */
 export function identityOf(
   pod: PodManifest,
@@ -95,7 +105,10 @@ function anyUserButRoot({ spec }: PodManifest): User {
   return { ...(inheritsRoot && { runAsUser: IMAGE_USER }), runAsNonRoot: true };
 }
 
-/** The user that all containers share, or a refusal. A container without `runAsUser` has the user that earlier pods reported for it. */
+/**
+ * The user that all containers share, or a refusal. A container without `runAsUser` has the user
+ * that earlier pods reported for it.
+ */
 function identityForSignal(
   declared: readonly ContainerUser[],
   handle: string,
@@ -134,7 +147,10 @@ function identityFromSpec(users: readonly User[]): Identity | null {
   return users.some(mayRunAsRoot) ? knownIdentity(0, undefined) : null;
 }
 
-/** The containers that run as long as the pod does: also native sidecars, which are among the init containers. */
+/**
+ * The containers that run as long as the pod does: also native sidecars, which are among the init
+ * containers.
+ */
 export function appsOf({ spec }: PodManifest): readonly Container[] {
   const nativeSidecars = (spec.initContainers ?? []).filter(
     (it) => it.restartPolicy === 'Always' && !isSidecarContainer(it),
@@ -199,7 +215,10 @@ export function userSeen(
     ?.user;
 }
 
-/** A pod's annotation: `true` lets containers see each other's processes, as `shareProcessNamespace: true` does. */
+/**
+ * A pod's annotation: `true` lets containers see each other's processes, as
+ * `shareProcessNamespace: true` does.
+ */
 const SHARE_PROCESSES_ANNOTATION = 'fleetreload.dev/share-processes';
 
 /**

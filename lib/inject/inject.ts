@@ -1,4 +1,7 @@
-/** Adds sidecars to a new pod. Each volume of a policy's ConfigMaps and Secrets (its sources) becomes an emptyDir that the sidecar fills. */
+/**
+ * Adds sidecars to a new pod. Each volume of a policy's ConfigMaps and Secrets (its sources)
+ * becomes an emptyDir that the sidecar fills.
+ */
 
 import { gatesIn } from '../../crds/gates/gates.ts';
 import { handleKeys, signalTarget, writtenVolume } from '../../crds/handles/handle.ts';
@@ -145,7 +148,9 @@ export function inject(
   );
 }
 
-/** One policy's claim on a pod. `contested`: the volumes with its sources that another policy owns. */
+/**
+ * One policy's claim on a pod. `contested`: the volumes with its sources that another policy owns.
+ */
 type Claim = {
   readonly policy: ReloadPolicy;
   readonly contested: Contested;
@@ -157,7 +162,8 @@ type Claim = {
 
 /**
  * Adds one policy's sidecar, or says why not. The checks run in this order:
- * 1. The policy owns a volume for each source, can make a revision, and has not exempted the pod's template.
+ * 1. The policy owns a volume for each source, can make a revision, and has not exempted the pod's
+ *    template.
  * 2. The pod's volumes and settings suit a sidecar. Volumes of other policies are hidden for this.
  * 3. There is a user that the sidecar can run as.
  * 4. The containers may share their processes, if the app is reloaded by a signal.

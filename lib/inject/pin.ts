@@ -1,4 +1,7 @@
-/** Pins a pod: its references to ConfigMaps and Secrets are renamed to the immutable copies of one revision, `<source>-<digest>`. */
+/**
+ * Pins a pod: its references to ConfigMaps and Secrets are renamed to the immutable copies of one
+ * revision, `<source>-<digest>`.
+ */
 
 import type { RevokedSecret } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -36,9 +39,13 @@ export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 export type PinOptions = {
   readonly revision: string;
   readonly sources: readonly SourceRef[];
-  /** The pod gets no copy with one of these values, and reads the Secret's present object instead. */
+  /**
+   * The pod gets no copy with one of these values, and reads the Secret's present object instead.
+   */
   readonly revoked?: readonly RevokedSecret[] | undefined;
-  /** The leader's permission for this pod to start on the revision. It is recorded in an annotation. */
+  /**
+   * The leader's permission for this pod to start on the revision. It is recorded in an annotation.
+   */
   readonly slot: string;
   /** Other names by which the pod's template refers to the sources. */
   readonly names?: Names | undefined;
@@ -92,7 +99,8 @@ export function pinPod(
       hasLiveSecret = true;
       return isStableOf(source.name, name) ? name : objectFor(aliasesBySource, source);
     }
-    // A required source that is absent keeps its name. The pod then waits for it, and starts as soon as it is created.
+    // A required source that is absent keeps its name. The pod then waits for it, and starts as
+    // soon as it is created.
     const isRequiredButAbsent = source.digest == null && !optional.has(`${kind}/${name}`);
     return isRequiredButAbsent ? null : pinnedName(source.name, source.digest);
   });
@@ -117,7 +125,10 @@ export function withRenamedSources(
   newNameFor: (kind: SourceKind, name: string) => string | null,
 ): PodManifest | null {
   let hasRenamed = false;
-  /** Returns `holder` with a new name in its reference `field`. A volume calls the name of a Secret `secretName`. */
+  /**
+   * Returns `holder` with a new name in its reference `field`. A volume calls the name of a Secret
+   * `secretName`.
+   */
   const renameIn = <T extends object>(
     holder: T,
     field: keyof T,
@@ -163,7 +174,10 @@ export function withRenamedSources(
   return hasRenamed ? { ...pod, spec } : null;
 }
 
-/** Renames `web-5d9c7b8f4k`, a name with kustomize's hash, to its source `web`. `restore` reverses that for the references that remain. */
+/**
+ * Renames `web-5d9c7b8f4k`, a name with kustomize's hash, to its source `web`. `restore` reverses
+ * that for the references that remain.
+ */
 export function withoutHashes(pod: PodManifest, sources: readonly Pick<Source, 'kind' | 'name'>[]) {
   const references = new Set(referencesIn(pod.spec));
   const originalNames = new Map<string, string>();

@@ -31,9 +31,10 @@ export type InjectOptions = {
 
 /**
  * The command waits up to 10 s until the app may start, and prints what it waits for.
- * An HTTP probe would need a port. That port would be open to other pods, and may be taken on the host's network.
- * A postStart hook is faster, but a restarted kubelet forgets it and starts the app: see decision 0120.
- * The command has no V8 flags. With `--jitless`, Node cannot use the compiled code of its own modules.
+ * An HTTP probe would need a port. That port would be open to other pods, and may be taken on the
+ * host's network. A postStart hook is faster, but a restarted kubelet forgets it and starts the
+ * app: see decision 0120. The command has no V8 flags. With `--jitless`, Node cannot use the
+ * compiled code of its own modules.
  */
 const STARTUP_PROBE = {
   exec: {
@@ -78,7 +79,10 @@ export function sidecarFor(input: InjectionInput, filled: readonly FilledVolume[
   };
 }
 
-/** The pod's own pull Secrets stay first. They include those of its ServiceAccount, which are added before any webhook runs. */
+/**
+ * The pod's own pull Secrets stay first. They include those of its ServiceAccount, which are added
+ * before any webhook runs.
+ */
 export function addPullSecrets({ pod, options: { pullSecrets = [] } }: InjectionInput) {
   const own = pod.spec.imagePullSecrets ?? [];
   const missing = pullSecrets.filter((name) => !own.some((it) => it.name === name));
@@ -106,7 +110,10 @@ export function filledVariable(filled: readonly FilledVolume[]): string {
   return JSON.stringify(filled).replaceAll('$', '\\u0024');
 }
 
-/** Replaces a volume's ConfigMap or Secret by memory, which the sidecar fills. The kubelet keeps a Secret's files in memory, too. */
+/**
+ * Replaces a volume's ConfigMap or Secret by memory, which the sidecar fills. The kubelet keeps a
+ * Secret's files in memory, too.
+ */
 export function inMemory({ name }: Volume, files: number): Volume {
   return { name, emptyDir: { medium: 'Memory', sizeLimit: `${volumeSizeMib(files)}Mi` } };
 }
@@ -149,7 +156,8 @@ export function ownVolumes({
     );
     return readOnlyAt(`/fleet/bootstrap/${pathOfSource(source)}`, volume);
   });
-  // This volume has the sidecar's journal: its state across restarts. That has digests of Secrets, so it must not be on a disk.
+  // This volume has the sidecar's journal: its state across restarts. That has digests of Secrets,
+  // so it must not be on a disk.
   const state = {
     name: ownVolumeName(container, 'state'),
     emptyDir: { medium: 'Memory', sizeLimit: `${journalSizeMib(files)}Mi` },
@@ -183,7 +191,8 @@ function ownMounts(input: InjectionInput): readonly Mount[] {
   return [
     ...ownVolumes(input).map(({ mount }) => mount),
     ...(writes === null ? [] : [{ name: writes, mountPath: '/fleet/models' }]),
-    // The API server would mount a token for its API at this path, which the sidecar does not need. Our mount prevents that.
+    // The API server would mount a token for its API at this path, which the sidecar does not need.
+    // Our mount prevents that.
     ...(pod.spec.automountServiceAccountToken === false
       ? []
       : [{ name: 'fleet-token', mountPath: API_TOKEN_PATH, readOnly: true }]),
@@ -215,7 +224,10 @@ export function projectionOf(source: SourcePath, keys: ShownKeys): Projection {
 
 const API_TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** A volume with the last stable revision, on which a pod starts when the operator does not answer. Before the first stable revision it is empty. */
+/**
+ * A volume with the last stable revision, on which a pod starts when the operator does not answer.
+ * Before the first stable revision it is empty.
+ */
 export function bootstrapVolume(name: string, source: Source, stable: string): Volume {
   return source.kind === 'Secret'
     ? { name, secret: { secretName: stable, optional: true } }
@@ -229,7 +241,10 @@ function ownVolumeName(container: string, use: 'state' | 'logins'): string {
     : `fleet-${shortHash(container, 8)}-${use}`;
 }
 
-/** A volume's name, such as `web-config-stable`. It has a digest where that is not a valid name, or where two sources or sidecars would have the same. */
+/**
+ * A volume's name, such as `web-config-stable`. It has a digest where that is not a valid name, or
+ * where two sources or sidecars would have the same.
+ */
 function bootstrapVolumeName(
   source: Source,
   sources: readonly Source[],

@@ -53,7 +53,10 @@ export function resourcesFor(
   };
 }
 
-/** Fits a request and a limit into a LimitRange. If that has a maximum or a ratio, a container without a limit gets `defaultLimit`. */
+/**
+ * Fits a request and a limit into a LimitRange. If that has a maximum or a ratio, a container
+ * without a limit gets `defaultLimit`.
+ */
 function withinBounds(
   { request, limit }: RequestAndLimit,
   { min = 0, max = Infinity, ratio = Infinity }: Bounds = {},
@@ -69,7 +72,10 @@ function withinBounds(
   };
 }
 
-/** Returns the most volumes that show one source. Each volume has its own copy, which counts as the sidecar's memory. */
+/**
+ * Returns the most volumes that show one source. Each volume has its own copy, which counts as the
+ * sidecar's memory.
+ */
 function maxCopiesOfSource(filled: readonly FilledVolume[]): number {
   const shown = filled.flatMap(({ sources }) => sources);
   const bySource = Map.groupBy(shown, ({ source }) => source);
@@ -89,13 +95,19 @@ function isGuaranteed(pod: PodManifest): boolean {
   );
 }
 
-/** A filled volume has up to five revisions: the present one, the last one, the next one, and two that the app sees. */
+/**
+ * A filled volume has up to five revisions: the present one, the last one, the next one, and two
+ * that the app sees.
+ */
 const REVISIONS_PER_VOLUME = 5;
 /** The size of one more revision is added, because files take whole pages. */
 const BASE_SIZE_MIB = ((REVISIONS_PER_VOLUME + 1) * MAX_REVISION_BYTES) / 2 ** 20;
 const PAGE_BYTES = 4096;
 
-/** Returns the size of a filled volume. `files` is the file count of the largest revision in use. Each file takes at least a page. */
+/**
+ * Returns the size of a filled volume. `files` is the file count of the largest revision in use.
+ * Each file takes at least a page.
+ */
 export function volumeSizeMib(files: number): number {
   return BASE_SIZE_MIB + extraMib(files, REVISIONS_PER_VOLUME * PAGE_BYTES);
 }

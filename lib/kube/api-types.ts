@@ -17,7 +17,10 @@ export type ApiJson<Model> = Model extends Date
 
 type UndefinedIfOptional<Value> = undefined extends Value ? undefined : never;
 
-/** Some fields of a model. Those in `Present` are required, for example because the API server sets them. */
+/**
+ * Some fields of a model. Those in `Present` are required, for example because the API server sets
+ * them.
+ */
 export type ApiFields<
   Model,
   Optional extends keyof Model,

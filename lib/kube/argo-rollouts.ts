@@ -1,4 +1,7 @@
-/** Reads what is special about an Argo Rollout. Like a Deployment, it has a ReplicaSet for each pod template. */
+/**
+ * Reads what is special about an Argo Rollout. Like a Deployment, it has a ReplicaSet for each pod
+ * template.
+ */
 
 import type { Promotion } from '../model/situation.ts';
 import { cut } from '../text/cut.ts';

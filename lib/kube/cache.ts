@@ -2,7 +2,10 @@
 
 import type { KubeObject } from './client.ts';
 
-/** A change of one object. If another object takes the same name (it has another uid), the old one is removed, then the new one added. */
+/**
+ * A change of one object. If another object takes the same name (it has another uid), the old one
+ * is removed, then the new one added.
+ */
 export type Change<T> =
   | { readonly kind: 'added'; readonly key: string; readonly object: T }
   | { readonly kind: 'changed'; readonly key: string; readonly object: T; readonly before: T }
@@ -20,8 +23,9 @@ export function keyOf({
 type Entry<T> = { readonly uid: string; readonly version: string; readonly object: T };
 
 /**
- * Creates the cache of one watched collection. `strip` returns the part of an object that is kept. Its `before` is the cached part.
- * An object that comes again with the same uid and resourceVersion is not a change.
+ * Creates the cache of one watched collection. `strip` returns the part of an object that is kept.
+ * Its `before` is the cached part. An object that comes again with the same uid and resourceVersion
+ * is not a change.
  */
 export function createCache<R extends KubeObject, T>(
   strip: (object: R, before?: T) => T,
@@ -29,7 +33,10 @@ export function createCache<R extends KubeObject, T>(
 ) {
   // Objects are kept by namespace, so that listing one namespace does not scan the others.
   const byNamespace = new Map<string, Map<string, Entry<T>>>();
-  /** The list of each namespace, until its next change. Each reconcile lists its namespace many times. */
+  /**
+   * The list of each namespace, until its next change. Each reconcile lists its namespace many
+   * times.
+   */
   const lists = new Map<string, readonly T[]>();
   const find = (key: string) => byNamespace.get(namespaceOf(key))?.get(key);
 
@@ -79,7 +86,10 @@ export function createCache<R extends KubeObject, T>(
           : { kind: 'added', key, object },
       );
     },
-    /** Repeats `strip` for an object that has not changed. Any other version is ignored, because it may be older. */
+    /**
+     * Repeats `strip` for an object that has not changed. Any other version is ignored, because it
+     * may be older.
+     */
     stripAgain: (raw: R): void => {
       const key = keyOf(raw);
       const cached = find(key);
@@ -107,15 +117,27 @@ export function namespaceOf(key: string): string {
   return key.slice(0, Math.max(0, key.indexOf('/')));
 }
 
-/** Lets objects share equal values in these fields, to save memory: the labels of a Deployment's pods are kept once. */
+/**
+ * Lets objects share equal values in these fields, to save memory: the labels of a Deployment's
+ * pods are kept once.
+ */
 export type Interner = <T extends object>(object: T, ...fields: readonly (keyof T)[]) => T;
 
-/** This many values are remembered. Lists are ordered by namespace and name, so equal values follow each other closely. */
+/**
+ * This many values are remembered. Lists are ordered by namespace and name, so equal values follow
+ * each other closely.
+ */
 const MAX_RECENT_VALUES = 500;
-/** Limits the total JSON of the remembered values. A pod's messages can be long, and differ from pod to pod. */
+/**
+ * Limits the total JSON of the remembered values. A pod's messages can be long, and differ from pod
+ * to pod.
+ */
 const MAX_RECENT_CHARS = 500_000;
 
-/** Values are compared as JSON, and must not be changed. A value is freed with the last object that has it. */
+/**
+ * Values are compared as JSON, and must not be changed. A value is freed with the last object that
+ * has it.
+ */
 export function createInterner(maxRecent = MAX_RECENT_VALUES): Interner {
   let recent = new Map<string, unknown>();
   let older = new Map<string, unknown>();

@@ -25,7 +25,9 @@ export type OwnerReference = ApiFields<
   'kind' | 'name'
 >;
 
-/** Each field may be absent in a manifest, in a pod template, and in a pod that is being created. */
+/**
+ * Each field may be absent in a manifest, in a pod template, and in a pod that is being created.
+ */
 export type Metadata = ApiJson<Omit<V1ObjectMeta, 'ownerReferences'>> & {
   readonly ownerReferences?: readonly OwnerReference[] | undefined;
 };
@@ -50,19 +52,30 @@ export function findTrueCondition(
 }
 
 export type ConnectOptions = {
-  /** Our version, for the user agent `fleet-reload/<version>`. The API server derives the default fieldManager from it. */
+  /**
+   * Our version, for the user agent `fleet-reload/<version>`. The API server derives the default
+   * fieldManager from it.
+   */
   readonly version: string;
-  /** The path of a kubeconfig. Default: $KUBECONFIG, the pod's ServiceAccount, or ~/.kube/config. */
+  /**
+   * The path of a kubeconfig. Default: $KUBECONFIG, the pod's ServiceAccount, or ~/.kube/config.
+   */
   readonly kubeconfig?: string | undefined;
   /** Overrides the kubeconfig's server, for tests behind a proxy: `https://127.0.0.1:PORT`. */
   readonly server?: string | undefined;
   /** The timeout of one request, from the first to the last byte. Default: 10 s. */
   readonly timeoutMs?: number | undefined;
-  /** The default size cap of a list's answer, in bytes. Set it in a program that reads the objects of all tenants. */
+  /**
+   * The default size cap of a list's answer, in bytes. Set it in a program that reads the objects
+   * of all tenants.
+   */
   readonly maxListSize?: number | undefined;
 };
 
-/** A thin client for the API server. Objects stay plain JSON, so unknown fields survive a read and replace. All methods throw KubeError. */
+/**
+ * A thin client for the API server. Objects stay plain JSON, so unknown fields survive a read and
+ * replace. All methods throw KubeError.
+ */
 export type Kube = {
   /** `https://HOST:PORT`. */
   readonly server: string;
@@ -75,14 +88,19 @@ export type Kube = {
   readonly create: <T>(path: string, body: object, options?: CallOptions) => Promise<T>;
   /** PUT. Throws KubeError 'Conflict' if the body has an outdated `metadata.resourceVersion`. */
   readonly replace: <T>(path: string, body: object, options?: CallOptions) => Promise<T>;
-  /** `apply` is server-side apply; say `query: { force: true }` to take fields from other managers. */
+  /**
+   * `apply` is server-side apply; say `query: { force: true }` to take fields from other managers.
+   */
   readonly patch: <T>(
     path: string,
     body: object,
     kind: keyof typeof PATCHES,
     options?: CallOptions,
   ) => Promise<T>;
-  /** False where it was gone already. `body` has DeleteOptions such as `preconditions` and `propagationPolicy`. */
+  /**
+   * False where it was gone already. `body` has DeleteOptions such as `preconditions` and
+   * `propagationPolicy`.
+   */
   readonly remove: (path: string, body?: object, options?: CallOptions) => Promise<boolean>;
   /** The stream's bytes, one event a line. Ends with the signal, never with a timeout of ours. */
   readonly watch: (
@@ -144,7 +162,10 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
   };
 }
 
-/** Reads one object of the collection by a list. The operator may list what it watches, but it has no right to get those objects. */
+/**
+ * Reads one object of the collection by a list. The operator may list what it watches, but it has
+ * no right to get those objects.
+ */
 export async function findByName<T>(
   kube: Pick<Kube, 'list'>,
   path: string,
@@ -156,7 +177,10 @@ export async function findByName<T>(
   ).items[0];
 }
 
-/** Reads an object of the collection, and creates it if it is missing. If two replicas create it at once, both get the first one. */
+/**
+ * Reads an object of the collection, and creates it if it is missing. If two replicas create it at
+ * once, both get the first one.
+ */
 export async function getOrCreate<T>(
   kube: Pick<Kube, 'get' | 'create'>,
   path: string,
@@ -172,12 +196,15 @@ export async function getOrCreate<T>(
   });
 }
 
-/** The size cap of one list, in bytes by `sizeOfJson`. 500 usual pods fit. 50 objects of a hostile tenant can take a gigabyte. */
+/**
+ * The size cap of one list, in bytes by `sizeOfJson`. 500 usual pods fit. 50 objects of a hostile
+ * tenant can take a gigabyte.
+ */
 export const MAX_LIST_SIZE = 32 << 20;
 
 /**
- * Lists a collection in pages of at most `max` objects. A page that is too large is requested again with fewer objects. A single object is
- * always read.
+ * Lists a collection in pages of at most `max` objects. A page that is too large is requested again
+ * with fewer objects. A single object is always read.
  */
 export async function* listInPages<T>(
   kube: Pick<Kube, 'list'>,
@@ -201,7 +228,10 @@ export async function* listInPages<T>(
   }
 }
 
-/** A kind, as its path names it: `{ apiVersion: 'apps/v1', plural: 'deployments' }`; the core group is `v1` alone. */
+/**
+ * A kind, as its path names it: `{ apiVersion: 'apps/v1', plural: 'deployments' }`; the core group
+ * is `v1` alone.
+ */
 export type Resource = { readonly apiVersion: string; readonly plural: string };
 
 export type At = {
@@ -211,8 +241,9 @@ export type At = {
 };
 
 /**
- * `pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: 'shop', name: 'a' })` is `/api/v1/namespaces/shop/pods/a`.
- * Throws if a part is an empty string: a DELETE with an empty name would delete the collection.
+ * `pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: 'shop', name: 'a'
+ * })` is `/api/v1/namespaces/shop/pods/a`. Throws if a part is an empty string: a DELETE with an
+ * empty name would delete the collection.
  */
 export function pathOf(resource: Resource, at: At = {}): string {
   const root = resource.apiVersion.includes('/')

@@ -14,11 +14,17 @@ export type Container = {
   readonly ready: boolean;
   /** The container ID without the runtime's prefix. Null if the container does not run. */
   readonly id: string | null;
-  /** The start times that we saw, in ascending order. A pod's status has only the last two, so earlier ones come from the cache. */
+  /**
+   * The start times that we saw, in ascending order. A pod's status has only the last two, so
+   * earlier ones come from the cache.
+   */
   readonly starts: readonly number[];
   /** When the container ended. Null if it runs, or never ran. */
   readonly endedAt: number | null;
-  /** How long the container ran before its last start. Absent unless it has restarted at least twice. */
+  /**
+   * How long the container ran before its last start. Absent unless it has restarted at least
+   * twice.
+   */
   readonly lastRunMs?: number;
 };
 
@@ -52,7 +58,10 @@ export function allStatuses({
   return [...initContainerStatuses, ...containerStatuses];
 }
 
-/** Returns the cached form of a container. `before` has the pod's containers from the cache, by name. */
+/**
+ * Returns the cached form of a container. `before` has the pod's containers from the cache, by
+ * name.
+ */
 export function containerOf(
   status: ContainerStatus,
   before: ReadonlyMap<string, Container>,
@@ -118,7 +127,10 @@ export function startsOf(
     .slice(-MAX_STARTS);
 }
 
-/** Indexes containers by name. A pod may have 20,000 containers, so searching a list for each would be too slow. */
+/**
+ * Indexes containers by name. A pod may have 20,000 containers, so searching a list for each would
+ * be too slow.
+ */
 export function byName<T extends { readonly name: string }>(
   containers: readonly T[] = [],
 ): ReadonlyMap<string, T> {
@@ -154,7 +166,10 @@ const IMAGE_REASONS = new Set([
 ]);
 /** A container that starts normally waits with these reasons. */
 const STARTING_REASONS = new Set(['ContainerCreating', 'PodInitializing', undefined]);
-/** A busy kubelet has not read a new ConfigMap or Secret within a second. It tries again, and the content is not the reason. */
+/**
+ * A busy kubelet has not read a new ConfigMap or Secret within a second. It tries again, and the
+ * content is not the reason.
+ */
 const SLOW_CACHE_MESSAGE = /^failed to sync (configmap|secret) cache: /;
 const MAX_MESSAGE_LENGTH = 120;
 
@@ -191,7 +206,10 @@ export function troubleOf(
   return troubles.find(({ cause }) => cause !== 'outside') ?? troubles[0] ?? null;
 }
 
-/** The container's own words are dropped: those of `outside` trouble are quoted even if the pod has Secrets. */
+/**
+ * The container's own words are dropped: those of `outside` trouble are quoted even if the pod has
+ * Secrets.
+ */
 function addedTrouble(status: ContainerStatus): Trouble | null {
   // A crash counts until the container is ready again.
   const isStarting = status.state?.running !== undefined && !status.ready;
@@ -238,7 +256,10 @@ function containerTrouble(
   return isStartingNormally || isKubeletSlow ? null : startTrouble(name, waiting);
 }
 
-/** This message of the kubelet has only names from the pod's spec, so it is safe for a pod with Secrets. */
+/**
+ * This message of the kubelet has only names from the pod's spec, so it is safe for a pod with
+ * Secrets.
+ */
 const MISSING_KEY = /^couldn't find key [-.\w]{1,253} in (ConfigMap|Secret) [-./\w]{1,317}$/;
 
 function startTrouble(name: string, waiting: NonNullable<ContainerState['waiting']>): Trouble {

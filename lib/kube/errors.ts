@@ -1,13 +1,19 @@
 /** The errors of requests to the API server, and the backoff after them. */
 
-/** Why a request failed. These are the API server's reasons that callers look at. There are others, and codes of the network, such as ECONNREFUSED. */
+/**
+ * Why a request failed. These are the API server's reasons that callers look at. There are others,
+ * and codes of the network, such as ECONNREFUSED.
+ */
 export type ErrorReason =
   | 'NotFound'
   | 'AlreadyExists'
   | 'Conflict'
   | 'Invalid'
   | 'Forbidden'
-  /** The namespace is being deleted, so nothing can be created there. The API server says Forbidden, with this as its cause. */
+  /**
+   * The namespace is being deleted, so nothing can be created there. The API server says Forbidden,
+   * with this as its cause.
+   */
   | 'NamespaceTerminating'
   | 'Expired'
   | 'Gone'
@@ -50,10 +56,16 @@ type ErrorDetails = {
   readonly cause?: unknown;
 };
 
-/** The error that all requests throw. Only an abort by the caller's own signal throws that signal's reason. */
+/**
+ * The error that all requests throw. Only an abort by the caller's own signal throws that signal's
+ * reason.
+ */
 export class KubeError extends Error {
   override readonly name = 'KubeError';
-  /** `outage`: there was no answer, or the server cannot answer now (429, 5xx). `refusal`: the server understood, and said no. */
+  /**
+   * `outage`: there was no answer, or the server cannot answer now (429, 5xx). `refusal`: the
+   * server understood, and said no.
+   */
   readonly kind: 'outage' | 'refusal';
   /** The HTTP status; null where no answer came. */
   readonly status: number | null;
@@ -81,7 +93,10 @@ export function isKube(error: unknown, ...reasons: readonly ErrorReason[]): erro
   return error instanceof KubeError && reasons.includes(error.reason);
 }
 
-/** For `.catch`: turns a KubeError with one of these reasons into null, and throws all other errors again. */
+/**
+ * For `.catch`: turns a KubeError with one of these reasons into null, and throws all other errors
+ * again.
+ */
 export function nullIf(...reasons: readonly ErrorReason[]): (error: unknown) => null {
   return (error) => {
     if (isKube(error, ...reasons)) return null;
@@ -102,12 +117,18 @@ export function isRefused(error: unknown): error is KubeError {
   );
 }
 
-/** The resourceVersion is too old (410), or too new (etcd was restored from a backup). The caller must list again. */
+/**
+ * The resourceVersion is too old (410), or too new (etcd was restored from a backup). The caller
+ * must list again.
+ */
 export function isExpired(error: unknown): boolean {
   return error instanceof KubeError && (error.status === 410 || error.reason === VERSION_TOO_LARGE);
 }
 
-/** Builds the error for an error response. `request` is such as `GET /api/v1/pods`. `retryAfter` is the Retry-After header. */
+/**
+ * Builds the error for an error response. `request` is such as `GET /api/v1/pods`. `retryAfter` is
+ * the Retry-After header.
+ */
 export function refusalOf(
   request: string,
   httpStatus: number,
@@ -155,7 +176,10 @@ export function sayNetworkError(error: unknown): string {
 const DENIAL =
   /admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request/;
 
-/** Returns the server's message. A message about a Secret may quote it, so only the invalid fields or the denying webhook are named. */
+/**
+ * Returns the server's message. A message about a Secret may quote it, so only the invalid fields
+ * or the denying webhook are named.
+ */
 function safeMessage(request: string, code: number, status: ApiStatus | null): string {
   const message = status?.message ?? '';
   const isAboutSecret = /\/secrets(\/|\?|$)/.test(request);

@@ -1,4 +1,7 @@
-/** What the Jobs of gates and of preflight checks have in common: labels, names, and how a failure is read. */
+/**
+ * What the Jobs of gates and of preflight checks have in common: labels, names, and how a failure
+ * is read.
+ */
 
 import type { V1Job } from '@kubernetes/client-node';
 import { millis } from '../../crds/duration.ts';
@@ -17,7 +20,10 @@ export type Job = ApiFields<V1Job, 'status'> & {
 
 export const JOBS = { apiVersion: 'batch/v1', plural: 'jobs' };
 
-/** This annotation identifies the content and template that a Job was created for. A Job with another value is replaced. */
+/**
+ * This annotation identifies the content and template that a Job was created for. A Job with
+ * another value is replaced.
+ */
 export const MADE_FOR_ANNOTATION = 'fleetreload.dev/made-for';
 
 /** Returns the Job's final condition, or null while it runs. */
@@ -29,7 +35,10 @@ export function finalCondition({ status }: Job): Condition | null {
 /** A finished Job is kept for this time, so that people can read its log. */
 const JOB_TTL_SECONDS = 3600;
 
-/** The spec of a Job that runs once. A pod that is disrupted, for example by a drain, does not count as a failure and runs again. */
+/**
+ * The spec of a Job that runs once. A pod that is disrupted, for example by a drain, does not count
+ * as a failure and runs again.
+ */
 export function buildJobSpec(timeout: string, template: object): object {
   return {
     backoffLimit: 0,
@@ -44,7 +53,10 @@ export function buildJobSpec(timeout: string, template: object): object {
   };
 }
 
-/** Shortens a policy's name to 40 characters, for the start of a Job's name. A Job's name becomes a label, which has at most 63. */
+/**
+ * Shortens a policy's name to 40 characters, for the start of a Job's name. A Job's name becomes a
+ * label, which has at most 63.
+ */
 export function shortPolicyName(policy: string): string {
   // Two long names may begin alike.
   return policy.length <= 40
@@ -71,7 +83,10 @@ export async function listJobPods(
   return pods.items.map(({ metadata, status }) => ({ ...status, name: metadata?.name ?? '' }));
 }
 
-/** Says how a failed Job's container ended, without its output. Returns null if no failed pod is left. */
+/**
+ * Says how a failed Job's container ended, without its output. Returns null if no failed pod is
+ * left.
+ */
 export async function readJobExit(kube: Pick<Kube, 'list'>, job: Job) {
   const exits = (await listJobPods(kube, job)).flatMap((pod) =>
     allStatuses(pod).flatMap(({ name, state }) => {
@@ -83,7 +98,10 @@ export async function readJobExit(kube: Pick<Kube, 'list'>, job: Job) {
   return exits.at(-1) ?? null;
 }
 
-/** A status has this command in place of the Job's output, because not all its readers may read logs. */
+/**
+ * A status has this command in place of the Job's output, because not all its readers may read
+ * logs.
+ */
 export function sayJobLogs(namespace: string, job: string): string {
   return `kubectl logs -n ${namespace} job/${job} says more`;
 }
@@ -99,7 +117,9 @@ export function lastLines(text: string): string | null {
   return lines.length === 0 ? null : cut(lines.join(' | '), MAX_MESSAGE_LENGTH);
 }
 
-/** Returns why the API server refuses a Job, and what to do. Returns null if a retry may succeed. */
+/**
+ * Returns why the API server refuses a Job, and what to do. Returns null if a retry may succeed.
+ */
 export function refusalIn(error: KubeError): string | null {
   if (isJobForbidden(error))
     return 'the operator may not create Jobs here: set jobGate: true in the values of its Helm release';

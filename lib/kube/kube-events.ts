@@ -11,7 +11,8 @@ import { stuckFor, type Workload } from './workloads.ts';
 
 /**
  * Finds out why the API server refuses a workload's new pods, for example because of a quota.
- * A Deployment has the reason in its status. For a StatefulSet or DaemonSet, only FailedCreate Events have it.
+ * A Deployment has the reason in its status. For a StatefulSet or DaemonSet, only FailedCreate
+ * Events have it.
  */
 export type Refusals = ReturnType<typeof createRefusals>;
 
@@ -23,14 +24,23 @@ const EVENTS = { apiVersion: 'v1', plural: 'events' };
 type NewestEvent = { readonly at: number; readonly why: ReturnType<typeof stuckFor> };
 
 export const EVENT_POLL_MS = 10_000;
-/** Older Events are ignored. A controller retries with backoff, and a repeated Event is written only every 5 minutes. */
+/**
+ * Older Events are ignored. A controller retries with backoff, and a repeated Event is written only
+ * every 5 minutes.
+ */
 const MAX_EVENT_AGE_MS = 600_000;
 const MAX_CACHED = 1_000;
-/** A controller repeats one Event, so a small list is enough. A tenant could write thousands, of a megabyte each. */
+/**
+ * A controller repeats one Event, so a small list is enough. A tenant could write thousands, of a
+ * megabyte each.
+ */
 const MAX_EVENTS = 50;
 const MAX_EVENTS_SIZE = 1 << 20;
 
-/** Whether a StatefulSet or DaemonSet should have created another pod by now. A StatefulSet waits until its other pods are Ready. */
+/**
+ * Whether a StatefulSet or DaemonSet should have created another pod by now. A StatefulSet waits
+ * until its other pods are Ready.
+ */
 export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
   const isStatefulSetOrDaemonSet = ownsPodsDirectly(owner);
   return (
@@ -44,8 +54,8 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
   const cache = createReadCache<NewestEvent | null>(MAX_CACHED, EVENT_POLL_MS, now);
   return {
     /**
-     * Returns the workload, with `stuck` and `stuckSince` set if a recent Event is newer than all of its `pods`.
-     * It asks the API server at most every 10 s for each workload.
+     * Returns the workload, with `stuck` and `stuckSince` set if a recent Event is newer than all
+     * of its `pods`. It asks the API server at most every 10 s for each workload.
      */
     withStuckReason: async (workload: Workload, pods: readonly Pod[]): Promise<Workload> => {
       const newest = await cache(`${workload.namespace}/${workload.owner.key}`, () =>

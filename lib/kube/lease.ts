@@ -1,4 +1,7 @@
-/** Leader election by a Lease. One period in which this process leads is a leadership, and the Lease's `leaseTransitions` numbers it. */
+/**
+ * Leader election by a Lease. One period in which this process leads is a leadership, and the
+ * Lease's `leaseTransitions` numbers it.
+ */
 
 import { randomUUID } from 'node:crypto';
 import type { V1LeaseSpec, V1ObjectMeta } from '@kubernetes/client-node';
@@ -45,7 +48,9 @@ export type Durations = {
 
 export type Election = ReturnType<typeof elect>;
 
-/** Elects one leader at a time, by the rules of client-go: each process trusts its own clock only. */
+/**
+ * Elects one leader at a time, by the rules of client-go: each process trusts its own clock only.
+ */
 export function elect(options: ElectOptions) {
   const { kube, namespace, name, signal, log, durations = DURATIONS } = options;
   const identity = `${options.identity}_${randomUUID()}`;
@@ -197,7 +202,10 @@ export function elect(options: ElectOptions) {
     }
   }
 
-  /** Somebody changed or deleted the Lease. Another holder ends this leadership. Any other change is kept. */
+  /**
+   * Somebody changed or deleted the Lease. Another holder ends this leadership. Any other change is
+   * kept.
+   */
   async function readAgain({ lease: ours, over }: Leadership): Promise<Lease> {
     const callOptions = { signal: over.signal, timeoutMs };
     const lease = await kube.get<Lease>(path, callOptions);
@@ -209,7 +217,9 @@ export function elect(options: ElectOptions) {
     throw over.signal.reason;
   }
 
-  /** Clears the holder, so that the next leader need not wait. If this fails, it only waits longer. */
+  /**
+   * Clears the holder, so that the next leader need not wait. If this fails, it only waits longer.
+   */
   async function release(leadership: Leadership): Promise<void> {
     try {
       // Read the Lease again: an aborted renewal may still have changed its resourceVersion.
@@ -225,7 +235,10 @@ export function elect(options: ElectOptions) {
     }
   }
 
-  /** Waits for `retryMs`, or until `poll`. The time has jitter, so that candidates do not all poll at once. */
+  /**
+   * Waits for `retryMs`, or until `poll`. The time has jitter, so that candidates do not all poll
+   * at once.
+   */
   async function waitForRetry(until: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const wake = () => resolve();
@@ -238,7 +251,9 @@ export function elect(options: ElectOptions) {
   }
 }
 
-/** Calls `expire` at `heldUntil`, which each renewal moves. Returns the function that cancels this. */
+/**
+ * Calls `expire` at `heldUntil`, which each renewal moves. Returns the function that cancels this.
+ */
 function whenExpired(leadership: Leadership, expire: () => void): () => void {
   let timer: NodeJS.Timeout;
   const check = () => {
@@ -256,7 +271,10 @@ export function createLeadership(lease: Lease, heldUntil: number) {
   return {
     lease,
     transitions: lease.spec?.leaseTransitions ?? 0,
-    /** Until when we lead, on the monotonic clock. It counts from the start of the last successful write. */
+    /**
+     * Until when we lead, on the monotonic clock. It counts from the start of the last successful
+     * write.
+     */
     heldUntil,
     /** Aborts when this leadership ends. */
     over: new AbortController(),
@@ -285,7 +303,10 @@ type LeaseSpec = ApiJson<Omit<V1LeaseSpec, 'holderIdentity'>> & {
   readonly holderIdentity?: string | null;
 };
 
-/** The last change of the Lease that we saw, by our own monotonic clock. The times in the Lease are not used, since clocks differ. */
+/**
+ * The last change of the Lease that we saw, by our own monotonic clock. The times in the Lease are
+ * not used, since clocks differ.
+ */
 type LeaseObservation = { readonly fingerprint: string; readonly at: number };
 
 export function observe(
@@ -297,7 +318,10 @@ export function observe(
   return before?.fingerprint === fingerprint ? before : { fingerprint, at: now };
 }
 
-/** Whether we may take the Lease. It was released, or not renewed in time, or it is ours already, since the answer to our write was lost. */
+/**
+ * Whether we may take the Lease. It was released, or not renewed in time, or it is ours already,
+ * since the answer to our write was lost.
+ */
 export function isFree(
   { spec = {} }: Lease,
   identity: string,
@@ -310,7 +334,10 @@ export function isFree(
   return now - observed.at >= durationMs;
 }
 
-/** The Lease with us as its holder. Each leadership has its own number, also the second one of the same process. */
+/**
+ * The Lease with us as its holder. Each leadership has its own number, also the second one of the
+ * same process.
+ */
 export function taken(lease: Lease, identity: string, leaseMs: number, wallClockMs: number): Lease {
   const leaseTransitions = (lease.spec?.leaseTransitions ?? 0) + 1;
   const time = microTime(wallClockMs);

@@ -1,4 +1,7 @@
-/** LimitRanges, ResourceQuotas, PodDisruptionBudgets and autoscalers: the limits that a namespace sets for its pods. */
+/**
+ * LimitRanges, ResourceQuotas, PodDisruptionBudgets and autoscalers: the limits that a namespace
+ * sets for its pods.
+ */
 
 import type {
   V1LimitRangeItem,
@@ -57,7 +60,10 @@ export function stripLimitRange({ metadata, spec }: RawLimitRange): LimitRange {
   return { namespace: metadata.namespace ?? '', bounds: joinBounds(ranges) };
 }
 
-/** Returns the tightest bounds, because a container must satisfy every LimitRange of its namespace. A resource without bounds is left out. */
+/**
+ * Returns the tightest bounds, because a container must satisfy every LimitRange of its namespace.
+ * A resource without bounds is left out.
+ */
 export function joinBounds(ranges: readonly Pick<LimitRange, 'bounds'>[]): ContainerBounds {
   const tightestFor = (resource: keyof typeof UNIT_SIZES) =>
     tightest(ranges.flatMap(({ bounds }) => bounds[resource] ?? []));
@@ -79,14 +85,20 @@ function tightest(all: readonly Bounds[]): Bounds {
   };
 }
 
-/** What the operator keeps of a ResourceQuota: how many ConfigMaps must go, so that enough of it is free. */
+/**
+ * What the operator keeps of a ResourceQuota: how many ConfigMaps must go, so that enough of it is
+ * free.
+ */
 export type Quota = { readonly excessConfigMaps: number };
 
 type RawQuota = Partial<KubeObject> & {
   readonly status?: { readonly hard?: Quantities; readonly used?: Quantities };
 };
 
-/** The API server refuses a user's object without asking us. So history always leaves this much of a quota free. */
+/**
+ * The API server refuses a user's object without asking us. So history always leaves this much of a
+ * quota free.
+ */
 const MIN_FREE = { objects: 10, share: 0.2 };
 
 export function stripQuota({ status: { hard = {}, used = {} } = {} }: RawQuota): Quota {
@@ -117,10 +129,16 @@ export type RawBudget = KubeObject & {
   >;
 };
 
-/** The largest selector. Each pod is compared with every budget of its namespace, so that takes time. A policy has the same limit. */
+/**
+ * The largest selector. Each pod is compared with every budget of its namespace, so that takes
+ * time. A policy has the same limit.
+ */
 const MAX_CONDITIONS = 100;
 
-/** A budget whose selector is too large counts as one that covers all pods, and lets none be disrupted. */
+/**
+ * A budget whose selector is too large counts as one that covers all pods, and lets none be
+ * disrupted.
+ */
 export function stripBudget({ metadata, spec, status }: RawBudget): DisruptionBudget {
   const { name, namespace = '' } = metadata;
   if (conditionsIn(spec?.selector ?? {}) > MAX_CONDITIONS)
@@ -135,7 +153,10 @@ export function stripBudget({ metadata, spec, status }: RawBudget): DisruptionBu
   };
 }
 
-/** Whether the budget covers a pod with these labels. As in policy/v1, no selector covers no pod, and an empty one covers all. */
+/**
+ * Whether the budget covers a pod with these labels. As in policy/v1, no selector covers no pod,
+ * and an empty one covers all.
+ */
 export function covers(
   { selector }: DisruptionBudget,
   labels: Readonly<Record<string, string>>,

@@ -20,7 +20,10 @@ type Fields = { readonly [key: string]: Fields | undefined };
 export const AUTHORSHIP_KEYS =
   /^(fieldsV1|f:(spec|containers|initContainers|volumes|env|envFrom|name)|k:.*)$/;
 
-/** The pod's spec as its creator wrote it, with our sidecars. Without `managedFields`, that is the whole spec. */
+/**
+ * The pod's spec as its creator wrote it, with our sidecars. Without `managedFields`, that is the
+ * whole spec.
+ */
 export function withoutAdditions({ metadata, spec = {} }: Manifest): Referring {
   const { containers = [], initContainers = [], volumes = [] } = spec;
   const written = findCreatorsFields(metadata, containers);
@@ -42,7 +45,10 @@ export function listAddedSources(pod: Manifest): readonly string[] {
   return referencesIn(pod.spec ?? {}).filter((reference) => !own.has(reference));
 }
 
-/** The names of added containers. One that reads the app's config is left out, because an edit can break it. */
+/**
+ * The names of added containers. One that reads the app's config is left out, because an edit can
+ * break it.
+ */
 export function findAddedContainers(pod: Manifest): ReadonlySet<string> {
   const { spec = {} } = pod;
   const own = withoutAdditions(pod);

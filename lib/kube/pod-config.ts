@@ -1,4 +1,6 @@
-/** Reads from a pod's spec and annotations which config it uses, and what our webhook did with it. */
+/**
+ * Reads from a pod's spec and annotations which config it uses, and what our webhook did with it.
+ */
 
 import { cut } from '../text/cut.ts';
 import { FIELD_MANAGER, type Metadata } from './client.ts';
@@ -53,7 +55,10 @@ export type PodConfig = FromAnnotations & {
 };
 
 type FromAnnotations = {
-  /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
+  /**
+   * Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's
+   * permission for that.
+   */
   readonly slot?: string;
   /** The pod got a live Secret in place of a revoked value. */
   readonly hasLiveSecret?: true;
@@ -68,7 +73,10 @@ type FromAnnotations = {
   readonly leftOut?: string;
 };
 
-/** `before` is the cached state of the same pod. A pod's references never change, so they are reused. */
+/**
+ * `before` is the cached state of the same pod. A pod's references never change, so they are
+ * reused.
+ */
 export function readPodConfig(
   metadata: Metadata,
   spec: Partial<PodSpec> = {},
@@ -92,8 +100,8 @@ export function readPodConfig(
 }
 
 /**
- * Like `readPodConfig`, for a spec that is too large. Its references are read once in the pod's life:
- * they say which copies must stay, and whether the pod's output may quote a Secret.
+ * Like `readPodConfig`, for a spec that is too large. Its references are read once in the pod's
+ * life: they say which copies must stay, and whether the pod's output may quote a Secret.
  */
 export function readLargePodConfig(
   metadata: Metadata,
@@ -162,13 +170,18 @@ function readAnnotations({ annotations = {} }: Metadata): FromAnnotations {
   };
 }
 
-/** The references that are in both lists. The result reuses the strings of `kept`, to save memory. */
+/**
+ * The references that are in both lists. The result reuses the strings of `kept`, to save memory.
+ */
 function intersect(kept: readonly string[], others: readonly string[]): readonly string[] {
   const wanted = new Set(others);
   return kept.filter((reference) => wanted.has(reference));
 }
 
-/** Whether the pod runs to completion, and so needs no reload. Deployments, StatefulSets and DaemonSets create no such pods. */
+/**
+ * Whether the pod runs to completion, and so needs no reload. Deployments, StatefulSets and
+ * DaemonSets create no such pods.
+ */
 export function isJob(spec: { readonly restartPolicy?: string | undefined } = {}): boolean {
   return spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure';
 }

@@ -19,7 +19,9 @@ const ERROR_WORDS =
   /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
 /** Lines of an access log are skipped, because a request's path may contain such a word. */
 const ACCESS_LOG_LINE = /"[A-Z]+ \S+ HTTP\//;
-/** `stripVTControlCharacters` is not used: it takes seconds for 64 KiB of escapes that never end. */
+/**
+ * `stripVTControlCharacters` is not used: it takes seconds for 64 KiB of escapes that never end.
+ */
 const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}[A-Za-z]`, 'g');
 /** The last line of a stack trace in Python, or the first one in Java: `KeyError: 'PORT'`. */
 const EXCEPTION = /(Error|Exception): /;
@@ -59,7 +61,10 @@ function selectLines(text: string): string[] {
   return selected.map((line) => firstLine(line, MAX_LINE_LENGTH));
 }
 
-/** Reads a container's log, and removes colours. `kube.watch` is used because it returns the raw stream. */
+/**
+ * Reads a container's log, and removes colours. `kube.watch` is used because it returns the raw
+ * stream.
+ */
 export async function readLog(
   kube: Pick<Kube, 'watch'>,
   { namespace, name }: Pick<Pod, 'namespace' | 'name'>,

@@ -10,17 +10,28 @@ export type PodOwner = {
   readonly owner: WorkloadId | null;
   /** The hash of the owner's pod template that the pod was created from. */
   readonly templateHash: string | null;
-  /** The controller of a pod without such an owner. Absent where the pod has an owner, or no controller at all. */
+  /**
+   * The controller of a pod without such an owner. Absent where the pod has an owner, or no
+   * controller at all.
+   */
   readonly controller?: Controller;
-  /** The pod was detached from its ReplicaSet, so that its successor starts while it still serves. */
+  /**
+   * The pod was detached from its ReplicaSet, so that its successor starts while it still serves.
+   */
   readonly isDetached?: true;
-  /** The pod is detached and has no controller: its ReplicaSet has let go, and its Deployment does not own it yet. */
+  /**
+   * The pod is detached and has no controller: its ReplicaSet has let go, and its Deployment does
+   * not own it yet.
+   */
   readonly isOrphan?: true;
   /** The orphan has owners that are not controllers. Other tools add such references. */
   readonly hasOtherOwners?: true;
 };
 
-/** As a pod refers to it: `{ apiVersion: 'apps.kruise.io/v1alpha1', kind: 'CloneSet', name: 'web' }`. */
+/**
+ * As a pod refers to it: `{ apiVersion: 'apps.kruise.io/v1alpha1', kind: 'CloneSet', name: 'web'
+ * }`.
+ */
 export type Controller = {
   readonly apiVersion: string;
   readonly kind: string;
@@ -34,7 +45,10 @@ export function ownerOf(metadata: Metadata = {}): PodOwner {
   return ownerOfDetachedPod(metadata) ?? ownerByController(metadata);
 }
 
-/** A detached pod has left its ReplicaSet, but its generateName is still `<deployment>-<hash>-`. Null for other pods. */
+/**
+ * A detached pod has left its ReplicaSet, but its generateName is still `<deployment>-<hash>-`.
+ * Null for other pods.
+ */
 function ownerOfDetachedPod({
   labels = {},
   ownerReferences = [],
@@ -85,7 +99,10 @@ function ownerByController({ labels = {}, ownerReferences = [] }: Metadata): Pod
   return { ...NO_OWNER, controller: { apiVersion, kind, name } };
 }
 
-/** With the suffix `-5d9c7b`, the name `web-5d9c7b` belongs to the Deployment `web`. Null if the name ends differently. */
+/**
+ * With the suffix `-5d9c7b`, the name `web-5d9c7b` belongs to the Deployment `web`. Null if the
+ * name ends differently.
+ */
 function deploymentBefore(suffix: string, name: string): WorkloadId | null {
   return name.endsWith(suffix) ? workloadId('Deployment', name.slice(0, -suffix.length)) : null;
 }

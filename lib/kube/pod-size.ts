@@ -1,6 +1,7 @@
 /**
- * The one size limit for the spec of a pod or a pod template. A larger spec is not analysed, and its
- * pods are reported as unprotected. See docs/design/decisions/0031-tenants-have-general-limits.md.
+ * The one size limit for the spec of a pod or a pod template. A larger spec is not analysed, and
+ * its pods are reported as unprotected. See
+ * docs/design/decisions/0031-tenants-have-general-limits.md.
  */
 
 import { isObject, pickFields } from '../text/json.ts';

@@ -1,4 +1,7 @@
-/** The types of a pod's manifest, and the search for the ConfigMaps and Secrets that a pod refers to. */
+/**
+ * The types of a pod's manifest, and the search for the ConfigMaps and Secrets that a pod refers
+ * to.
+ */
 
 import type {
   V1ConfigMapEnvSource,
@@ -39,7 +42,10 @@ export type Volume = ApiJson<V1Volume>;
 /** A part of a projected volume. We look at ConfigMaps and Secrets only. */
 export type Projection = ApiJson<V1VolumeProjection>;
 
-/** The keys that a volume shows, and their paths. Without `items` it shows all keys under their own names. */
+/**
+ * The keys that a volume shows, and their paths. Without `items` it shows all keys under their own
+ * names.
+ */
 export type ShownKeys = ApiFields<V1ConfigMapProjection, 'items' | 'optional'>;
 export type Item = ApiJson<V1KeyToPath>;
 
@@ -67,7 +73,10 @@ export function hasWritableClaim({
   });
 }
 
-/** References that a container reads only as it starts: variables, and files that are mounted by subPath. */
+/**
+ * References that a container reads only as it starts: variables, and files that are mounted by
+ * subPath.
+ */
 export function readOnceIn({
   volumes = [],
   initContainers = [],
@@ -85,7 +94,10 @@ export function readOnceIn({
   });
 }
 
-/** The keys that containers take variables from: `ConfigMap/NAME/KEY`, or `ConfigMap/NAME/*` for all keys. */
+/**
+ * The keys that containers take variables from: `ConfigMap/NAME/KEY`, or `ConfigMap/NAME/*` for all
+ * keys.
+ */
 export function variablesIn({
   initContainers = [],
   containers = [],
@@ -97,7 +109,10 @@ export function variablesIn({
   return [...keys].toSorted();
 }
 
-/** The keys without which the kubelet cannot mount the pod's volumes: `ConfigMap/NAME/KEY`. It skips unused volumes. */
+/**
+ * The keys without which the kubelet cannot mount the pod's volumes: `ConfigMap/NAME/KEY`. It skips
+ * unused volumes.
+ */
 export function requiredItemsIn({
   volumes = [],
   initContainers = [],
@@ -121,7 +136,10 @@ type VariableSource = {
   readonly key?: string;
 };
 
-/** The ConfigMaps and Secrets that a container takes variables from: first those of `env`, and then those of `envFrom`. */
+/**
+ * The ConfigMaps and Secrets that a container takes variables from: first those of `env`, and then
+ * those of `envFrom`.
+ */
 export function* variableSources({ env = [], envFrom = [] }: Container): Generator<VariableSource> {
   for (const { name, valueFrom } of env) {
     const { configMapKeyRef: configMap, secretKeyRef: secret } = valueFrom ?? {};
@@ -143,7 +161,9 @@ export function* variableSources({ env = [], envFrom = [] }: Container): Generat
   }
 }
 
-/** All ConfigMaps and Secrets that a pod mounts or takes variables from, sorted: `ConfigMap/NAME`. */
+/**
+ * All ConfigMaps and Secrets that a pod mounts or takes variables from, sorted: `ConfigMap/NAME`.
+ */
 export function referencesIn(spec: Referring): readonly string[] {
   return [...optionalByReference(spec).keys()].toSorted();
 }
@@ -179,7 +199,9 @@ export function usagesIn(spec: Referring): Readonly<Record<string, string>> {
   return Object.fromEntries(usages);
 }
 
-/** The objects among the result of `usagesIn` that no volume uses. Only a volume's id has a slash. */
+/**
+ * The objects among the result of `usagesIn` that no volume uses. Only a volume's id has a slash.
+ */
 export function usedInVariables(usages: Readonly<Record<string, string>>): readonly string[] {
   return Object.keys(usages).filter((object) => !usages[object]?.includes('/'));
 }
@@ -218,7 +240,10 @@ function forEachReference(
   }
 }
 
-/** Whether the pod has any Secret: then its app's output may contain it. `refersTo`: the result of `referencesIn`. */
+/**
+ * Whether the pod has any Secret: then its app's output may contain it. `refersTo`: the result of
+ * `referencesIn`.
+ */
 export function hasSecret({ refersTo = [] }: { readonly refersTo?: readonly string[] }): boolean {
   return refersTo.some((ref) => ref.startsWith('Secret/'));
 }

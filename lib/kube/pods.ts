@@ -1,4 +1,7 @@
-/** Reduces a Pod of the API server to the fields that the operator needs. Times are in ms since 1970. */
+/**
+ * Reduces a Pod of the API server to the fields that the operator needs. Times are in ms since
+ * 1970.
+ */
 
 import { findTrueCondition, type KubeObject } from './client.ts';
 import {
@@ -48,7 +51,10 @@ type PodState = {
   readonly ip: string | null;
   /** The uid of its ReplicaSet, or of whatever else controls it directly. */
   readonly controllerUid?: string;
-  /** The pod has the container `fleet-reload`, which is the sidecar's name if only one policy reloads the pod. */
+  /**
+   * The pod has the container `fleet-reload`, which is the sidecar's name if only one policy
+   * reloads the pod.
+   */
   readonly managed: boolean;
   /** The names of the sidecars, if several policies reload the pod. */
   readonly sidecars?: readonly string[];
@@ -56,7 +62,10 @@ type PodState = {
   readonly containers: readonly Container[];
   /** The user's init container for which a Pending pod is waiting. */
   readonly initializing?: Container;
-  /** The native sidecars that are not ours, and the regular ones among `addedContainers`. A handle may name them. Absent where there are none. */
+  /**
+   * The native sidecars that are not ours, and the regular ones among `addedContainers`. A handle
+   * may name them. Absent where there are none.
+   */
   readonly nativeSidecars?: readonly Container[];
   /**
    * The keys that the volumes of a pinned pod require, such as `ConfigMap/web/app.conf`. They show
@@ -77,7 +86,10 @@ type PodState = {
   readonly begunAt?: number;
   /** Why it does not run. */
   readonly trouble?: Trouble;
-  /** By container: the user that is set only in the image, such as `101:101`. It needs Kubernetes 1.33 and containerd 2.0, or newer. */
+  /**
+   * By container: the user that is set only in the image, such as `101:101`. It needs Kubernetes
+   * 1.33 and containerd 2.0, or newer.
+   */
   readonly users?: Readonly<Record<string, string>>;
 };
 
@@ -86,7 +98,9 @@ export type RawPod = KubeObject & {
   readonly status?: PodStatus;
 };
 
-/** Returns the part of a pod that the operator caches. `before` is the cached state of the same pod. */
+/**
+ * Returns the part of a pod that the operator caches. `before` is the cached state of the same pod.
+ */
 export function stripPod({ metadata, spec: wholeSpec, status }: RawPod, before?: Pod): Pod {
   const isTooLarge = isSpecTooLarge(wholeSpec);
   const spec = isTooLarge ? outlineSpec(wholeSpec) : wholeSpec;

@@ -35,11 +35,17 @@ export type Time = {
   readonly letOthersRun?: () => Promise<void>;
 };
 
-/** A queue of keys. A key waits only once, however often it is added, and is never worked on twice at the same time. */
+/**
+ * A queue of keys. A key waits only once, however often it is added, and is never worked on twice
+ * at the same time.
+ */
 export type Queue = ReturnType<typeof createQueue>;
 
 const BACKOFF = { baseMs: 200, maxMs: 60_000 };
-/** A key that is added during its backoff is tried sooner, since the reason may be gone. It still waits for this time. */
+/**
+ * A key that is added during its backoff is tried sooner, since the reason may be gone. It still
+ * waits for this time.
+ */
 const MIN_RETRY_MS = 1_000;
 /** With more than 31 bits, setTimeout fires at once. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
@@ -144,7 +150,10 @@ export function createQueue(options: QueueOptions) {
     if (ready.delete(key)) addAfter(key, ms);
   };
 
-  /** After a failure: the key runs again after its backoff, or sooner if it is added meanwhile. Retry-After is never shortened. */
+  /**
+   * After a failure: the key runs again after its backoff, or sooner if it is added meanwhile.
+   * Retry-After is never shortened.
+   */
   const retry = (key: string, error: unknown): void => {
     const failureCount = (delayed.get(key)?.failureCount ?? 0) + 1;
     const retryAfterMs =
@@ -161,13 +170,17 @@ export function createQueue(options: QueueOptions) {
 
   return {
     /**
-     * The key is worked on as soon as a worker is free. If it is being worked on now, it has another turn after that. A key that rests has its turn after the rest.
-     * After a failure it waits for a second, or for the server's Retry-After.
+     * The key is worked on as soon as a worker is free. If it is being worked on now, it has
+     * another turn after that. A key that rests has its turn after the rest. After a failure it
+     * waits for a second, or for the server's Retry-After.
      */
     add,
     /** The same after `ms`. The earliest of several calls wins. */
     addAfter,
-    /** For many keys that are not urgent. Only a few of them are in line at once, so a key from `add` does not wait for them all. */
+    /**
+     * For many keys that are not urgent. Only a few of them are in line at once, so a key from
+     * `add` does not wait for them all.
+     */
     addInBackground,
     /** Keys that are due, and wait for a worker. */
     depth: () => ready.size,

@@ -1,4 +1,7 @@
-/** Runs many reflectors (local caches that follow the API server), one for each collection and namespace, and tracks which are synced. */
+/**
+ * Runs many reflectors (local caches that follow the API server), one for each collection and
+ * namespace, and tracks which are synced.
+ */
 
 import type { KubeObject } from './client.ts';
 import { type Health, type ReflectOptions, reflect, type Store } from './reflector.ts';
@@ -17,8 +20,9 @@ type Watched<R, T> = Pick<
   /** The path and query of the collection in a scope. */
   readonly at: (scope: Scope) => Pick<ReflectOptions<R, T>, 'path' | 'query'>;
   /**
-   * What happens if RBAC forbids the list in a namespace: wait for it, ignore the whole namespace, or go on without this collection.
-   * A tenant can delete our Role, and that must not block other namespaces. A cluster-wide list is always waited for.
+   * What happens if RBAC forbids the list in a namespace: wait for it, ignore the whole namespace,
+   * or go on without this collection. A tenant can delete our Role, and that must not block other
+   * namespaces. A cluster-wide list is always waited for.
    */
   readonly ifRefused?: 'wait' | 'skip namespace' | 'do without';
 };
@@ -49,14 +53,19 @@ export function createReflectors(
       };
       return { ...joinCaches(stores), stripAgain };
     },
-    /** Like `watch`, but starts in a scope only after its other collections are synced. So a policy is never seen before its pods. */
+    /**
+     * Like `watch`, but starts in a scope only after its other collections are synced. So a policy
+     * is never seen before its pods.
+     */
     watchLast: <R extends KubeObject, T>(watched: Watched<R, T>) => {
       const prerequisites = [...started];
       const startedIn = (scope: Scope) =>
         prerequisites.filter((it) => scope === null || it.scope === scope);
       return joinCaches(watched.in.map((scope) => start(watched, scope, startedIn(scope))));
     },
-    /** Since when the collection is synced for the namespace, in ms since 1970. Null before that. */
+    /**
+     * Since when the collection is synced for the namespace, in ms since 1970. Null before that.
+     */
     seesSince: (name: string, namespace: string) =>
       started
         .find((it) => it.name === name && (it.scope === null || it.scope === namespace))

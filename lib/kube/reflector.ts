@@ -1,4 +1,7 @@
-/** A reflector lists a collection and then watches it, to keep a local copy up to date, as in client-go. */
+/**
+ * A reflector lists a collection and then watches it, to keep a local copy up to date, as in
+ * client-go.
+ */
 
 import { addAbortListener } from 'node:events';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
@@ -26,11 +29,14 @@ export type ReflectOptions<R, T> = {
   /** Called if access is forbidden before the first list is complete. The reflector retries. */
   readonly onRefused?: () => void;
   /**
-   * For a kind that the cluster may not serve. The collection then counts as empty, and is not asked
-   * for again until the result resolves. Called before each try.
+   * For a kind that the cluster may not serve. The collection then counts as empty, and is not
+   * asked for again until the result resolves. Called before each try.
    */
   readonly nextSignOfKind?: (() => Promise<void>) | undefined;
-  /** The right was just granted, and the API server's authorizer may lag. The first refusals are retried quickly. */
+  /**
+   * The right was just granted, and the API server's authorizer may lag. The first refusals are
+   * retried quickly.
+   */
   readonly hasNewRight?: boolean;
   /** Ends the reflector for good. */
   readonly signal: AbortSignal;
@@ -51,12 +57,16 @@ export type Tuning = typeof TUNING;
 
 const NEW_RIGHT_RETRIES_MS = [50, 100, 200, 400];
 const PAGE_SIZE = 500;
-/** Options that list by a watch: an ADDED event for each object, then a bookmark. Neither side has the whole list in memory. */
+/**
+ * Options that list by a watch: an ADDED event for each object, then a bookmark. Neither side has
+ * the whole list in memory.
+ */
 const WATCH_LIST = { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan' };
 
 /**
- * The server ends a watch after this time, which is shorter than `stallMs`. So a quiet collection does not look like a dead connection. The server also sends a
- * bookmark before the end, so that our version does not become too old.
+ * The server ends a watch after this time, which is shorter than `stallMs`. So a quiet collection
+ * does not look like a dead connection. The server also sends a bookmark before the end, so that
+ * our version does not become too old.
  */
 function timeoutSeconds({ stallMs, random }: Tuning): number {
   return Math.max(1, Math.floor((stallMs / 1000) * (0.75 + random() / 6)));
@@ -182,8 +192,8 @@ export function reflect<R extends KubeObject, T>(
       const mustWait =
         error instanceof KubeError && (error.retryAfterMs !== null || error.reason === 'Forbidden');
       if (version !== null || signal.aborted || mustWait) throw error;
-      // Streaming lists fail in many ways: a server refuses their options, ignores them, or has an etcd that is too old.
-      // So an ordinary list follows any other failure, as in client-go.
+      // Streaming lists fail in many ways: a server refuses their options, ignores them, or has an
+      // etcd that is too old. So an ordinary list follows any other failure, as in client-go.
       log.debug({ path, err: error }, 'the streaming list failed; an ordinary list follows');
       await listPages();
       await watchOnce();
@@ -206,7 +216,10 @@ export function reflect<R extends KubeObject, T>(
     finishList(listedKeys, listVersion);
   }
 
-  /** Watches until the stream ends, from the version that we have. Without a version, the same stream lists first. */
+  /**
+   * Watches until the stream ends, from the version that we have. Without a version, the same
+   * stream lists first.
+   */
   async function watchOnce(): Promise<void> {
     const startedAt = performance.now();
     const watchdog = createDeadline(
@@ -322,8 +335,8 @@ export type WatchEvent<R> =
   | { readonly kind: 'bookmark'; readonly version: string; readonly whole: boolean };
 
 /**
- * Parses the events of a watch. Throws KubeError with the reason 'Garbled', or with the reason of an ERROR line, such as 'Expired'.
- * `requestLabel` names the request in messages.
+ * Parses the events of a watch. Throws KubeError with the reason 'Garbled', or with the reason of
+ * an ERROR line, such as 'Expired'. `requestLabel` names the request in messages.
  */
 export async function* eventsOf<R extends KubeObject>(
   requestLabel: string,
@@ -393,7 +406,8 @@ export async function* linesOf(
     bytes += chunk.length - from;
     if (bytes > maxBytes) parts = [];
     else parts.push(chunk.subarray(from));
-    // Yield to the event loop: a large list comes without a pause, and would delay Lease renewals and pings.
+    // Yield to the event loop: a large list comes without a pause, and would delay Lease renewals
+    // and pings.
     await setImmediate();
   }
 }

@@ -11,7 +11,10 @@ import { type Kube, pathOf } from './client.ts';
 
 export const REPLICA_SETS = { apiVersion: 'apps/v1', plural: 'replicasets' };
 
-/** The label with a ReplicaSet's `Bound`. It is not an annotation, because `kubectl rollout undo` copies those to the Deployment and its later sets. */
+/**
+ * The label with a ReplicaSet's `Bound`. It is not an annotation, because `kubectl rollout undo`
+ * copies those to the Deployment and its later sets.
+ */
 export const BOUND_LABEL = 'fleetreload.dev/bound';
 
 /** The annotations of the Deployment's controller. */
@@ -58,7 +61,10 @@ export function boundedSize(
   return Math.min(size, Math.max(bound.pods, sizeBefore));
 }
 
-/** Removes the label. This write also makes the Deployment's controller look at its ReplicaSets again. */
+/**
+ * Removes the label. This write also makes the Deployment's controller look at its ReplicaSets
+ * again.
+ */
 export async function removeBound(
   kube: Pick<Kube, 'patch'>,
   at: { readonly namespace: string; readonly name: string },
@@ -70,7 +76,10 @@ export async function removeBound(
 const DAY_SECONDS = 86_400;
 const BAKE_MARGIN_SECONDS = 60;
 
-/** Tools wait for a held Deployment only up to its `progressDeadlineSeconds`. Returns a warning if the policy can hold it for longer. */
+/**
+ * Tools wait for a held Deployment only up to its `progressDeadlineSeconds`. Returns a warning if
+ * the policy can hold it for longer.
+ */
 export function warnOfDeadline(
   { waves, windows, releases, mode }: ReloadPolicy['spec'],
   owner: string,

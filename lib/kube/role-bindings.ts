@@ -35,7 +35,9 @@ export function stripRoleBinding(
   };
 }
 
-/** The ClusterRole is the owner, so Kubernetes deletes the RoleBinding after any kind of uninstall. */
+/**
+ * The ClusterRole is the owner, so Kubernetes deletes the RoleBinding after any kind of uninstall.
+ */
 export function buildRoleBinding(
   { name, account }: BoundRole,
   roleUid: string,

@@ -1,6 +1,7 @@
 /**
- * Reads workloads of custom kinds, such as CloneSets and DeploymentConfigs, through their `scale` subresource.
- * If the selector in that subresource selects a pod, the controller recreates the pod. So the operator may replace such pods, one by one.
+ * Reads workloads of custom kinds, such as CloneSets and DeploymentConfigs, through their `scale`
+ * subresource. If the selector in that subresource selects a pod, the controller recreates the pod.
+ * So the operator may replace such pods, one by one.
  */
 
 import type { V1Scale } from '@kubernetes/client-node';
@@ -23,9 +24,15 @@ type Resources = {
 const SCALE_CACHE_MS = 30_000;
 const RESOURCES_CACHE_MS = 600_000;
 const MAX_CACHED = 1_000;
-/** A selector is kept, and compared with each pod in each reconcile. Pods of a controller with a longer one are left alone. */
+/**
+ * A selector is kept, and compared with each pod in each reconcile. Pods of a controller with a
+ * longer one are left alone.
+ */
 const MAX_SELECTOR_LENGTH = 1_024;
-/** A pod's author chooses its owner's apiVersion, which becomes a part of a path. `v1%2Fconfigmaps` would list a whole cluster. */
+/**
+ * A pod's author chooses its owner's apiVersion, which becomes a part of a path. `v1%2Fconfigmaps`
+ * would list a whole cluster.
+ */
 const API_VERSION = /^([a-z0-9][-.a-z0-9]*\/)?v[0-9][a-z0-9]*$/;
 
 export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now) {
@@ -88,9 +95,15 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
   }
 }
 
-/** For `.catch`: null if the object does not exist, or we may not read it. Its pods are then left alone. */
+/**
+ * For `.catch`: null if the object does not exist, or we may not read it. Its pods are then left
+ * alone.
+ */
 const nullIfRefused = nullIf('NotFound', 'Forbidden');
-/** An API version may be missing only while its CRD is reinstalled, so the long cache of plurals must not remember that. */
+/**
+ * An API version may be missing only while its CRD is reinstalled, so the long cache of plurals
+ * must not remember that.
+ */
 const nullIfNotServed = nullIf('UnknownKind');
 
 /**

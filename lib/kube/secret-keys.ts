@@ -1,4 +1,7 @@
-/** Encodes and decodes Secrets, and reads the tokens, logins and CA certificates that policies name, from Secrets and ConfigMaps. */
+/**
+ * Encodes and decodes Secrets, and reads the tokens, logins and CA certificates that policies name,
+ * from Secrets and ConfigMaps.
+ */
 
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
 import type { MountedKey } from '../protocol/protocol.ts';
@@ -8,7 +11,10 @@ import { type Kube, type Metadata, pathOf, SECRETS } from './client.ts';
 import { isKube } from './errors.ts';
 import { SECRETS_ADVICE } from './pod-marks.ts';
 
-/** This annotation of a Secret or ServiceAccount names the origins, with commas between them, that its credentials may be sent to. Without it, a policy's author could read any Secret. */
+/**
+ * This annotation of a Secret or ServiceAccount names the origins, with commas between them, that
+ * its credentials may be sent to. Without it, a policy's author could read any Secret.
+ */
 export const SEND_TO = 'fleetreload.dev/send-to';
 const MAX_ORIGINS = 32;
 
@@ -51,8 +57,8 @@ async function readConfigMap(
 }
 
 /**
- * Like `readSecret`, for a value that is sent to `origin`, such as `http://prometheus.monitoring:9090`. The Secret's annotation must allow
- * that.
+ * Like `readSecret`, for a value that is sent to `origin`, such as
+ * `http://prometheus.monitoring:9090`. The Secret's annotation must allow that.
  */
 export function readSecretFor(
   origin: string,
@@ -92,7 +98,8 @@ export function allowsOrigin({ metadata }: Secret, origin: string): boolean {
 
 /**
  * Reads one key of a Secret. Throws if the API server does not answer.
- * `checkAllowed` runs first, so that messages do not reveal the keys of a Secret that may not be sent.
+ * `checkAllowed` runs first, so that messages do not reveal the keys of a Secret that may not be
+ * sent.
  */
 export async function readSecret(
   kube: Pick<Kube, 'get'>,
@@ -117,7 +124,10 @@ export async function readSecret(
   }
 }
 
-/** Returns null if the URL has more than an origin. A path would look like a restriction, but would not be enforced. */
+/**
+ * Returns null if the URL has more than an origin. A path would look like a restriction, but would
+ * not be enforced.
+ */
 function originOf(text: string): string | null {
   const url = URL.parse(text);
   if (url === null) return null;

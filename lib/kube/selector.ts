@@ -1,4 +1,7 @@
-/** Decides which pods a policy or a PodDisruptionBudget selects, and which nodes a DaemonSet selects. */
+/**
+ * Decides which pods a policy or a PodDisruptionBudget selects, and which nodes a DaemonSet
+ * selects.
+ */
 
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Labels } from './client.ts';
@@ -18,7 +21,10 @@ export type Selectable = {
 /** A policy's `spec.targets`. It has exactly one of the two fields. */
 export type Targets = ReloadPolicySpec['targets'];
 
-/** A workload's pods are found by their owner, not by its selector: the selectors of two workloads may overlap. */
+/**
+ * A workload's pods are found by their owner, not by its selector: the selectors of two workloads
+ * may overlap.
+ */
 export function selects(
   { workload, selector }: Targets,
   { labels, owner, controller }: Selectable,

@@ -1,4 +1,7 @@
-/** Digests of pod templates. The cache keeps these in place of the templates, to tell what a release has changed. */
+/**
+ * Digests of pod templates. The cache keeps these in place of the templates, to tell what a release
+ * has changed.
+ */
 
 import { withoutHash } from '../../crds/source.ts';
 import type { Template as PlannedTemplate } from '../model/situation.ts';
@@ -9,7 +12,10 @@ import type { Container, PodTemplate, Referring } from './pod-spec.ts';
 /** An MD5, SHA-1 or SHA-256 in hex. */
 const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
 
-/** Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables whose value is a digest. */
+/**
+ * Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables
+ * whose value is a digest.
+ */
 export function digestSpec(spec: object): string {
   if (isSpecTooLarge(spec)) return digestAsWritten(spec);
   const text = JSON.stringify(spec, (key, value: unknown) => {
@@ -20,7 +26,10 @@ export function digestSpec(spec: object): string {
   return shortHash(text, 16);
 }
 
-/** Equal for a workload's template and for its ControllerRevision, or its ReplicaSet, which has one label more. */
+/**
+ * Equal for a workload's template and for its ControllerRevision, or its ReplicaSet, which has one
+ * label more.
+ */
 export function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
   const labels = { ...metadata?.labels, [TEMPLATE_HASH]: undefined };
   const parts = [labels, metadata?.annotations, spec];
@@ -29,7 +38,10 @@ export function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
   return shortHash(text, 16);
 }
 
-/** Sorting the keys of a huge template is slow. Such a template is never held, so it need not match its ControllerRevision. */
+/**
+ * Sorting the keys of a huge template is slow. Such a template is never held, so it need not match
+ * its ControllerRevision.
+ */
 function digestAsWritten(value: object): string {
   return shortHash(JSON.stringify(value), 16);
 }

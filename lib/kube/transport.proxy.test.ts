@@ -1,4 +1,6 @@
-/** Only the proxy can reach the API server of these kubeconfigs, because its name does not resolve. */
+/**
+ * Only the proxy can reach the API server of these kubeconfigs, because its name does not resolve.
+ */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

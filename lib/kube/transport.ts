@@ -1,4 +1,7 @@
-/** The HTTP connections to the API server, and the credentials for them. client.ts builds the typed calls on top. */
+/**
+ * The HTTP connections to the API server, and the credentials for them. client.ts builds the typed
+ * calls on top.
+ */
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -89,7 +92,10 @@ type Session = {
   readonly watches: Dispatcher;
 };
 
-/** Reads the credentials again. New certificates need new connections. A new token uses the old ones. */
+/**
+ * Reads the credentials again. New certificates need new connections. A new token uses the old
+ * ones.
+ */
 async function renew(last: Session | null, credentials: Credentials): Promise<Session> {
   const readAt = performance.now();
   const credential = await credentials.read();
@@ -155,7 +161,10 @@ type JsonOptions = CallOptions & {
   readonly isList?: boolean;
 };
 
-/** Returns the function that sends one request and parses its JSON answer. That function throws KubeError. */
+/**
+ * Returns the function that sends one request and parses its JSON answer. That function throws
+ * KubeError.
+ */
 export function createCall(transport: Transport, defaultTimeoutMs: number) {
   return async <T>(
     method: RawRequest['method'],
@@ -305,7 +314,10 @@ export type Credentials = {
   readonly proxyUrl?: string | undefined;
   /** The pod's own namespace, or that of the kubeconfig's context. */
   readonly namespace: string;
-  /** Reads the current token or certificate. The client calls it regularly, because both are rotated. */
+  /**
+   * Reads the current token or certificate. The client calls it regularly, because both are
+   * rotated.
+   */
   readonly read: () => Promise<Credential>;
 };
 
@@ -326,7 +338,10 @@ export type Tls = {
 
 const SERVICE_ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** Uses the first that exists: the given kubeconfig, $KUBECONFIG, the pod's ServiceAccount, ~/.kube/config. Throws if there is none. */
+/**
+ * Uses the first that exists: the given kubeconfig, $KUBECONFIG, the pod's ServiceAccount,
+ * ~/.kube/config. Throws if there is none.
+ */
 export async function findCredentials(
   kubeconfig: string | undefined,
   env: NodeJS.ProcessEnv,
@@ -365,8 +380,9 @@ export async function serviceAccount(
 }
 
 /**
- * Loads a context of a kubeconfig. It may use a token, a client certificate or an exec plugin. Throws if the context is unusable.
- * `file` defaults to $KUBECONFIG or ~/.kube/config, and `context` to the current context.
+ * Loads a context of a kubeconfig. It may use a token, a client certificate or an exec plugin.
+ * Throws if the context is unusable. `file` defaults to $KUBECONFIG or ~/.kube/config, and
+ * `context` to the current context.
  */
 export async function loadKubeconfig(file?: string, context?: string): Promise<Credentials> {
   const config = await readKubeconfig(file);

@@ -9,14 +9,19 @@ import { type Kube, type KubeObject, pathOf } from './client.ts';
 export const PROBE_LABEL = 'fleetreload.dev/probe';
 export const PROBE_ANSWER = 'answered';
 
-/** The label's value in a probe. With `leader`, the webhook answers only if it reaches the leader. */
+/**
+ * The label's value in a probe. With `leader`, the webhook answers only if it reaches the leader.
+ */
 export type ProbeTarget = 'webhook' | 'leader';
 
 const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
 /** One call may be lost, or go to a replica that has just died. */
 const TRIES = 3;
 
-/** Throws if the dry run is rejected. Our entry fails open, so an error says nothing about the webhook. */
+/**
+ * Throws if the dry run is rejected. Our entry fails open, so an error says nothing about the
+ * webhook.
+ */
 export async function probeWebhook(
   kube: Pick<Kube, 'create'>,
   namespace: string,

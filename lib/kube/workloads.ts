@@ -1,4 +1,7 @@
-/** Reduces a Deployment, StatefulSet, DaemonSet or Argo Rollout to the fields that the operator caches. */
+/**
+ * Reduces a Deployment, StatefulSet, DaemonSet or Argo Rollout to the fields that the operator
+ * caches.
+ */
 
 import type {
   V1DaemonSetStatus,
@@ -49,9 +52,14 @@ export type Workload = Pick<
   readonly generation?: number;
   /** The uid of the object that controls it, such as a Prometheus. */
   readonly controller?: string;
-  /** Set if the controller leaves pods of older templates running (`OnDelete`, `partition`). It says which template a new pod gets. */
+  /**
+   * Set if the controller leaves pods of older templates running (`OnDelete`, `partition`). It says
+   * which template a new pod gets.
+   */
   readonly keepsPods?: KeepsPods;
-  /** Of a StatefulSet without `rollingUpdate`: the template from which it creates its low ordinals. */
+  /**
+   * Of a StatefulSet without `rollingUpdate`: the template from which it creates its low ordinals.
+   */
   readonly currentRevision?: string;
   /** Its update strategy is `OnDelete`: a person decides when a pod restarts. */
   readonly isOnDelete?: true;
@@ -74,7 +82,10 @@ export type Workload = Pick<
   readonly deadlineSeconds?: number;
   /** A Deployment's `spec.paused`. */
   readonly isPaused?: true;
-  /** The workload cannot go in waves: its strategy is Recreate or unknown, or another tool drives it. */
+  /**
+   * The workload cannot go in waves: its strategy is Recreate or unknown, or another tool drives
+   * it.
+   */
   readonly ownPace?: 'Recreate' | 'Argo' | 'Driven' | 'UnknownStrategy';
   /**
    * A DaemonSet with `maxSurge`. The webhook normally slows a DaemonSet's release by denying pod
@@ -168,7 +179,9 @@ export function stripWorkload(
   };
 }
 
-/** How a StatefulSet creates pods. The API server defaults `rollingUpdate` only if `type` is absent. */
+/**
+ * How a StatefulSet creates pods. The API server defaults `rollingUpdate` only if `type` is absent.
+ */
 function readPodCreation(
   kind: WorkloadKind,
   spec: RawWorkload['spec'],
@@ -295,7 +308,10 @@ function nodeSelectors({
   }));
 }
 
-/** This prefix is cut from a message. The pod's name is of no use, because the pod was never created. */
+/**
+ * This prefix is cut from a message. The pod's name is of no use, because the pod was never
+ * created.
+ */
 const FORBIDDEN_PREFIX = /^.*?pods "[^"]*" is forbidden: /;
 
 /** Why and since when a workload cannot create pods, from a condition or a FailedCreate Event. */
@@ -309,7 +325,10 @@ export function stuckFor(
   };
 }
 
-/** What the workload's own strategy allows while it replaces pods, with the defaults and the rounding of Kubernetes. */
+/**
+ * What the workload's own strategy allows while it replaces pods, with the defaults and the
+ * rounding of Kubernetes.
+ */
 function strategyLimits(
   kind: WorkloadKind,
   spec: RawWorkload['spec'],

@@ -1,9 +1,15 @@
-/** Tools that bound what one tenant can use: a fair limiter for namespaces, a size for JSON input, token buckets, and a bounded cache. */
+/**
+ * Tools that bound what one tenant can use: a fair limiter for namespaces, a size for JSON input,
+ * token buckets, and a bounded cache.
+ */
 
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../process/process.ts';
 
-/** The most units in use at once: by one namespace, and by all together. A unit is one piece of work, or one byte. */
+/**
+ * The most units in use at once: by one namespace, and by all together. A unit is one piece of
+ * work, or one byte.
+ */
 export type Limit = { readonly perNamespace: number; readonly total: number };
 
 export type Reservation = ReturnType<ReturnType<typeof createLimiter>['reserve']>;
@@ -37,7 +43,10 @@ export function createLimiter({ perNamespace, total }: Limit) {
   };
 
   return {
-    /** Runs work as soon as one unit is free. Waiting namespaces take turns, and the work of one namespace starts in order. */
+    /**
+     * Runs work as soon as one unit is free. Waiting namespaces take turns, and the work of one
+     * namespace starts in order.
+     */
     run: async <T>(namespace: string, work: () => Promise<T>): Promise<T> => {
       await new Promise<void>((start) => {
         const queue = waiting.get(namespace) ?? [];
@@ -52,10 +61,16 @@ export function createLimiter({ perNamespace, total }: Limit) {
         startWaiting();
       }
     },
-    /** For work that is refused at the limit, and does not wait. The reservation begins with no units. */
+    /**
+     * For work that is refused at the limit, and does not wait. The reservation begins with no
+     * units.
+     */
     reserve: (namespace: string) => {
       let reserved = 0;
-      /** Sets the reservation to that many units. Returns false, and changes nothing, if they are over the limit. */
+      /**
+       * Sets the reservation to that many units. Returns false, and changes nothing, if they are
+       * over the limit.
+       */
       const fits = (units: number) => {
         if (!take(namespace, units - reserved)) return false;
         reserved = units;
@@ -84,7 +99,10 @@ export async function readAtMost(
 
 const BATCH_SIZE = 100;
 
-/** Iterates over a long list. After each 100 items it yields to the event loop, so that the Lease is renewed meanwhile. */
+/**
+ * Iterates over a long list. After each 100 items it yields to the event loop, so that the Lease is
+ * renewed meanwhile.
+ */
 export async function* inBatches<T>(items: Iterable<T>): AsyncGenerator<T> {
   let count = 0;
   for (const item of items) {
@@ -97,8 +115,9 @@ const BYTES_PER_VALUE = 64;
 const [OBJECT, LIST, COMMA, COLON, QUOTE, BACKSLASH] = Buffer.from('{[,:"\\');
 
 /**
- * The size of a JSON text for a size cap, in bytes: its length, or 64 for each key and value if that is more.
- * So a cap of 4 MiB also allows at most 65,536 keys and values. A megabyte of `{},` is much larger than a megabyte when it is parsed.
+ * The size of a JSON text for a size cap, in bytes: its length, or 64 for each key and value if
+ * that is more. So a cap of 4 MiB also allows at most 65,536 keys and values. A megabyte of `{},`
+ * is much larger than a megabyte when it is parsed.
  */
 export function sizeOfJson(json: Uint8Array): number {
   let values = 0;
@@ -118,9 +137,10 @@ const KIB = 1024;
 type Rates = { readonly dials: Rate; readonly frames: Rate; readonly bytes: Rate };
 
 /**
- * Limits on the connections (dials) and WebSocket frames of sidecars: for one pod, and for all pods of a namespace together.
- * A sidecar sends at most four frames for an assignment, each of at most 64 KiB. It waits at least a second before it dials again.
- * A namespace may have 20,000 pods that answer at once.
+ * Limits on the connections (dials) and WebSocket frames of sidecars: for one pod, and for all pods
+ * of a namespace together. A sidecar sends at most four frames for an assignment, each of at most
+ * 64 KiB. It waits at least a second before it dials again. A namespace may have 20,000 pods that
+ * answer at once.
  */
 export const ALLOWED: { readonly pod: Rates; readonly namespace: Rates } = {
   pod: {
@@ -135,7 +155,9 @@ export const ALLOWED: { readonly pod: Rates; readonly namespace: Rates } = {
   },
 };
 
-/** Longer than the time between two pings. Otherwise each answer to a ping would make new buckets. */
+/**
+ * Longer than the time between two pings. Otherwise each answer to a ping would make new buckets.
+ */
 const KEEP_BUCKET_MS = 60_000;
 
 type Sender = { readonly uid: string; readonly namespace: string };
@@ -156,7 +178,8 @@ export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOW
     mayDial: ({ uid, namespace }: Sender): boolean =>
       pods.dials(uid) && namespaces.dials(namespace),
     /**
-     * Counts a frame, and returns the limit that the pod is over, or null. All streams of a pod count together, so a new dial gains nothing.
+     * Counts a frame, and returns the limit that the pod is over, or null. All streams of a pod
+     * count together, so a new dial gains nothing.
      */
     countFrame: (
       { uid, namespace }: Sender,
@@ -232,7 +255,10 @@ function keepWhileUsed<T>(create: () => T, keepMs: number, clock: Pick<Clock, 'n
 
 export type Expiring<T> = ReturnType<typeof createExpiring<T>>;
 
-/** A cache whose values expire. Above `max` entries the oldest are dropped, so that an attacker cannot fill the memory. */
+/**
+ * A cache whose values expire. Above `max` entries the oldest are dropped, so that an attacker
+ * cannot fill the memory.
+ */
 export function createExpiring<T>(max: number, now: () => number) {
   const entries = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();
 
@@ -262,7 +288,10 @@ export function createExpiring<T>(max: number, now: () => number) {
       deleteExpired();
     },
     delete: (key: string): void => void entries.delete(key),
-    /** Changes when a value expires, and returns it. Unlike `get`, it may find an expired value. This costs a tenth of `set`. */
+    /**
+     * Changes when a value expires, and returns it. Unlike `get`, it may find an expired value.
+     * This costs a tenth of `set`.
+     */
     extend: (key: string, until: number): T | undefined => {
       const found = entries.get(key);
       if (found === undefined) return undefined;
@@ -276,7 +305,10 @@ export function createExpiring<T>(max: number, now: () => number) {
   };
 }
 
-/** Remembers the result of `read` by its key, for `ttlMs`. Callers with the same key share one read. An error is not remembered. */
+/**
+ * Remembers the result of `read` by its key, for `ttlMs`. Callers with the same key share one read.
+ * An error is not remembered.
+ */
 export function createReadCache<T>(max: number, ttlMs: number, now: () => number) {
   const cache = createExpiring<Promise<T>>(max, now);
   return (key: string, read: () => Promise<T>): Promise<T> => {

@@ -46,7 +46,9 @@ export type SharedChange = {
 /** What a policy can wait for. `Stop` ends only with a fix or a person's command. */
 export type FleetRule = 'Queue' | 'Stop';
 
-/** What a policy tells the other policies of its fleet. It says nothing about any other namespace. */
+/**
+ * What a policy tells the other policies of its fleet. It says nothing about any other namespace.
+ */
 export type FleetRecord = {
   /** The name of the fleet, which is the name of its ReloadClass. */
   readonly name: string;
@@ -54,7 +56,9 @@ export type FleetRecord = {
   readonly stage: number | null;
   /** The recent changes, oldest first. */
   readonly changes: readonly SharedChange[];
-  /** By listed source that the policy reads: its last annotation `fleetreload.dev/change`, or empty. */
+  /**
+   * By listed source that the policy reads: its last annotation `fleetreload.dev/change`, or empty.
+   */
   readonly sources: Readonly<Record<string, string>>;
   /** Since when the rollout counts against `maxConcurrent`. */
   readonly replacesSince: Millis | null;
@@ -64,9 +68,13 @@ export type FleetRecord = {
     readonly since: Millis;
     readonly needsRoom: boolean;
   } | null;
-  /** The policy waits for something outside the fleet, such as an approval or the end of a freeze. */
+  /**
+   * The policy waits for something outside the fleet, such as an approval or the end of a freeze.
+   */
   readonly isHeld: boolean;
-  /** False if no rollout would reach a pod now, as at zero replicas. Nobody waits for such a policy. */
+  /**
+   * False if no rollout would reach a pod now, as at zero replicas. Nobody waits for such a policy.
+   */
   readonly canProve: boolean;
   /** The earlier stage that did not get the present rollout's change within `maxWait`. */
   readonly skippedStage: number | null;

@@ -121,7 +121,9 @@ export function withNextCommand(
   };
 }
 
-/** The command of the first reason that has one. A retry comes last, because a hold would block it. */
+/**
+ * The command of the first reason that has one. A retry comes last, because a hold would block it.
+ */
 export function sayNextCommand(reasons: readonly Reason[], given: CommandArguments): string | null {
   const entries = reasons.flatMap((it) => {
     const say = findCommand(it);

@@ -5,15 +5,23 @@
 
 import type { Attempt, Millis, Revision, Uid } from './policy.ts';
 
-/** A pod that a policy selects, as the planner sees it. A "leader" is the operator replica that holds the Lease. */
+/**
+ * A pod that a policy selects, as the planner sees it. A "leader" is the operator replica that
+ * holds the Lease.
+ */
 export type TargetPod = {
   readonly uid: Uid;
   readonly name: string;
   /** The pod's creationTimestamp. */
   readonly bornAt: Millis;
-  /** The pod has our sidecar, or can be pinned. Other pods are counted and named, but never waited for. */
+  /**
+   * The pod has our sidecar, or can be pinned. Other pods are counted and named, but never waited
+   * for.
+   */
   readonly managed: boolean;
-  /** Its generated policy delivers by sidecar, but the pod has none. The kubelet updates its files. */
+  /**
+   * Its generated policy delivers by sidecar, but the pod has none. The kubelet updates its files.
+   */
   readonly readsLive?: boolean;
   /**
    * The pod's node is unreachable. The pod counts as unavailable, but it is in no wave, and its
@@ -30,13 +38,21 @@ export type TargetPod = {
    * In contrast, `unreadySince` and `readySince` follow the pod's Ready condition.
    */
   readonly ready: boolean;
-  /** When the pod stopped being Ready, to the second. Null while it is Ready, or where Kubernetes does not say. */
+  /**
+   * When the pod stopped being Ready, to the second. Null while it is Ready, or where Kubernetes
+   * does not say.
+   */
   readonly unreadySince: Millis | null;
   /** When the pod last became Ready. Absent while it is not Ready. */
   readonly readySince?: Millis | undefined;
-  /** The observed start times of the app's containers. For a pod that is replaced, the first start is left out. */
+  /**
+   * The observed start times of the app's containers. For a pod that is replaced, the first start
+   * is left out.
+   */
   readonly startedAt: readonly Millis[];
-  /** For a pod that reloads and has several containers: how many of `startedAt` are first starts. */
+  /**
+   * For a pod that reloads and has several containers: how many of `startedAt` are first starts.
+   */
   readonly firstStarts?: number;
   /** The end times of app containers that ran before and do not run now. */
   readonly endedAt: readonly Millis[];
@@ -45,7 +61,10 @@ export type TargetPod = {
   /** The node labels that a wave's `spread` names. Empty without `spread`. */
   readonly topology: Readonly<Record<string, string>>;
   readonly link: Link;
-  /** The revision of the pod's files, as the sidecar reported it to this leader. `other`: neither the candidate nor stable. */
+  /**
+   * The revision of the pod's files, as the sidecar reported it to this leader. `other`: neither
+   * the candidate nor stable.
+   */
   readonly running: Running | null;
   readonly asked: Asked | null;
   readonly refused: Refused | null;
@@ -55,7 +74,9 @@ export type TargetPod = {
   readonly template?: string | undefined;
   /** The number of a StatefulSet's pod. */
   readonly ordinal?: number | undefined;
-  /** Present if the pod gets new config by being replaced. Absent if a sidecar delivers the config. */
+  /**
+   * Present if the pod gets new config by being replaced. Absent if a sidecar delivers the config.
+   */
   readonly pin?: Pin;
   /**
    * Set by the planner for a pod that the waves do not pick.
@@ -65,9 +86,15 @@ export type TargetPod = {
    *   failure says nothing about the candidate.
    */
   readonly role?: 'released' | 'stable' | 'ignored';
-  /** Set by the planner. Whatever its revision, the pod lacks a part of the candidate: the template, or the pin. */
+  /**
+   * Set by the planner. Whatever its revision, the pod lacks a part of the candidate: the template,
+   * or the pin.
+   */
   readonly isBehind?: boolean;
-  /** Set by the planner. The pod was unhealthy before the rollout, and the candidate has not cured it. */
+  /**
+   * Set by the planner. The pod was unhealthy before the rollout, and the candidate has not cured
+   * it.
+   */
   readonly isStillFailing?: boolean;
 };
 
@@ -106,18 +133,30 @@ export type NamespacePod = Pick<TargetPod, 'owner'> & {
   readonly changedAt: Millis;
 };
 
-/** The state of a pod that gets new config by being replaced. The webhook "pins" such a pod: it points the pod at immutable copies of its config. */
+/**
+ * The state of a pod that gets new config by being replaced. The webhook "pins" such a pod: it
+ * points the pod at immutable copies of its config.
+ */
 export type Pin = {
-  /** The webhook pinned the config when the pod was created. Otherwise the pod reads the live objects. */
+  /**
+   * The webhook pinned the config when the pod was created. Otherwise the pod reads the live
+   * objects.
+   */
   readonly isPinned: boolean;
-  /** Why the webhook could not pin the pod. Such a pod is unmanaged. Null if the webhook pinned it, or did not try. */
+  /**
+   * Why the webhook could not pin the pod. Such a pod is unmanaged. Null if the webhook pinned it,
+   * or did not try.
+   */
   readonly unpinnable: string | null;
   /**
    * The known revisions that match the pod's config, or null if that config is unknown. For
    * example, if r1 and r2 differ only in a source that the pod does not read, both are listed.
    */
   readonly on: readonly Revision[] | null;
-  /** The pod reads a live object, and started before the object's last edit. The content that the pod has is unknown. */
+  /**
+   * The pod reads a live object, and started before the object's last edit. The content that the
+   * pod has is unknown.
+   */
   readonly mayBeOlder?: boolean;
   /**
    * The pod is still pinned, but its workload has since switched to reading the live sources. No
@@ -126,22 +165,32 @@ export type Pin = {
   readonly isLeftover?: boolean;
   /** The pod has a copy of a source that the operator has since made Live. */
   readonly needsUnpin?: boolean;
-  /** Present if a sidecar delivers the files that the app starts with. `starting`: it is still waiting for them. */
+  /**
+   * Present if a sidecar delivers the files that the app starts with. `starting`: it is still
+   * waiting for them.
+   */
   readonly sidecar?: 'starting' | 'running';
   /** When the first container started. Null: none has. */
   readonly begunAt: Millis | null;
-  /** The most exits of any app container. Init containers do not count. Absent if none has exited. */
+  /**
+   * The most exits of any app container. Init containers do not count. Absent if none has exited.
+   */
   readonly exits?: number;
   /** How long the pod's startup probes let the app take to start. 0 where it has none. */
   readonly startupMs: Millis;
-  /** When the pod was Ready for the first time. Null where it never was, as far as this leader saw. */
+  /**
+   * When the pod was Ready for the first time. Null where it never was, as far as this leader saw.
+   */
   readonly firstReadyAt: Millis | null;
   /**
    * The time when the pod became Ready, plus its workload's `minReadySeconds`. This can be in the
    * future. Null while the pod is not Ready.
    */
   readonly readyAt: Millis | null;
-  /** Why the pod must not be replaced, for example because its successor would have another template. Otherwise null. */
+  /**
+   * Why the pod must not be replaced, for example because its successor would have another
+   * template. Otherwise null.
+   */
   readonly blocked: string | null;
   /** Why the API server refused to replace the pod, or null. */
   readonly unreplaced: string | null;

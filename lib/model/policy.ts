@@ -1,4 +1,7 @@
-/** A ReloadPolicy's spec as the planner reads it: defaults are filled in, and durations are in milliseconds. */
+/**
+ * A ReloadPolicy's spec as the planner reads it: defaults are filled in, and durations are in
+ * milliseconds.
+ */
 
 /** 16 hex digits that name a revision. Identical content has the same revision. */
 export type Revision = string;
@@ -12,7 +15,9 @@ export type Millis = number;
 
 export type Policy = {
   readonly waves: readonly Wave[];
-  /** The timeout of one attempt of one pod. The operator adds `ACK_GRACE_MS` for the ack to arrive. */
+  /**
+   * The timeout of one attempt of one pod. The operator adds `ACK_GRACE_MS` for the ack to arrive.
+   */
   readonly timeoutMs: Millis;
   /** Changes with the way in which the app is told to reload. Absent if pods are only replaced. */
   readonly handleDigest?: string;
@@ -20,7 +25,10 @@ export type Policy = {
   readonly retries: number;
   /** How often an app's container may start again between its ack and the end of the bake. */
   readonly restarts: number;
-  /** How many pods may be in the middle of a reload, or have stopped being Ready since the rollout began, at the same time. */
+  /**
+   * How many pods may be in the middle of a reload, or have stopped being Ready since the rollout
+   * began, at the same time.
+   */
   readonly maxUnavailable: Share;
   /** Pods that may fail before the rollout does. */
   readonly maxFailures: Share;
@@ -68,7 +76,9 @@ export type Wave = {
   readonly spread: string | null;
 };
 
-/** From this size on, `minBake` does not apply: a late fault costs most, and the wait matters least. */
+/**
+ * From this size on, `minBake` does not apply: a late fault costs most, and the wait matters least.
+ */
 export const LARGE_FLEET_PODS = 20;
 
 /** A number of pods, or a percentage of all pods. */

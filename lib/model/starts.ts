@@ -21,7 +21,10 @@ export type Starts = {
 
 /** New pods of an exempt template are unmanaged: they get no sidecar and no pin. */
 export type Exemption = {
-  /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. For another owner: the policy's name. */
+  /**
+   * The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. For another owner: the policy's
+   * name.
+   */
   readonly template: string;
   /**
    * A digest of the policy's handle. Changing the handle ends the exemption, because pods may be
@@ -37,7 +40,10 @@ export type Exemption = {
    * - `Cleared`: neither was. New pods are managed again, and the template is not tried again.
    */
   readonly verdict: 'Trying' | 'Proved' | 'Cleared';
-  /** `Refused`: the API server refused managed pods. `NotStarted`: no managed pod started. `NoImage`: the sidecar's image cannot be pulled. */
+  /**
+   * `Refused`: the API server refused managed pods. `NotStarted`: no managed pod started.
+   * `NoImage`: the sidecar's image cannot be pulled.
+   */
   readonly cause: 'Refused' | 'NotStarted' | 'NoImage';
   readonly message: string;
 };
@@ -57,9 +63,15 @@ export type StartingPod = {
   readonly begunAt: Millis | null;
   /** The known start times of the container with the most starts, oldest first. */
   readonly starts: readonly Millis[];
-  /** Why the pod does not run. Null if it runs, or if its config and its sidecar cannot be the cause. */
+  /**
+   * Why the pod does not run. Null if it runs, or if its config and its sidecar cannot be the
+   * cause.
+   */
   readonly trouble: string | null;
-  /** Why the sidecar's image cannot be pulled, or null. For another owner, a crash of the sidecar counts too. */
+  /**
+   * Why the sidecar's image cannot be pulled, or null. For another owner, a crash of the sidecar
+   * counts too.
+   */
   readonly noImage: string | null;
 };
 
@@ -67,13 +79,18 @@ export type StartingPod = {
 export type StartingWorkload = {
   readonly template: string;
   readonly pods: readonly StartingPod[];
-  /** Why the API server refuses the workload's pods. Null if it accepts them, or if the sidecar and the pin cannot be the cause. */
+  /**
+   * Why the API server refuses the workload's pods. Null if it accepts them, or if the sidecar and
+   * the pin cannot be the cause.
+   */
   readonly refused: { readonly since: Millis; readonly message: string } | null;
 };
 
 export type ExemptionPlan = {
   readonly exemptions: readonly Exemption[];
-  /** Pods to delete. They do not serve. The exemptions decide whether their successors are managed. */
+  /**
+   * Pods to delete. They do not serve. The exemptions decide whether their successors are managed.
+   */
   readonly remove: readonly { readonly uid: string; readonly name: string }[];
   readonly wakeAt: Millis | null;
 };

@@ -1,4 +1,7 @@
-/** Keeps the operator's own CA in a Secret, replaces the CA before it expires, and publishes the CA bundle to the namespaces of pods. */
+/**
+ * Keeps the operator's own CA in a Secret, replaces the CA before it expires, and publishes the CA
+ * bundle to the namespaces of pods.
+ */
 
 import { X509Certificate } from 'node:crypto';
 import { getOrCreate, type Kube } from '../kube/client.ts';
@@ -19,7 +22,10 @@ export type CaClient = Pick<Kube, 'get' | 'create' | 'replace'>;
 export const CA_CONFIG_MAP = 'fleetreload-ca';
 
 export type RotationOptions = {
-  /** Since when this leader has published the current bundle to pods. Null: this replica does not lead, and changes nothing. */
+  /**
+   * Since when this leader has published the current bundle to pods. Null: this replica does not
+   * lead, and changes nothing.
+   */
   readonly publishedSince: number | null;
   /** The life of a new CA. Default: ten years. */
   readonly lifeMs?: number | undefined;
@@ -45,7 +51,8 @@ export async function keepAuthority(
       namespace,
     );
   let secret = await getOrCreate<Secret>(kube, path, CA_SECRET, buildFirst);
-  // Takes rotation steps until none is due. Only the leader rotates, and only a Secret that the operator created.
+  // Takes rotation steps until none is due. Only the leader rotates, and only a Secret that the
+  // operator created.
   for (;;) {
     const state = readCaSecret(secret);
     const rotated =
@@ -116,7 +123,8 @@ export async function publishCa(
   try {
     const found = await kube.get<ConfigMap>(`${path}/${CA_CONFIG_MAP}`);
     if (found?.data?.[CA_KEY] === bundle) return null;
-    // A replace has the ConfigMap's resourceVersion. After a conflict, the next reconcile tries again.
+    // A replace has the ConfigMap's resourceVersion. After a conflict, the next reconcile tries
+    // again.
     const before = found?.metadata ?? { name: CA_CONFIG_MAP, namespace, labels };
     const metadata = { ...before, labels: { ...before.labels, ...LABELS } };
     const body = { apiVersion: 'v1', kind: 'ConfigMap', data: { [CA_KEY]: bundle }, metadata };
@@ -145,7 +153,10 @@ export type CaState = {
   readonly next: (Authority & { readonly since: number }) | null;
   /** CAs that are trusted too: older ones, and those that somebody put there. */
   readonly others: readonly string[];
-  /** The operator created the Secret. A Secret of another owner, such as cert-manager, is never written. */
+  /**
+   * The operator created the Secret. A Secret of another owner, such as cert-manager, is never
+   * written.
+   */
   readonly ours: boolean;
 };
 
@@ -213,13 +224,15 @@ function unexpired(certificates: readonly string[], now: number): readonly strin
 }
 
 /**
- * When a certificate expires, in ms since 1970. It is renewed when a third of its life is left: three years of ten, twenty minutes of an hour.
- * A text that is not a certificate counts as expired.
+ * When a certificate expires, in ms since 1970. It is renewed when a third of its life is left:
+ * three years of ten, twenty minutes of an hour. A text that is not a certificate counts as
+ * expired.
  */
 export function lifeOf(pem: string): { readonly renewAt: number; readonly expiresAt: number } {
   try {
     const { validFromDate, validToDate } = new X509Certificate(pem);
-    // Our certificates are backdated by BACKDATE_MS, for clocks that are behind. That time does not count as their life.
+    // Our certificates are backdated by BACKDATE_MS, for clocks that are behind. That time does not
+    // count as their life.
     const [issuedAt, expiresAt] = [validFromDate.getTime() + BACKDATE_MS, validToDate.getTime()];
     return { renewAt: issuedAt + ((expiresAt - issuedAt) * 2) / 3, expiresAt };
   } catch {

@@ -41,7 +41,10 @@ export async function makeAuthority(now: number, lifeMs = AUTHORITY_LIFE_MS): Pr
   return { cert: pemOf(certificate), key: await keyOf(keys) };
 }
 
-/** Makes a key, and a certificate for these DNS names or IP addresses. It never outlives its CA. `renewAt`: a third of its life is left. */
+/**
+ * Makes a key, and a certificate for these DNS names or IP addresses. It never outlives its CA.
+ * `renewAt`: a third of its life is left.
+ */
 export async function issue(
   authority: Authority,
   names: readonly string[],
@@ -108,11 +111,16 @@ async function keyOf({ privateKey }: webcrypto.CryptoKeyPair): Promise<string> {
   return `${x509.PemConverter.encode(await crypto.subtle.exportKey('pkcs8', privateKey), 'PRIVATE KEY')}\n`;
 }
 
-/** The CA that signs, and the PEMs that pods are told to trust: more than one while a CA is changed. */
+/**
+ * The CA that signs, and the PEMs that pods are told to trust: more than one while a CA is changed.
+ */
 export type Trusted = { readonly authority: Authority; readonly bundle: string };
 
 export type RenewOptions = {
-  /** Reads the CA again, since it may have changed. `publishedSince`: when the current bundle was first published, or null. */
+  /**
+   * Reads the CA again, since it may have changed. `publishedSince`: when the current bundle was
+   * first published, or null.
+   */
   readonly authority: (publishedSince: number | null) => Promise<Trusted>;
   /** DNS names, or IP addresses. */
   readonly dnsNames: readonly string[];
@@ -180,7 +188,10 @@ export async function keepServing(options: RenewOptions) {
     get trusted() {
       return trusted;
     },
-    /** Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws if that fails. */
+    /**
+     * Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws if that
+     * fails.
+     */
     refresh,
     stop,
   };

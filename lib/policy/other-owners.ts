@@ -1,6 +1,6 @@
 /**
- * An "other owner" is a controller of pods whose kind we do not know, such as a database's operator.
- * We may not read it, so its pods stand in for its template. They are never replaced.
+ * An "other owner" is a controller of pods whose kind we do not know, such as a database's
+ * operator. We may not read it, so its pods stand in for its template. They are never replaced.
  */
 
 import { WorkloadRef } from '../../crds/reload-policy.ts';
@@ -38,7 +38,10 @@ export function withOtherOwner(pod: Pod, { metadata, spec }: RawPod): OwnedPod {
   };
 }
 
-/** One workload for each owner. It has the shape of its newest pod, and the sources that all its pods read. */
+/**
+ * One workload for each owner. It has the shape of its newest pod, and the sources that all its
+ * pods read.
+ */
 export function findOtherOwners(pods: readonly OwnedPod[]) {
   const owned = pods.filter((pod): pod is Pod & { otherOwner: Protectable } => 'otherOwner' in pod);
   const groups = Map.groupBy(owned, (pod) => `${pod.namespace}/${pod.otherOwner.owner.key}`);

@@ -54,13 +54,17 @@ export type NamespaceState = NamespaceClasses & {
   readonly fieldsOf: (workload: Protectable) => DeliveryFields;
 };
 
-/** Returns the writes that bring the generated policies of a namespace up to date. At rest there are none. */
+/**
+ * Returns the writes that bring the generated policies of a namespace up to date. At rest there are
+ * none.
+ */
 export function planGeneratedPolicies(state: NamespaceState): readonly PolicyWrite[] {
   const policies = state.policies.filter(
     ({ metadata }) => metadata.deletionTimestamp === undefined,
   );
   const policiesOf = indexPolicies(policies);
-  // Kubernetes deletes a policy with its workload, unless `kubectl delete --cascade=orphan` took the owner away.
+  // Kubernetes deletes a policy with its workload, unless `kubectl delete --cascade=orphan` took
+  // the owner away.
   const orphans = policies.filter(
     (policy) =>
       (isGenerated(policy) && workloadUidOf(policy) === undefined) || isLeftBehind(policy, state),
@@ -145,7 +149,8 @@ function planUpdate(
 ): PolicyWrite | null {
   if (policy.spec.className !== className) return { kind: 'patch', policy, spec: { className } };
 
-  // Sidecars may have the candidate's files, so they stay under control until the rollout has ended.
+  // Sidecars may have the candidate's files, so they stay under control until the rollout has
+  // ended.
   const dropsSidecar = fields.handle === undefined;
   if (dropsSidecar && (alwaysReplacesPods(policy) || isInRollout(policy))) return null;
 

@@ -1,4 +1,7 @@
-/** Decides when the operator creates and deletes a RoleBinding. See docs/design/decisions/0030-rights-follow-the-label.md. */
+/**
+ * Decides when the operator creates and deletes a RoleBinding. See
+ * docs/design/decisions/0030-rights-follow-the-label.md.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasLeft, isGenerated } from '../inject/claim.ts';
@@ -12,7 +15,10 @@ type BindingInput = {
   readonly isStillNeeded: boolean;
 };
 
-/** `replace` deletes a RoleBinding that somebody has changed. `wait` keeps one until it can be revoked. */
+/**
+ * `replace` deletes a RoleBinding that somebody has changed. `wait` keeps one until it can be
+ * revoked.
+ */
 export function planRoleBinding({ binding, shouldBeBound, isStillNeeded }: BindingInput) {
   if (binding === undefined) return shouldBeBound ? 'create' : 'nothing';
   if (!binding.grantsRole) return 'replace';

@@ -24,7 +24,10 @@ import { Problem } from '../text/problem.ts';
 /** The time that a sidecar needs to write one file on a busy node. */
 const WRITE_MS_PER_FILE = 2;
 
-/** The planner's policy has durations in ms, and no absent fields. `files`: the file count of the largest revision in use. */
+/**
+ * The planner's policy has durations in ms, and no absent fields. `files`: the file count of the
+ * largest revision in use.
+ */
 export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
   return {
     waves: spec.waves.map(({ upTo, bake, minBake, approval, spread }) => ({
@@ -74,7 +77,9 @@ function readReleaseBudget({
     : {};
 }
 
-/** Several sources are usually edited one after another, so the default waits 2 s for the next edit. */
+/**
+ * Several sources are usually edited one after another, so the default waits 2 s for the next edit.
+ */
 function readTrigger({ trigger, sources }: ReloadPolicySpec): Trigger {
   const quiet = trigger.quiet ?? (sources.length === 1 ? '0s' : '2s');
   return {
@@ -90,10 +95,15 @@ type WindowSpec = NonNullable<ReloadPolicySpec['windows']>[number];
 /** A window that opens by a cron schedule, and stays open for `lastsMs`. */
 type Opening = { readonly cron: Cron; readonly lastsMs: Millis };
 
-/** At most this many openings are joined into one window. Without a limit, `* * * * *` for 1m would loop for ever. */
+/**
+ * At most this many openings are joined into one window. Without a limit, `* * * * *` for 1m would
+ * loop for ever.
+ */
 const MAX_JOINED = 20;
 
-/** The search for the next opening ends after this many years. The rarest useful day is 29 February. */
+/**
+ * The search for the next opening ends after this many years. The rarest useful day is 29 February.
+ */
 const YEARS_AHEAD = 4;
 
 /** A cached result with its input. It is valid until the window opens or closes. */
@@ -103,7 +113,9 @@ export type KnownWindows = {
   readonly window: Window;
 };
 
-/** Returns the state of the policy's windows. `known` is the leader's cache, by the policy's uid. */
+/**
+ * Returns the state of the policy's windows. `known` is the leader's cache, by the policy's uid.
+ */
 export function windowNow(
   known: Map<string, KnownWindows>,
   { metadata, spec }: ReloadPolicy,
@@ -128,8 +140,9 @@ export function knownWindows(
 }
 
 /**
- * Returns whether rollouts may go forward now, and when that changes. Without windows they always may.
- * The result has a `mistake` for an invalid cron or time zone. The API server cannot check these.
+ * Returns whether rollouts may go forward now, and when that changes. Without windows they always
+ * may. The result has a `mistake` for an invalid cron or time zone. The API server cannot check
+ * these.
  */
 export function windowOf(specs: readonly WindowSpec[] = [], now: Millis): Window {
   if (specs.length === 0) return { open: true, changesAt: null };
@@ -182,8 +195,9 @@ function parseOpening(
     );
   const year = new Date(now).getUTCFullYear();
   try {
-    // Daylight saving works as in Vixie cron: a skipped time opens right after the skip, and a repeated time opens the first time.
-    // Without a range of years, croner searches 400 years for a date that never comes. That takes up to a second.
+    // Daylight saving works as in Vixie cron: a skipped time opens right after the skip, and a
+    // repeated time opens the first time. Without a range of years, croner searches 400 years for a
+    // date that never comes. That takes up to a second.
     const options = {
       timezone,
       mode: '7-part',
@@ -216,10 +230,16 @@ function canonicalZone(name: string): string | null {
   }
 }
 
-/** This annotation freezes a Namespace, and its value is the reason. On the operator's Namespace it freezes the whole cluster. */
+/**
+ * This annotation freezes a Namespace, and its value is the reason. On the operator's Namespace it
+ * freezes the whole cluster.
+ */
 export const FREEZE_ANNOTATION = 'fleetreload.dev/freeze';
 
-/** Returns the reason of a Namespace's freeze, or null if it is not frozen. An empty annotation freezes too. */
+/**
+ * Returns the reason of a Namespace's freeze, or null if it is not frozen. An empty annotation
+ * freezes too.
+ */
 export function freezeIn(annotations: Readonly<Record<string, string>> | undefined): string | null {
   const annotation = annotations?.[FREEZE_ANNOTATION];
   if (annotation === undefined) return null;
@@ -227,7 +247,9 @@ export function freezeIn(annotations: Readonly<Record<string, string>> | undefin
   return line === '' ? 'no reason given' : cut(line, LISTED_MESSAGE_MAX);
 }
 
-/** Returns why rollouts in the namespace are frozen, or null. `reasonIn` reads the watch's cache. */
+/**
+ * Returns why rollouts in the namespace are frozen, or null. `reasonIn` reads the watch's cache.
+ */
 export function freezeOf(
   namespace: string,
   operatorNamespace: string,

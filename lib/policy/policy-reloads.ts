@@ -1,4 +1,7 @@
-/** Reads the Reloads of a policy. A Reload is the operator's record of a rollout, named `<policy>-<n>`. */
+/**
+ * Reads the Reloads of a policy. A Reload is the operator's record of a rollout, named
+ * `<policy>-<n>`.
+ */
 
 import { Reload, type ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -14,11 +17,14 @@ import { CACHED_METADATA } from './read-policy.ts';
  * policy than this is ignored as forged, because a huge number could exhaust the range.
  */
 const MAX_AHEAD = 1_000;
-/** A policy that was created again has no rollout number, while its old Reloads may have high ones. */
+/**
+ * A policy that was created again has no rollout number, while its old Reloads may have high ones.
+ */
 const MAX_AHEAD_OF_NEW_POLICY = 1_000_000;
 
 /**
- * Returns the highest n of the Reloads named `<policy>-<n>`, or 0. `rollout` is the policy's own last rollout.
+ * Returns the highest n of the Reloads named `<policy>-<n>`, or 0. `rollout` is the policy's own
+ * last rollout.
  */
 export function lastReloadOf(
   policy: ReloadPolicy,
@@ -54,7 +60,10 @@ export function reloadsOf(
     .slice(0, MAX_RELOADS);
 }
 
-/** Sorts the oldest Reload first. Reloads of the same second are sorted by the numbers in their names. */
+/**
+ * Sorts the oldest Reload first. Reloads of the same second are sorted by the numbers in their
+ * names.
+ */
 export function byAge({ metadata: a }: Reload, { metadata: b }: Reload): number {
   const [createdA, createdB] = [a.creationTimestamp ?? '', b.creationTimestamp ?? ''];
   if (createdA !== createdB) return createdA < createdB ? -1 : 1;
@@ -70,8 +79,9 @@ function numberIn(name: string, policy: string): number | null {
 type Sources = readonly SourceRef[];
 
 /**
- * Returns the revisions that the policy can go to, with their sources: stable, the candidate, and those in the history.
- * Without the admission policy, a user could forge a history. So a recorded revision counts only under two conditions:
+ * Returns the revisions that the policy can go to, with their sources: stable, the candidate, and
+ * those in the history. Without the admission policy, a user could forge a history. So a recorded
+ * revision counts only under two conditions:
  * - It consists of the policy's own sources. Otherwise it could expose another Secret.
  * - Its name matches its digests. Otherwise quarantined content could return under a new name.
  */
@@ -107,7 +117,10 @@ const CACHED_STATUS = [
   'messages',
 ] as const;
 
-/** Parses a Reload, and keeps only the fields that the operator reads. Throws if the object does not match the schema. */
+/**
+ * Parses a Reload, and keeps only the fields that the operator reads. Throws if the object does not
+ * match the schema.
+ */
 export function stripReload(raw: unknown): Reload {
   const { apiVersion, kind, metadata, spec, status } = Reload.parse(raw);
   return {
@@ -119,7 +132,10 @@ export function stripReload(raw: unknown): Reload {
   };
 }
 
-/** The status of a Reload as the watch reports it, and what the leader has written since. `written` is keyed by the Reload's uid. */
+/**
+ * The status of a Reload as the watch reports it, and what the leader has written since. `written`
+ * is keyed by the Reload's uid.
+ */
 export function knownStatus(
   { metadata, status }: Reload,
   { written }: { readonly written: ReadonlyMap<string, ReloadStatus> },

@@ -1,7 +1,8 @@
 /**
- * Builds a policy's status from the planner's result, and reads the planner's state (`Progress`) back from a status.
- * A few fields of `Progress` are public, and are converted. All others go into `status.memory.progress` as they are.
- * So a new field must be plain JSON, with a default in INITIAL_PROGRESS and a schema in crds/memory.ts.
+ * Builds a policy's status from the planner's result, and reads the planner's state (`Progress`)
+ * back from a status. A few fields of `Progress` are public, and are converted. All others go into
+ * `status.memory.progress` as they are. So a new field must be plain JSON, with a default in
+ * INITIAL_PROGRESS and a schema in crds/memory.ts.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -60,7 +61,10 @@ export type StatusFacts = {
   readonly pods: readonly TargetPod[];
   /** Pods that still serve, although they are detached or terminating. */
   readonly departing: number;
-  /** The phase, conditions and findings to show. A finding is a problem outside of a rollout, such as failing pods. */
+  /**
+   * The phase, conditions and findings to show. A finding is a problem outside of a rollout, such
+   * as failing pods.
+   */
   readonly publicStatus: PublicStatus;
   readonly assignments: readonly Assignment[];
   /** The verdicts of the measured gates. */
@@ -163,7 +167,10 @@ export function revisionInStatus({ name, sources }: StatusFacts['revisions'][num
   };
 }
 
-/** Counts the pods for `status.pods`, in one loop: there may be thousands. A pod with an open attempt is neither applied nor confirmed. */
+/**
+ * Counts the pods for `status.pods`, in one loop: there may be thousands. A pod with an open
+ * attempt is neither applied nor confirmed.
+ */
 function countPods({
   pods,
   departing,
@@ -220,7 +227,10 @@ function countAssignedPod(
   if (running.proof === 'Confirmed') counts.confirmed += 1;
 }
 
-/** Lists the pods that refused the candidate, stable, or the revision that was quarantined last, and then the pods that fail. */
+/**
+ * Lists the pods that refused the candidate, stable, or the revision that was quarantined last, and
+ * then the pods that fail.
+ */
 function listFailedPods({
   pods,
   progress,
@@ -353,7 +363,10 @@ function storeProgress(progress: Progress): ReloadPolicyStatus {
   };
 }
 
-/** Returns a copy as JSON gives it back, with each text cut to MESSAGE_MAX: texts quote apps and people. */
+/**
+ * Returns a copy as JSON gives it back, with each text cut to MESSAGE_MAX: texts quote apps and
+ * people.
+ */
 function cutTexts<T>(value: T): T {
   return JSON.parse(
     JSON.stringify(value, (_, it: unknown) => (typeof it === 'string' ? cut(it, MESSAGE_MAX) : it)),

@@ -61,7 +61,9 @@ export function toProse(message: string, progress: Progress, notes: RolloutNotes
   return shortenDigests(prose, [stable, candidate, ...quarantined.map(({ revision }) => revision)]);
 }
 
-/** The policy's message. Additions that do not fit are left out, because its end says what to do. */
+/**
+ * The policy's message. Additions that do not fit are left out, because its end says what to do.
+ */
 export function toStatusProse(message: string, progress: Progress, notes: RolloutNotes): string {
   // The reason `Unclassified` quotes an earlier message, which has its subject already.
   const needsSubject = isAboutRollout(progress) && progress.reasons[0]?.reason !== 'Unclassified';

@@ -1,6 +1,7 @@
 /**
- * Decides which workloads get a generated policy. In a namespace with the label `fleetreload.dev/protect=true`, each workload that reads config has one,
- * unless it opts out or a person wrote a policy for it. The operator and `kubectl reload status` share this file.
+ * Decides which workloads get a generated policy. In a namespace with the label
+ * `fleetreload.dev/protect=true`, each workload that reads config has one, unless it opts out or a
+ * person wrote a policy for it. The operator and `kubectl reload status` share this file.
  */
 
 import { API_VERSION } from '../../crds/kind.ts';
@@ -28,7 +29,9 @@ import { cut } from '../text/cut.ts';
 const MAX_CLASS_NAME = 253;
 const MAX_POLICY_NAME = 63;
 
-/** The facts about a workload that decide its protection. `labels` are those of its pod template. */
+/**
+ * The facts about a workload that decide its protection. `labels` are those of its pod template.
+ */
 export type Protectable = Readonly<ReturnType<typeof readProtectable>>;
 
 export type RawProtectable = KubeObject & { readonly spec?: { readonly template?: PodTemplate } };
@@ -56,7 +59,9 @@ export function readProtectable(
   };
 }
 
-/** An Argo Rollout with `workloadRef` has the pod template of a Deployment. Its own annotations win. */
+/**
+ * An Argo Rollout with `workloadRef` has the pod template of a Deployment. Its own annotations win.
+ */
 export function withTemplateOf<T extends Protectable>(rollout: T, deployment: Protectable): T {
   const { labels, readsConfig, shape } = deployment;
   return {
@@ -81,7 +86,9 @@ export type NamespaceClasses = {
   readonly bindingClass: string | null;
 };
 
-/** The class that protects a workload. Null if the workload or its Namespace wants no protection. */
+/**
+ * The class that protects a workload. Null if the workload or its Namespace wants no protection.
+ */
 export function classOfWorkload(workload: Protectable, namespace: NamespaceClasses): string | null {
   // Under a binding class, admission checks who excludes a workload. It does not check pods.
   const mayOptOut = namespace.bindingClass === null || !isOtherOwner(workload.ref);
@@ -127,7 +134,10 @@ export function isGeneratedName(name: string): boolean {
   return /^(deployment|statefulset|daemonset|rollout|pods-of)-/.test(name);
 }
 
-/** Returns a function that finds the policies of a workload. A namespace may have thousands of policies that each name one workload. */
+/**
+ * Returns a function that finds the policies of a workload. A namespace may have thousands of
+ * policies that each name one workload.
+ */
 export function indexPolicies(
   policies: readonly ReloadPolicy[],
 ): (workload: Selectable) => readonly ReloadPolicy[] {
@@ -152,7 +162,10 @@ export function isInRollout({ status: { rollout = 0, outcome } = {} }: ReloadPol
   return rollout > 0 && outcome === undefined;
 }
 
-/** Without `fields`, the policy names no sources: it follows all that its pods refer to, also when their names change. */
+/**
+ * Without `fields`, the policy names no sources: it follows all that its pods refer to, also when
+ * their names change.
+ */
 export function generatePolicy(
   { apiVersion, ref, uid }: Protectable,
   className: string,

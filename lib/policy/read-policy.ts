@@ -21,7 +21,10 @@ import { sizeOfJson } from '../limits/limiters.ts';
 import { describeIssues, pickFields } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
 
-/** A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for example. */
+/**
+ * A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for
+ * example.
+ */
 export type PolicyEntry =
   | {
       readonly kind: 'policy';
@@ -62,19 +65,28 @@ export function policyWithUid(
   return policyIn(entries.find((it) => policyIn(it)?.metadata.uid === uid));
 }
 
-/** The largest spec, as JSON. The operator keeps every policy in memory. A usual spec has 2 KB, and the API server accepts 1.5 MB. */
+/**
+ * The largest spec, as JSON. The operator keeps every policy in memory. A usual spec has 2 KB, and
+ * the API server accepts 1.5 MB.
+ */
 export const MAX_SPEC_BYTES = 64 * 1024;
-/** The most labels, expressions and values in a selector. Each pod is compared with every policy of its namespace. */
+/**
+ * The most labels, expressions and values in a selector. Each pod is compared with every policy of
+ * its namespace.
+ */
 export const MAX_CONDITIONS = 100;
 /** The size cap for all specs of one namespace together. About 5,000 usual policies fit. */
 const MAX_NAMESPACE_MIB = 16;
-/** Limits the list that an admission review waits for. Any user can make the webhook list ten times a second. */
+/**
+ * Limits the list that an admission review waits for. Any user can make the webhook list ten times
+ * a second.
+ */
 const LIST_OPTIONS = { query: { limit: 50 }, maxSize: 2 << 20 };
 
 /**
  * Parses a policy. A policy that is too large is kept without its spec, and its status says so.
- * `before` is the cached entry of the same policy: a spec of the same generation is not parsed again.
- * `cachedIn` returns the cached entries of a namespace.
+ * `before` is the cached entry of the same policy: a spec of the same generation is not parsed
+ * again. `cachedIn` returns the cached entries of a namespace.
  */
 export function readPolicy(
   raw: KubeObject,
@@ -123,7 +135,10 @@ export function classModeOf({ className }: ReloadPolicySpec, classOf: ClassLooku
   return found instanceof Problem ? undefined : found?.mode;
 }
 
-/** Call this when a class has changed. It updates the cached entries that name the class in place, and returns their policies. */
+/**
+ * Call this when a class has changed. It updates the cached entries that name the class in place,
+ * and returns their policies.
+ */
 export function inheritAgain(
   entries: readonly PolicyEntry[],
   className: string,
@@ -153,7 +168,10 @@ function admitSpec(
   };
 }
 
-/** Stands in for a refused spec. It selects no pod, and its source is never read, because a refused policy is held. */
+/**
+ * Stands in for a refused spec. It selects no pod, and its source is never read, because a refused
+ * policy is held.
+ */
 const EMPTY_SPEC = ReloadPolicySpec.parse({
   sources: [{ configMap: { name: 'refused' } }],
   targets: { selector: { matchLabels: { 'fleetreload.dev/refused': 'true' } } },
@@ -173,7 +191,10 @@ export function tooLarge(spec: unknown): string | undefined {
   return undefined;
 }
 
-/** Lists a namespace's policies from the API server, and skips unreadable ones. Returns null if they are too many or too large. */
+/**
+ * Lists a namespace's policies from the API server, and skips unreadable ones. Returns null if they
+ * are too many or too large.
+ */
 export async function listPolicies(
   kube: Pick<Kube, 'list'>,
   namespace: string,
@@ -202,7 +223,10 @@ export const CACHED_METADATA = [
   'deletionTimestamp',
 ] as const;
 
-/** Drops the metadata that the operator does not need. managedFields and kubectl's last-applied annotation are as large as the policy. */
+/**
+ * Drops the metadata that the operator does not need. managedFields and kubectl's last-applied
+ * annotation are as large as the policy.
+ */
 export function stripPolicy(policy: ReloadPolicy): ReloadPolicy {
   const { name, ownerReferences } = policy.metadata;
   const generated = isGenerated(policy) && {
@@ -234,7 +258,10 @@ export function readClass(raw: KubeObject): ClassEntry {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** A policy's spec before it inherits. `spec` has all defaults. `overrides` has only the fields of a class that the policy's author wrote. */
+/**
+ * A policy's spec before it inherits. `spec` has all defaults. `overrides` has only the fields of a
+ * class that the policy's author wrote.
+ */
 export type OwnSpec = { readonly spec: ReloadPolicySpec; readonly overrides: Fields };
 
 /** `written` is the spec as it is stored, or as it is in a file. */
@@ -249,7 +276,10 @@ export function splitOwnSpec(spec: ReloadPolicySpec, written: unknown): OwnSpec 
   return { spec, overrides };
 }
 
-/** `classFault` tells the user why the class cannot be used. `spec` is then the policy's own, and no rollout may go forward on it. */
+/**
+ * `classFault` tells the user why the class cannot be used. `spec` is then the policy's own, and no
+ * rollout may go forward on it.
+ */
 export type Inherited = {
   readonly spec: ReloadPolicySpec;
   readonly classFault: string | undefined;

@@ -3,7 +3,10 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 
-/** The revision that the pods ran before the current stable one. Null if no Reload records it. `reloads` is oldest first. */
+/**
+ * The revision that the pods ran before the current stable one. Null if no Reload records it.
+ * `reloads` is oldest first.
+ */
 export function previousStable(
   { metadata, status }: ReloadPolicy,
   reloads: readonly Reload[],

@@ -1,4 +1,7 @@
-/** A preflight check: a Job runs the app's own checker on copies of the edited ConfigMaps and Secrets, before any pod gets the edit. */
+/**
+ * A preflight check: a Job runs the app's own checker on copies of the edited ConfigMaps and
+ * Secrets, before any pod gets the edit.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { millis } from '../../crds/duration.ts';
@@ -35,7 +38,9 @@ import { CHECKER_LABELS, checkerPod, withoutSidecars } from './checker-pod.ts';
 
 type CheckClient = Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
 
-/** The content to check with the policy's `preflight.command`, and the workload whose config it is. */
+/**
+ * The content to check with the policy's `preflight.command`, and the workload whose config it is.
+ */
 type CheckInput = {
   readonly policy: ReloadPolicy;
   /** A Job that was created for another revision is replaced. */
@@ -60,13 +65,17 @@ export type Check = ReturnType<typeof createCheck>;
 
 export const RUNNING: CheckVerdict = { kind: 'running' };
 
-/** This annotation of the Job has a random part for the names of its source copies. An earlier Job's copies may still exist. */
+/**
+ * This annotation of the Job has a random part for the names of its source copies. An earlier Job's
+ * copies may still exist.
+ */
 const COPY_SUFFIX_ANNOTATION = 'fleetreload.dev/try';
 
 /**
- * Runs the app's own checker, or the app itself, on content that no pod has yet. The first `poll` starts the check. The state is in the
- * cluster, so the next leader continues the check. `end` deletes the Job, and with it the pod and the source copies.
- * Throws if the policy has no `preflight.command`.
+ * Runs the app's own checker, or the app itself, on content that no pod has yet. The first `poll`
+ * starts the check. The state is in the cluster, so the next leader continues the check. `end`
+ * deletes the Job, and with it the pod and the source copies. Throws if the policy has no
+ * `preflight.command`.
  */
 export function createCheck(kube: CheckClient, input: CheckInput) {
   const { policy, content, owner, isManual = false, isOnStable = false } = input;
@@ -77,7 +86,10 @@ export function createCheck(kube: CheckClient, input: CheckInput) {
   const nameSuffix = isManual ? `plan-${randomBytes(3).toString('hex')}` : usualSuffix;
   /** The Job's name. It is also the prefix of the names of the source copies. */
   const name = `${shortPolicyName(policyName)}-${nameSuffix}`;
-  /** Only the operator may set this label. It protects the source copies: without it, a user could swap in good content. */
+  /**
+   * Only the operator may set this label. It protects the source copies: without it, a user could
+   * swap in good content.
+   */
   const copyLabels = isManual ? {} : { [COPY_LABEL]: 'check' };
   const path = pathOf(JOBS, { namespace, name });
   /** The uid of the Job whose source copies all exist. */
@@ -90,7 +102,10 @@ export function createCheck(kube: CheckClient, input: CheckInput) {
     end: async () => void (await kube.remove(path, { propagationPolicy: 'Background' })),
   };
 
-  /** Creates the Job, or replaces one that was made for other input. Then creates missing source copies, and reads the verdict. */
+  /**
+   * Creates the Job, or replaces one that was made for other input. Then creates missing source
+   * copies, and reads the verdict.
+   */
   async function poll(): Promise<CheckVerdict> {
     if (selects(policy.spec.targets, { labels: CHECKER_LABELS, owner: null }))
       return failed(
@@ -147,7 +162,10 @@ export function createCheck(kube: CheckClient, input: CheckInput) {
     return await createSourceCopies(job);
   }
 
-  /** Creates the source copies that the Job's pod waits for. The Job owns them, so they are deleted with it. */
+  /**
+   * Creates the source copies that the Job's pod waits for. The Job owns them, so they are deleted
+   * with it.
+   */
   async function createSourceCopies({ metadata }: Job): Promise<CheckVerdict> {
     const copySuffix = metadata.annotations?.[COPY_SUFFIX_ANNOTATION] ?? '';
     const ownerReferences = [
@@ -227,7 +245,10 @@ function createJobJudge(kube: CheckClient, { policy, readOutput }: CheckInput, n
 
   return { judge, resetUptime: () => void (podRunningSince = null) };
 
-  /** A command passes if it exits with 0. With `staysUp`, the app passes if it keeps running for that time. */
+  /**
+   * A command passes if it exits with 0. With `staysUp`, the app passes if it keeps running for
+   * that time.
+   */
   async function judge(job: Job, readsSecret: boolean): Promise<CheckVerdict> {
     const condition = finalCondition(job);
     if (condition?.type === 'Complete')

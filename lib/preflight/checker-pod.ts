@@ -1,6 +1,6 @@
 /**
- * Builds the pod that runs `preflight.command`. The pod has the app's image, config and user, but must not act as a second app.
- * Fields are copied from the app's pod template by allowlists.
+ * Builds the pod that runs `preflight.command`. The pod has the app's image, config and user, but
+ * must not act as a second app. Fields are copied from the app's pod template by allowlists.
  */
 
 import type { Checker } from '../../crds/preflight.ts';
@@ -27,10 +27,16 @@ import { Problem } from '../text/problem.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The checker pod has none of the app's labels, so that no Service, PodDisruptionBudget or policy of the app selects it. */
+/**
+ * The checker pod has none of the app's labels, so that no Service, PodDisruptionBudget or policy
+ * of the app selects it.
+ */
 export const CHECKER_LABELS = { 'fleetreload.dev/inject': 'false' };
 
-/** The fields that are copied from the pod. Access to the node, such as hostNetwork and hostPID, is not among them. */
+/**
+ * The fields that are copied from the pod. Access to the node, such as hostNetwork and hostPID, is
+ * not among them.
+ */
 const POD_FIELDS = [
   'serviceAccountName',
   'imagePullSecrets',
@@ -42,7 +48,10 @@ const POD_FIELDS = [
   'dnsConfig',
   'hostAliases',
 ];
-/** The fields that are copied from the container. Probes, ports and lifecycle hooks are not among them. */
+/**
+ * The fields that are copied from the container. Probes, ports and lifecycle hooks are not among
+ * them.
+ */
 const CONTAINER_FIELDS = [
   'name',
   'image',
@@ -64,7 +73,10 @@ const SECURITY_FIELDS = [
   'readOnlyRootFilesystem',
   'allowPrivilegeEscalation',
 ];
-/** Volume types that are safe to mount in a checker pod. Any other volume, such as a PVC, is replaced by an emptyDir. */
+/**
+ * Volume types that are safe to mount in a checker pod. Any other volume, such as a PVC, is
+ * replaced by an emptyDir.
+ */
 const SAFE_VOLUME_TYPES = ['configMap', 'secret', 'emptyDir', 'downwardAPI'];
 /** The capabilities that the Pod Security Standard `baseline` lets a container add. */
 const BASELINE_CAPABILITIES = new Set(
@@ -112,7 +124,10 @@ export function checkerPod(
   };
 }
 
-/** Whether a container reads a ConfigMap or Secret. Each volume is looked at once, however many containers there are. */
+/**
+ * Whether a container reads a ConfigMap or Secret. Each volume is looked at once, however many
+ * containers there are.
+ */
 function readsConfigIn({ spec: { volumes = [] } }: PodManifest): (container: Container) => boolean {
   const refers = (part: object) => referencesIn(part as Referring).length > 0;
   const withConfig = new Set(
@@ -123,7 +138,10 @@ function readsConfigIn({ spec: { volumes = [] } }: PodManifest): (container: Con
     (container.volumeMounts ?? []).some(({ name }) => withConfig.has(name));
 }
 
-/** Removes ServiceAccount tokens from a projected volume, and replaces a volume of an unsafe type by an emptyDir. */
+/**
+ * Removes ServiceAccount tokens from a projected volume, and replaces a volume of an unsafe type by
+ * an emptyDir.
+ */
 function safeVolume(volume: Volume): Volume {
   const { name, projected } = volume;
   const sources = projected?.sources?.filter((it) => !('serviceAccountToken' in it)) ?? [];
@@ -148,8 +166,8 @@ type Privileges = {
 
 /**
  * Undoes sidecars that were written into a manifest.
- * The volumes that they would fill show their sources again. The sidecars' own volumes stay, but no container mounts them.
- * Returns null if a sidecar does not say which volumes it fills.
+ * The volumes that they would fill show their sources again. The sidecars' own volumes stay, but no
+ * container mounts them. Returns null if a sidecar does not say which volumes it fills.
  */
 export function withoutSidecars(pod: PodManifest): PodManifest | null {
   const sidecars = allContainers(pod).filter(isSidecarContainer);

@@ -1,6 +1,6 @@
 /**
- * Finds edits that look like accidents: an emptied file or source, or content that grew or shrank a lot.
- * `stable` is the content that last passed all checks.
+ * Finds edits that look like accidents: an emptied file or source, or content that grew or shrank a
+ * lot. `stable` is the content that last passed all checks.
  */
 
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
@@ -21,8 +21,9 @@ const MAX_QUOTED_LINES = 2;
 const MAX_QUOTE_LENGTH = 40;
 
 /**
- * Returns what is suspicious in an edit, compared with stable, or null. The message has key names and sizes, never content.
- * Added and removed sources are not checked: they come from an edit of the policy.
+ * Returns what is suspicious in an edit, compared with stable, or null. The message has key names
+ * and sizes, never content. Added and removed sources are not checked: they come from an edit of
+ * the policy.
  */
 export function compareWithStable(
   stable: readonly Source[],
@@ -67,7 +68,10 @@ function findEmptiedOrGrown(
   });
 }
 
-/** Blank keys do not count here, because `findEmptiedOrGrown` judges them. Removed keys count only if several are removed. */
+/**
+ * Blank keys do not count here, because `findEmptiedOrGrown` judges them. Removed keys count only
+ * if several are removed.
+ */
 function findShrinkage(before: Source, after: Source, { maxShrink }: Limits): readonly string[] {
   const sizes = new Map(
     after.files.map((file) => [file.key, isBlank(file) ? 0 : file.bytes.length]),
@@ -93,9 +97,10 @@ function isBlank({ bytes }: SourceFile): boolean {
 }
 
 /**
- * Detects that an edit brings back a change that a person has undone. That change went from `base` to `undone`.
- * Returns the names of its parts if `next` has all of them, and otherwise null. Keys are compared line by line, and JSON member by
- * member, so other edits of the same key hide nothing. A Secret's lines are never quoted.
+ * Detects that an edit brings back a change that a person has undone. That change went from `base`
+ * to `undone`. Returns the names of its parts if `next` has all of them, and otherwise null. Keys
+ * are compared line by line, and JSON member by member, so other edits of the same key hide
+ * nothing. A Secret's lines are never quoted.
  */
 export function findUndoneChange(
   base: readonly Source[],

@@ -1,4 +1,7 @@
-/** Preflight checks an edit of a ConfigMap or Secret before any pod gets it. This file runs the slow checks in the background. */
+/**
+ * Preflight checks an edit of a ConfigMap or Secret before any pod gets it. This file runs the slow
+ * checks in the background.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -43,7 +46,9 @@ const WORKERS = 4;
 /** A namespace with many checks, or slow ones, must not block the others. */
 const WORKERS_PER_NAMESPACE = 2;
 const POLL_MS = 1_000;
-/** A failed check is run again if its Job was deleted, or if the workload has another image by now. */
+/**
+ * A failed check is run again if its Job was deleted, or if the workload has another image by now.
+ */
 const FAILED_POLL_MS = 10_000;
 /** A schema check that timed out is repeated: the machine may have been busy. */
 const TOO_SLOW_POLL_MS = 60_000;
@@ -51,8 +56,9 @@ const TOO_SLOW_POLL_MS = 60_000;
 const PASSED: CheckVerdict = { kind: 'passed' };
 
 /**
- * Runs the checks that are too slow for a reconcile. Content is first checked against its JSON Schemas.
- * If it passes, a Job runs the app's own checker. Each step has its own queue, whose keys are `NAMESPACE/UID` of the policy.
+ * Runs the checks that are too slow for a reconcile. Content is first checked against its JSON
+ * Schemas. If it passes, a Job runs the app's own checker. Each step has its own queue, whose keys
+ * are `NAMESPACE/UID` of the policy.
  */
 export function createChecks({
   kube,
@@ -89,8 +95,9 @@ export function createChecks({
   };
 
   /**
-   * Returns the current verdict on the content. The first call starts the check. Other content, or null, cancels it.
-   * The owner of `pods` provides the pod template. `onNews` is called when the verdict changes.
+   * Returns the current verdict on the content. The first call starts the check. Other content, or
+   * null, cancels it. The owner of `pods` provides the pod template. `onNews` is called when the
+   * verdict changes.
    */
   function verdictOn(
     policy: ReloadPolicy,
@@ -172,7 +179,8 @@ export function createChecks({
       entry,
       schemaVerdict.kind === 'good' ? PASSED : { kind: 'failed', message: schemaVerdict.message },
     );
-    // A schema violation is not checked again. Only another edit or another schema can change the verdict.
+    // A schema violation is not checked again. Only another edit or another schema can change the
+    // verdict.
     if (schemaVerdict.kind === 'too slow') schemaQueue.addAfter(key, TOO_SLOW_POLL_MS);
   }
 
@@ -211,7 +219,10 @@ export function createChecks({
   }
 }
 
-/** A Job that the API server refuses fails the check, because a person has to fix the cause. Other errors are thrown again. */
+/**
+ * A Job that the API server refuses fails the check, because a person has to fix the cause. Other
+ * errors are thrown again.
+ */
 function failIfRefused(error: unknown): CheckVerdict {
   const message = error instanceof KubeError ? refusalIn(error) : null;
   if (message === null) throw error;

@@ -1,4 +1,7 @@
-/** Validates the files of ConfigMaps and Secrets against the JSON Schemas in `spec.preflight.jsonSchema`. */
+/**
+ * Validates the files of ConfigMaps and Secrets against the JSON Schemas in
+ * `spec.preflight.jsonSchema`.
+ */
 
 import { type ChildProcess, execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -13,7 +16,10 @@ import { escaped, firstLine } from '../text/one-line.ts';
 
 export type SchemaEntry = ReloadPolicySpec['preflight']['jsonSchema'][number];
 
-/** JSON Schemas and their sources. Files are text, because the input goes to another process as JSON. */
+/**
+ * JSON Schemas and their sources. Files are text, because the input goes to another process as
+ * JSON.
+ */
 export type SchemaInput = {
   readonly sources: readonly (Pick<SourceContent, 'kind' | 'name'> & {
     readonly files: readonly { key: string; text: string }[];
@@ -46,7 +52,10 @@ const DRAFTS: readonly (readonly [RegExp, SchemaDraft])[] = [
 const MAX_ERRORS = 3;
 const MAX_MESSAGE_LENGTH = 120;
 
-/** Returns the schema violations as a message, or null. For a Secret it gives no details: even field names may be secret. */
+/**
+ * Returns the schema violations as a message, or null. For a Secret it gives no details: even field
+ * names may be secret.
+ */
 export function faultsBySchema({ sources, schemas }: SchemaInput): string | null {
   const found = schemas.flatMap((entry) => {
     const { source: name, key, schema } = entry;
@@ -82,7 +91,10 @@ function faultIn(text: string, key: string, schema: Schema): string | null {
   }
 }
 
-/** Errors of these keywords are about an object or list itself. They are kept even if there are errors inside it. */
+/**
+ * Errors of these keywords are about an object or list itself. They are kept even if there are
+ * errors inside it.
+ */
 const CONTAINER_KEYWORDS = new Set([
   'required',
   'dependentRequired',
@@ -96,7 +108,10 @@ const CONTAINER_KEYWORDS = new Set([
 /** Errors of these keywords only repeat that a subschema failed. */
 const WRAPPER_KEYWORDS = { $ref: true, $dynamicRef: true, allOf: true };
 
-/** Keeps the innermost errors. The validator reports `/limits/rate is not a number`, and also `/limits does not match`. */
+/**
+ * Keeps the innermost errors. The validator reports `/limits/rate is not a number`, and also
+ * `/limits does not match`.
+ */
 function innermost(errors: readonly OutputUnit[]): readonly OutputUnit[] {
   const isInside = (inner: OutputUnit, outer: OutputUnit) =>
     inner.instanceLocation.startsWith(`${outer.instanceLocation}/`);
@@ -116,10 +131,16 @@ function describeError({ instanceLocation, keyword, error }: OutputUnit): string
   return `${escaped(instanceLocation.replace(/^#/, '') || '/')}: ${why}`;
 }
 
-/** The time from the start of the process to its answer. Node alone needs 50 ms, or a second on a busy machine. */
+/**
+ * The time from the start of the process to its answer. Node alone needs 50 ms, or a second on a
+ * busy machine.
+ */
 const TIMEOUT_MS = 5_000;
 const MAX_HEAP_MIB = 128;
-/** Limits the whole process. Regular expressions take memory outside the heap, and the process shares the leader's memory limit. */
+/**
+ * Limits the whole process. Regular expressions take memory outside the heap, and the process
+ * shares the leader's memory limit.
+ */
 const MAX_RESIDENT_MIB = 256;
 const MEMORY_POLL_MS = 50;
 
@@ -133,8 +154,9 @@ export type SchemaVerdict =
   | { readonly kind: 'bad' | 'too slow'; readonly message: string };
 
 /**
- * Validates sources in a child process. Tenants write the schemas and documents, so validation may take unlimited time or memory.
- * A process can be killed. A worker thread cannot be stopped while V8 compiles a regular expression.
+ * Validates sources in a child process. Tenants write the schemas and documents, so validation may
+ * take unlimited time or memory. A process can be killed. A worker thread cannot be stopped while
+ * V8 compiles a regular expression.
  */
 export function validateInChildProcess(
   sources: readonly SourceContent[],

@@ -1,4 +1,7 @@
-/** The program that `validateInChildProcess` runs: it reads sources and schemas on stdin, and writes what is wrong to stdout. */
+/**
+ * The program that `validateInChildProcess` runs: it reads sources and schemas on stdin, and writes
+ * what is wrong to stdout.
+ */
 
 import { setPriority } from 'node:os';
 import { text } from 'node:stream/consumers';

@@ -1,4 +1,7 @@
-/** What the operator, the webhook and the program for ExternalConfigs share: their start, log, clock and command line. */
+/**
+ * What the operator, the webhook and the program for ExternalConfigs share: their start, log, clock
+ * and command line.
+ */
 
 import { setFlagsFromString } from 'node:v8';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
@@ -9,7 +12,10 @@ export type Log = Readonly<
   Record<'debug' | 'info' | 'warn' | 'error', (fields: object, message: string) => void>
 >;
 
-/** JSON lines on stdout: `level` as a word, `ts` in ISO 8601, `msg`, and the ids `namespace`, `policy`, `pod`, `revision`, `attempt`. */
+/**
+ * JSON lines on stdout: `level` as a word, `ts` in ISO 8601, `msg`, and the ids `namespace`,
+ * `policy`, `pod`, `revision`, `attempt`.
+ */
 export function createLog(level: string, identity: string): Log {
   return pino(
     {
@@ -24,26 +30,34 @@ export function createLog(level: string, identity: string): Log {
 }
 
 /**
- * Each new line copies the buffered lines before it. With the default of 16 KiB, this is most of the cost of logging thousands of lines.
+ * Each new line copies the buffered lines before it. With the default of 16 KiB, this is most of
+ * the cost of logging thousands of lines.
  */
 const MAX_WRITE = 4096;
 
 /**
  * Makes V8 collect and compact earlier, to use less memory.
- * The flag is set at run time. On the command line it would also limit the young generation to 1 MB, whatever --max-semi-space-size says.
- * An assignment to 10,000 pods would then cause 250 collections.
+ * The flag is set at run time. On the command line it would also limit the young generation to
+ * 1 MB, whatever --max-semi-space-size says. An assignment to 10,000 pods would then cause 250
+ * collections.
  */
 function keepHeapSmall(): void {
   setFlagsFromString('--optimize-for-size');
 }
 
-/** From this number of sidecars, a small heap costs much CPU, and saves only a small share of the memory. */
+/**
+ * From this number of sidecars, a small heap costs much CPU, and saves only a small share of the
+ * memory.
+ */
 const MANY_SIDECARS = 500;
 /** The image starts with the same percentage: see `OPERATOR_FLAGS`. */
 const FOR_SIZE = '--optimize-for-size --heap-growing-percent=20';
 const FOR_SPEED = '--no-optimize-for-size --heap-growing-percent=100';
 
-/** Returns a function to call now and then. It suspends `keepHeapSmall` while there are many sidecars. */
+/**
+ * Returns a function to call now and then. It suspends `keepHeapSmall` while there are many
+ * sidecars.
+ */
 export function createHeapTuner(
   countSidecars: () => number,
   setFlags = setFlagsFromString,
@@ -56,7 +70,10 @@ export function createHeapTuner(
   };
 }
 
-/** The start of each long-running program. It prints the help or a usage error, or else calls `run`. SIGTERM and SIGINT abort the signal. */
+/**
+ * The start of each long-running program. It prints the help or a usage error, or else calls `run`.
+ * SIGTERM and SIGINT abort the signal.
+ */
 export function runProgram<O extends object>(
   name: string,
   parsed: O | Usage,
@@ -102,7 +119,10 @@ export const machineClock: Clock = {
   },
 };
 
-/** One flag. `fallback` is the default, as a user would type it. `parse` throws an Error that says what is wrong with a value. */
+/**
+ * One flag. `fallback` is the default, as a user would type it. `parse` throws an Error that says
+ * what is wrong with a value.
+ */
 export type Flag<T> = {
   readonly name: string;
   readonly fallback: string;
@@ -235,7 +255,10 @@ export const COMMON_FLAGS = {
   ),
 };
 
-/** The settings that come from the environment. The bearer token for /metrics is not a flag, because others can read a command line. */
+/**
+ * The settings that come from the environment. The bearer token for /metrics is not a flag, because
+ * others can read a command line.
+ */
 export function readEnvironment(env: NodeJS.ProcessEnv) {
   const metricsToken = env['METRICS_TOKEN']?.trim() || null;
   return {

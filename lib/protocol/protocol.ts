@@ -1,8 +1,9 @@
 /**
- * The protocol between operator and sidecar: JSON text frames over one WebSocket, and file content in binary frames.
- * The sidecar connects and sends `hello`. It sends `hello` again after it has booted on files that were not assigned.
- * It answers each `assign` with at most one `want`, for files that were not enclosed, and at most one `ack`.
- * If the files are very many, one more `want` comes first, for their list.
+ * The protocol between operator and sidecar: JSON text frames over one WebSocket, and file content
+ * in binary frames. The sidecar connects and sends `hello`. It sends `hello` again after it has
+ * booted on files that were not assigned. It answers each `assign` with at most one `want`, for
+ * files that were not enclosed, and at most one `ack`. If the files are very many, one more `want`
+ * comes first, for their list.
  */
 
 import { createHash } from 'node:crypto';
@@ -10,9 +11,15 @@ import type { Access, LoginFault, SourcePath } from '../../crds/access.ts';
 
 export type { Access, MountedKey, SourcePath } from '../../crds/access.ts';
 
-/** The version grows when a frame changes its meaning. A peer of another version is refused with a close reason. */
+/**
+ * The version grows when a frame changes its meaning. A peer of another version is refused with a
+ * close reason.
+ */
 export const PROTOCOL_VERSION = 1;
-/** The WebSocket subprotocol and path. In a pod with several sidecars, `/<container name>` follows the path. */
+/**
+ * The WebSocket subprotocol and path. In a pod with several sidecars, `/<container name>` follows
+ * the path.
+ */
 export const SUBPROTOCOL = 'fleetreload.v1';
 export const LINK_PATH = '/v1/link';
 /** The audience of the pod-bound token in `Authorization: Bearer …`. */
@@ -31,11 +38,17 @@ export const MAX_TEXT_BYTES = 256 * 1024;
 export const MAX_PROBES = 8;
 export const MAX_PROBES_LENGTH = 1024;
 export const MAX_PROBE_TIMEOUT_MS = 60_000;
-/** The reason phrase of a 503 from a replica that does not lead. The Service will point at the leader in a moment. */
+/**
+ * The reason phrase of a 503 from a replica that does not lead. The Service will point at the
+ * leader in a moment.
+ */
 export const NOT_LEADER = 'not_leader';
 /** The reason phrase of a 503 from a leader that has too many sidecars to admit. */
 export const BUSY = 'busy';
-/** The operator pings at this interval and the sidecar answers, so each side notices when the other hangs. */
+/**
+ * The operator pings at this interval and the sidecar answers, so each side notices when the other
+ * hangs.
+ */
 export const PING_MS = 30_000;
 
 /**
@@ -44,7 +57,10 @@ export const PING_MS = 30_000;
  */
 export type Epoch = readonly [transitions: number, sequence: number];
 
-/** Names one try: `<rollout>.<try>`, such as `7.1`. One (pod, revision, attempt) has at most one effect on the app. */
+/**
+ * Names one try: `<rollout>.<try>`, such as `7.1`. One (pod, revision, attempt) has at most one
+ * effect on the app.
+ */
 export type Attempt = string;
 
 /** One attempt of one pod at one revision. */
@@ -58,14 +74,19 @@ export type FileEntry = {
   readonly source: SourcePath;
   /** A key of the source; the kubelet's rules hold for it. */
   readonly key: string;
-  /** The sha256 of the bytes, in hex. It is never logged, because it would be a fingerprint of a Secret. */
+  /**
+   * The sha256 of the bytes, in hex. It is never logged, because it would be a fingerprint of a
+   * Secret.
+   */
   readonly sha256: string;
   readonly bytes: number;
   /** Such as 0o644. */
   readonly mode: number;
 };
 
-/** Tells a sidecar which revision of the config its app should run, and how to make the app reload. */
+/**
+ * Tells a sidecar which revision of the config its app should run, and how to make the app reload.
+ */
 export type Assign = {
   readonly type: 'assign';
   readonly epoch: Epoch;
@@ -74,24 +95,32 @@ export type Assign = {
   /** `contentOf(files)`. The sidecar compares revisions by this digest, not by name. */
   readonly content: string;
   readonly attempt: Attempt;
-  /** Every source of the policy. An optional source that is absent is listed too, and has no files. */
+  /**
+   * Every source of the policy. An optional source that is absent is listed too, and has no files.
+   */
   readonly sources: readonly SourcePath[];
   readonly files: readonly FileEntry[];
   /**
-   * Set when the file entries do not fit into a frame. `files` is then empty. The entries are a JSON list of this size and digest, which
-   * the sidecar fetches like a file.
+   * Set when the file entries do not fit into a frame. `files` is then empty. The entries are a
+   * JSON list of this size and digest, which the sidecar fetches like a file.
    */
   readonly list?: { readonly sha256: string; readonly bytes: number } | undefined;
-  /** The content of a small revision, in base64, by sha256. It saves the sidecar a `want`. It is never logged or written to the journal. */
+  /**
+   * The content of a small revision, in base64, by sha256. It saves the sidecar a `want`. It is
+   * never logged or written to the journal.
+   */
   readonly enclosed?: Readonly<Record<string, string>> | undefined;
   readonly handle: Handle;
   /** The timeout for firing the handle and verifying, together. */
   readonly timeoutMs: number;
-  /** The ID of the container to signal, without `containerd://`. Null if it does not run, or the handle names no container. */
+  /**
+   * The ID of the container to signal, without `containerd://`. Null if it does not run, or the
+   * handle names no container.
+   */
   readonly containerId: string | null;
   /**
-   * Whether the app's container runs, as far as the operator knows. An app that does not run needs no reload: it will start on the new
-   * files.
+   * Whether the app's container runs, as far as the operator knows. An app that does not run needs
+   * no reload: it will start on the new files.
    */
   readonly appRuns: boolean;
   /** The pod's readiness probes, if the operator wants a `Serving`. They are not journalled. */
@@ -114,7 +143,10 @@ export type Serving = { readonly type: 'serving'; readonly content: string };
 /** A sidecar refuses with this message if it does not know the handle. */
 export const TOO_OLD = 'this sidecar is too old for the handle of its policy: restart the pod';
 
-/** How the app is told to reload. `kind` is a key of the table in sidecar/handles/index.ts, and the other fields depend on it. */
+/**
+ * How the app is told to reload. `kind` is a key of the table in sidecar/handles/index.ts, and the
+ * other fields depend on it.
+ */
 export type Handle = {
   readonly kind: string;
   readonly verify: Verify | null;
@@ -129,15 +161,18 @@ export type Verify =
       readonly path: string;
       /** Such as `$.version`; null compares the whole body, trimmed. */
       readonly jsonPath: string | null;
-      /** The expected value: the trimmed content of that file, or the revision's name. With null, only `access.expect` is checked. */
+      /**
+       * The expected value: the trimmed content of that file, or the revision's name. With null,
+       * only `access.expect` is checked.
+       */
       readonly equals: { readonly source: SourcePath; readonly key: string } | 'Revision' | null;
       readonly access?: Access;
     };
 
 /**
  * Asks for the files that the sidecar lacks. Their bytes come in binary frames, in this order.
- * An assignment with a `list` gets two wants: `list`, and then indexes into `inOrder(files)`. Files that are wanted by index may share a
- * frame.
+ * An assignment with a `list` gets two wants: `list`, and then indexes into `inOrder(files)`. Files
+ * that are wanted by index may share a frame.
  */
 export type Want = {
   readonly type: 'want';
@@ -149,7 +184,8 @@ export type Want = {
 };
 
 /**
- * How sure it is that the app runs the files. To fire the handle means to tell the app to reload, for example by a signal.
+ * How sure it is that the app runs the files. To fire the handle means to tell the app to reload,
+ * for example by a signal.
  * - Delivered: the files were swapped, and the handle was fired without an error.
  * - Confirmed: `verify` passed too.
  * - Booted: the files were in place before the app started, so nothing was fired.
@@ -158,7 +194,10 @@ export type Want = {
 export const PROOFS = ['Delivered', 'Confirmed', 'Booted', 'Adopted'] as const;
 export type Proof = (typeof PROOFS)[number];
 
-/** The result of one (revision, attempt). `agoMs` comes from the sidecar's monotonic clock, so no two wall clocks are compared. */
+/**
+ * The result of one (revision, attempt). `agoMs` comes from the sidecar's monotonic clock, so no
+ * two wall clocks are compared.
+ */
 export type Outcome =
   | {
       readonly kind: 'applied';
@@ -170,7 +209,9 @@ export type Outcome =
       readonly kind: 'refused';
       readonly message: string;
       readonly agoMs: number;
-      /** Set if the pod has seen this epoch from a newer leader. The assignment was then not tried. */
+      /**
+       * Set if the pod has seen this epoch from a newer leader. The assignment was then not tried.
+       */
       readonly seen?: Epoch | undefined;
       /** A login failed, so the refusal says nothing about the revision. */
       readonly isLoginFailure?: true | undefined;
@@ -185,11 +226,14 @@ export type Ack = {
   readonly attempt: Attempt;
   readonly outcome: Outcome;
   /**
-   * The content that the app runs. After a refusal it is the last good content. Null if the return to it may have failed, or there are no
-   * files yet.
+   * The content that the app runs. After a refusal it is the last good content. Null if the return
+   * to it may have failed, or there are no files yet.
    */
   readonly running: string | null;
-  /** When the handle was fired, in ms since 1970 by the sidecar's clock, for reports only. Null if nothing was fired. */
+  /**
+   * When the handle was fired, in ms since 1970 by the sidecar's clock, for reports only. Null if
+   * nothing was fired.
+   */
   readonly firedAt: number | null;
   /** The time from firing to the proof, in ms. Null if nothing was fired. */
   readonly tookMs: number | null;
@@ -203,8 +247,8 @@ export type Hello = {
   /** The highest epoch that the sidecar has seen, from its journal. */
   readonly epoch: Epoch | null;
   /**
-   * The files that the app runs. Null if there are none yet, or if a return to the last good files failed.
-   * `revision` is null for files from the bootstrap volume.
+   * The files that the app runs. Null if there are none yet, or if a return to the last good files
+   * failed. `revision` is null for files from the bootstrap volume.
    */
   readonly running: {
     readonly content: string;
@@ -220,18 +264,30 @@ export type Hello = {
         readonly isLoginFailure?: true | undefined;
       })
     | null;
-  /** The attempt that is under way. Its ack will follow, so a new leader must not treat the pod as unassigned. */
+  /**
+   * The attempt that is under way. Its ack will follow, so a new leader must not treat the pod as
+   * unassigned.
+   */
   readonly trying: Try | null;
   /** The app's container may run: the startup probe has passed once. */
   readonly booted: boolean;
-  /** The sha256, in hex, of the last `ca` that the sidecar has stored. The operator need not send that one again. */
+  /**
+   * The sha256, in hex, of the last `ca` that the sidecar has stored. The operator need not send
+   * that one again.
+   */
   readonly trusts: string | null;
 };
 
-/** The CA that will sign the operator's next certificate travels over the open stream. PEM, one or more. */
+/**
+ * The CA that will sign the operator's next certificate travels over the open stream. PEM, one or
+ * more.
+ */
 type TrustCa = { readonly type: 'ca'; readonly pem: string };
 
-/** Makes the sidecar send a request to its app, for a gate whose login only the sidecar has. The request goes to the pod's loopback. */
+/**
+ * Makes the sidecar send a request to its app, for a gate whose login only the sidecar has. The
+ * request goes to the pod's loopback.
+ */
 export type GateQuestion = {
   readonly type: 'question';
   readonly id: number;
@@ -282,7 +338,10 @@ export function inOrder<F extends Pick<FileEntry, 'source' | 'key'>>(
   return named.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map(({ file }) => file);
 }
 
-/** sha256 over source, key and bytes of every file, in hex. Modes and the revision's name do not count. */
+/**
+ * sha256 over source, key and bytes of every file, in hex. Modes and the revision's name do not
+ * count.
+ */
 export function contentOf(files: readonly Pick<FileEntry, 'source' | 'key' | 'sha256'>[]): string {
   const lines = files.map(({ source, key, sha256 }) => `${source}/${key} ${sha256}\n`).toSorted();
   return createHash('sha256').update(lines.join('')).digest('hex');
@@ -298,5 +357,8 @@ export function compareEpochs(a: Epoch, b: Epoch): number {
   return a[0] - b[0] || a[1] - b[1];
 }
 
-/** The TLS groups of the operator. Node prefers X25519MLKEM768: each stream would keep 7 KB more, and a handshake cost a sixth more. */
+/**
+ * The TLS groups of the operator. Node prefers X25519MLKEM768: each stream would keep 7 KB more,
+ * and a handshake cost a sixth more.
+ */
 export const GROUPS = 'X25519:P-256';

@@ -37,7 +37,10 @@ export type RevisionContent = {
   readonly bytes: (file: FileEntry) => Buffer;
 };
 
-/** Up to this many files, only their total size matters. With more files, timeouts and volumes grow with the file count. */
+/**
+ * Up to this many files, only their total size matters. With more files, timeouts and volumes grow
+ * with the file count.
+ */
 export const FEW_FILES = 350;
 
 /** The kubelet's default mode for files. */
@@ -69,7 +72,10 @@ export function revisionOf(sources: readonly SourceContent[]): RevisionContent {
 
 type Named = Pick<SourceContent, 'kind' | 'name'> & { readonly digest?: string | null | undefined };
 
-/** Returns a digest of the sources' digests. Their order does not matter, so equal content gives an equal revision. */
+/**
+ * Returns a digest of the sources' digests. Their order does not matter, so equal content gives an
+ * equal revision.
+ */
 export function revisionName(sources: readonly Named[]): Revision {
   const lines = sources
     .map(({ kind, name, digest }) => `${kind}/${name} ${digest ?? '-'}\n`)
@@ -104,10 +110,16 @@ export function pathOfSource({
   return kind === 'ConfigMap' ? `configmaps/${name}` : `secrets/${name}`;
 }
 
-/** A revision up to this size is sent inside its assignment. That is cheaper than a `want` from each of ten thousand pods. */
+/**
+ * A revision up to this size is sent inside its assignment. That is cheaper than a `want` from each
+ * of ten thousand pods.
+ */
 export const ENCLOSED_BYTES = 16 * 1024;
 
-/** Returns the content of all files for `Assign.enclosed`. Returns null if it is too large, and must be sent in binary frames. */
+/**
+ * Returns the content of all files for `Assign.enclosed`. Returns null if it is too large, and must
+ * be sent in binary frames.
+ */
 export function enclosedOf(content: RevisionContent): Assign['enclosed'] | null {
   if (sizeOf(content) > ENCLOSED_BYTES) return null;
   return Object.fromEntries(
@@ -115,23 +127,28 @@ export function enclosedOf(content: RevisionContent): Assign['enclosed'] | null 
   );
 }
 
-/** Returns the key for the digests of one kind in one namespace, or for its signatures or its fingerprint. */
+/**
+ * Returns the key for the digests of one kind in one namespace, or for its signatures or its
+ * fingerprint.
+ */
 export type DigestKeys = (
   namespace: string,
   use: SourceKind | 'signature' | 'fingerprint',
 ) => Buffer;
 
 /**
- * Derives the keys from the installation's digest key. The operator shows a tenant the digest of any content.
- * With one key for all, the tenant could compare guesses with a Secret that the tenant may not read.
+ * Derives the keys from the installation's digest key. The operator shows a tenant the digest of
+ * any content. With one key for all, the tenant could compare guesses with a Secret that the tenant
+ * may not read.
  */
 export function deriveDigestKeys(digestKey: Buffer): DigestKeys {
   return (namespace, use) => createHmac('sha256', digestKey).update(`${namespace}/${use}`).digest();
 }
 
 /**
- * Returns 16 hex digits that name the content of one source. The digest is keyed, because it is shown in status and logs.
- * Without a key, anybody could test passwords against it, or search for two contents with the same digest.
+ * Returns 16 hex digits that name the content of one source. The digest is keyed, because it is
+ * shown in status and logs. Without a key, anybody could test passwords against it, or search for
+ * two contents with the same digest.
  */
 export function digestOf(files: readonly SourceFile[], key: Buffer): string {
   const hmac = createHmac('sha256', key);
@@ -142,7 +159,10 @@ export function digestOf(files: readonly SourceFile[], key: Buffer): string {
   return hmac.digest('hex').slice(0, 16);
 }
 
-/** Identifies a namespace's keys without revealing them. A restore into another namespace or installation changes the fingerprint. */
+/**
+ * Identifies a namespace's keys without revealing them. A restore into another namespace or
+ * installation changes the fingerprint.
+ */
 export function keyPrint(keys: DigestKeys, namespace: string): string {
   return createHash('sha256')
     .update('fleet-reload digest key')
@@ -153,7 +173,10 @@ export function keyPrint(keys: DigestKeys, namespace: string): string {
 
 const DIGEST_KEY_SECRET = 'fleet-reload-digest-key';
 
-/** Reads the digest key from the operator's namespace, or creates it. It is never rotated: every revision's name would change. */
+/**
+ * Reads the digest key from the operator's namespace, or creates it. It is never rotated: every
+ * revision's name would change.
+ */
 export async function digestKeyOf(
   kube: Pick<Kube, 'get' | 'create'>,
   namespace: string,
@@ -178,7 +201,10 @@ export async function digestKeyOf(
   return key;
 }
 
-/** A cache that holds its values weakly. Callers with the same key share one value, and one call of `make`. */
+/**
+ * A cache that holds its values weakly. Callers with the same key share one value, and one call of
+ * `make`.
+ */
 export type WeakCache<T extends object> = (
   key: string,
   make: () => Promise<T | Problem>,

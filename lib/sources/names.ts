@@ -9,7 +9,10 @@ import type { Memory } from '../../crds/memory.ts';
 import { type Source, type Sourced, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
 import type { Template } from '../kube/templates.ts';
 
-/** By source, such as `ConfigMap/web`: its objects, such as `ConfigMap/web-7c8d9bk4t2`. The first one is read. A source with only its own name has no entry. */
+/**
+ * By source, such as `ConfigMap/web`: its objects, such as `ConfigMap/web-7c8d9bk4t2`. The first
+ * one is read. A source with only its own name has no entry.
+ */
 export type Names = NonNullable<Memory['names']>;
 
 type PolicyWithNames = Sourced & {
@@ -26,9 +29,11 @@ const MAX_OBJECTS = 12;
 type Lineage = { readonly objects: readonly [string, ...string[]]; readonly since: number };
 
 /**
- * Follows each source to the object that the newest pod template uses. `templates`: those of the policy's workloads.
+ * Follows each source to the object that the newest pod template uses. `templates`: those of the
+ * policy's workloads.
  * 1. Each source begins with the objects that it had before.
- * 2. Each object of a newest template is traced through the older templates (its lineage), which tells its source.
+ * 2. Each object of a newest template is traced through the older templates (its lineage), which
+ *    tells its source.
  * 3. That source then has the object in use first, and the older objects after it.
  */
 export function followNames(policy: PolicyWithNames, templates: readonly Template[]): Names {

@@ -1,4 +1,7 @@
-/** Reads a policy's ConfigMaps and Secrets (its sources), and builds a revision: their content at this moment, named by its digest. */
+/**
+ * Reads a policy's ConfigMaps and Secrets (its sources), and builds a revision: their content at
+ * this moment, named by its digest.
+ */
 
 import { hash } from 'node:crypto';
 import type { Source } from '../../crds/source.ts';
@@ -187,7 +190,10 @@ export function sourceReader(
   }
 }
 
-/** The revision, or why it would be too large. The size is checked first: to digest 300,000 keys takes seconds. */
+/**
+ * The revision, or why it would be too large. The size is checked first: to digest 300,000 keys
+ * takes seconds.
+ */
 function buildRevision(
   namespace: string,
   sources: readonly Source[],
@@ -234,7 +240,10 @@ export function editorOfRevision(reading: Reading, revision: string | null): str
     : null;
 }
 
-/** Returns the field manager of the last edit, such as `kubectl-client-side-apply` or `argocd-controller`. */
+/**
+ * Returns the field manager of the last edit, such as `kubectl-client-side-apply` or
+ * `argocd-controller`.
+ */
 function changedBy(objects: SourceObjects): string | null {
   return latestEdit(objects.flatMap((object) => object?.lastEdit ?? []))?.manager ?? null;
 }

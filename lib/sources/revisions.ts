@@ -4,7 +4,8 @@
  * file also builds and recognizes these names, and those of `<source>-stable` (see stable.ts).
  *
  * A digest is an HMAC with the namespace's secret "digest key". A copy that was restored from
- * another namespace or installation therefore has a name that differs from "our own" digest of its content.
+ * another namespace or installation therefore has a name that differs from "our own" digest of its
+ * content.
  */
 
 import type { RevokedSecret } from '../../crds/memory.ts';
@@ -32,10 +33,16 @@ import {
   type VersionOf,
 } from './source-kinds.ts';
 
-/** This label is on every object that the operator stores. An object without it is never rewritten or collected. */
+/**
+ * This label is on every object that the operator stores. An object without it is never rewritten
+ * or collected.
+ */
 export const COPY_LABEL = 'fleetreload.dev/copy';
 
-/** This annotation names the source of a copy. It tells a later policy which source a pinned pod reads. */
+/**
+ * This annotation names the source of a copy. It tells a later policy which source a pinned pod
+ * reads.
+ */
 export const SOURCE_ANNOTATION = 'fleetreload.dev/source';
 
 /**
@@ -74,15 +81,24 @@ export function isRevoked(
   return kind === 'Secret' && revoked.some((it) => it.name === name && it.digest === digest);
 }
 
-/** Revisions, content-addressed: an immutable object of the source's own kind for each source and digest. */
+/**
+ * Revisions, content-addressed: an immutable object of the source's own kind for each source and
+ * digest.
+ */
 export type Revisions = ReturnType<typeof createRevisions>;
 
-/** `web-config` with digest 3f2a… is stored in `web-config-3f2a…`. A long name is cut, so that the digest fits. */
+/**
+ * `web-config` with digest 3f2a… is stored in `web-config-3f2a…`. A long name is cut, so that the
+ * digest fits.
+ */
 export function keptName(source: string, digest: string): string {
   return `${shortName(source, MAX_PREFIX_LENGTH)}-${digest}`;
 }
 
-/** The start of a name, without dashes and dots at its end. Not a regular expression: `[-.]+$` takes quadratic time. */
+/**
+ * The start of a name, without dashes and dots at its end. Not a regular expression: `[-.]+$` takes
+ * quadratic time.
+ */
 function shortName(name: string, max: number): string {
   let end = Math.min(max, name.length);
   while (name[end - 1] === '-' || name[end - 1] === '.') end -= 1;
@@ -94,7 +110,10 @@ export function stableName(source: string): string {
   return `${shortName(source, MAX_STABLE_PREFIX_LENGTH)}-stable`;
 }
 
-/** Like `stableName`, for a source that an older policy has too. Content that passed one policy's gates may have failed the other's. */
+/**
+ * Like `stableName`, for a source that an older policy has too. Content that passed one policy's
+ * gates may have failed the other's.
+ */
 export function stableNameFor(source: string, policy: string): string {
   const name = `${source}${POLICY_INFIX}${policy}`;
   if (name.length <= MAX_STABLE_PREFIX_LENGTH) return stableName(name);
@@ -116,7 +135,10 @@ function ownStablePrefix(source: string): string {
 
 const POLICY_INFIX = '-for-';
 
-/** `versionOfCopy` returns null unless the object exists and has our label. It reads the watch's cache, which may lag. */
+/**
+ * `versionOfCopy` returns null unless the object exists and has our label. It reads the watch's
+ * cache, which may lag.
+ */
 export function createRevisions(
   kube: Pick<Kube, 'get' | 'create'>,
   digestKeys: DigestKeys,
@@ -126,18 +148,30 @@ export function createRevisions(
 ) {
   /** Copies that we made a moment ago, and that the watch may not know yet. */
   const recentlyCreated = createExpiring<true>(Infinity, now);
-  /** Copies that we have deleted, and that the watch may still show. Each promise ends with its request. */
+  /**
+   * Copies that we have deleted, and that the watch may still show. Each promise ends with its
+   * request.
+   */
   const deletions = createExpiring<Promise<unknown>>(MAX_CACHE_ENTRIES, now);
   const keyFingerprint = (namespace: string) => keyPrint(digestKeys, namespace);
   /** Policies with the same sources share one loaded revision. */
   const loadShared = createWeakCache<RevisionContent>();
-  /** An immutable copy can be deleted and created again with other content. So each resourceVersion is read once. */
+  /**
+   * An immutable copy can be deleted and created again with other content. So each resourceVersion
+   * is read once.
+   */
   const checks = createExpiring<CheckedCopy>(MAX_CHECKED_COPIES, now);
 
   return {
-    /** Stores the copy of one source, or recreates it. Returns null, or a message if the copy is refused or exists with other content. */
+    /**
+     * Stores the copy of one source, or recreates it. Returns null, or a message if the copy is
+     * refused or exists with other content.
+     */
     store: storeSource,
-    /** Notes a request that deletes a copy. The next `store` of that copy waits for it, and creates the copy again. */
+    /**
+     * Notes a request that deletes a copy. The next `store` of that copy waits for it, and creates
+     * the copy again.
+     */
     noteDeletion: (
       kind: SourceKind,
       namespace: string,
@@ -147,7 +181,10 @@ export function createRevisions(
       // A request without an answer may have deleted the copy, too.
       deletions.set(`${kind}/${namespace}/${name}`, Promise.allSettled([request]), Infinity);
     },
-    /** Loads the copies and checks their digests. Returns a Problem if a copy is gone or has other content. */
+    /**
+     * Loads the copies and checks their digests. Returns a Problem if a copy is gone or has other
+     * content.
+     */
     load: (namespace: string, refs: readonly SourceRef[]): Promise<RevisionContent | Problem> =>
       loadShared(
         `${namespace} ${JSON.stringify(refs.map(({ kind, name, digest }) => [kind, name, digest]))}`,
@@ -159,18 +196,25 @@ export function createRevisions(
           return revisionOf(loaded.flatMap((it) => (it instanceof Problem ? [] : it)));
         },
       ),
-    /** Loads the copy that pods are pinned to, whichever digest key named it. The result has our own digest. Null if the copy is gone or forged. */
+    /**
+     * Loads the copy that pods are pinned to, whichever digest key named it. The result has our own
+     * digest. Null if the copy is gone or forged.
+     */
     loadPin: async (
       namespace: string,
       { kind, name, digest }: SourceRef,
     ): Promise<SourceContent | null> => {
       if (digest == null) return { kind, name, digest: null, files: [] };
       const copy = await readCopy(namespace, kind, keptName(name, digest));
-      // Only accounts that may write a policy's status can set COPY_LABEL, so a restored copy is trusted as the status is.
+      // Only accounts that may write a policy's status can set COPY_LABEL, so a restored copy is
+      // trusted as the status is.
       const isUsable = copy !== null && (copy.fault === null || copy.ownDigest !== undefined);
       return isUsable ? { kind, name, ...copy.content } : null;
     },
-    /** Returns a reference such as `ConfigMap/web-0123456789abcdef` with our own digest of the copy's content. */
+    /**
+     * Returns a reference such as `ConfigMap/web-0123456789abcdef` with our own digest of the
+     * copy's content.
+     */
     withOwnDigest: async (namespace: string, pin: string): Promise<string> => {
       const [kind, name] = pin.split('/') as [SourceKind, string];
       const version = versionOfCopy(kind, namespace, name);
@@ -178,7 +222,8 @@ export function createRevisions(
       return checked?.ownDigest === undefined ? pin : `${withoutDigest(pin)}${checked.ownDigest}`;
     },
     /**
-     * Whether the operator created the object. The label alone can be forged, so the object must also be immutable and have the right digest.
+     * Whether the operator created the object. The label alone can be forged, so the object must
+     * also be immutable and have the right digest.
      */
     isKept: (kind: SourceKind, object: SourceData): boolean => {
       const { namespace, name, labels } = object.metadata;
@@ -187,9 +232,13 @@ export function createRevisions(
         `-${digestOf(kinds[kind].filesOf(object), digestKeys(namespace, kind))}`,
       );
     },
-    /** The fingerprint of a namespace's digest key. The status stores it with the revisions' names. */
+    /**
+     * The fingerprint of a namespace's digest key. The status stores it with the revisions' names.
+     */
     keyFingerprint,
-    /** A digest that is equal in all namespaces of the fleet. No namespace has a `/` in its name. */
+    /**
+     * A digest that is equal in all namespaces of the fleet. No namespace has a `/` in its name.
+     */
     digestInFleet: (fleet: string, { kind, name, files }: SourceContent): string =>
       digestOf(files, digestKeys(`fleet/${fleet}/${name}`, kind)),
     hasOtherKey,
@@ -363,12 +412,18 @@ export function indexReferences(references: readonly string[]) {
   return {
     /** The references name the source itself. */
     isLive: ({ kind, name }: Named) => has(`${kind}/${name}`),
-    /** The references to copies of the source, such as `ConfigMap/web-0123456789abcdef`, in their order. */
+    /**
+     * The references to copies of the source, such as `ConfigMap/web-0123456789abcdef`, in their
+     * order.
+     */
     pinsOf: (source: Named) => {
       pins ??= Map.groupBy(references.filter(isPin), withoutDigest);
       return pins.get(pinPrefixOf(source)) ?? [];
     },
-    /** The references name an object that pods start on in place of the source, such as `ConfigMap/web-stable`. */
+    /**
+     * The references name an object that pods start on in place of the source, such as
+     * `ConfigMap/web-stable`.
+     */
     hasStable: ({ kind, name }: Named) => {
       stables ??= references.filter((reference) => reference.endsWith('-stable')).toSorted();
       if (stables.length === 0) return false;
@@ -378,7 +433,10 @@ export function indexReferences(references: readonly string[]) {
   };
 }
 
-/** `ConfigMap/web-`: the references to all copies of the source begin with it, and end with a digest. */
+/**
+ * `ConfigMap/web-`: the references to all copies of the source begin with it, and end with a
+ * digest.
+ */
 export function pinPrefixOf({ kind, name }: Named): string {
   return `${kind}/${withoutDigest(pinnedName(name, null))}`;
 }

@@ -1,4 +1,7 @@
-/** Caches the content of the ConfigMaps and Secrets that policies name. The watch has only their metadata, and says when to read again. */
+/**
+ * Caches the content of the ConfigMaps and Secrets that policies name. The watch has only their
+ * metadata, and says when to read again.
+ */
 
 import { CHANGE, CHANGE_MAX, URGENT } from '../../crds/names.ts';
 import { type Source, withoutHash } from '../../crds/source.ts';
@@ -35,7 +38,10 @@ export type ReadObject = {
 };
 type Edit = { readonly manager?: string | undefined; readonly time?: string | undefined };
 
-/** The memory for all sources of one namespace. Stable revisions and candidates can take as much again. */
+/**
+ * The memory for all sources of one namespace. Stable revisions and candidates can take as much
+ * again.
+ */
 export const MAX_NAMESPACE_BYTES = 64 * 1024 * 1024;
 
 type NamespaceCache = {
@@ -58,8 +64,8 @@ export function createSourceCache(
 
   return {
     /**
-     * Returns the object of each source, or null if it does not exist. `policy` is `NAMESPACE/NAME`.
-     * An object is read once for each resourceVersion, unless `isFresh` is set.
+     * Returns the object of each source, or null if it does not exist. `policy` is
+     * `NAMESPACE/NAME`. An object is read once for each resourceVersion, unless `isFresh` is set.
      */
     read: async (
       policy: string,
@@ -106,10 +112,12 @@ export function createSourceCache(
     const version = versionOf(source.kind, namespace, source.name);
     const cached = cache.objects.get(sourceKey);
     if (isFresh) return await fetchObject(namespace, cache, source);
-    // A cached object that the watch lacks is read again: it was deleted, or a fresh read was quicker than the watch.
+    // A cached object that the watch lacks is read again: it was deleted, or a fresh read was
+    // quicker than the watch.
     if (version === null && cached === undefined) return null;
     if (cached?.resourceVersion === version) return cached;
-    // Concurrent reads share one request: many policies may name the object, and a new leader reconciles them all at once.
+    // Concurrent reads share one request: many policies may name the object, and a new leader
+    // reconciles them all at once.
     const key = `${namespace}/${sourceKey} ${version}`;
     const pending =
       inFlight.get(key) ??
@@ -143,7 +151,8 @@ export function createSourceCache(
       change: cut(annotations[CHANGE] ?? '', CHANGE_MAX),
       ...readUrgentMark(name, annotations[URGENT]),
       isLeftOut,
-      // Only a Secret can be a renewal. A ConfigMap's editor must not skip windows by an annotation.
+      // Only a Secret can be a renewal. A ConfigMap's editor must not skip windows by an
+      // annotation.
       isRenewed: kind === 'Secret' && isRenewed(raw.metadata),
       labels: labelsForCopy(kind, raw.metadata.labels ?? {}, labelRules),
     };
@@ -164,7 +173,10 @@ function countReaders(
   }
 }
 
-/** Drops the objects that no policy names. It also drops those that were left out, so that they are read again. */
+/**
+ * Drops the objects that no policy names. It also drops those that were left out, so that they are
+ * read again.
+ */
 function dropUnused({ objects, readers }: NamespaceCache): void {
   for (const [sourceKey, { isLeftOut }] of objects)
     if (isLeftOut || !readers.has(sourceKey)) objects.delete(sourceKey);
@@ -176,7 +188,9 @@ export function latestEdit(edits: readonly Edit[]): Edit | null {
   return last === undefined ? null : { manager: last.manager, time: last.time };
 }
 
-/** Estimates the memory of these files. With many small values, the keys take more than the values. */
+/**
+ * Estimates the memory of these files. With many small values, the keys take more than the values.
+ */
 function bytesOf(files: readonly SourceFile[]): number {
   return Math.max(sizeOfValues(files), files.length * KEY_BYTES);
 }

@@ -1,4 +1,7 @@
-/** Converts ConfigMaps and Secrets to files and back, and tells whether people edit an object or a controller renews it. */
+/**
+ * Converts ConfigMaps and Secrets to files and back, and tells whether people edit an object or a
+ * controller renews it.
+ */
 
 import { isUtf8 } from 'node:buffer';
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
@@ -9,7 +12,10 @@ import { MAX_REVISION_FILES } from '../protocol/protocol.ts';
 import { firstLine } from '../text/one-line.ts';
 import type { SourceFile, SourceKind } from './content.ts';
 
-/** One kind of source: how its object is read, and how its content is kept in an object of the same kind. */
+/**
+ * One kind of source: how its object is read, and how its content is kept in an object of the same
+ * kind.
+ */
 type SourceObject = {
   readonly plural: 'configmaps' | 'secrets';
   readonly filesOf: (object: SourceData) => readonly SourceFile[];
@@ -24,7 +30,10 @@ export type SourceData = ApiFields<
 /** The API server lets in an object with 150,000 keys, which would take 100 MB here. */
 export const MAX_KEYS = MAX_REVISION_FILES;
 
-/** Reads at most MAX_KEYS + 1 keys. The extra key shows that the object is too large, so a part of it is never taken for the whole. */
+/**
+ * Reads at most MAX_KEYS + 1 keys. The extra key shows that the object is too large, so a part of
+ * it is never taken for the whole.
+ */
 function filesIn(
   data: Readonly<Record<string, string>>,
   encoding: 'utf8' | 'base64',
@@ -64,7 +73,10 @@ export const configMap: SourceObject = {
 export const secret: SourceObject = {
   plural: 'secrets',
   filesOf: ({ data = {} }) => filesIn(data, 'base64'),
-  /** Copies are Opaque: a type such as kubernetes.io/tls requires keys that the policy may have left out. */
+  /**
+   * Copies are Opaque: a type such as kubernetes.io/tls requires keys that the policy may have left
+   * out.
+   */
   bodyOf: (files) => ({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -78,10 +90,16 @@ export const kinds: Readonly<Record<SourceKind, SourceObject>> = {
   Secret: secret,
 };
 
-/** Returns an object's resourceVersion from the watch, which may lag. Null if there is no such object. */
+/**
+ * Returns an object's resourceVersion from the watch, which may lag. Null if there is no such
+ * object.
+ */
 export type VersionOf = (kind: SourceKind, namespace: string, name: string) => string | null;
 
-/** The path of a ConfigMap or Secret. Without a name, it is the path of all of that kind in the namespace. */
+/**
+ * The path of a ConfigMap or Secret. Without a name, it is the path of all of that kind in the
+ * namespace.
+ */
 export function sourcePath(kind: SourceKind, namespace: string, name?: string): string {
   return pathOf(
     { apiVersion: 'v1', plural: kinds[kind].plural },
@@ -89,7 +107,10 @@ export function sourcePath(kind: SourceKind, namespace: string, name?: string): 
   );
 }
 
-/** Decodes a text into a buffer with its own memory. A small buffer from `Buffer.from` keeps a shared pool of some KiB alive. */
+/**
+ * Decodes a text into a buffer with its own memory. A small buffer from `Buffer.from` keeps a
+ * shared pool of some KiB alive.
+ */
 export function ownBytes(text: string, encoding: 'utf8' | 'base64'): Buffer {
   const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text, encoding));
   return bytes.subarray(0, bytes.write(text, encoding));
@@ -107,8 +128,9 @@ type Writer = {
 };
 
 /**
- * Known writers of sources, and how their default installations mark an object. The first match counts.
- * In order: our ExternalConfigs, Sealed Secrets, cert-manager, External Secrets, Vault Secrets Operator, Secrets Store CSI driver, trust-manager.
+ * Known writers of sources, and how their default installations mark an object. The first match
+ * counts. In order: our ExternalConfigs, Sealed Secrets, cert-manager, External Secrets, Vault
+ * Secrets Operator, Secrets Store CSI driver, trust-manager.
  */
 const WRITERS: readonly Writer[] = [
   { by: 'people', owner: GROUP },
@@ -121,7 +143,10 @@ const WRITERS: readonly Writer[] = [
   { by: 'people', owner: 'trust.cert-manager.io' },
 ];
 
-/** Whether a machine renews the object, so that its old content may have expired. An object of an unknown controller counts as renewed. */
+/**
+ * Whether a machine renews the object, so that its old content may have expired. An object of an
+ * unknown controller counts as renewed.
+ */
 export function isRenewed(object: Metadata): boolean {
   const { labels = {}, annotations = {}, ownerReferences = [] } = object;
   const groups = ownerReferences.map(({ apiVersion = '' }) => apiVersion.split('/')[0]);
@@ -135,7 +160,10 @@ export function isRenewed(object: Metadata): boolean {
     : writer.by === 'machine';
 }
 
-/** Returns the editor to show to people. For a copy by an ExternalConfig, the annotations name the original editor and version. */
+/**
+ * Returns the editor to show to people. For a copy by an ExternalConfig, the annotations name the
+ * original editor and version.
+ */
 export function editorOf(manager: string, { annotations = {} }: Metadata): string {
   if (manager !== COPIER) return manager;
   const { [CHANGED_BY]: by = manager, [COPIED_VERSION]: version } = annotations;
@@ -144,7 +172,10 @@ export function editorOf(manager: string, { annotations = {} }: Metadata): strin
 
 const MAX_EDITOR_LENGTH = 253;
 
-/** With these labels a tool would take the copy for an object of its own, and prune it or load it a second time. */
+/**
+ * With these labels a tool would take the copy for an object of its own, and prune it or load it a
+ * second time.
+ */
 const TOOL_KEYS = [
   // Tools that apply and prune.
   /argo|helm|flux|kapp|k14s|applyset|kustomize|skaffold|spinnaker|cattle|objectset|werf|pulumi|tanka|timoni|jsonnet/,
@@ -153,7 +184,9 @@ const TOOL_KEYS = [
   /grafana|dashboard|datasource|prometheus|thanos|loki|alert|rule|jenkins|spring|openpolicyagent|istio|kyverno|konghq|tekton|strimzi/,
   /cert-manager|external-secrets|hashicorp|bitnami|replicat|reflect|fleetreload\.dev|\.(x-)?k8s\.io\/|(?<!app)\.kubernetes\.io\//,
 ];
-/** A label with such a value is a switch that some tool selects by, or it names a tool as the owner. */
+/**
+ * A label with such a value is a switch that some tool selects by, or it names a tool as the owner.
+ */
 const TOOL_VALUES = /^(|1|true|yes|on|enabled|helm|argocd)$/i;
 const MAX_LABELS = 32;
 
@@ -185,7 +218,10 @@ export function addedLabels(rules: readonly string[]): Labels {
   );
 }
 
-/** The labels that a stored copy passes on to the next one. A restore may have added some that a new Secret must not have. */
+/**
+ * The labels that a stored copy passes on to the next one. A restore may have added some that a new
+ * Secret must not have.
+ */
 export function labelsFromCopy(kind: SourceKind, copy: Labels, rules: readonly string[]): Labels {
   return kind === 'Secret' ? labelsForCopy(kind, copy, rules) : copy;
 }

@@ -1,6 +1,7 @@
 /**
- * Writes and reads the objects `<source>-stable`. Each is a copy of a ConfigMap or Secret with the last content that passed all waves.
- * Sidecars start on these objects while the operator does not answer. A policy that has lost its status finds its stable revision there.
+ * Writes and reads the objects `<source>-stable`. Each is a copy of a ConfigMap or Secret with the
+ * last content that passed all waves. Sidecars start on these objects while the operator does not
+ * answer. A policy that has lost its status finds its stable revision there.
  */
 
 import type { Source } from '../../crds/source.ts';
@@ -40,8 +41,9 @@ import { formatRecord, type LiveHold, parseRecord, RECORD_ANNOTATION } from './s
 /**
  * This annotation has an HMAC of the policy's name and the content of all its sources. It reveals a
  * set of objects that was only partly written, or was edited. Objects that were restored from
- * another namespace or installation have another HMAC key, and are accepted unchecked. So forgery is prevented
- * not by the signature, but by the admission rule that restricts who may set COPY_LABEL.
+ * another namespace or installation have another HMAC key, and are accepted unchecked. So forgery
+ * is prevented not by the signature, but by the admission rule that restricts who may set
+ * COPY_LABEL.
  */
 const SIGNATURE_ANNOTATION = 'fleetreload.dev/signature';
 /** The source does not exist. An empty object takes the name, so that nobody else can make it. */
@@ -49,7 +51,9 @@ const ABSENT_ANNOTATION = 'fleetreload.dev/absent';
 
 export type Stables = ReturnType<typeof createStables>;
 
-/** One revision that the operator wrote for pods to start on, and the policy for which it wrote it. */
+/**
+ * One revision that the operator wrote for pods to start on, and the policy for which it wrote it.
+ */
 export type StoredStable = {
   readonly policy: string;
   readonly content: RevisionContent;
@@ -73,11 +77,19 @@ type LiveContent = {
 export type StableOwner = {
   readonly namespace: string;
   readonly policy: string;
-  /** Whether an older policy has the source too. That policy owns `<source>-stable`, and this one gets `<source>-for-<policy>-stable`. */
+  /**
+   * Whether an older policy has the source too. That policy owns `<source>-stable`, and this one
+   * gets `<source>-for-<policy>-stable`.
+   */
   readonly isSecondOn: (source: Pick<SourceContent, 'kind' | 'name'>) => boolean;
-  /** Whether the policy of that name was deleted. The owner may then be the same policy under a new name. */
+  /**
+   * Whether the policy of that name was deleted. The owner may then be the same policy under a new
+   * name.
+   */
   readonly isGone?: (policy: string) => boolean;
-  /** The policy needs no new objects. Those that exist are kept up to date until they are collected. */
+  /**
+   * The policy needs no new objects. Those that exist are kept up to date until they are collected.
+   */
   readonly updatesOnly?: boolean;
 };
 
@@ -102,7 +114,9 @@ type Storage = {
   readonly labelRules: readonly string[];
 };
 
-/** Remembers what was written and read for each policy, so that unchanged objects cost no request. */
+/**
+ * Remembers what was written and read for each policy, so that unchanged objects cost no request.
+ */
 export function createStables(
   kube: Storage['kube'],
   digestKeys: DigestKeys,
@@ -112,12 +126,18 @@ export function createStables(
   const storage = { kube, digestKeys, labelRules };
   /** By the policy's key. */
   const lastReads = new Map<string, CachedRead>();
-  /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
+  /**
+   * By the policy's key, then by kind and name: the resourceVersion of each object that we wrote,
+   * or found as we would write it.
+   */
   const writtenVersions = new Map<string, Map<string, string>>();
 
   return { isStableWritten, writeStable, loadStable, forgetStable };
 
-  /** Whether all stable objects exist and are unchanged since we wrote them, as far as the watch knows. */
+  /**
+   * Whether all stable objects exist and are unchanged since we wrote them, as far as the watch
+   * knows.
+   */
   function isStableWritten(owner: StableOwner, { sources }: RevisionContent): boolean {
     const isUnchanged = (kind: SourceKind, name: string) => {
       const watched = versionOf(kind, owner.namespace, name);
@@ -179,7 +199,10 @@ export function createStables(
     return problem;
   }
 
-  /** Returns null if a required source has no stable object, or if the objects belong to another policy or to different revisions. */
+  /**
+   * Returns null if a required source has no stable object, or if the objects belong to another
+   * policy or to different revisions.
+   */
   async function loadStable(
     owner: StableOwner,
     sources: readonly Source[],
@@ -282,7 +305,10 @@ function hasContent(
   return digestOf(kinds[kind].filesOf(object), key) === digestOf(files, key);
 }
 
-/** Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first object that is not part of the same revision. */
+/**
+ * Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first
+ * object that is not part of the same revision.
+ */
 async function readStables(
   storage: Storage,
   namespace: string,

@@ -1,8 +1,9 @@
 /** Shortens text. This file imports nothing, so that the planner and the sidecar can use it. */
 
 /**
- * Returns a copy of the text, or of as much as fits into `max` with … at its end. Never cuts through an emoji: half of one is not valid UTF-8.
- * `sizeOf` gives the unit of `max`. The default is UTF-16 code units.
+ * Returns a copy of the text, or of as much as fits into `max` with … at its end. Never cuts
+ * through an emoji: half of one is not valid UTF-8. `sizeOf` gives the unit of `max`. The default
+ * is UTF-16 code units.
  */
 export function cut(text: string, max: number, sizeOf = (part: string) => part.length): string {
   if (sizeOf(text) <= max) return copyOf(text);

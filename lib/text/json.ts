@@ -43,7 +43,10 @@ export function describeIssues({ issues }: z.ZodError, prefix = ''): string {
   return issues.map(({ path, message }) => `${prefix}${path.join('.')}: ${message}`).join('; ');
 }
 
-/** Returns a string as it is, and any other value as JSON. Null if the value is nested too deeply for JSON.stringify. */
+/**
+ * Returns a string as it is, and any other value as JSON. Null if the value is nested too deeply
+ * for JSON.stringify.
+ */
 export function toText(value: unknown): string | null {
   try {
     return typeof value === 'string' ? value : JSON.stringify(value);
@@ -52,7 +55,10 @@ export function toText(value: unknown): string | null {
   }
 }
 
-/** Returns the value at a simple JSONPath, such as `$.a.b[0]['c']`, or undefined. Throws if the path has any other syntax. */
+/**
+ * Returns the value at a simple JSONPath, such as `$.a.b[0]['c']`, or undefined. Throws if the path
+ * has any other syntax.
+ */
 export function atPath(value: unknown, path: string): unknown {
   return parsePath(path).reduce<unknown>(
     (at, key) => (isObject(at) && Object.hasOwn(at, key) ? at[key] : undefined),

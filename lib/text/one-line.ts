@@ -1,10 +1,16 @@
-/** Makes text from apps, servers and users safe for a log, a status or a terminal, and decides whether such text may be quoted at all. */
+/**
+ * Makes text from apps, servers and users safe for a log, a status or a terminal, and decides
+ * whether such text may be quoted at all.
+ */
 
 import type { z } from 'zod';
 import type { Sources } from '../../crds/source.ts';
 import { copyOf, cut } from './cut.ts';
 
-/** Returns the first line of untrusted text, escaped and cut to `max` characters. It is safe in a log, a status and a terminal. */
+/**
+ * Returns the first line of untrusted text, escaped and cut to `max` characters. It is safe in a
+ * log, a status and a terminal.
+ */
 export function firstLine(text: string, max: number): string {
   // Cut first: escaping never shortens a text, and the input may have a megabyte.
   const line = text
@@ -14,14 +20,17 @@ export function firstLine(text: string, max: number): string {
   return cut(escaped(line.split(/\r?\n/, 1)[0] ?? ''), max);
 }
 
-/** Joins untrusted text into one line. Control characters become spaces. So do noncharacters, such as U+FFFF, which SQS refuses. */
+/**
+ * Joins untrusted text into one line. Control characters become spaces. So do noncharacters, such
+ * as U+FFFF, which SQS refuses.
+ */
 export function oneLine(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{NChar}]+/gu, ' ').trim();
 }
 
 /**
- * Escapes untrusted text, as `\u{1b}`: control characters, direction marks, noncharacters and halves of emoji.
- * The result cannot break a log line or control a terminal.
+ * Escapes untrusted text, as `\u{1b}`: control characters, direction marks, noncharacters and
+ * halves of emoji. The result cannot break a log line or control a terminal.
  */
 export function escaped(text: string): string {
   return text.replace(
@@ -37,7 +46,10 @@ export function escapedStart(text: string, max: number): string {
 
 const MAX_REASON_LENGTH = 120;
 
-/** Returns the code of a network error, such as `ECONNREFUSED`. For other errors it returns the first line of the message. */
+/**
+ * Returns the code of a network error, such as `ECONNREFUSED`. For other errors it returns the
+ * first line of the message.
+ */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return firstLine(String(error), MAX_REASON_LENGTH);
   const { code } = error as { code?: unknown };
@@ -60,9 +72,10 @@ type Quoted = {
 };
 
 /**
- * Whether output of the policy's apps and tests may be quoted in status, Events, logs, metrics and the CLI.
- * An app may print a Secret, whole or in pieces, and no filter finds every piece. So nothing is quoted if a source is a Secret.
- * The sources of stable and the candidate count too: a Secret may have been removed from spec.sources.
+ * Whether output of the policy's apps and tests may be quoted in status, Events, logs, metrics and
+ * the CLI. An app may print a Secret, whole or in pieces, and no filter finds every piece. So
+ * nothing is quoted if a source is a Secret. The sources of stable and the candidate count too: a
+ * Secret may have been removed from spec.sources.
  */
 export function mayQuote({ spec, status }: Quoted): boolean {
   if (spec.sources.some(({ secret }) => secret !== undefined)) return false;
@@ -76,16 +89,17 @@ const BODY_AFTER_STATUS = /( answered \d{3}): .*$/s;
 const QUOTED_ANSWER = /( answered (?:in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs;
 
 /**
- * Removes the app's own words from a sidecar's message: `POST 127.0.0.1:80/reload answered 500: bad password x` ends at the 500.
- * A sidecar quotes the app unless a source is a Secret. It does not know about the pod's other Secrets.
+ * Removes the app's own words from a sidecar's message:
+ * `POST 127.0.0.1:80/reload answered 500: bad password x` ends at the 500. A sidecar quotes the app
+ * unless a source is a Secret. It does not know about the pod's other Secrets.
  */
 export function withoutQuotes(message: string): string {
   return message.replace(BODY_AFTER_STATUS, '$1').replace(QUOTED_ANSWER, '$1…');
 }
 
 /**
- * Like `firstLine`, for the output of an app. A first line that ends with a colon, such as `yaml: unmarshal errors:`, is joined with the
- * next line.
+ * Like `firstLine`, for the output of an app. A first line that ends with a colon, such as
+ * `yaml: unmarshal errors:`, is joined with the next line.
  */
 export function summaryLine(text: string, limit = 200): string {
   const [first = '', next = ''] = text.trim().split(/\r?\n/, 2);
@@ -102,7 +116,10 @@ export function seconds(ms: number): string {
   return `${Math.max(0, Math.round(ms / 100) / 10)}s`;
 }
 
-/** Returns an error's message as one line. Unlike `reasonOf`, it keeps the text after a code: `ENOSPC: no space left on device, …`. */
+/**
+ * Returns an error's message as one line. Unlike `reasonOf`, it keeps the text after a code:
+ * `ENOSPC: no space left on device, …`.
+ */
 export function errorSummary(error: unknown): string {
   return summaryLine(error instanceof Error ? error.message : String(error));
 }

@@ -3,7 +3,9 @@
  * of its result, as `T | Problem`. It is never thrown: only an outage is an error.
  */
 export class Problem {
-  /** Without this, the compiler would accept any object with a message, and `instanceof` would not. */
+  /**
+   * Without this, the compiler would accept any object with a message, and `instanceof` would not.
+   */
   declare private readonly brand: never;
   /** What is wrong, in words for the user. */
   readonly message: string;

@@ -46,7 +46,10 @@ export type ActContext = Pick<
   readonly traces: Pick<Traces, 'add'> | null;
   readonly cache: ActCache;
   readonly lead: ReportContext['lead'] & {
-    /** Raises the Lease's transitions above `epoch`. This is needed after the Lease was deleted, or restored from a backup. */
+    /**
+     * Raises the Lease's transitions above `epoch`. This is needed after the Lease was deleted, or
+     * restored from a backup.
+     */
     readonly raiseAbove: (epoch: number) => Promise<void>;
   };
 };

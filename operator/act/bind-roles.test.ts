@@ -6,7 +6,9 @@ import { createRoleBinder } from './bind-roles.ts';
 
 const COPY = { metadata: { name: 'db-1111111111111111', uid: 'u' } };
 
-/** Runs the binder until its first log line. The namespace has just got the label, or just lost it. */
+/**
+ * Runs the binder until its first log line. The namespace has just got the label, or just lost it.
+ */
 async function bind(t: TestContext, isLabelled: boolean, pods: readonly object[] = []) {
   const labels: object[] = [];
   const removed: string[] = [];

@@ -100,7 +100,10 @@ export function createDetached(context: DetachedContext, time?: Time) {
   return { touch, stop: queue.stop };
 }
 
-/** Gives the pod a controller if it has none. Otherwise deletes or reattaches it, unless a policy will do that. */
+/**
+ * Gives the pod a controller if it has none. Otherwise deletes or reattaches it, unless a policy
+ * will do that.
+ */
 async function settleDetached(pod: Pod, context: DetachedContext): Promise<void> {
   const ownerUid = adopterUid(pod, context);
   if (ownerUid !== undefined) {

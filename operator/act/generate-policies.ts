@@ -24,7 +24,10 @@ import type { ActContext } from './act-context.ts';
 
 type GeneratorContext = ProtectionContext & Pick<ActContext, 'kube' | 'isOff' | 'lead' | 'log'>;
 
-/** The pause after a run, for each workload of the namespace. Many changes in a large namespace then share one run. */
+/**
+ * The pause after a run, for each workload of the namespace. Many changes in a large namespace then
+ * share one run.
+ */
 const REST_MS_PER_WORKLOAD = 0.2;
 
 /** Returns the queue of namespaces. It begins with all that have a workload or a policy. */

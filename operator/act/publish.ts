@@ -1,4 +1,7 @@
-/** Sends each pod's sidecar its assignment: the revision to run, and the handle that says how to reload the app. */
+/**
+ * Sends each pod's sidecar its assignment: the revision to run, and the handle that says how to
+ * reload the app.
+ */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -20,7 +23,10 @@ import {
 import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
 
-/** Publishing yields to the event loop after this many bytes. Until it yields, the written bytes stay in memory about three times over. */
+/**
+ * Publishing yields to the event loop after this many bytes. Until it yields, the written bytes
+ * stay in memory about three times over.
+ */
 const MAX_BYTES_BEFORE_YIELD = 1024 * 1024;
 /** The approximate size of an assignment without its files. */
 const ASSIGNMENT_BYTES = 1024;
@@ -32,7 +38,8 @@ export async function publish(
   { link, lead, podOf }: Pick<ActContext, 'link' | 'lead' | 'podOf'>,
 ): Promise<void> {
   const { spec } = policy;
-  // A disconnected pod must not get an old assignment when it returns. The next reconcile decides its revision.
+  // A disconnected pod must not get an old assignment when it returns. The next reconcile decides
+  // its revision.
   const disconnected = uidsOf(situation.pods.filter((pod) => pod.link.kind !== 'connected'));
   const toSend = assignments.filter(({ uid }) => addresses.has(uid) && !disconnected.has(uid));
   // A pod has at most one assignment, so equal counts mean that no sidecar is left over.
@@ -48,7 +55,8 @@ export async function publish(
   const sourcesIn = (content: RevisionContent) => [
     ...new Set([...policySources, ...content.sources.map(pathOfSource)]),
   ];
-  // Small files travel inside the assignment, but only the candidate's. A pod that goes back to stable has those files on its disk.
+  // Small files travel inside the assignment, but only the candidate's. A pod that goes back to
+  // stable has those files on its disk.
   const enclosedIn = (content: RevisionContent) =>
     content.name === progress.candidate ? (enclosedOf(content) ?? undefined) : undefined;
   // This is computed once for each revision, because there may be thousands of pods.
@@ -111,14 +119,20 @@ function uidsOf(pods: readonly { readonly uid: string }[]): ReadonlySet<string> 
   return new Set(pods.map(({ uid }) => uid));
 }
 
-/** The pod still exists and has the same labels. A pod that has left the policy since it was observed must get no assignment. */
+/**
+ * The pod still exists and has the same labels. A pod that has left the policy since it was
+ * observed must get no assignment.
+ */
 function isUnchanged({ uid, labels }: Pod, current: Pod | undefined): boolean {
   return (
     current?.uid === uid && (current.labels === labels || isDeepStrictEqual(current.labels, labels))
   );
 }
 
-/** Finds the container that the handle names. Without a name, `appRuns` is true if any app container runs. */
+/**
+ * Finds the container that the handle names. Without a name, `appRuns` is true if any app container
+ * runs.
+ */
 export function appOf(
   { containers, nativeSidecars = [] }: Pod,
   name: string | undefined,
@@ -127,7 +141,8 @@ export function appOf(
     return { containerId: null, appRuns: containers.some(({ id }) => id !== null) };
   const isMatch = (container: Container) => container.name === name;
   const found = containers.find(isMatch) ?? nativeSidecars.find(isMatch);
-  // An unknown container name is a mistake in the policy. It must not look like an app that has yet to start.
+  // An unknown container name is a mistake in the policy. It must not look like an app that has yet
+  // to start.
   return { containerId: found?.id ?? null, appRuns: found === undefined || found.id !== null };
 }
 

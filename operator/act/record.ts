@@ -1,4 +1,7 @@
-/** Writes the result of a reconcile to the policy's status. The status is the operator's only memory, so this comes before any action. */
+/**
+ * Writes the result of a reconcile to the policy's status. The status is the operator's only
+ * memory, so this comes before any action.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { MESSAGE_MAX } from '../../crds/kind.ts';
@@ -59,8 +62,9 @@ const POD_SPECS_MAX = 50;
 const STABLE_KEYS_MAX = 200;
 
 /**
- * Writes the plan's progress to the status, if it changed. Throws a KubeError if the spec or the status changed since it was read. The reconcile then ends, and
- * nothing is published. Returns null if the policy is gone.
+ * Writes the plan's progress to the status, if it changed. Throws a KubeError if the spec or the
+ * status changed since it was read. The reconcile then ends, and nothing is published. Returns null
+ * if the policy is gone.
  */
 export async function record(
   observed: Observed,
@@ -111,7 +115,8 @@ export async function record(
   };
   const status = buildStatus(facts, before);
   const { changesAt } = publicStatus;
-  // A change of counts alone is written at most every 10 s. The comparison is by value: the API server reorders keys.
+  // A change of counts alone is written at most every 10 s. The comparison is by value: the API
+  // server reorders keys.
   if (isDeepStrictEqual(urgentFields(before), urgentFields(status))) {
     if (isDeepStrictEqual(throttledFields(before), throttledFields(status)))
       return { policy, status, requeueAt: changesAt };
@@ -198,8 +203,9 @@ async function writeStatus(
 }
 
 /**
- * The fields that the patch tests, to detect a concurrent write. A test of resourceVersion would let frequent annotation writes block every status write. A test
- * of the whole status would fail on fields that another operator version wrote.
+ * The fields that the patch tests, to detect a concurrent write. A test of resourceVersion would
+ * let frequent annotation writes block every status write. A test of the whole status would fail on
+ * fields that another operator version wrote.
  */
 function statusPreconditions(
   status: ReloadPolicyStatus | undefined,
@@ -215,7 +221,8 @@ function statusPreconditions(
     rollout,
     wave,
   } = status;
-  // The API server compares JSON as text, and escapes some characters only in its own copy. A test of such a message would never hold.
+  // The API server compares JSON as text, and escapes some characters only in its own copy. A test
+  // of such a message would never hold.
   const mayBeEscaped = /[^ -~]|[<>&]/.test(message ?? '');
   const testedFields = {
     observedGeneration,
@@ -239,7 +246,10 @@ function statusPreconditions(
   );
 }
 
-/** Collects what the status says beside the rollout: which pods serve, which of them the policy protects, and why not the others. */
+/**
+ * Collects what the status says beside the rollout: which pods serve, which of them the policy
+ * protects, and why not the others.
+ */
 function collectStatusInput(observed: Observed, context: ActContext): StatusInput {
   const { sees, policies, gates } = context;
   const { policy, situation, selected, addresses, references, restless } = observed;
@@ -335,7 +345,10 @@ function throttledFields(status: ReloadPolicyStatus = {}) {
   return [pods, failedPods, conditions, gateResults, memory?.progress?.['edits']];
 }
 
-/** The status without the fields that cause no write by themselves: counts, measurements, the epoch, and the time of the last progress. */
+/**
+ * The status without the fields that cause no write by themselves: counts, measurements, the epoch,
+ * and the time of the last progress.
+ */
 function urgentFields(status: ReloadPolicyStatus | undefined) {
   const { pods: _pods, failedPods: _failedPods, message: _message, ...uncounted } = status ?? {};
   const {

@@ -12,7 +12,10 @@ const OVERDUE_RETRY_MS: Millis = 5_000;
 /** Further workloads of one policy are held only while its reconciles succeed. */
 const HOLDS_MAX = 500;
 
-/** `unmoved` has the workloads for which the last plan could not be carried out. Their leases run on. */
+/**
+ * `unmoved` has the workloads for which the last plan could not be carried out. Their leases run
+ * on.
+ */
 export function renewHolds(
   { policy, templates, situation: { now } }: Pick<Observed, 'policy' | 'templates' | 'situation'>,
   held: Plan['heldTemplates'] = [],

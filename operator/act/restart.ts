@@ -1,6 +1,7 @@
 /**
- * Replaces pods so that they start with new config. A pod is deleted, evicted, or "detached": it is taken out of its ReplicaSet, serves until its
- * successor is Ready, and is deleted then, as in a rolling update.
+ * Replaces pods so that they start with new config. A pod is deleted, evicted, or "detached": it is
+ * taken out of its ReplicaSet, serves until its successor is Ready, and is deleted then, as in a
+ * rolling update.
  */
 
 import { withoutRenewed } from '../../lib/inject/pin.ts';
@@ -23,7 +24,10 @@ export type RestartContext = Pick<
   'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache' | 'workloadOf' | 'templatesOf' | 'isLabelled'
 >;
 
-/** A new leader normally sees the previous leader's changes within milliseconds. New pods wait at most this long for that. */
+/**
+ * A new leader normally sees the previous leader's changes within milliseconds. New pods wait at
+ * most this long for that.
+ */
 const CATCH_UP_MS: Millis = 1_000;
 
 function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situation']): boolean {
@@ -43,7 +47,10 @@ function isAboutToChange(
   return candidate !== null && isCatchingUp(situation);
 }
 
-/** Tells the webhook which revisions new pods start with, and how many of them may start on the candidate (the slots). */
+/**
+ * Tells the webhook which revisions new pods start with, and how many of them may start on the
+ * candidate (the slots).
+ */
 function offerSlots(
   observed: Observed,
   { progress, isRenewalStopped }: Pick<Plan, 'progress' | 'isRenewalStopped'>,
@@ -77,7 +84,10 @@ function offerSlots(
   });
 }
 
-/** Offers the slots, and then replaces pods. Running it twice has no further effect. Returns when to retry if a pod could not be replaced, or null. */
+/**
+ * Offers the slots, and then replaces pods. Running it twice has no further effect. Returns when to
+ * retry if a pod could not be replaced, or null.
+ */
 export async function restart(
   observed: Observed,
   planned: Pick<Plan, 'progress' | 'isRenewalStopped'>,
@@ -195,7 +205,9 @@ function guardAgainstAdoption(
   return uid === undefined ? null : asController(owner, uid);
 }
 
-/** The entries of a strategic merge patch that remove these owner references, and keep all others. */
+/**
+ * The entries of a strategic merge patch that remove these owner references, and keep all others.
+ */
 function dropOwners(...uids: readonly (string | undefined)[]): readonly object[] {
   return [...new Set(uids)].flatMap((uid) => (uid === undefined ? [] : { $patch: 'delete', uid }));
 }
@@ -282,12 +294,18 @@ async function evictPod(
   await kube.create(pathOf(PODS, { namespace, name, subresource: 'eviction' }), body, options);
 }
 
-/** `not yet`: the pod is gone, another one has its name, or a PodDisruptionBudget forbids it now. `refused`: a person has to fix something. */
+/**
+ * `not yet`: the pod is gone, another one has its name, or a PodDisruptionBudget forbids it now.
+ * `refused`: a person has to fix something.
+ */
 type OperationResult =
   | { readonly kind: 'done' | 'not yet' }
   | { readonly kind: 'refused'; readonly message: string };
 
-/** Runs one operation on a pod, and logs the result. A refusal is returned, so that other pods are still replaced. Throws if the API server does not answer. */
+/**
+ * Runs one operation on a pod, and logs the result. A refusal is returned, so that other pods are
+ * still replaced. Throws if the API server does not answer.
+ */
 export async function tryTo(
   what: string,
   { namespace, name }: Pod,
@@ -308,7 +326,10 @@ export async function tryTo(
   }
 }
 
-/** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
+/**
+ * Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then
+ * deletes one pod, and prefers one that is not Ready.
+ */
 export async function returnToReplicaSet(
   { namespace, name, uid, owner, templateHash, controllerUid, hasUsersSafeToEvict }: Pod,
   { kube, workloadOf }: Pick<ActContext, 'kube' | 'workloadOf'>,

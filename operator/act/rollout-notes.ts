@@ -1,4 +1,6 @@
-/** Collects what the messages say about the last rollout: what it changes, and which probe failed. */
+/**
+ * Collects what the messages say about the last rollout: what it changes, and which probe failed.
+ */
 
 import type { FailedProbe } from '../../lib/kube/failed-probe.ts';
 import type { Millis, Progress } from '../../lib/model/situation.ts';
@@ -12,7 +14,9 @@ export type ProbeLookup = {
   probe: FailedProbe | null;
 };
 
-/** The notes stay in the status until the next rollout, because the candidate's content does not. */
+/**
+ * The notes stay in the status until the next rollout, because the candidate's content does not.
+ */
 export function collectNotes(
   { policy: { status }, contents }: Observed,
   progress: Progress,

@@ -2,7 +2,8 @@
  * Shields the old pods of a StatefulSet or DaemonSet whose newest template has failed.
  * The shield is an annotation. The controller can delete an annotated pod only if our webhook
  * allows it, so the pod survives while the webhook is down. The annotation's value is the
- * workload's generation. After a later change, the webhook compares the template with the stored hold.
+ * workload's generation. After a later change, the webhook compares the template with the stored
+ * hold.
  */
 
 import { PODS, pathOf } from '../../lib/kube/client.ts';

@@ -25,9 +25,9 @@ type SweepContext = Pick<
 >;
 
 /**
- * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, or the webhook is down.
- * While the leader is down or failing, webhook/end-bounds.ts does that.
- * This sweep reads only the watches' caches.
+ * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, or the
+ * webhook is down. While the leader is down or failing, webhook/end-bounds.ts does that. This sweep
+ * reads only the watches' caches.
  */
 export function sweepBounds(
   allTemplates: () => readonly Template[],
@@ -87,7 +87,10 @@ export function sweepBounds(
     }
   }
 
-  /** While the webhook is down or switched off, a Deployment whose rollout is moving loses its bounds. */
+  /**
+   * While the webhook is down or switched off, a Deployment whose rollout is moving loses its
+   * bounds.
+   */
   function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
     if (!isWebhookAway(webhook.state()) && !context.isOff(policy.metadata.namespace)) return true;
     const isRefused = sets.some(({ bound }) => bound?.role === 'refused');

@@ -32,7 +32,10 @@ test('a failed write does not keep other controllers from waking', async () => {
   assert.deepEqual(await wakeAt(OUTAGE_AFTER_MS, 'db-2'), ['web-2']);
 });
 
-/** The policy's reconciles fail from time 0. `wakeAt` runs one round, and returns the annotated pods. */
+/**
+ * The policy's reconciles fail from time 0. `wakeAt` runs one round, and returns the annotated
+ * pods.
+ */
 async function refuseDeletes() {
   let now = 0;
   const unfinishedSince = new Map([[uid, 0]]);

@@ -1,6 +1,7 @@
 /**
- * Writes the sizes of a Deployment's ReplicaSets, and labels each with a bound on its size. The webhook
- * enforces the bound, so that a new template reaches no more pods than the open wave allows.
+ * Writes the sizes of a Deployment's ReplicaSets, and labels each with a bound on its size. The
+ * webhook enforces the bound, so that a new template reaches no more pods than the open wave
+ * allows.
  */
 
 import jsonPatch from 'fast-json-patch';
@@ -66,11 +67,15 @@ export async function writeSets(
   return stopped;
 }
 
-/** The patch fails if the set is not as the planner saw it. A resourceVersion would also fail after each change of the set's status. */
+/**
+ * The patch fails if the set is not as the planner saw it. A resourceVersion would also fail after
+ * each change of the set's status.
+ */
 function setPatch(set: Template, { bound, size }: SetChange, { wanted, surge }: Workload): object {
   const label = `/metadata/labels/${jsonPatch.escapePathComponent(BOUND_LABEL)}`;
   const annotation = (key: string) => `/metadata/annotations/${jsonPatch.escapePathComponent(key)}`;
-  // With old annotations, the controller treats every sync as a scaling event, and never rolls out a later template.
+  // With old annotations, the controller treats every sync as a scaling event, and never rolls out
+  // a later template.
   const sizing = [
     { op: 'add', path: '/spec/replicas', value: size },
     { op: 'add', path: annotation(SET_ANNOTATIONS.desired), value: `${wanted}` },

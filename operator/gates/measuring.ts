@@ -1,6 +1,7 @@
 /**
- * A gate is a health check (an HTTP request, a metrics query or a Job) that must pass before a rollout opens its next wave. The bake is
- * the time after a wave in which the gates are measured. This file runs those measurements in the background.
+ * A gate is a health check (an HTTP request, a metrics query or a Job) that must pass before a
+ * rollout opens its next wave. The bake is the time after a wave in which the gates are measured.
+ * This file runs those measurements in the background.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -40,7 +41,10 @@ type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod' | 'countersOf'
  * because a measurement of unresponsive pods can take a minute, and would block other namespaces.
  */
 const MEASUREMENTS = { perNamespace: 16, total: Infinity };
-/** The most HTTP requests in flight. Pods that never answer can block only the share of their namespace. */
+/**
+ * The most HTTP requests in flight. Pods that never answer can block only the share of their
+ * namespace.
+ */
 const REQUESTS = { perNamespace: 32, total: 128 };
 /**
  * The size limit for an object from which a gate reads credentials or a CA, in bytes as
@@ -48,7 +52,10 @@ const REQUESTS = { perNamespace: 32, total: 128 };
  */
 const MAX_OBJECT_SIZE = 2 << 20;
 
-/** Runs the measurements of gates for one leadership. Only plan/ judges them. The next leader measures from the start. */
+/**
+ * Runs the measurements of gates for one leadership. Only plan/ judges them. The next leader
+ * measures from the start.
+ */
 export function createGates(options: GatesOptions) {
   const ask = createHttpClient(options.clock, isAllowedAddress, REQUESTS.total);
   const [measurements, requests] = [createLimiter(MEASUREMENTS), createLimiter(REQUESTS)];
@@ -134,7 +141,10 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
   let isStopped = false;
 
   return {
-    /** Sets the bake to measure. The same bake continues, and another bake or null ends it. Each reconcile calls this. */
+    /**
+     * Sets the bake to measure. The same bake continues, and another bake or null ends it. Each
+     * reconcile calls this.
+     */
     keep: (policy: ReloadPolicy, measure: Measure | null): void => {
       const { uid } = policy.metadata;
       const before = byUid.get(uid);
@@ -153,7 +163,10 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       measuring.spec = spec;
       syncGates(measuring, gatesOf(policy.spec.gates, policy.metadata.namespace, uid));
     },
-    /** The measurements so far. Null if nothing is measured for the policy, or if its gates were edited since. */
+    /**
+     * The measurements so far. Null if nothing is measured for the policy, or if its gates were
+     * edited since.
+     */
     measured: ({ metadata, spec }: ReloadPolicy): Measured | null => {
       const measuring = byUid.get(metadata.uid);
       if (measuring?.spec !== JSON.stringify(spec.gates)) return null;
@@ -228,7 +241,10 @@ const MAX_MEASUREMENTS = 10;
 /** The least pause after a measurement with an unknown result. */
 const MIN_PAUSE_AFTER_UNKNOWN_MS = 10_000;
 
-/** Measures at the gate's interval until `end`, or until its Job has ended. Rounds never overlap. An error counts as `unknown`. */
+/**
+ * Measures at the gate's interval until `end`, or until its Job has ended. Rounds never overlap. An
+ * error counts as `unknown`.
+ */
 function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: () => void) {
   const abortController = new AbortController();
   let measurements: readonly Measurement[] = [];
@@ -258,7 +274,8 @@ function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: (
       if (abortController.signal.aborted) return;
       const measurement = { ...outcome, at: clock.now() };
       const isStillRunning = isRunning(measurement) && isRunning(measurements.at(-1));
-      // Polls of a Job that still runs replace each other, so that they do not push out earlier results.
+      // Polls of a Job that still runs replace each other, so that they do not push out earlier
+      // results.
       const earlier = isStillRunning ? measurements.slice(0, -1) : measurements;
       measurements = [...earlier, measurement].slice(-MAX_MEASUREMENTS);
       const everyMs =
@@ -287,7 +304,10 @@ function isRunning(measurement: Measurement | undefined): boolean {
   return measurement?.kind === 'job' && measurement.state === 'running';
 }
 
-/** Limits a delay to 0..max, so that a clock that was set back delays a round by at most one interval. */
+/**
+ * Limits a delay to 0..max, so that a clock that was set back delays a round by at most one
+ * interval.
+ */
 function clampDelay(ms: number, max: number): number {
   return Math.min(Math.max(ms, 0), max);
 }

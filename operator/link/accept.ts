@@ -1,4 +1,7 @@
-/** Accepts the connections of sidecars: TLS, the HTTP request, authentication, and the upgrade to a WebSocket. */
+/**
+ * Accepts the connections of sidecars: TLS, the HTTP request, authentication, and the upgrade to a
+ * WebSocket.
+ */
 
 import { constants } from 'node:crypto';
 import { IncomingMessage } from 'node:http';
@@ -31,7 +34,10 @@ export type AcceptOptions = {
   readonly isLeading: () => boolean;
   readonly authenticate: Authenticate;
   readonly log: Pick<Log, 'warn'>;
-  /** The reason to refuse a pod that has a valid token and connects from that IP address, or null to accept it. */
+  /**
+   * The reason to refuse a pod that has a valid token and connects from that IP address, or null to
+   * accept it.
+   */
   readonly findRefusal: (pod: LinkPod, from: string) => Refusal | null;
   readonly onStream: (stream: WebSocket, pod: LinkPod, from: string) => void;
 };
@@ -39,7 +45,10 @@ export type AcceptOptions = {
 const SHORT_BACKLOG =
   "this node's kernel refuses SO_REUSEPORT. If thousands of sidecars dial at once, some may pass an edit on without waves. For such a fleet, run the operator on another node";
 
-/** Listens for sidecars over TLS, and upgrades authenticated requests to WebSockets. Every other request gets an HTTP error. */
+/**
+ * Listens for sidecars over TLS, and upgrades authenticated requests to WebSockets. Every other
+ * request gets an HTTP error.
+ */
 export async function accept(options: AcceptOptions) {
   const { counters } = options;
   const logRefusal = createRefusalLog(options.log, options.clock);
@@ -54,7 +63,8 @@ export async function accept(options: AcceptOptions) {
       // Headers that are too long count as a token that is too long.
       if (typeof head === 'string')
         return refuse(socket, head === 'too large' ? 'no_token' : 'bad_request');
-      // `authenticate` rejects if the API server does not answer the TokenReview. The sidecar gets 503, and connects again.
+      // `authenticate` rejects if the API server does not answer the TokenReview. The sidecar gets
+      // 503, and connects again.
       upgrade(head, socket).catch(() => refuse(socket, 'review_failed'));
     }),
   );
@@ -85,7 +95,8 @@ export async function accept(options: AcceptOptions) {
     if (!options.isLeading()) return refuse(socket, 'not_leader');
     const verdict = await options.authenticate(request.headers.authorization);
     if (verdict.kind === 'refused') return refuse(socket, verdict.reason, verdict.pod);
-    // A pod can have several sidecars. Then the container's name is added to the uid, to tell them apart.
+    // A pod can have several sidecars. Then the container's name is added to the uid, to tell them
+    // apart.
     const pod =
       container === null
         ? verdict.pod
@@ -111,7 +122,8 @@ export async function accept(options: AcceptOptions) {
     host: options.host,
     limits: options.limits ?? LISTENER_LIMITS,
     clock: options.clock,
-    // A sidecar may have given up while it waited. Half open, its connection would keep a handshake's slot, and the queue would never drain.
+    // A sidecar may have given up while it waited. Half open, its connection would keep a
+    // handshake's slot, and the queue would never drain.
     enter: (socket) => server.emit('connection', Object.assign(socket, { allowHalfOpen: false })),
     expectsCrowd: true,
     onBusy: () => counters.refused('busy'),
@@ -129,7 +141,10 @@ export async function accept(options: AcceptOptions) {
   };
 }
 
-/** The sidecar's container, from the request's path. Null if the path names none. Undefined if the request is not for the link. */
+/**
+ * The sidecar's container, from the request's path. Null if the path names none. Undefined if the
+ * request is not for the link.
+ */
 function containerIn({ method, url, headers }: RequestHead): string | null | undefined {
   const offeredProtocols = (headers['sec-websocket-protocol'] ?? '')
     .split(',')
@@ -141,7 +156,10 @@ function containerIn({ method, url, headers }: RequestHead): string | null | und
   return rest === '' ? null : /^\/([-a-z0-9]{1,63})$/.exec(rest)?.[1];
 }
 
-/** The client's IP address. A server that listens on all addresses sees IPv4 addresses with an IPv6 prefix. */
+/**
+ * The client's IP address. A server that listens on all addresses sees IPv4 addresses with an IPv6
+ * prefix.
+ */
 function addressOf({
   remoteAddress = '',
 }: {
@@ -150,10 +168,16 @@ function addressOf({
   return remoteAddress.replace(/^::ffff:/, '');
 }
 
-/** Logs a refused connection. `pod` is given only if its token is valid: the claims of a bad token are not logged. */
+/**
+ * Logs a refused connection. `pod` is given only if its token is valid: the claims of a bad token
+ * are not logged.
+ */
 export type LogRefusal = (reason: Refusal, from: string, pod?: LinkPod) => void;
 
-/** Each address is logged once a minute for each reason, and the total is limited too. So an attacker cannot fill the log. */
+/**
+ * Each address is logged once a minute for each reason, and the total is limited too. So an
+ * attacker cannot fill the log.
+ */
 const LOG_RATE_PER_ADDRESS = { perSecond: 1 / 60, burst: 1 };
 const LOG_RATE_TOTAL = { perSecond: 5, burst: 50 };
 

@@ -28,21 +28,31 @@ export type WatchedPod = Omit<LinkPod, 'uid'> & {
 };
 
 const MAX_TOKEN_BYTES = 16 * 1024;
-/** A token leaves the cache this long before it expires, so that we never accept an expired one. The kubelet has renewed it by then. */
+/**
+ * A token leaves the cache this long before it expires, so that we never accept an expired one. The
+ * kubelet has renewed it by then.
+ */
 const CACHE_EXPIRY_MARGIN_MS = 60_000;
-/** A token is refused without a review only this long after it expired, because the API server's clock may be behind ours. */
+/**
+ * A token is refused without a review only this long after it expired, because the API server's
+ * clock may be behind ours.
+ */
 const CLOCK_SKEW_MS = 60_000;
 /** A refused token is not reviewed again for this long. */
 const REFUSAL_CACHE_MS = 10_000;
 const MAX_ACCEPTED = 100_000;
 const MAX_REFUSED = 10_000;
 const REVIEW_RATE = { perSecond: 500, burst: 500 };
-/** Tokens whose pod we do not see have their own limit: made-up tokens must not use up the reviews of others. */
+/**
+ * Tokens whose pod we do not see have their own limit: made-up tokens must not use up the reviews
+ * of others.
+ */
 const UNKNOWN_POD_REVIEW_RATE = { perSecond: 20, burst: 100 };
 
 /**
- * Authenticates sidecars by checking each new token once. The result is cached by the token's hash until the token expires.
- * A token whose claims name another audience is refused without a review. The function rejects if the API server does not answer.
+ * Authenticates sidecars by checking each new token once. The result is cached by the token's hash
+ * until the token expires. A token whose claims name another audience is refused without a review.
+ * The function rejects if the API server does not answer.
  */
 export function createAuthenticator({
   review,
@@ -108,7 +118,10 @@ export function createAuthenticator({
   };
 }
 
-/** Checks the token's pod against the pod watch. An unknown pod is refused only for now, because the watch may be late. */
+/**
+ * Checks the token's pod against the pod watch. An unknown pod is refused only for now, because the
+ * watch may be late.
+ */
 function checkPod(pod: LinkPod, podOf: AuthenticateOptions['podOf']): AuthResult {
   const watchedPod = podOf(pod.uid);
   if (!watchedPod) return { kind: 'refused', reason: 'unknown_pod', pod };
@@ -149,8 +162,8 @@ export function claimsOf(token: string): Claims | null {
 }
 
 /**
- * The link's name for a sidecar: the uid of its pod. Where several policies give a pod a sidecar each, the container's name is added.
- * Wherever the link says `uid`, it means this address.
+ * The link's name for a sidecar: the uid of its pod. Where several policies give a pod a sidecar
+ * each, the container's name is added. Wherever the link says `uid`, it means this address.
  */
 export function linkAddress(podUid: string, container: string): string {
   return `${podUid}/${container}`;

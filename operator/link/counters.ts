@@ -1,20 +1,35 @@
-/** The metrics of the link, which is the leader's WebSocket server for sidecars, and its reasons to refuse or to end a connection. */
+/**
+ * The metrics of the link, which is the leader's WebSocket server for sidecars, and its reasons to
+ * refuse or to end a connection.
+ */
 
 import { BUSY, NOT_LEADER, type Proof } from '../../lib/protocol/protocol.ts';
 
-/** The link's metrics, one for each method. Labels come from fixed lists, so they do not grow with the number of pods. */
+/**
+ * The link's metrics, one for each method. Labels come from fixed lists, so they do not grow with
+ * the number of pods.
+ */
 export type Counters = {
   /** Streams open now. */
   readonly streams: (open: number) => void;
   readonly accepted: () => void;
   readonly refused: (reason: Refusal) => void;
-  /** A stream ended. `closed` and `error` mean that the sidecar or the network ended it. For other reasons, the operator did. */
+  /**
+   * A stream ended. `closed` and `error` mean that the sidecar or the network ended it. For other
+   * reasons, the operator did.
+   */
   readonly ended: (reason: Ending | 'closed' | 'error') => void;
   /** A frame answers nothing that is in flight, and has no effect. */
   readonly ignored: (frame: 'want' | 'ack') => void;
-  /** A sidecar reported an epoch (the leader's rising number) above ours, in its hello or in a refusal. */
+  /**
+   * A sidecar reported an epoch (the leader's rising number) above ours, in its hello or in a
+   * refusal.
+   */
   readonly outranked: (by: 'hello' | 'ack') => void;
-  /** A sidecar applied or refused a revision. A `Proof` says how the sidecar knows that the app has the revision. */
+  /**
+   * A sidecar applied or refused a revision. A `Proof` says how the sidecar knows that the app has
+   * the revision.
+   */
   readonly acked: (outcome: Proof | 'refused') => void;
   /** The API server was asked for a TokenReview. */
   readonly reviewed: () => void;
@@ -33,7 +48,10 @@ export const NO_COUNTERS: Counters = {
   sentBytes: () => {},
 };
 
-/** The reason why a connection got an HTTP error. The code is a metric's label, and `REFUSALS` has the text. */
+/**
+ * The reason why a connection got an HTTP error. The code is a metric's label, and `REFUSALS` has
+ * the text.
+ */
 export type Refusal = keyof typeof REFUSALS;
 
 /** 503 means: nothing is wrong with the sidecar, and it should dial again soon. */
@@ -57,7 +75,9 @@ export const REFUSALS = {
 /** Why we ended a stream. The code is a metric's label; `ENDINGS` has the words for the sidecar. */
 export type Ending = keyof typeof ENDINGS;
 
-/** WebSocket close codes. Those of 4000 and up are ours. A sidecar dials again after each of them. */
+/**
+ * WebSocket close codes. Those of 4000 and up are ours. A sidecar dials again after each of them.
+ */
 export const ENDINGS = {
   not_leader: { code: 1012, says: 'not leader' },
   forgotten: { code: 4001, says: 'this pod or its policy is gone' },

@@ -1,4 +1,7 @@
-/** Encodes assignments as JSON. The pods of a wave get nearly the same one, so the common part is encoded once. */
+/**
+ * Encodes assignments as JSON. The pods of a wave get nearly the same one, so the common part is
+ * encoded once.
+ */
 
 import type { Assign } from '../../lib/protocol/protocol.ts';
 

@@ -1,8 +1,9 @@
 /**
- * Every assignment to a sidecar carries an epoch: the pair (leaseTransitions of the leader's Lease, sequence number).
- * A sidecar refuses an epoch below the highest that it has seen, which locks out old leaders.
- * If the Lease is deleted or restored from a backup, leaseTransitions falls, and sidecars refuse the current leader too. Sidecars report
- * their highest epoch, and the leader then raises the Lease above it. A sidecar may lie, so a report is believed only within limits.
+ * Every assignment to a sidecar carries an epoch: the pair (leaseTransitions of the leader's Lease,
+ * sequence number). A sidecar refuses an epoch below the highest that it has seen, which locks out
+ * old leaders. If the Lease is deleted or restored from a backup, leaseTransitions falls, and
+ * sidecars refuse the current leader too. Sidecars report their highest epoch, and the leader then
+ * raises the Lease above it. A sidecar may lie, so a report is believed only within limits.
  */
 
 import type { Election } from '../../lib/kube/lease.ts';
@@ -52,7 +53,9 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
     isOfThisLeadership: ([transitions]: Epoch) => transitions === ours?.[0],
     isAboveOurs,
     recordIfBelievable,
-    /** Records the epoch that a pod has seen. Returns true, and logs a warning, if it is above ours. */
+    /**
+     * Records the epoch that a pod has seen. Returns true, and logs a warning, if it is above ours.
+     */
     record: (
       { uid, namespace, name }: LinkPod,
       seen: Epoch | null,
@@ -76,7 +79,10 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
 
 /** `leaseTransitions` is an int32. This limit stays well below its maximum. */
 const MAX_EPOCH = 1_000_000_000;
-/** An honest sidecar is never far ahead, because the leader also raises its Lease above the epochs in the policies' status. */
+/**
+ * An honest sidecar is never far ahead, because the leader also raises its Lease above the epochs
+ * in the policies' status.
+ */
 const MAX_ABOVE_OURS = 100;
 
 /**
@@ -93,8 +99,8 @@ export function higherEpoch(known: Epoch | null, seen: Epoch | null): Epoch | nu
 }
 
 /**
- * How often reports of sidecars may raise the Lease. A report is ignored if it is more than 100 above our value. So a sidecar that
- * lies needs decades to reach MAX_EPOCH.
+ * How often reports of sidecars may raise the Lease. A report is ignored if it is more than 100
+ * above our value. So a sidecar that lies needs decades to reach MAX_EPOCH.
  */
 const RAISE_RATE = { perSecond: 1 / 60, burst: 10 };
 const RETRY_MS = 60_000;
@@ -110,7 +116,10 @@ type EpochOptions = {
   readonly clock: Pick<Clock, 'now' | 'after'>;
 };
 
-/** Keeps the first number of this leader's epoch, the Lease's `leaseTransitions`, and raises it when a higher one was seen. */
+/**
+ * Keeps the first number of this leader's epoch, the Lease's `leaseTransitions`, and raises it when
+ * a higher one was seen.
+ */
 export function createEpoch({ transitions, election, link, log, clock }: EpochOptions) {
   const takeRateLimitToken = createBucket(RAISE_RATE, clock);
   let currentTransitions = transitions;
@@ -127,7 +136,10 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
     link.lead(currentTransitions);
   };
 
-  /** Raises `leaseTransitions` above a value that a sidecar reports, or that a policy's status has. Throws if that is too high for a Lease. */
+  /**
+   * Raises `leaseTransitions` above a value that a sidecar reports, or that a policy's status has.
+   * Throws if that is too high for a Lease.
+   */
   const raiseAbove = async (seenTransitions: number): Promise<void> => {
     if (seenTransitions > MAX_EPOCH)
       throw new Error(
@@ -139,7 +151,10 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
     }
   };
 
-  /** Raises `leaseTransitions` if a sidecar reports a higher epoch than ours. Over the rate limit, it tries again in a minute. */
+  /**
+   * Raises `leaseTransitions` if a sidecar reports a higher epoch than ours. Over the rate limit,
+   * it tries again in a minute.
+   */
   const checkPods = (): void => {
     const highestReportedEpoch = link.outrankedBy();
     if (
@@ -150,7 +165,8 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
     )
       return;
     if (takeRateLimitToken()) {
-      // Check again after the raise: a report that was ignored as too high may now be within 100 of our value.
+      // Check again after the raise: a report that was ignored as too high may now be within 100 of
+      // our value.
       raiseAbove(highestReportedEpoch[0]).then(checkPods, (error: unknown) =>
         log.warn({ message: String(error) }, 'the Lease could not be raised yet'),
       );

@@ -136,7 +136,8 @@ test('a client that disconnects while queued does not block others', async () =>
   await link.close();
 });
 
-// The link's clock stands still. Node ends a TLS handshake after 120 s, so the test must give up earlier.
+// The link's clock stands still. Node ends a TLS handshake after 120 s, so the test must give up
+// earlier.
 test('an abandoned connection is closed without waiting for the handshake timeout', {
   timeout: 110_000,
 }, async (t) => {

@@ -50,7 +50,8 @@ test('TCP keepalive is enabled to detect a lost node', async (t) => {
   t.after(() => link.close());
   link.lead(1);
   await join('1');
-  // The kernel shows another timer while data is not yet acknowledged, so a second reading may differ.
+  // The kernel shows another timer while data is not yet acknowledged, so a second reading may
+  // differ.
   let seconds: number | null = null;
   await until(() => (seconds = keepaliveIn({ localPort: link.port })) !== null);
   assert.ok((seconds ?? PING_MS) * 1_000 <= KEEPALIVE_MS);

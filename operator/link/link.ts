@@ -1,6 +1,6 @@
 /**
- * The link is the leader's WebSocket server for sidecars. Each sidecar keeps one WebSocket open: its stream.
- * This file connects the link's parts, and keeps the streams alive with pings.
+ * The link is the leader's WebSocket server for sidecars. Each sidecar keeps one WebSocket open:
+ * its stream. This file connects the link's parts, and keeps the streams alive with pings.
  */
 
 import { once } from 'node:events';
@@ -61,7 +61,8 @@ export async function createLink(options: LinkOptions) {
 
   /**
    * The reason to refuse an authenticated connection, or null.
-   * A second stream replaces the first only if it comes from the same IP address, or from the pod's. Otherwise the token was stolen.
+   * A second stream replaces the first only if it comes from the same IP address, or from the
+   * pod's. Otherwise the token was stolen.
    */
   const findRefusal = (pod: LinkPod, remoteIp: string): Refusal | null => {
     // The sidecar named a container that its pod does not have.
@@ -137,7 +138,10 @@ export async function createLink(options: LinkOptions) {
   };
 }
 
-/** A sidecar answers within the question's timeout. The operator waits this much longer for the answer to arrive. */
+/**
+ * A sidecar answers within the question's timeout. The operator waits this much longer for the
+ * answer to arrive.
+ */
 const ANSWER_GRACE_MS = 1_000;
 
 /** Requests of gates that a sidecar sends to its app. */
@@ -148,7 +152,10 @@ function createQuestions(send: Roster['ask'], clock: Pick<Clock, 'after'>) {
   >();
   let lastId = 0;
   return {
-    /** Makes the pod's sidecar send a gate's request to its app. Resolves to an error message, or null on success. */
+    /**
+     * Makes the pod's sidecar send a gate's request to its app. Resolves to an error message, or
+     * null on success.
+     */
     ask: (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) =>
       new Promise<GateFault | null>((resolve) => {
         const id = ++lastId;
@@ -225,7 +232,10 @@ function createHeartbeat(clock: Clock) {
 
   return {
     stop,
-    /** Calls `lost` once if the stream does not answer a ping within 15 s, or has too many unread bytes. */
+    /**
+     * Calls `lost` once if the stream does not answer a ping within 15 s, or has too many unread
+     * bytes.
+     */
     watch: (stream: WebSocket, lost: Watched['lost']): void => {
       lastAssignedBatch = (lastAssignedBatch + 1) % BATCHES;
       watched.set(stream, { batch: lastAssignedBatch, isPinged: false, lost });

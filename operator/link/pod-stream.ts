@@ -5,7 +5,8 @@
  * 3. The sidecar sends `want` for the files that it lacks, and gets them as binary frames.
  * 4. The sidecar sends `ack`: it has applied or refused the revision.
  * 5. After a reload without `verify`, the sidecar sends `serving` when the pod's probes pass.
- * An epoch is a rising number on each assignment. `want` and `ack` repeat it, so late frames can be recognized.
+ * An epoch is a rising number on each assignment. `want` and `ack` repeat it, so late frames can be
+ * recognized.
  */
 
 import type { WebSocket } from 'ws';
@@ -59,7 +60,10 @@ export type SessionOptions = {
   readonly listOf: ListOf;
   readonly encode: EncodeAssignment;
   readonly hello: (hello: Hello) => void;
-  /** Called with the ack of the assignment in flight. Before the first assignment, it is called for the attempt that the hello named. */
+  /**
+   * Called with the ack of the assignment in flight. Before the first assignment, it is called for
+   * the attempt that the hello named.
+   */
   readonly ack: (ack: Ack) => void;
   readonly serving: (serving: Serving) => void;
   readonly checked: (checked: Checked) => void;
@@ -70,18 +74,26 @@ export type SessionOptions = {
 
 /** The pod must say hello within this time. */
 const HELLO_MS = 5_000;
-/** A stream that we end is cut after this time, also if the sidecar does not answer the close frame. */
+/**
+ * A stream that we end is cut after this time, also if the sidecar does not answer the close frame.
+ */
 export const GOODBYE_MS = 1_000;
-/** The most bytes that may wait for a slow sidecar. Above that its stream is cut, and it gets its assignment when it reconnects. */
+/**
+ * The most bytes that may wait for a slow sidecar. Above that its stream is cut, and it gets its
+ * assignment when it reconnects.
+ */
 export const MAX_WAITING_BYTES = 1024 * 1024;
 /** A sidecar says hello after it has dialled, and again when its app has booted. */
 const MAX_HELLOS = 5;
-/** An ended stream is still read, to get the sidecar's close frame. Reading stops after this many other frames. */
+/**
+ * An ended stream is still read, to get the sidecar's close frame. Reading stops after this many
+ * other frames.
+ */
 const MAX_LATE_FRAMES = 1_000;
 
 /**
- * The last assignment that was sent. The flags say which frames the sidecar has sent for it: a `want` for the list, a `want` for files, an
- * `ack`. Each is accepted once.
+ * The last assignment that was sent. The flags say which frames the sidecar has sent for it: a
+ * `want` for the list, a `want` for files, an `ack`. Each is accepted once.
  */
 type SentAssignment = {
   readonly assign: Pick<Assign, keyof Try | 'epoch' | 'files'>;
@@ -113,7 +125,8 @@ export function createSession(options: SessionOptions) {
     if (ending === 'silent' || ending === 'slow' || ending === 'replaced') stream.terminate();
     else {
       stream.close(ENDINGS[ending].code, closeText);
-      // ws would wait for 30 s. A sidecar that reads nothing would keep its turn to be sent files for so long.
+      // ws would wait for 30 s. A sidecar that reads nothing would keep its turn to be sent files
+      // for so long.
       const cancelCut = clock.after(GOODBYE_MS, () => stream.terminate());
       stream.once('close', cancelCut);
     }
@@ -196,7 +209,8 @@ export function createSession(options: SessionOptions) {
 
   function handleAck(frame: Ack): void {
     const sent = inFlight;
-    // Nothing was assigned on this stream yet, and the ack is for an attempt from an earlier stream. The policy still needs that result.
+    // Nothing was assigned on this stream yet, and the ack is for an attempt from an earlier
+    // stream. The policy still needs that result.
     const isForEarlierAttempt = earlierAttempt && isSameTry(earlierAttempt, frame);
     if (!sent && isForEarlierAttempt && !isEpochRefusal(frame)) {
       earlierAttempt = null;
@@ -207,7 +221,8 @@ export function createSession(options: SessionOptions) {
     const isForCurrentAttempt =
       isSameTry(sent.assign, frame) && isEpochOfAttempt(frame.epoch, sent);
     if (!isForCurrentAttempt) return counters.ignored('ack');
-    // A refusal of an epoch applies to one frame only. The assignment may have been sent again since.
+    // A refusal of an epoch applies to one frame only. The assignment may have been sent again
+    // since.
     if (isEpochRefusal(frame) && compareEpochs(frame.epoch, sent.assign.epoch) !== 0)
       return counters.ignored('ack');
     sent.isAcked = true;
@@ -238,7 +253,8 @@ export function createSession(options: SessionOptions) {
     sent: SentAssignment,
     pieces: Parameters<typeof transfer>[1],
   ): Promise<void> {
-    // A newer assignment stops the files of the old one: after its `assign`, all binary frames are its own.
+    // A newer assignment stops the files of the old one: after its `assign`, all binary frames are
+    // its own.
     const isCurrent = () => sent === inFlight && stream.readyState === stream.OPEN;
     const releaseTurn = await options.turn(pod);
     try {
@@ -267,7 +283,10 @@ export function createSession(options: SessionOptions) {
   return {
     /** The pod has sent its hello. Nothing is sent before. */
     isGreeted: () => hellos > 0 && !endReason,
-    /** Returns false if the stream has ended. `since` is the epoch at which this attempt was first sent: older acks are ignored. */
+    /**
+     * Returns false if the stream has ended. `since` is the epoch at which this attempt was first
+     * sent: older acks are ignored.
+     */
     sendAssign: (assign: Assign, since: Epoch, bytesOf: BytesOf): boolean => {
       if (endReason) return false;
       const { revision, content, attempt, epoch, files } = assign;

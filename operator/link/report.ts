@@ -1,7 +1,8 @@
 /**
- * Pure functions that update the leader's report of one pod. A sidecar sends a `hello` with its state when it connects. It gets an
- * assignment (the revision to run), and answers with an `ack`: applied or refused.
- * In this file `content` is the digest of a revision's files, and `proof` says how the sidecar knows that the app has them.
+ * Pure functions that update the leader's report of one pod. A sidecar sends a `hello` with its
+ * state when it connects. It gets an assignment (the revision to run), and answers with an `ack`:
+ * applied or refused. In this file `content` is the digest of a revision's files, and `proof` says
+ * how the sidecar knows that the app has them.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -12,7 +13,10 @@ export type Report = {
   readonly link: { readonly kind: 'connected' } | { readonly kind: 'away'; readonly since: number };
   /** Whether the app has started. */
   readonly booted: boolean;
-  /** The files that the pod has, or null before its first files. `revision` is null if no leader assigned them. */
+  /**
+   * The files that the pod has, or null before its first files. `revision` is null if no leader
+   * assigned them.
+   */
   readonly running: {
     readonly content: string;
     readonly revision: string | null;
@@ -38,7 +42,10 @@ export function isSameTry(a: Try, b: Try): boolean {
   return a.revision === b.revision && a.attempt === b.attempt && a.content === b.content;
 }
 
-/** The report after a hello. An assignment that was sent and has not arrived is kept, because the sidecar does not know it. */
+/**
+ * The report after a hello. An assignment that was sent and has not arrived is kept, because the
+ * sidecar does not know it.
+ */
 export function afterHello(before: Report | undefined, hello: Hello, now: number): Report {
   const { running, refused } = hello;
   const report: Report = {
@@ -72,8 +79,9 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
 }
 
 /**
- * The report after an assignment was sent. If the pod has answered the same assignment before, no ack is awaited.
- * While another assignment is in flight, the pod may have applied that one, so its old answer does not count.
+ * The report after an assignment was sent. If the pod has answered the same assignment before, no
+ * ack is awaited. While another assignment is in flight, the pod may have applied that one, so its
+ * old answer does not count.
  */
 export function afterAssign(report: Report, assignment: Assign, now: number): Report {
   const { asked } = report;
@@ -84,7 +92,10 @@ export function afterAssign(report: Report, assignment: Assign, now: number): Re
   return { ...report, asked: { content, revision, attempt, at: now } };
 }
 
-/** The report after the ack of the assignment in flight. Returns the same object if the ack changes nothing. */
+/**
+ * The report after the ack of the assignment in flight. Returns the same object if the ack changes
+ * nothing.
+ */
 export function afterAck(report: Report, ack: Ack, now: number): Report {
   const after = withOutcome(report, ack, now);
   const isUnchanged =
@@ -148,13 +159,19 @@ export function afterDisconnect(report: Report, now: number): Report {
   return { ...report, link: { kind: 'away', since: now } };
 }
 
-/** Whether the pod has applied or refused this attempt. If it refused the same content before, having the files proves nothing. */
+/**
+ * Whether the pod has applied or refused this attempt. If it refused the same content before,
+ * having the files proves nothing.
+ */
 function isSettled({ running, refused }: Report, attempt: Try): boolean {
   if (refused?.content === attempt.content) return refused.attempt === attempt.attempt;
   return running?.content === attempt.content;
 }
 
-/** The files that the pod has after a refusal. If they are not the files that we knew, their revision is unknown. */
+/**
+ * The files that the pod has after a refusal. If they are not the files that we knew, their
+ * revision is unknown.
+ */
 function runningAfterRefusal(
   { running }: Report,
   content: string | null,

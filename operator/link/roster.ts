@@ -1,7 +1,8 @@
 /**
- * The state of every sidecar, connected or not: its assignment (the revision that it should run) and its last report.
- * Each assignment carries an epoch: (the Lease's transitions, a sequence number). A sidecar refuses one below the highest it has seen.
- * `uid` is the pod's uid, followed by `/container` if the pod has several sidecars.
+ * The state of every sidecar, connected or not: its assignment (the revision that it should run)
+ * and its last report. Each assignment carries an epoch: (the Lease's transitions, a sequence
+ * number). A sidecar refuses one below the highest it has seen. `uid` is the pod's uid, followed by
+ * `/container` if the pod has several sidecars.
  */
 
 import { hash } from 'node:crypto';
@@ -49,11 +50,15 @@ export type RosterOptions = {
   readonly counters?: Pick<Counters, 'outranked' | 'acked'> | undefined;
   /** Whether the pod has our sidecar. Default: true. */
   readonly isManaged?: ((uid: string) => boolean) | undefined;
-  /** Removes text that could contain a Secret from a refusal's message. Default: nothing is removed. */
+  /**
+   * Removes text that could contain a Secret from a refusal's message. Default: nothing is removed.
+   */
   readonly redact?: ((uid: string, message: string) => string) | undefined;
   /** A pod's report has changed, also by an assignment that was sent. Must not throw. */
   readonly onChange: (uid: string) => void;
-  /** Called once for each attempt that ended. If `firedAt` is null, the app was not told to reload. */
+  /**
+   * Called once for each attempt that ended. If `firedAt` is null, the app was not told to reload.
+   */
   readonly onAck?: ((pod: LinkPod, ack: Ack) => void) | undefined;
 };
 
@@ -113,8 +118,9 @@ export function createRoster(options: RosterOptions) {
     /** The pod's last report; undefined before its first hello. */
     report: (uid: string): Report | undefined => pods.get(uid)?.report,
     /**
-     * Sets the pod's assignment. It is sent once on each stream: now, or after the next hello. Repeating the call costs nothing.
-     * `bytes` reads the files that the pod lacks. Throws RangeError if the assignment is too large for the link.
+     * Sets the pod's assignment. It is sent once on each stream: now, or after the next hello.
+     * Repeating the call costs nothing. `bytes` reads the files that the pod lacks. Throws
+     * RangeError if the assignment is too large for the link.
      */
     assign: (uid: string, assignment: Assignment, bytes: BytesOf): void => {
       const pod = stateOf(uid);
@@ -143,15 +149,22 @@ export function createRoster(options: RosterOptions) {
       pods.delete(uid);
       endStream(pod, 'forgotten');
     },
-    /** Accepts streams from now on. Epochs begin at (transitions, 1). A leader that raised its Lease calls this again, and streams stay open. */
+    /**
+     * Accepts streams from now on. Epochs begin at (transitions, 1). A leader that raised its Lease
+     * calls this again, and streams stay open.
+     */
     lead: (transitions: number): void => {
       if (!epochs.isLeading()) pods.clear();
       epochs.lead(transitions);
-      // Our epoch has risen. An epoch that a pod reported, and that was too far above ours to believe, may count now.
+      // Our epoch has risen. An epoch that a pod reported, and that was too far above ours to
+      // believe, may count now.
       for (const [uid, { seen }] of pods) epochs.recordIfBelievable(uid, seen);
       for (const [uid, pod] of pods) sendAssignment(uid, pod);
     },
-    /** Ends all streams with `not leader`, refuses new ones, and forgets all reports. Pods report again to the next leader. */
+    /**
+     * Ends all streams with `not leader`, refuses new ones, and forgets all reports. Pods report
+     * again to the next leader.
+     */
     follow: (): void => {
       epochs.follow();
       const states = [...pods.values()];
@@ -159,13 +172,17 @@ export function createRoster(options: RosterOptions) {
       for (const pod of states) endStream(pod, 'not_leader');
     },
     /**
-     * The highest epoch that any pod has reported, if it is above ours, which means that the Lease was deleted or restored.
-     * Pods that saw it get no assignment until the Lease is raised above it and `lead` is called again.
-     * Claims of pods without our sidecar are ignored, and so are epochs more than 100 above ours.
+     * The highest epoch that any pod has reported, if it is above ours, which means that the Lease
+     * was deleted or restored. Pods that saw it get no assignment until the Lease is raised above
+     * it and `lead` is called again. Claims of pods without our sidecar are ignored, and so are
+     * epochs more than 100 above ours.
      */
     outrankedBy: (): Epoch | null =>
       epochs.isAboveOurs(epochs.highest()) ? epochs.highest() : null,
-    /** Sends CAs to all pods, now and in future, so that sidecars trust the next CA before it signs. One PEM or more. */
+    /**
+     * Sends CAs to all pods, now and in future, so that sidecars trust the next CA before it signs.
+     * One PEM or more.
+     */
     trust: (pem: string): void => {
       ca = { pem, digest: hash('sha256', pem) };
       for (const { session } of pods.values()) if (session?.isGreeted()) session.trust(pem);
@@ -218,15 +235,17 @@ type PodState = CheckedPod & {
 };
 
 /**
- * Sends the pod its assignment, once for each stream and attempt. Returns true if the report has changed.
- * A repeated assignment causes no reload, but its epoch makes the sidecar refuse earlier leaders.
+ * Sends the pod its assignment, once for each stream and attempt. Returns true if the report has
+ * changed. A repeated assignment causes no reload, but its epoch makes the sidecar refuse earlier
+ * leaders.
  */
 function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
   const { session, report, assigned } = pod;
   if (!epochs.isLeading() || !session?.isGreeted() || !report || !assigned) return false;
   const { assignment } = assigned;
   const lastSent = session.lastAssign();
-  // Nothing is sent if this leader has sent the same attempt on this stream, or if the pod already runs that content.
+  // Nothing is sent if this leader has sent the same attempt on this stream, or if the pod already
+  // runs that content.
   const isSentByUs = lastSent !== null && epochs.isOfThisLeadership(lastSent.epoch);
   if (isSentByUs && isSameTry(lastSent, assignment)) return false;
   if (isSentByUs && alreadyRunsContent(report, lastSent, assignment)) return false;
@@ -263,7 +282,10 @@ function alreadyRunsContent(
   );
 }
 
-/** Returns a check that throws RangeError if an assignment is too large for the link. It measures the same files once for all pods. */
+/**
+ * Returns a check that throws RangeError if an assignment is too large for the link. It measures
+ * the same files once for all pods.
+ */
 function createFitCheck(): (assignment: Assignment) => void {
   let lastChecked: Pick<Assignment, 'files' | 'handle'> | null = null;
   return (assignment) => {
@@ -275,7 +297,10 @@ function createFitCheck(): (assignment: Assignment) => void {
   };
 }
 
-/** The sidecar would refuse a longer frame. An error that is thrown here can reach the policy's status. */
+/**
+ * The sidecar would refuse a longer frame. An error that is thrown here can reach the policy's
+ * status.
+ */
 function assertFits(assign: Assign): void {
   const { revision, files } = assign;
   if (files.length > MAX_REVISION_FILES)
@@ -328,7 +353,8 @@ function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameCont
   const before = state.report;
   if (!before) return;
   const higherEpochSeen = ack.outcome.kind === 'refused' ? ack.outcome.seen : undefined;
-  // The sidecar refused our epoch, and not the revision. It gets the assignment again when the Lease is raised.
+  // The sidecar refused our epoch, and not the revision. It gets the assignment again when the
+  // Lease is raised.
   if (higherEpochSeen) {
     state.seen = higherEpochSeen;
     epochs.record(pod, higherEpochSeen, 'ack');

@@ -1,6 +1,7 @@
 /**
- * Sends the files of a revision to a sidecar, as binary WebSocket frames. An assignment normally names its files. If the names are too
- * many for one frame, the sidecar downloads them as a separate list.
+ * Sends the files of a revision to a sidecar, as binary WebSocket frames. An assignment normally
+ * names its files. If the names are too many for one frame, the sidecar downloads them as a
+ * separate list.
  */
 
 import { hash } from 'node:crypto';
@@ -15,9 +16,9 @@ export type BytesOf = (file: FileEntry) => Promise<Buffer> | Buffer;
 const FRAME_TIMEOUT_MS = 10_000;
 
 /**
- * Sends binary frames one after another, so that a slow reader costs only one frame of memory. Returns the number of bytes sent.
- * It stops between two frames when `isCurrent` is false.
- * It calls `onStall` if a frame takes over 10 s: the caller should then end the stream.
+ * Sends binary frames one after another, so that a slow reader costs only one frame of memory.
+ * Returns the number of bytes sent. It stops between two frames when `isCurrent` is false. It calls
+ * `onStall` if a frame takes over 10 s: the caller should then end the stream.
  */
 export async function transfer(
   stream: WebSocket,
@@ -41,8 +42,9 @@ export async function transfer(
 }
 
 /**
- * Yields the bytes of the files in order, in pieces of at most one frame. With `mayCombineFiles`, small files share a piece.
- * Throws if a file cannot be read or has the wrong length, because the sidecar splits the bytes by length.
+ * Yields the bytes of the files in order, in pieces of at most one frame. With `mayCombineFiles`,
+ * small files share a piece. Throws if a file cannot be read or has the wrong length, because the
+ * sidecar splits the bytes by length.
  */
 export async function* piecesOf(
   files: readonly FileEntry[],
@@ -80,7 +82,10 @@ function send(stream: WebSocket, piece: Buffer): Promise<void> {
   });
 }
 
-/** The most files that an assignment names. A sidecar must be able to request all of them by name in one frame of 64 KiB. */
+/**
+ * The most files that an assignment names. A sidecar must be able to request all of them by name in
+ * one frame of 64 KiB.
+ */
 export const MAX_NAMED = 350;
 const MAX_NAMES_BYTES = 60 * 1024;
 /** The JSON overhead for each file in that frame. */
@@ -130,15 +135,18 @@ export function frameOf(assign: Assign, list: FileList | null): Assign {
   };
 }
 
-/** Waits for a pod's turn to be sent files. The caller ends the turn by calling the function that it gets. */
+/**
+ * Waits for a pod's turn to be sent files. The caller ends the turn by calling the function that it
+ * gets.
+ */
 export type TransferTurn = (pod: {
   readonly uid: string;
   readonly namespace: string;
 }) => Promise<() => void>;
 
 /**
- * Gives turns in the order of the requests. A pod has one turn at a time, however often it dials. A namespace has fewer turns than all together, so pods
- * that stall do not hold up other namespaces.
+ * Gives turns in the order of the requests. A pod has one turn at a time, however often it dials. A
+ * namespace has fewer turns than all together, so pods that stall do not hold up other namespaces.
  */
 export function createTransferTurns(limit: Limit): TransferTurn {
   // The first limiter is keyed by the pod's uid, so its `perNamespace` is a limit for each pod.
@@ -146,7 +154,8 @@ export function createTransferTurns(limit: Limit): TransferTurn {
     createLimiter({ perNamespace: 1, total: Infinity }),
     createLimiter(limit),
   ];
-  // The turn lasts until the innermost promise resolves. The caller gets its `resolve` as the function that ends the turn.
+  // The turn lasts until the innermost promise resolves. The caller gets its `resolve` as the
+  // function that ends the turn.
   return ({ uid, namespace }) =>
     new Promise(
       (grantTurn) =>

@@ -20,14 +20,20 @@ import { isObject, parseJson } from '../../lib/text/json.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
 import { MAX_NAMED } from './send-files.ts';
 
-/** A text frame from a sidecar. Sidecars are not trusted, so every field is checked, and texts are cut and escaped. */
+/**
+ * A text frame from a sidecar. Sidecars are not trusted, so every field is checked, and texts are
+ * cut and escaped.
+ */
 export type ParsedFrame =
   | { readonly kind: 'frame'; readonly frame: FromSidecar }
   | { readonly kind: 'other version'; readonly theirs: number }
   /** `message` names the field, and never quotes the frame. */
   | { readonly kind: 'unreadable'; readonly message: string };
 
-/** A longer frame ends the stream. The longest valid frame is a `want`, in which a sidecar requests files. */
+/**
+ * A longer frame ends the stream. The longest valid frame is a `want`, in which a sidecar requests
+ * files.
+ */
 export const MAX_FRAME_BYTES = 64 * 1024;
 
 export function parseFrame(bytes: Buffer): ParsedFrame {

@@ -10,7 +10,9 @@ export type AuthResult =
   | { readonly kind: 'pod'; readonly pod: LinkPod }
   | { readonly kind: 'refused'; readonly reason: Refusal; readonly pod?: LinkPod };
 
-/** The pod of a stream. Only the token decides which pod it is, and nothing that the sidecar sends. */
+/**
+ * The pod of a stream. Only the token decides which pod it is, and nothing that the sidecar sends.
+ */
 export type LinkPod = { readonly uid: string; readonly namespace: string; readonly name: string };
 
 /** Asks the API server about a token. An outage throws. */

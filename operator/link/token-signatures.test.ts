@@ -1,4 +1,7 @@
-/** A review is a request to the API server. Here it accepts only the first token, so any other accepted token passed by its signature. */
+/**
+ * A review is a request to the API server. Here it accepts only the first token, so any other
+ * accepted token passed by its signature.
+ */
 
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, sign } from 'node:crypto';

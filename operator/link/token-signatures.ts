@@ -30,7 +30,10 @@ export function keysReader(kube: Pick<Kube, 'get'>): SignatureOptions['readKeys'
   return () => kube.get(KEYS_PATH, { accept: 'application/jwk-set+json' });
 }
 
-/** For this long, a token of a deleted ServiceAccount or a withdrawn key can still be accepted for the first time. */
+/**
+ * For this long, a token of a deleted ServiceAccount or a withdrawn key can still be accepted for
+ * the first time.
+ */
 const VOUCH_MS = 60_000;
 const MAX_VOUCHED = 10_000;
 
@@ -97,7 +100,10 @@ const claimsSchema = z.object({
   }),
 });
 
-/** Null unless the token claims to be a pod's, for us, and valid now. `origin` is what a review vouches for. */
+/**
+ * Null unless the token claims to be a pod's, for us, and valid now. `origin` is what a review
+ * vouches for.
+ */
 function parseToken(text: string, now: number) {
   const [headerJson, claimsJson] = text
     .split('.', 2)

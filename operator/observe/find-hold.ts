@@ -1,4 +1,7 @@
-/** Finds the problem that keeps a policy's sources from rolling out. Preflight, the check of an edit before any pod gets it, comes last. */
+/**
+ * Finds the problem that keeps a policy's sources from rolling out. Preflight, the check of an edit
+ * before any pod gets it, comes last.
+ */
 
 import type { Checker } from '../../crds/preflight.ts';
 import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';

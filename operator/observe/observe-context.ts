@@ -43,7 +43,10 @@ export type ObserveContext = {
   readonly reloads: Pick<Store<Reload>, 'get' | 'list'>;
   readonly requests: Pick<Store<ReloadRequest>, 'list'>;
   readonly pods: Pick<Store<Pod>, 'get' | 'list'>;
-  /** By namespace: the reason for its freeze, or null. A freeze is an annotation that holds all rollouts. */
+  /**
+   * By namespace: the reason for its freeze, or null. A freeze is an annotation that holds all
+   * rollouts.
+   */
   readonly freezes: Pick<Store<string | null>, 'get'>;
   /** The labels of nodes, and since when a node does not answer. */
   readonly nodes: Pick<Store<Readonly<Record<string, string>>>, 'get' | 'list'> & {
@@ -59,7 +62,9 @@ export type ObserveContext = {
   readonly classOf: ClassLookup;
   readonly scales: Scales;
   readonly refusals: Refusals;
-  /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
+  /**
+   * The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates.
+   */
   readonly templatesOf: (namespace: string) => readonly Template[];
   /** Decides which revision a new pod starts with, when the webhook asks. */
   readonly slots: Slots;

@@ -1,6 +1,7 @@
 /**
- * Decides which Kubernetes Events a policy gets, by comparing its progress before and after a reconcile.
- * In a progress, `actions` lists the acknowledged actions of people, and `verb` is the action: pause, abort, approve or promote.
+ * Decides which Kubernetes Events a policy gets, by comparing its progress before and after a
+ * reconcile. In a progress, `actions` lists the acknowledged actions of people, and `verb` is the
+ * action: pause, abort, approve or promote.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -53,7 +54,10 @@ export function transitionsOf(
   return event === null ? [] : [event];
 }
 
-/** Repeats the start of a rollout, and its failure, on each edited source. The editor of a ConfigMap may not know that it has a policy. */
+/**
+ * Repeats the start of a rollout, and its failure, on each edited source. The editor of a ConfigMap
+ * may not know that it has a policy.
+ */
 export async function emitOnEditedSources(
   { policy, reading }: Observed,
   rollout: number,
@@ -83,7 +87,10 @@ export async function emitOnEditedSources(
   }
 }
 
-/** Repeats a warning on the workloads. After a refusal, Helm and kubectl only say that they are not updated. */
+/**
+ * Repeats a warning on the workloads. After a refusal, Helm and kubectl only say that they are not
+ * updated.
+ */
 export async function emitOnWorkloads(
   { policy, situation, workloadOf }: Observed,
   event: Event,
@@ -102,7 +109,10 @@ export async function emitOnWorkloads(
   }
 }
 
-/** The Event for pods that have begun to fail outside of a rollout, or for a renewal that has begun to wait for approval. */
+/**
+ * The Event for pods that have begun to fail outside of a rollout, or for a renewal that has begun
+ * to wait for approval.
+ */
 export function alarmEvents(
   before: ReloadPolicyStatus | undefined,
   { reasons, message = '' }: ReloadPolicyStatus,
@@ -157,13 +167,17 @@ function describeCause({ startedBy, candidate, stable }: Progress): string {
   return `${change} (stable is ${stable ?? 'none'})`;
 }
 
-/** The Event for a person's action or request. A pause gets its Event only when the rollout is paused. */
+/**
+ * The Event for a person's action or request. A pause gets its Event only when the rollout is
+ * paused.
+ */
 function actionEvent(before: Progress, after: NamedProgress, answer: Plan['answer']): Event | null {
   if (answer !== null && answer.refused !== null)
     return warning('RequestRefused', `${sayRequest(answer.reload)} is refused: ${answer.refused}`);
   const [acknowledged] = newlyAcknowledged(before, after);
   if (acknowledged !== undefined) return acknowledgedEvent(after, acknowledged);
-  // An action that a person has removed again. A removed pause is left out: `holdEvent` reports it as Resumed.
+  // An action that a person has removed again. A removed pause is left out: `holdEvent` reports it
+  // as Resumed.
   const removed =
     before.rollout === after.rollout
       ? before.actions.find(
@@ -216,7 +230,10 @@ function describeRequestEffect(before: Progress, after: Progress): string {
     : sayReasons(after.reasons);
 }
 
-/** The Event for a failure, for a candidate that was dropped, or for the policy's first stable revision. */
+/**
+ * The Event for a failure, for a candidate that was dropped, or for the policy's first stable
+ * revision.
+ */
 function failedEvent(before: Progress, after: NamedProgress): Event | null {
   const { subject, candidate, stable, reasons, quarantined, failed } = after;
   const message = sayReasons(reasons);
@@ -234,7 +251,8 @@ function failedEvent(before: Progress, after: NamedProgress): Event | null {
   }
   if (failed !== null && before.failed === null)
     return warning(failed.reason, `${subject}: ${message}`);
-  // A failure that waits for a second try, or a failure during the rollback: neither is recorded in `failed`.
+  // A failure that waits for a second try, or a failure during the rollback: neither is recorded in
+  // `failed`.
   if (candidate !== null && after.phase === 'Degraded' && before.phase !== 'Degraded')
     return warning(codeOf(reasons), `${subject}: ${message}`);
   if (before.candidate !== null && candidate === null)
@@ -288,7 +306,10 @@ function warning(reason: string, message: string): Event {
 
 /** The API server keeps an Event for this long. */
 const EVENT_TTL_MS: Millis = 3_600_000;
-/** The limit for one policy in that time. Reasons quote names that users choose, so there can be any number of them. */
+/**
+ * The limit for one policy in that time. Reasons quote names that users choose, so there can be any
+ * number of them.
+ */
 const MAX_EVENTS = 10;
 
 type EventContext = Pick<ReportContext, 'kube' | 'now'> & {
@@ -297,8 +318,9 @@ type EventContext = Pick<ReportContext, 'kube' | 'now'> & {
 };
 
 /**
- * Emits one Event on the policy for each reason why pods have no sidecar. The webhook wrote the reason on the pod.
- * An Event for each pod would be too many, because a ReplicaSet creates pods again and again.
+ * Emits one Event on the policy for each reason why pods have no sidecar. The webhook wrote the
+ * reason on the pod. An Event for each pod would be too many, because a ReplicaSet creates pods
+ * again and again.
  */
 export async function emitLeftOut(
   policy: ReloadPolicy,

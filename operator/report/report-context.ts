@@ -21,16 +21,25 @@ export type ReportContext = Pick<
   | 'now'
 > & {
   readonly kube: Kube;
-  /** The namespaces that the operator is configured to watch, and those in which it may read Secrets. */
+  /**
+   * The namespaces that the operator is configured to watch, and those in which it may read
+   * Secrets.
+   */
   readonly rights: Rights;
   /** The names of the receivers of messages about that namespace, such as a Slack channel. */
   readonly receiversFor: (namespace: string) => readonly string[];
   readonly quotas: { readonly list: (namespace: string) => readonly Quota[] };
   readonly cache: ReportCache;
   readonly lead: {
-    /** The Lease's `leaseTransitions`. It is the first number of the epoch, by which sidecars recognize and refuse an old leader. */
+    /**
+     * The Lease's `leaseTransitions`. It is the first number of the epoch, by which sidecars
+     * recognize and refuse an old leader.
+     */
     readonly transitions: () => number;
-    /** Whether the Lease is still ours. It checks the clock, so it is false at once in a process that was frozen for too long. */
+    /**
+     * Whether the Lease is still ours. It checks the clock, so it is false at once in a process
+     * that was frozen for too long.
+     */
     readonly isLeading: () => boolean;
   };
 };

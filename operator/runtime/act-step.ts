@@ -11,7 +11,10 @@ import { RETRY_MS, writeSets } from '../act/write-bounds.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from './context.ts';
 
-/** Sends assignments to sidecars, or replaces pods. Returns when to try again if the API server refused, or null. */
+/**
+ * Sends assignments to sidecars, or replaces pods. Returns when to try again if the API server
+ * refused, or null.
+ */
 export async function act(
   observed: Observed,
   planned: Plan,
@@ -22,8 +25,9 @@ export async function act(
   const { restart: replacesAlways, restartOn } = policy.spec.handle;
   // The sources had no preflight, and the pods were compared with a stable that may be outdated.
   if (situation.wasOff) return null;
-  // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile has observed. A new revision waits for the
-  // next reconcile, which comes at once. So does an edit that interrupts the adding of sidecars.
+  // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile
+  // has observed. A new revision waits for the next reconcile, which comes at once. So does an edit
+  // that interrupts the adding of sidecars.
   const { stable = null, candidate = null } = situation.progress ?? {};
   const mayChangeDriver = restartOn !== undefined || observed.isAddingSidecars;
   const hasNewRevision = progress.stable !== stable || progress.candidate !== candidate;

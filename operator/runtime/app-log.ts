@@ -73,7 +73,9 @@ function quoteShapes(measured: Measured | null): readonly string[] {
   });
 }
 
-/** Encrypts the failed log. It runs after the rollback has begun, and an error only loses the log. */
+/**
+ * Encrypts the failed log. It runs after the rollback has begun, and an error only loses the log.
+ */
 export async function encryptFailedLog(
   { policy: { metadata } }: Observed,
   { kube, cache, reloads, log }: Pick<Context, 'kube' | 'cache' | 'reloads' | 'log'>,

@@ -30,8 +30,8 @@ export type Context = ObserveContext &
   };
 
 /**
- * The leader's memory between reconciles. Losing it is safe: the policy's status has all that a rollout needs.
- * The maps are keyed by the policy's uid, unless their comment says otherwise.
+ * The leader's memory between reconciles. Losing it is safe: the policy's status has all that a
+ * rollout needs. The maps are keyed by the policy's uid, unless their comment says otherwise.
  */
 export type LeaderCache = ReturnType<typeof createLeaderCache>;
 
@@ -67,7 +67,10 @@ export function createLeaderCache(now: () => Millis) {
     unreplaced: new Map<string, ReadonlyMap<string, string>>(),
     /** For each reason why a pod has no sidecar: the time of the last Event. */
     leftOutEvents: new Map<string, ReadonlyMap<string, Millis>>(),
-    /** The pods that had the candidate when the last rollout ended or began to roll back, for the rollout's history. */
+    /**
+     * The pods that had the candidate when the last rollout ended or began to roll back, for the
+     * rollout's history.
+     */
     podsOnCandidate: new Map<string, PodsOnCandidate>(),
     /** The log of a container that failed in the last failed rollout, for the rollout's history. */
     failedLogs: new Map<string, FailedLog>(),
@@ -85,16 +88,22 @@ export function createLeaderCache(now: () => Millis) {
     contentsOf: (uid: string): readonly RevisionContent[] => [
       ...(contents.get(uid)?.values() ?? []),
     ],
-    /** Replaces the policy's contents: stable, the candidate, and the revision of the live sources. */
+    /**
+     * Replaces the policy's contents: stable, the candidate, and the revision of the live sources.
+     */
     keep: (uid: string, revisions: readonly RevisionContent[]): void =>
       void contents.set(uid, new Map(revisions.map((revision) => [revision.name, revision]))),
-    /** The newer of the watched policy and the one that this leader wrote last. The watch may lag behind a write. */
+    /**
+     * The newer of the watched policy and the one that this leader wrote last. The watch may lag
+     * behind a write.
+     */
     newest: (watched: ReloadPolicy): ReloadPolicy => {
       const lastWritten = writtenPolicies.get(watched.metadata.uid);
       if (lastWritten === undefined) return watched;
       // Since Kubernetes 1.35, the resourceVersions of one kind can be compared as numbers.
-      // The spec comes from the watch: the written spec may contain discovered sources, which each reconcile must find again.
-      // So does its generation, which lets the next write fail if that spec is old.
+      // The spec comes from the watch: the written spec may contain discovered sources, which each
+      // reconcile must find again. So does its generation, which lets the next write fail if that
+      // spec is old.
       const { resourceVersion, generation } = watched.metadata;
       if (BigInt(resourceVersion) < BigInt(lastWritten.metadata.resourceVersion)) {
         const metadata = { ...lastWritten.metadata, generation };
@@ -109,15 +118,24 @@ export function createLeaderCache(now: () => Millis) {
       writeTimes.set(policy.metadata.uid, at);
     },
     wroteAt: (uid: string): Millis | null => writeTimes.get(uid) ?? null,
-    /** Writes that the watch may not show yet: new Reloads by `namespace/name`, and the last status by the Reload's uid. */
+    /**
+     * Writes that the watch may not show yet: new Reloads by `namespace/name`, and the last status
+     * by the Reload's uid.
+     */
     reloads: {
       made: createExpiring<true>(Infinity, now),
       written: new Map<string, ReloadStatus>(),
     },
     ...byPolicy,
-    /** The namespaces whose disruption budgets may not have counted a pod that was deleted in place of an eviction. */
+    /**
+     * The namespaces whose disruption budgets may not have counted a pod that was deleted in place
+     * of an eviction.
+     */
     uncountedDeletes: createExpiring<boolean>(Infinity, now),
-    /** By source and digest: the uid of the policy that is about to roll that edit out. Other policies with the same source wait for it. */
+    /**
+     * By source and digest: the uid of the policy that is about to roll that edit out. Other
+     * policies with the same source wait for it.
+     */
     turns: createExpiring<string>(MAX_TURNS, now),
     /** By `namespace/Kind/name`: since when no policy has needed the copy with that uid. */
     unneededCopies: createExpiring<{ readonly uid: string; readonly since: Millis }>(

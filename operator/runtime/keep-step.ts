@@ -26,8 +26,8 @@ export type KeptPlan = Proposal & {
 };
 
 /**
- * Stores the copies that the plan needs. If one cannot be stored, the planner is told so and decides
- * again. It also keeps the evidence of a failure, which the rollback would remove.
+ * Stores the copies that the plan needs. If one cannot be stored, the planner is told so and
+ * decides again. It also keeps the evidence of a failure, which the rollback would remove.
  */
 export async function keep(
   { observed, planned: proposed }: Proposal,

@@ -1,4 +1,7 @@
-/** Notices the reconcile in which a rollout fails. Evidence is collected then, before the canary is gone. */
+/**
+ * Notices the reconcile in which a rollout fails. Evidence is collected then, before the canary is
+ * gone.
+ */
 
 import { isByPerson } from '../../lib/model/reasons.ts';
 import type { Progress } from '../../lib/model/situation.ts';

@@ -1,4 +1,7 @@
-/** Looks up which probe a canary has failed. Nothing waits for the answer, and an error only loses it. */
+/**
+ * Looks up which probe a canary has failed. Nothing waits for the answer, and an error only loses
+ * it.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type FailedProbe, readFailedProbe } from '../../lib/kube/failed-probe.ts';
@@ -14,7 +17,10 @@ const LOOKUP_MS: Millis = 3_000;
 /** The kubelet's Event may arrive after the pod's status. These are the waits between reads. */
 const RETRIES_MS = [50, 150, 400, 1_400];
 
-/** Begins at most one lookup for each rollout. Returns when to reconcile again, or null if none is under way. */
+/**
+ * Begins at most one lookup for each rollout. Returns when to reconcile again, or null if none is
+ * under way.
+ */
 export function lookUpFailedProbe(
   observed: Observed,
   progress: Progress,

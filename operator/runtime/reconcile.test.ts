@@ -67,7 +67,10 @@ test('while the sources differ from stable, the status lists the keys of stable'
   assert.deepEqual(recorded()?.memory?.stableKeys, [`ConfigMap/web/${key}`]);
 });
 
-/** A workload with two Ready pods has a new template. `expiryAt` reconciles at that minute, and returns the minute at which the hold expires. */
+/**
+ * A workload with two Ready pods has a new template. `expiryAt` reconciles at that minute, and
+ * returns the minute at which the hold expires.
+ */
 function aRelease(overrides: object = {}, kind = 'Deployment') {
   const cluster = { now: NOW, refusesSets: false, refusesPods: false };
   const strategy =

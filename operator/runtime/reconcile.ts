@@ -1,4 +1,7 @@
-/** One reconcile of a policy: observe, plan, keep, record, act and report. ARCHITECTURE.md explains each step. */
+/**
+ * One reconcile of a policy: observe, plan, keep, record, act and report. ARCHITECTURE.md explains
+ * each step.
+ */
 
 import { isGenerated } from '../../lib/inject/claim.ts';
 import type { Millis } from '../../lib/model/situation.ts';
@@ -17,13 +20,17 @@ import { reportChange, reportState } from './report-step.ts';
 import { withoutStaleRequests } from './stale-requests.ts';
 import { awaitSecrets, holdUnreadable, stayOff } from './unreadable-state.ts';
 
-/** A stored copy of a source cannot be deleted while a terminating pod refers to it. The deletion is tried again after this time. */
+/**
+ * A stored copy of a source cannot be deleted while a terminating pod refers to it. The deletion is
+ * tried again after this time.
+ */
 const CLEANUP_RETRY_MS: Millis = 2_000;
 
 /**
  * Reconciles the policy `namespace/name`.
  *
- * Returns the time of the next reconcile in ms since 1970, or null if only a change needs one. The queue retries after an error.
+ * Returns the time of the next reconcile in ms since 1970, or null if only a change needs one. The
+ * queue retries after an error.
  */
 export async function reconcile(key: string, context: Context): Promise<Millis | null> {
   const entry = context.policies.get(key);
@@ -36,7 +43,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
     await holdUnreadable(entry.policy, entry.stateFault, context);
     return null;
   }
-  // Only the workload's shape says whether its pods may be replaced. The analysis ends with a reconcile.
+  // Only the workload's shape says whether its pods may be replaced. The analysis ends with a
+  // reconcile.
   const needsShape = entry?.kind === 'policy' && isGenerated(entry.policy);
   if (needsShape && context.isAnalysisPending(entry.policy.metadata.namespace)) return null;
   try {

@@ -18,8 +18,9 @@ import type { Watches } from './watches/watches.ts';
 const COMPARISON_RATE = { perSecond: 20_000, burst: 100_000 };
 
 /**
- * Returns a function that removes the app's own words from a refusal's message, if they could contain a Secret.
- * It also removes them if no policy is known for the pod, and during a flood of refusals.
+ * Returns a function that removes the app's own words from a refusal's message, if they could
+ * contain a Secret. It also removes them if no policy is known for the pod, and during a flood of
+ * refusals.
  */
 export function createRedactor(
   { podAt, policiesOf, policies }: Pick<Watches, 'podAt' | 'policiesOf' | 'policies'>,

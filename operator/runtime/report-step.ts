@@ -45,7 +45,9 @@ export async function reportChange(
   await emitEvents(observed, planned, status, context);
 }
 
-/** Updates the objects that follow from the status. After an error, the next reconcile catches up. */
+/**
+ * Updates the objects that follow from the status. After an error, the next reconcile catches up.
+ */
 export async function reportState(
   { observed, planned }: Proposal,
   { policy }: Recorded,

@@ -12,7 +12,10 @@ import type { Observed } from '../observe/observe.ts';
 import { isOpen, readActions, requestName } from '../observe/policies/actions-and-requests.ts';
 import type { Context } from './context.ts';
 
-/** Checks the observed requests against the API server. If a watch is behind, they wait for its next event. */
+/**
+ * Checks the observed requests against the API server. If a watch is behind, they wait for its next
+ * event.
+ */
 export async function withoutStaleRequests(
   observed: Observed,
   { kube }: Pick<Context, 'kube'>,
@@ -41,7 +44,10 @@ async function isStillOpen({ metadata }: ReloadRequest, kube: Context['kube']): 
   return live?.metadata.uid === metadata.uid && isOpen(live);
 }
 
-/** Some answers need no write to the policy, so no conflict would reveal that they are based on an old status. */
+/**
+ * Some answers need no write to the policy, so no conflict would reveal that they are based on an
+ * old status.
+ */
 async function isPolicyCurrent(policy: ReloadPolicy, kube: Context['kube']): Promise<boolean> {
   const { namespace, name } = policy.metadata;
   const live = await findByName<ReloadPolicy>(kube, pathIn(POLICIES, namespace), name);

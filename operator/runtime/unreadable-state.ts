@@ -57,7 +57,9 @@ export async function awaitSecrets(
   throw error;
 }
 
-/** Stops all work for the policy. The reason in the status tells a later reconcile that we were off. */
+/**
+ * Stops all work for the policy. The reason in the status tells a later reconcile that we were off.
+ */
 export async function stayOff(policy: ReloadPolicy, context: Context): Promise<void> {
   const { namespace, name, uid } = policy.metadata;
   // Without an offer, the first pod after `kubectl reload on` waits for a reconcile.

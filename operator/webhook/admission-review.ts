@@ -21,7 +21,10 @@ export type PodReview = {
 const API_VERSION = 'admission.k8s.io/v1';
 const KIND = 'AdmissionReview';
 
-/** `z.array` would create an issue for each wrong element, and an attacker can send a hundred thousand. */
+/**
+ * `z.array` would create an issue for each wrong element, and an attacker can send a hundred
+ * thousand.
+ */
 const Containers = z.custom((value) => Array.isArray(value) && value.every(isObject));
 
 const Review = z.object({
@@ -46,7 +49,10 @@ const Review = z.object({
   }),
 });
 
-/** Parses a review, or returns a Problem. Its message quotes nothing, because the pod may have secrets in its environment. */
+/**
+ * Parses a review, or returns a Problem. Its message quotes nothing, because the pod may have
+ * secrets in its environment.
+ */
 export function parseReview(body: string): PodReview | Problem {
   const parsed = Review.safeParse(parseJson(body));
   if (!parsed.success)
@@ -60,7 +66,9 @@ export function parseReview(body: string): PodReview | Problem {
 /** The most characters in a warning. */
 const MAX_WARNING_LENGTH = 1024;
 
-/** Builds the AdmissionReview response as JSON. It allows the write, unless there is a `refusal`. */
+/**
+ * Builds the AdmissionReview response as JSON. It allows the write, unless there is a `refusal`.
+ */
 export function buildResponse(
   { uid }: Pick<PodReview, 'uid'>,
   patch: readonly Operation[],
@@ -122,8 +130,9 @@ const MAX_OPERATIONS = 1_000;
 const MAX_PATH_LENGTH = 256;
 
 /**
- * The JSON Patch from one pod to another; empty if they are equal. Equal fields are not written again, so a number that is too large for JavaScript stays as
- * the API server has it. If the patch would be too large, it replaces whole fields, such as `/spec/initContainers`.
+ * The JSON Patch from one pod to another; empty if they are equal. Equal fields are not written
+ * again, so a number that is too large for JavaScript stays as the API server has it. If the patch
+ * would be too large, it replaces whole fields, such as `/spec/initContainers`.
  */
 export function patchOf(before: object, after: object): readonly Operation[] {
   const patch = jsonPatch.compare(before, after);
@@ -132,7 +141,10 @@ export function patchOf(before: object, after: object): readonly Operation[] {
   return jsonPatch.compare(blankChangedFields(before, after, 2) as object, after);
 }
 
-/** Copies `before`, with NaN for each changed field at `depth`. No JSON value equals NaN, so `compare` replaces such a field as a whole. */
+/**
+ * Copies `before`, with NaN for each changed field at `depth`. No JSON value equals NaN, so
+ * `compare` replaces such a field as a whole.
+ */
 function blankChangedFields(before: unknown, after: unknown, depth: number): unknown {
   if (depth === 0 || !isObject(before) || !isObject(after))
     return isDeepStrictEqual(before, after) ? before : Number.NaN;

@@ -90,7 +90,9 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
     return answer === 'away' ? 0 : clock.now() + answer;
   }
 
-  /** Runs beside a slow review, or else before the next try. Without an answer, the deadline stays. */
+  /**
+   * Runs beside a slow review, or else before the next try. Without an answer, the deadline stays.
+   */
   async function askAgain(key: string, question: DeferQuestion): Promise<void> {
     const answer = await askDefer(question);
     if (answer === 0) ended.set(key, true, clock.now() + DEADLINE_CACHE.ttlMs);

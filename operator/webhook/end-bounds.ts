@@ -1,6 +1,6 @@
 /**
- * Removes the bounds that the leader cannot remove, because it is down or failing. To ignore a bound
- * is not enough: a Deployment's controller writes again only after some change.
+ * Removes the bounds that the leader cannot remove, because it is down or failing. To ignore a
+ * bound is not enough: a Deployment's controller writes again only after some change.
  *
  * These are the webhook's only writes. Anybody can send an admission review, so they follow from a
  * timer, and from what the API server says.
@@ -131,7 +131,9 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
     return await isStillHeld(first, hold);
   }
 
-  /** Without a stored hold, as after an upgrade or a lost status, a `refused` bound stands for it. */
+  /**
+   * Without a stored hold, as after an upgrade or a lost status, a `refused` bound stands for it.
+   */
   async function isStillHeld(
     set: ReturnType<typeof describeSet>,
     hold: StoredHold | undefined,

@@ -1,4 +1,7 @@
-/** Finds the policies that the webhook applies to a new pod, also those that were created a moment ago. */
+/**
+ * Finds the policies that the webhook applies to a new pod, also those that were created a moment
+ * ago.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods, identify, policiesSelecting } from '../../lib/inject/claim.ts';
@@ -33,7 +36,9 @@ export type PolicyFinderOptions = {
 const LIST_RATE = { perSecond: 10, burst: 50 };
 /** The watch almost always brings a new policy within this time. */
 const WATCH_LAG_MS = 300;
-/** The API server waits 3 s for the webhook. After this wait there must be time to ask the leader. */
+/**
+ * The API server waits 3 s for the webhook. After this wait there must be time to ask the leader.
+ */
 const TIMEOUT_MS = 2_200;
 /** A policy counts as new for this long. Its creationTimestamp has only whole seconds. */
 const NEW_POLICY_MS = 3_000;
@@ -71,7 +76,8 @@ export function createPolicyFinder({
       policiesSelecting(identify(pod.metadata), policies);
     let policies = watchedPolicies(namespace);
     if (selecting(policies).length === 0) policies = await listFromApiServer(namespace);
-    // The policy may be created in a moment. A pod of a Job, or one without config, needs no reload, so it does not wait.
+    // The policy may be created in a moment. A pod of a Job, or one without config, needs no
+    // reload, so it does not wait.
     if (
       selecting(policies).length === 0 &&
       !isJob(pod.spec) &&
@@ -91,7 +97,8 @@ export function createPolicyFinder({
       if (selecting(watchedPolicies(namespace)).length <= selecting(policies).length) break;
       policies = watchedPolicies(namespace);
     }
-    // A policy that replaces pods adds no sidecar, so it needs no CA. For the other policies, wait for their first reconcile.
+    // A policy that replaces pods adds no sidecar, so it needs no CA. For the other policies, wait
+    // for their first reconcile.
     if (selecting(policies).every(alwaysReplacesPods)) return policies;
     const unreconciled = selecting(policies).filter(
       (policy) => !alwaysReplacesPods(policy) && awaitsFirstReconcile(policy),
@@ -123,7 +130,9 @@ function withLatestVersions(
   );
 }
 
-/** The name prefix that all pods of a workload share, such as `web-`, without the template's hash. */
+/**
+ * The name prefix that all pods of a workload share, such as `web-`, without the template's hash.
+ */
 function namePrefixOf({ metadata: { name, generateName, labels } = {} }: PodManifest): string {
   const hash = labels?.[TEMPLATE_HASH] ?? labels?.[ARGO_HASH_LABEL];
   const prefix = generateName ?? name ?? '';
@@ -131,8 +140,8 @@ function namePrefixOf({ metadata: { name, generateName, labels } = {} }: PodMani
 }
 
 /**
- * Runs one `read` at a time for each key. Callers that arrive meanwhile share the next call, so no caller gets an old result.
- * A thousand pods cost two or three calls.
+ * Runs one `read` at a time for each key. Callers that arrive meanwhile share the next call, so no
+ * caller gets an old result. A thousand pods cost two or three calls.
  */
 function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Promise<T> {
   const limiter = createLimiter({ perNamespace: 1, total: Infinity });
@@ -177,7 +186,8 @@ export function createBoundedWait(clock: Pick<Clock, 'now' | 'after'>): BoundedW
     while (clock.now() < deadline && !isDone())
       await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
     reservation.release();
-    // `subject` may be a slice of a long string. Without a copy, the whole string would stay in memory.
+    // `subject` may be a slice of a long string. Without a copy, the whole string would stay in
+    // memory.
     if (!isDone()) timedOut.set(copyOf(key), true, clock.now() + TIMEOUT_CACHE.ttlMs);
   };
 }

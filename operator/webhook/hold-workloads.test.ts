@@ -61,7 +61,9 @@ function holdingV2(expiresAt: number | null, status: object = {}): ReloadPolicy[
 
 function aWebhook(t: TestContext, sets: readonly string[] = []) {
   const cluster = {
-    /** The leader's answer to whether a pod must be kept, unless it is down or its reconciles fail. */
+    /**
+     * The leader's answer to whether a pod must be kept, unless it is down or its reconciles fail.
+     */
     leader: false as boolean | 'away' | 'failing',
     policies: holdingV2(null),
     /** Null if the workload is deleted. */

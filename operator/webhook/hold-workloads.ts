@@ -6,9 +6,9 @@
  * - A StatefulSet's or DaemonSet's controller deletes pods. The webhook refuses the delete of a
  *   Ready pod if the operator's leader says so.
  *
- * Only the leader can advance a rollout. So while it is down, or fails to reconcile a policy, nothing
- * new is held, and the policy's stored holds decide. A review never causes a write: end-bounds.ts
- * removes the bounds whose hold has ended.
+ * Only the leader can advance a rollout. So while it is down, or fails to reconcile a policy,
+ * nothing new is held, and the policy's stored holds decide. A review never causes a write:
+ * end-bounds.ts removes the bounds whose hold has ended.
  */
 
 import { z } from 'zod';
@@ -52,7 +52,10 @@ const Review = z.object({
 });
 type Request = z.output<typeof Review>['request'];
 
-/** `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API server then allows the write. */
+/**
+ * `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API
+ * server then allows the write.
+ */
 export function createHolding(options: HoldingOptions) {
   const { refuseDelete, refuseShielded } = createDeleteGuard(options);
   const boundSet = createSetBounder(options);
@@ -189,9 +192,9 @@ function createSetBounder({ askFailing, policies, kube, now }: HoldingOptions) {
   }
 
   /**
-   * Whether to keep the set's bound when its controller asks for a size outside it. While the policy
-   * is not reconciled, the bound is dropped between rollouts (the role `rest`), and if it would leave
-   * the Deployment without any pods.
+   * Whether to keep the set's bound when its controller asks for a size outside it. While the
+   * policy is not reconciled, the bound is dropped between rollouts (the role `rest`), and if it
+   * would leave the Deployment without any pods.
    */
   async function isEnforced(
     policy: ReloadPolicy,
@@ -209,8 +212,9 @@ function createSetBounder({ askFailing, policies, kube, now }: HoldingOptions) {
   }
 
   /**
-   * Whether a leader is reconciling the workload with success. We rely on the status to know whether
-   * it can read the state: during an upgrade, the leader can read state that this webhook cannot.
+   * Whether a leader is reconciling the workload with success. We rely on the status to know
+   * whether it can read the state: during an upgrade, the leader can read state that this webhook
+   * cannot.
    */
   async function isReconciled(policy: ReloadPolicy, owner: WorkloadId): Promise<boolean> {
     if (hasReason(policy, 'StateUnreadable')) return false;

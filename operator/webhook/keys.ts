@@ -1,4 +1,7 @@
-/** The Secret through which the leader gives the webhook its certificate, our CA, and the token for calls to the leader. */
+/**
+ * The Secret through which the leader gives the webhook its certificate, our CA, and the token for
+ * calls to the leader.
+ */
 
 import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
 import { type Kube, type KubeObject, pathIn, SECRETS } from '../../lib/kube/client.ts';
@@ -7,11 +10,17 @@ import { decodeSecret, type Secret, type SecretTexts } from '../../lib/kube/secr
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Log } from '../../lib/process/process.ts';
 
-/** The keys that the leader writes beside `tls.crt` and `tls.key`: the CA of the leader's certificate, and the webhook's bearer token. */
+/**
+ * The keys that the leader writes beside `tls.crt` and `tls.key`: the CA of the leader's
+ * certificate, and the webhook's bearer token.
+ */
 export const CA = 'ca.crt';
 export const TOKEN = 'token';
 
-/** Derives the webhook's token from `digestKey`, a secret key that all replicas of the operator share. So they all get the same token. */
+/**
+ * Derives the webhook's token from `digestKey`, a secret key that all replicas of the operator
+ * share. So they all get the same token.
+ */
 export function webhookToken(digestKey: Buffer): string {
   return createHmac('sha256', digestKey).update('the webhook asks the leader').digest('base64url');
 }
@@ -37,7 +46,10 @@ type FollowOptions = {
   readonly signal: AbortSignal;
 };
 
-/** Watches one Secret, so that a renewed certificate is served at once. A deletion of the Secret is ignored. */
+/**
+ * Watches one Secret, so that a renewed certificate is served at once. A deletion of the Secret is
+ * ignored.
+ */
 export function followSecret({ kube, namespace, name, onTexts, log, signal }: FollowOptions): void {
   reflect<KubeObject & Secret, SecretTexts>({
     kube,

@@ -1,4 +1,6 @@
-/** Shrinks the managedFields of a review before it is parsed, because they are larger than the pod. */
+/**
+ * Shrinks the managedFields of a review before it is parsed, because they are larger than the pod.
+ */
 
 import { AUTHORSHIP_KEYS } from '../../lib/kube/pod-additions.ts';
 
@@ -10,7 +12,10 @@ const MAX_LISTS = 2;
 const MAX_LIST_BYTES = 128 * 1024;
 const [OPEN, CLOSE, QUOTE, BACKSLASH] = Buffer.from('[]"\\');
 
-/** Returns the JSON text with only the managedFields that name a pod's parts. The API server keeps its own, because no patch refers to them. */
+/**
+ * Returns the JSON text with only the managedFields that name a pod's parts. The API server keeps
+ * its own, because no patch refers to them.
+ */
 export function shrinkManagedFields(json: Buffer): Buffer {
   const kept: Buffer[] = [];
   let from = 0;

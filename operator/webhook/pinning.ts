@@ -30,7 +30,10 @@ export type PinningOptions = {
   readonly askSlot: AskSlot;
   /** Needed only while no leader answers. */
   readonly readSpec?: ReadSpec;
-  /** Makes a slot id, by which the leader recognizes a pod. It is used only if the leader does not answer with its own id. */
+  /**
+   * Makes a slot id, by which the leader recognizes a pod. It is used only if the leader does not
+   * answer with its own id.
+   */
   readonly newSlot: () => string;
 };
 
@@ -55,7 +58,10 @@ export type PinRequest = {
 /** The part of a review's time that is reserved for the leader's answer, or for the fallback. */
 const RESERVE_MS = ANSWER_MS + 200;
 
-/** Pins a new pod to the revision that the leader gives it. If the leader does not answer, the status decides. */
+/**
+ * Pins a new pod to the revision that the leader gives it. If the leader does not answer, the
+ * status decides.
+ */
 export function createPinning(options: PinningOptions): (request: PinRequest) => Promise<Pinning> {
   return async (request) => {
     const { policy, pod, dryRun, isRepeat } = request;
@@ -66,8 +72,9 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
       restartOn?.variables === false
         ? null
         : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinnedSource));
-    // The status exempts a workload whose pods failed to start with the pin. With `restartOn` that is not checked here: an exempted pod
-    // gets no sidecar, and only pods with a sidecar are pinned.
+    // The status exempts a workload whose pods failed to start with the pin. With `restartOn` that
+    // is not checked here: an exempted pod gets no sidecar, and only pods with a sidecar are
+    // pinned.
     const refusalMessage =
       missingKeyMessage ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
     if (refusalMessage !== null) return { kind: 'refused', message: refusalMessage };
@@ -93,7 +100,10 @@ function pinForPolicy({ metadata, spec }: ReloadPolicy, pod: PodManifest, grant:
   return pinPod(pod, { ...grant, ...(sidecar && { sidecar }) });
 }
 
-/** Pins references to the policy's sources that other webhooks have added to a pinned pod. The pod keeps its revision and its slot. */
+/**
+ * Pins references to the policy's sources that other webhooks have added to a pinned pod. The pod
+ * keeps its revision and its slot.
+ */
 async function pinAdditions(
   request: PinRequest,
   slot: string,
@@ -112,7 +122,10 @@ async function pinAdditions(
   return pinForPolicy(policy, pod, { ...grant, slot }) ?? pod;
 }
 
-/** Builds the question for the leader. Names that are too long for Kubernetes are left out: the API server refuses such a pod later. */
+/**
+ * Builds the question for the leader. Names that are too long for Kubernetes are left out: the API
+ * server refuses such a pod later.
+ */
 function questionFor({
   policy: { metadata, spec },
   pod,

@@ -1,4 +1,6 @@
-/** Reads a held workload from the API server, so that the webhook can end a hold without the leader. */
+/**
+ * Reads a held workload from the API server, so that the webhook can end a hold without the leader.
+ */
 
 import { type Kube, type KubeObject, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { REPLICA_SETS } from '../../lib/kube/replica-sets.ts';
@@ -33,7 +35,9 @@ type PresentOwner = Workload & {
 const FULL_OBJECT = { timeoutMs: 750 };
 const METADATA_ONLY = { ...FULL_OBJECT, metadataOnly: true };
 
-/** `gone`: the workload is deleted, or is being deleted. `unknown`: it could not be read in time. */
+/**
+ * `gone`: the workload is deleted, or is being deleted. `unknown`: it could not be read in time.
+ */
 export async function readOwner(
   kube: Reader,
   { namespace, owner }: Owned,
@@ -73,7 +77,9 @@ export async function readSets(
   return list.items.map((raw) => stripTemplate(raw)).filter((set) => set.owner?.key === owner.key);
 }
 
-/** Whether no ReplicaSet will create a pod. A Deployment also has no pods just after an eviction. */
+/**
+ * Whether no ReplicaSet will create a pod. A Deployment also has no pods just after an eviction.
+ */
 export async function isAtZero(
   kube: Pick<Kube, 'list'>,
   deployment: PresentOwner,

@@ -13,7 +13,9 @@ import { digestSpec } from '../../lib/kube/template-digests.ts';
 import { templateOf } from '../../lib/kube/templates.ts';
 import type { RawWorkload } from '../../lib/kube/workloads.ts';
 
-/** Resolves to the digest of the spec, or to null if it cannot be read in time. It never rejects. */
+/**
+ * Resolves to the digest of the spec, or to null if it cannot be read in time. It never rejects.
+ */
 export type ReadSpec = (namespace: string, pod: PodManifest) => Promise<string | null>;
 
 /** If this makes the first review of a pod late, the repeated review joins the same request. */

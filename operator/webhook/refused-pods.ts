@@ -1,8 +1,8 @@
 /**
- * A quota or an admission rule may refuse a pod because of our sidecar. Known workloads report that,
- * and get an exemption. Other owners report nothing that we can read. But each new pod changes its
- * policy's status. So if the policy has not changed since an earlier review, that pod was refused.
- * That holds only while a leader is reconciling the policy.
+ * A quota or an admission rule may refuse a pod because of our sidecar. Known workloads report
+ * that, and get an exemption. Other owners report nothing that we can read. But each new pod
+ * changes its policy's status. So if the policy has not changed since an earlier review, that pod
+ * was refused. That holds only while a leader is reconciling the policy.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -20,7 +20,10 @@ import { testCa } from '../../sidecar/testing/certificate.ts';
 import { until } from '../link/testing/a-link.ts';
 import { type Body, createBodyReader, serveWebhook } from './serve.ts';
 
-/** Not `localhost`: it may have two addresses, and Node changes to the second if a connection takes 250 ms. */
+/**
+ * Not `localhost`: it may have two addresses, and Node changes to the second if a connection takes
+ * 250 ms.
+ */
 const HOST = '127.0.0.1';
 const authority = await makeAuthority(Date.now());
 const [firstCertificate, secondCertificate] = [

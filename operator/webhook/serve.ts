@@ -1,4 +1,7 @@
-/** The webhook's HTTPS server. Any client may reach it, so connections and request bodies are limited. */
+/**
+ * The webhook's HTTPS server. Any client may reach it, so connections and request bodies are
+ * limited.
+ */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
@@ -18,7 +21,10 @@ export type ServeOptions = {
   /** Port 0 picks a free port. */
   readonly port: number;
   readonly serving: Serving;
-  /** CAs in PEM. The API server must show a client certificate from one of them. With null, the path is enough. */
+  /**
+   * CAs in PEM. The API server must show a client certificate from one of them. With null, the path
+   * is enough.
+   */
   readonly clientCa: string | null;
   /** The entry of the webhook's configuration that has this secret path. */
   readonly findEntry: (path: string) => WebhookEntry | undefined;
@@ -39,7 +45,8 @@ export type WebhookServer = Awaited<ReturnType<typeof serveWebhook>>;
 
 /**
  * These limits apply to a connection until its first review is answered.
- * An API server that creates hundreds of pods at once opens as many connections, and waits up to 4 s for each answer.
+ * An API server that creates hundreds of pods at once opens as many connections, and waits up to
+ * 4 s for each answer.
  */
 const WEBHOOK_LIMITS: Limits = {
   perSecond: 400,
@@ -51,9 +58,15 @@ const WEBHOOK_LIMITS: Limits = {
   timeoutMs: 5_000,
   slowAfterMs: 500,
 };
-/** The most keep-alive connections, in all and from one address. An API server keeps 25, and reconnects if we close one. */
+/**
+ * The most keep-alive connections, in all and from one address. An API server keeps 25, and
+ * reconnects if we close one.
+ */
 const MAX_KEPT_ALIVE = { total: 300, perAddress: 100 };
-/** The API server keeps an unused connection for 90 s. If we closed it sooner, a review could be lost. */
+/**
+ * The API server keeps an unused connection for 90 s. If we closed it sooner, a review could be
+ * lost.
+ */
 const TIMEOUTS = {
   connectionsCheckingInterval: 1_000,
   keepAliveTimeout: 120_000,
@@ -62,8 +75,9 @@ const TIMEOUTS = {
 const LINGER_MS = 3_000;
 
 /**
- * Answers the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
- * gets in without a sidecar while the policies are not read yet.
+ * Answers the API server. A review that cannot be answered gets an HTTP error, so that the
+ * webhook's failurePolicy decides. With `Fail`, no pod gets in without a sidecar while the policies
+ * are not read yet.
  */
 export async function serveWebhook({
   port,
@@ -107,7 +121,10 @@ export async function serveWebhook({
     port: listener.port,
     /** Uses another certificate for new connections. */
     serve: (next: Serving): void => server.setSecureContext({ ...tls, ...next }),
-    /** Keeps answering for 3 s, until the Service has stopped routing to this pod. Then it closes the port. */
+    /**
+     * Keeps answering for 3 s, until the Service has stopped routing to this pod. Then it closes
+     * the port.
+     */
     close: async (): Promise<void> => {
       isShuttingDown = true;
       await new Promise<void>((resolve) => clock.after(LINGER_MS, resolve));
@@ -132,7 +149,10 @@ export async function serveWebhook({
     );
   }
 
-  /** Sends the answer. The connection is kept for the next review, unless there was an error, we are ending, or too many are kept. */
+  /**
+   * Sends the answer. The connection is kept for the next review, unless there was an error, we are
+   * ending, or too many are kept.
+   */
   function send(
     socket: Socket,
     entry: WebhookEntry | undefined,
@@ -153,7 +173,9 @@ export async function serveWebhook({
   }
 }
 
-/** Returns a function that says whether a connection may stay open, and counts it until it closes. */
+/**
+ * Returns a function that says whether a connection may stay open, and counts it until it closes.
+ */
 function createKeepAlive(): (socket: Socket) => boolean {
   const keptAlive = new Map<Socket, string>();
   return (socket) => {
@@ -172,9 +194,15 @@ export type Body =
   | { readonly kind: 'whole'; readonly text: string; readonly isHurried: boolean }
   | { readonly kind: 'refused'; readonly status: 413 | 503; readonly message: string };
 
-/** The limit for one body, in bytes by `sizeOfJson`. A pod reaches that with about 5,000 variables from ConfigMaps. */
+/**
+ * The limit for one body, in bytes by `sizeOfJson`. A pod reaches that with about 5,000 variables
+ * from ConfigMaps.
+ */
 const MAX_BODY_BYTES = 4 << 20;
-/** The limit for all bodies in memory. A tenant can cause many reviews, and a body stays while its answer waits for the leader. */
+/**
+ * The limit for all bodies in memory. A tenant can cause many reviews, and a body stays while its
+ * answer waits for the leader.
+ */
 const MAX_TOTAL_BYTES = 16 << 20;
 
 /** A body in memory. `isRead`: its upload is complete. */
@@ -182,8 +210,8 @@ type BufferedBody = { readonly isRead: boolean; readonly size: number };
 
 /**
  * Reads request bodies, and counts each against a memory budget until it is answered.
- * Over the budget, the oldest unfinished upload is cut off. That may be the new request, which then gets 503.
- * Over half of the budget, reviews get `isHurried`, and are answered without waiting.
+ * Over the budget, the oldest unfinished upload is cut off. That may be the new request, which then
+ * gets 503. Over half of the budget, reviews get `isHurried`, and are answered without waiting.
  * Otherwise four large reviews that wait could keep all others out.
  */
 export function createBodyReader(maxBodyBytes = MAX_BODY_BYTES, maxTotalBytes = MAX_TOTAL_BYTES) {

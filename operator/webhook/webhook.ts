@@ -1,8 +1,9 @@
 /**
  * The admission webhook's decision about a new pod. It can make two changes:
  * - Inject: add a sidecar for each policy that reloads the pod.
- * - Pin: point the pod at immutable copies of its ConfigMaps and Secrets, for a policy that replaces pods. A later edit then cannot reach
- *   the pod, and the operator rolls the edit out by replacing pods in waves.
+ * - Pin: point the pod at immutable copies of its ConfigMaps and Secrets, for a policy that
+ *   replaces pods. A later edit then cannot reach the pod, and the operator rolls the edit out by
+ *   replacing pods in waves.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -74,14 +75,18 @@ export type ReviewResult =
   | 'malformed'
   | 'failed';
 
-/** The chart gives the first review of a pod 3 s, and a repeated one 1 s. The rest is for the network. */
+/**
+ * The chart gives the first review of a pod 3 s, and a repeated one 1 s. The rest is for the
+ * network.
+ */
 export const REVIEW_MS = { first: 2_800, repeated: 800 };
 
 type ReviewTiming = Required<Pick<PinRequest, 'isHurried' | 'isRepeat' | 'timeLeftMs'>>;
 
 /**
- * Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or the reason why the pod stays as it is.
- * `isRepeat`: the API server has asked about this pod before. That call may have failed, or another webhook may have changed the pod since.
+ * Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or
+ * the reason why the pod stays as it is. `isRepeat`: the API server has asked about this pod
+ * before. That call may have failed, or another webhook may have changed the pod since.
  */
 export function createWebhook(
   options: ReviewOptions,
@@ -278,9 +283,11 @@ function findPinningPolicy(
 ): ReloadPolicy | null {
   const policy = replacingPolicy(identify(newPod.metadata), policies);
   if (!policy) return null;
-  // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision forever.
+  // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision
+  // forever.
   if (!isRecreatedByController(newPod.metadata, policy)) return null;
-  // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.
+  // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets
+  // no pin either.
   return alwaysReplacesPods(policy) || hasSidecarOf(policy, withSidecars) ? policy : null;
 }
 
@@ -300,7 +307,10 @@ function logFieldsOf(
 
 type PolicyResult = ReturnType<typeof toResult>;
 
-/** The result of one policy for the pod. `reloads` is true if the policy reloads the pod through a sidecar, and false if it pins the pod. */
+/**
+ * The result of one policy for the pod. `reloads` is true if the policy reloads the pod through a
+ * sidecar, and false if it pins the pod.
+ */
 function toResult(
   policy: string,
   outcome: Pinning | Injection,
@@ -328,8 +338,9 @@ function warningsFor(
 }
 
 /**
- * Writes the reasons for refusals to annotations of the pod. The operator copies them to the status of each policy.
- * Two reviews of a pod may disagree. If either gave it the sidecar, the pod is not left out.
+ * Writes the reasons for refusals to annotations of the pod. The operator copies them to the status
+ * of each policy. Two reviews of a pod may disagree. If either gave it the sidecar, the pod is not
+ * left out.
  */
 function annotateRefusals(
   pod: PodManifest,
@@ -356,7 +367,10 @@ function annotateRefusals(
 /** A reason may quote parts of the pod, which can be long. */
 const MAX_REASON_LENGTH = 1024;
 
-/** The pod's name for the log, or `web-7d9c5b-…` if it has only a generateName. The API server has not validated either yet. */
+/**
+ * The pod's name for the log, or `web-7d9c5b-…` if it has only a generateName. The API server has
+ * not validated either yet.
+ */
 function nameOf({ pod }: PodReview): string {
   const { name, generateName } = (pod['metadata'] ?? {}) as {
     readonly name?: unknown;

@@ -17,8 +17,8 @@
  * most once. To keep that true, never go from `fire` or `verify` to an earlier step.
  *
  * A try ends in one of three ways:
- * - `endAsApplied` reports success, with a proof: `Confirmed` (the app has reloaded), `Delivered` (it
- *   was told to), or `Booted` (it is not running, and will start with the new files).
+ * - `endAsApplied` reports success, with a proof: `Confirmed` (the app has reloaded), `Delivered`
+ *   (it was told to), or `Booted` (it is not running, and will start with the new files).
  * - `failTry` restores the last good files, and reports a refusal.
  * - `leaveTry` restores them and reports nothing, because a newer assignment is waiting.
  */
@@ -156,7 +156,10 @@ function afterFailure(
   return continued ?? failTry(state, currentTry, failure, now);
 }
 
-/** An app that is down needs no reload: it will start with the new files. Returns null if the try must fail anyway. */
+/**
+ * An app that is down needs no reload: it will start with the new files. Returns null if the try
+ * must fail anyway.
+ */
 function continueWithoutApp(state: SidecarState, currentTry: Try, now: number): Decision | null {
   const { assign } = currentTry;
   if (currentTry.step === 'precheck') {
@@ -234,7 +237,9 @@ function foundProcesses(state: SidecarState, result: WorkResult): AppProcesses |
   return result.kind === 'seen' ? separateDraining(state.journal, result.before) : null;
 }
 
-/** The precheck may take long, for example to load a model. Later steps get the rest of the timeout. */
+/**
+ * The precheck may take long, for example to load a model. Later steps get the rest of the timeout.
+ */
 function shortenTimeout(assign: Assign, precheckMs: number): Assign {
   if (precheckMs < MIN_TIMEOUT_MS) return assign;
   return { ...assign, timeoutMs: Math.max(MIN_TIMEOUT_MS, assign.timeoutMs - precheckMs) };

@@ -38,10 +38,11 @@ export type SidecarEvent =
   | { readonly kind: 'unwritable'; readonly message: string; readonly lost: SidecarEvent };
 
 /**
- * The sidecar's state machine: returns the new state and the effects for an event. `now` is monotonic, in ms.
- * The caller writes the new journal to the disk before it runs the effects.
- * A try has these steps: stage → receive → precheck (find the app) → swap → fire (reload the app) → verify → ack.
- * A refusal after the swap restores the last good files, and reloads the app once more.
+ * The sidecar's state machine: returns the new state and the effects for an event. `now` is
+ * monotonic, in ms. The caller writes the new journal to the disk before it runs the effects. A try
+ * has these steps: stage → receive → precheck (find the app) → swap → fire (reload the app) →
+ * verify → ack. A refusal after the swap restores the last good files, and reloads the app once
+ * more.
  */
 export function step(state: SidecarState, event: SidecarEvent, now: number): Decision {
   switch (event.kind) {
@@ -51,7 +52,8 @@ export function step(state: SidecarState, event: SidecarEvent, now: number): Dec
       if (event.ticket !== state.ticket || state.journal.try === null) return stay(state);
       return advance(state, state.journal.try, event.result, now);
     case 'linkLost':
-      // No files can arrive without the link. The operator sends the assignment again after the reconnect.
+      // No files can arrive without the link. The operator sends the assignment again after the
+      // reconnect.
       return state.journal.try?.step === 'receive' ? dropTry(state, null, now) : stay(state);
     case 'started':
       return stay({ ...state, journal: { ...state.journal, booted: true } });
@@ -64,14 +66,18 @@ export function step(state: SidecarState, event: SidecarEvent, now: number): Dec
   }
 }
 
-/** The startup probe may pass if files are in place. Before the app's first start, it also waits for a running swap. */
+/**
+ * The startup probe may pass if files are in place. Before the app's first start, it also waits for
+ * a running swap.
+ */
 export function mayStart({ good: lastGood, booted, try: currentTry }: Journal): boolean {
   return lastGood !== null && (booted || currentTry === null || isUntouched(currentTry));
 }
 
 /**
- * Refuses an assignment from a former leader. Otherwise the assignment starts at once if the current try has changed nothing yet.
- * A repeat of the current try only updates its epoch. Any other assignment is stored in `next`.
+ * Refuses an assignment from a former leader. Otherwise the assignment starts at once if the
+ * current try has changed nothing yet. A repeat of the current try only updates its epoch. Any
+ * other assignment is stored in `next`.
  */
 function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
   const { epoch, try: currentTry } = state.journal;

@@ -80,7 +80,9 @@ export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boole
   return booted && runnerFor(handle).reloadsOnSwap === true;
 }
 
-/** True if the app ran these files before its current ones. The sidecar treats that as a rollback. */
+/**
+ * True if the app ran these files before its current ones. The sidecar treats that as a rollback.
+ */
 export function isPrevious({ previous }: Journal, { content }: DiskRevision): boolean {
   return content === previous?.content;
 }

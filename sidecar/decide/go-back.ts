@@ -20,7 +20,10 @@ import { markDraining } from './draining.ts';
 import { enterStep, isPrevious, isReloadedBySwap } from './enter-step.ts';
 import { endAsApplied, endAsRefused, forgetTry, markUnsure, startNext } from './tries.ts';
 
-/** Handles a failed step. Before the swap it only refuses the assignment. After the swap it also restores the last good files. */
+/**
+ * Handles a failed step. Before the swap it only refuses the assignment. After the swap it also
+ * restores the last good files.
+ */
 export function failTry(
   state: SidecarState,
   currentTry: Try,
@@ -86,7 +89,10 @@ export function failTry(
 
 type Refusal = Omit<FailedTry, 'assign'> & { readonly fired: boolean };
 
-/** Starts to restore the last good files. `refusal.fired`: the app may have loaded the refused files. */
+/**
+ * Starts to restore the last good files. `refusal.fired`: the app may have loaded the refused
+ * files.
+ */
 function goBack(
   state: SidecarState,
   { assign, onDisk }: StagedTry,
@@ -125,7 +131,8 @@ export function advanceBack(
   ) => endAsRefused(finalState, currentTry, recoveryMessage, unsure, now);
   switch (currentTry.step) {
     case 'back':
-      // If a newer assignment waits, the app is not reloaded here: that assignment reloads it anyway.
+      // If a newer assignment waits, the app is not reloaded here: that assignment reloads it
+      // anyway.
       if (currentTry.fired && state.next === null)
         return enterStep(state, { ...currentTry, step: 'precheckBack' }, now);
       return refuse(`the files are those of ${lastGood} again`, {
@@ -177,7 +184,10 @@ export function resumeBack(
   }
 }
 
-/** A newer assignment came after the swap. Restores the last good files, and then starts the newer one. */
+/**
+ * A newer assignment came after the swap. Restores the last good files, and then starts the newer
+ * one.
+ */
 export function leaveTry(
   state: SidecarState,
   { step, assign }: TryAt<'precheck' | 'swap' | 'fire' | 'verify'>,

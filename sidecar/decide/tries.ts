@@ -18,7 +18,10 @@ import {
 import { type Decision, type Effect, type SidecarState, stay, withEffects } from '../state/work.ts';
 import { enterStep, hasFired } from './enter-step.ts';
 
-/** Handles an assignment while the sidecar is idle: repeats an earlier ack, adopts the current files, or starts a try. */
+/**
+ * Handles an assignment while the sidecar is idle: repeats an earlier ack, adopts the current
+ * files, or starts a try.
+ */
 export function beginTry(state: SidecarState, assign: Assign, now: number): Decision {
   const { journal } = state;
   const { good: lastGood, refused, unsure } = journal;
@@ -41,7 +44,10 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
   return enterStep(state, { step: 'stage', assign }, now);
 }
 
-/** The assigned files are already in place, so the app is not reloaded. Files from the bootstrap volume get their revision name. */
+/**
+ * The assigned files are already in place, so the app is not reloaded. Files from the bootstrap
+ * volume get their revision name.
+ */
 function adopt(state: SidecarState, lastGood: LastGood, assign: Assign, now: number): Decision {
   const { handle: _oldHandle, ...withoutHandle } = lastGood;
   const withCurrentHandle = { ...withoutHandle, ...handleToKeep(assign) };
@@ -69,7 +75,10 @@ export function isSameTry(a: TryId, b: TryId): boolean {
   return a.content === b.content && a.attempt === b.attempt;
 }
 
-/** Ends a successful try. Its files become the last good files. `firedAt` and `tookMs` are null if the app was not reloaded. */
+/**
+ * Ends a successful try. Its files become the last good files. `firedAt` and `tookMs` are null if
+ * the app was not reloaded.
+ */
 export function endAsApplied(
   state: SidecarState,
   { assign, onDisk }: StagedTry,
@@ -104,7 +113,10 @@ export function endAsApplied(
   );
 }
 
-/** Ends a try with a refusal. `after` describes what happened to the files and the app, or is null if nothing changed. */
+/**
+ * Ends a try with a refusal. `after` describes what happened to the files and the app, or is null
+ * if nothing changed.
+ */
 export function endAsRefused(
   state: SidecarState,
   currentTry: FailedTry,
@@ -141,7 +153,8 @@ export function ack(
   tookMs: number | null = null,
 ): Effect {
   const { epoch, revision, content, attempt } = assign;
-  // The last good files may be back while the app runs others. `running: null` makes the operator send a new attempt.
+  // The last good files may be back while the app runs others. `running: null` makes the operator
+  // send a new attempt.
   const running = journal.unsure ? null : (journal.good?.content ?? null);
   return {
     do: 'ack',
@@ -149,7 +162,10 @@ export function ack(
   };
 }
 
-/** Sends the ack, deletes all files but those of the last two applied revisions, and starts the next assignment. */
+/**
+ * Sends the ack, deletes all files but those of the last two applied revisions, and starts the next
+ * assignment.
+ */
 function endTry(state: SidecarState, ackEffect: Effect, now: number): Decision {
   return withEffects(
     [ackEffect, { do: 'collect', keep: storedRevisions(state.journal) }],
@@ -162,7 +178,10 @@ export function forgetTry(state: SidecarState): Decision {
   return stay({ ...state, journal: { ...state.journal, try: null } });
 }
 
-/** The sidecar was down while the files were changing, so a started app may have read either version. */
+/**
+ * The sidecar was down while the files were changing, so a started app may have read either
+ * version.
+ */
 export function markUnsure(state: SidecarState): SidecarState {
   const { journal } = state;
   return { ...state, journal: { ...journal, unsure: journal.unsure || journal.booted } };

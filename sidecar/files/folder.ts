@@ -1,4 +1,7 @@
-/** File operations that are safe in a volume that other containers can write to. Below an open folder, they follow no symlink. */
+/**
+ * File operations that are safe in a volume that other containers can write to. Below an open
+ * folder, they follow no symlink.
+ */
 
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
@@ -12,7 +15,10 @@ const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY
  */
 export type Folder = { readonly fd: number };
 
-/** The maximum number of folders in a path. The sidecar does not delete anything that is nested deeper. */
+/**
+ * The maximum number of folders in a path. The sidecar does not delete anything that is nested
+ * deeper.
+ */
 export const MAX_DEPTH = 64;
 
 /** An open file or folder. `using` closes it at the end of its block. */
@@ -42,7 +48,9 @@ export function inSubfolder<T>(folder: Folder, name: string, work: (inner: Folde
   return work(inner);
 }
 
-/** Runs `work` with the parent folder and the last name of `path`. It follows no symlink on the way. */
+/**
+ * Runs `work` with the parent folder and the last name of `path`. It follows no symlink on the way.
+ */
 export function inParentFolder<T>(
   folder: Folder,
   path: string,
@@ -76,7 +84,10 @@ export function remove(folder: Folder, name: string): void {
   nullIfCode(['ENOENT'], () => fs.unlinkSync(pathIn(folder, name)));
 }
 
-/** Creates each missing folder on the path, such as `a` and `a/b`. The path is given as a list of names. */
+/**
+ * Creates each missing folder on the path, such as `a` and `a/b`. The path is given as a list of
+ * names.
+ */
 export function makeFolders(folder: Folder, [name, ...rest]: readonly string[]): void {
   if (name === undefined) return;
   nullIfCode(['EEXIST'], () => fs.mkdirSync(pathIn(folder, name), 0o755));
@@ -88,7 +99,8 @@ export function removeAll(folder: Folder, name: string, depth = 0): void {
   try {
     return remove(folder, name);
   } catch (error) {
-    // unlink fails on a folder with EISDIR or EPERM, depending on the file system. An immutable file gives EPERM, too.
+    // unlink fails on a folder with EISDIR or EPERM, depending on the file system. An immutable
+    // file gives EPERM, too.
     if (!isCode(error, 'EISDIR', 'EPERM') || !isFolder(folder, name)) throw error;
   }
   if (depth > MAX_DEPTH) throw new Error(`${name} is nested deeper than ${MAX_DEPTH} folders`);
@@ -102,7 +114,9 @@ export function isCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }
 
-/** Returns null if `work` fails with one of these codes, such as ENOENT. Other errors are thrown. */
+/**
+ * Returns null if `work` fails with one of these codes, such as ENOENT. Other errors are thrown.
+ */
 export function nullIfCode<T>(codes: readonly string[], work: () => T): T | null {
   try {
     return work();
@@ -135,7 +149,10 @@ export function writePiece(fd: number, piece: Uint8Array): void {
   for (let written = 0; written < piece.length; ) written += fs.writeSync(fd, piece, written);
 }
 
-/** Sets the final mode, and syncs the file. The owner can always read it, because the sidecar checks its digest later. */
+/**
+ * Sets the final mode, and syncs the file. The owner can always read it, because the sidecar checks
+ * its digest later.
+ */
 export function finishFile(fd: number, mode: number): void {
   fs.fchmodSync(fd, (mode & 0o777) | 0o400);
   fs.fsyncSync(fd);
@@ -153,7 +170,10 @@ export function writeWhole(
   finishFile(file.fd, mode);
 }
 
-/** Reads a regular file in pieces. Throws if it is larger than a revision may be: the app may have put an endless file there. */
+/**
+ * Reads a regular file in pieces. Throws if it is larger than a revision may be: the app may have
+ * put an endless file there.
+ */
 export function eachPiece(folder: Folder, name: string, visit: (piece: Buffer) => void): void {
   withFile(folder, name, (fd, size) => {
     const piece = Buffer.allocUnsafe(Math.min(size + 1, 64 * 1024));
@@ -170,7 +190,10 @@ export function sizeOf(folder: Folder, name: string): number {
   return withFile(folder, name, (_, size) => size);
 }
 
-/** Opens a regular file for reading. Throws for a symlink, and for a FIFO or a device, which could block. */
+/**
+ * Opens a regular file for reading. Throws for a symlink, and for a FIFO or a device, which could
+ * block.
+ */
 function withFile<T>(folder: Folder, name: string, work: (fd: number, size: number) => T): T {
   using file = open(pathIn(folder, name), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   const stats = fs.fstatSync(file.fd);
@@ -208,7 +231,10 @@ const ADVICE: Readonly<Record<string, string>> = {
   ELOOP: CHANGED_BY_OTHER_CONTAINER,
 };
 
-/** Runs `work`, and adds the volume's name and advice to a file system error. It drops the path below /proc/self/fd, which does not help a user. */
+/**
+ * Runs `work`, and adds the volume's name and advice to a file system error. It drops the path
+ * below /proc/self/fd, which does not help a user.
+ */
 export function withVolumeErrors<T>(volume: string, work: () => T): T {
   try {
     return work();

@@ -1,6 +1,6 @@
 /**
- * Computes where the files of a revision belong in the pod's volumes, by the kubelet's rules. It does no I/O.
- * A source is a ConfigMap or a Secret, such as `configmaps/web`.
+ * Computes where the files of a revision belong in the pod's volumes, by the kubelet's rules. It
+ * does no I/O. A source is a ConfigMap or a Secret, such as `configmaps/web`.
  */
 
 import type { FilledVolume } from '../../lib/inject/filled-volumes.ts';
@@ -21,7 +21,10 @@ export type VolumeSource = {
 
 export type Item = { readonly key: string; readonly path: string; readonly mode: number | null };
 
-/** The location of a file in a volume. `path` is relative to the volume, such as `sites/default.conf`. */
+/**
+ * The location of a file in a volume. `path` is relative to the volume, such as
+ * `sites/default.conf`.
+ */
 export type FileLocation = {
   readonly volume: string;
   readonly path: string;
@@ -38,7 +41,10 @@ export function isByHand({ name }: Volume): boolean {
   return name.includes('/');
 }
 
-/** Lists all locations of these files. If two sources of a volume have the same path, the later one wins, as with the kubelet. */
+/**
+ * Lists all locations of these files. If two sources of a volume have the same path, the later one
+ * wins, as with the kubelet.
+ */
 export function locateFiles(
   volumes: readonly Volume[],
   files: readonly FileEntry[],
@@ -100,7 +106,10 @@ export function describeMissingSource(source: SourcePath): string {
   return `${describeSource(source)} not found`;
 }
 
-/** Uses the kubelet's words, with the object's name: `configmap "web" references non-existent config key: a.conf`. */
+/**
+ * Uses the kubelet's words, with the object's name:
+ * `configmap "web" references non-existent config key: a.conf`.
+ */
 function describeMissingKey(source: SourcePath, key: string): string {
   return `${describeSource(source)} references non-existent ${source.startsWith('secrets/') ? 'secret' : 'config'} key: ${key}`;
 }
@@ -117,7 +126,10 @@ export type RevisionFiles = {
   readonly handle?: Handle;
 };
 
-/** Explains why the pod's volumes cannot hold these files, or returns null. `changingVolumes` are the volumes that will change. */
+/**
+ * Explains why the pod's volumes cannot hold these files, or returns null. `changingVolumes` are
+ * the volumes that will change.
+ */
 export function findMismatch(
   volumes: readonly Volume[],
   changingVolumes: readonly Volume[],
@@ -141,7 +153,8 @@ function findInvalidFile(
     const keyError = findKeyError(key);
     if (keyError !== null) return `${source}: ${keyError}`;
     if (!sources.includes(source)) return `${source} has files, but is not among the sources`;
-    // In a manifest written by hand, a source without a folder is a mistake. An injected pod may leave a source out.
+    // In a manifest written by hand, a source without a folder is a mistake. An injected pod may
+    // leave a source out.
     if (volumes.every(isByHand) && !volumes.some(({ name }) => name === source))
       return `${source} has no folder in this pod: mount a volume at volumes/${source} in the sidecar, and with subPath files in the app`;
     if (seen.has(`${source}/${key}`)) return `${source}: key ${JSON.stringify(key)} appears twice`;
@@ -177,7 +190,10 @@ function findPathConflict(locations: readonly FileLocation[]): string | null {
     : `volume ${JSON.stringify(conflict.volume)}: ${JSON.stringify(conflict.path)} is a file, and a folder of another one`;
 }
 
-/** `verify` may expect the app to answer with the value of a key. The app cannot do that if no volume has the key. */
+/**
+ * `verify` may expect the app to answer with the value of a key. The app cannot do that if no
+ * volume has the key.
+ */
 function findUnmountedVerifyKey(
   locations: readonly FileLocation[],
   { files, handle }: RevisionFiles,

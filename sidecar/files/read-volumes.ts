@@ -1,4 +1,7 @@
-/** Finds out which volumes the sidecar fills: from an environment variable in an injected pod, or else from the mounted folders. */
+/**
+ * Finds out which volumes the sidecar fills: from an environment variable in an injected pod, or
+ * else from the mounted folders.
+ */
 
 import fs from 'node:fs';
 import path from 'node:path';
@@ -27,7 +30,10 @@ export function listMountedSources(root: string): SourcePath[] {
   return names.filter(isSourcePath);
 }
 
-/** Parses FLEETRELOAD_VOLUMES, which the webhook sets. Throws on any error, because a pod must not start with only some of its files. */
+/**
+ * Parses FLEETRELOAD_VOLUMES, which the webhook sets. Throws on any error, because a pod must not
+ * start with only some of its files.
+ */
 export function parseVolumes(text: string): Volume[] {
   const json = parseJson(text);
   if (json === undefined) throw invalidVolumes('it is not valid JSON');

@@ -1,6 +1,7 @@
 /**
- * Staging prepares the files of a new revision on the disk, before the app can see them. A later swap makes them visible.
- * `stage` reuses the files that the pod has, and `receive` writes the others while their bytes arrive in pieces.
+ * Staging prepares the files of a new revision on the disk, before the app can see them. A later
+ * swap makes them visible. `stage` reuses the files that the pod has, and `receive` writes the
+ * others while their bytes arrive in pieces.
  */
 
 import { createHash, type Hash } from 'node:crypto';
@@ -49,8 +50,9 @@ type WantedRevision = Omit<DiskRevision, 'folders'> & RevisionFiles;
 export const REVISION_FILE = '..revision';
 
 /**
- * Creates a timestamped folder in each volume, and fills it with the files that `storedRevisions` already have.
- * The result's `missingFiles` has the files that must be fetched from the operator. On an error it removes the folders, and throws.
+ * Creates a timestamped folder in each volume, and fills it with the files that `storedRevisions`
+ * already have. The result's `missingFiles` has the files that must be fetched from the operator.
+ * On an error it removes the folders, and throws.
  */
 export function stage(
   folders: Folders,
@@ -129,7 +131,8 @@ function syncFolders(folders: Folders, onDisk: DiskRevision): void {
 
 /** Removes the staged folders. */
 export function discard(folders: Folders, onDisk: DiskRevision): void {
-  // The folder may be gone, or another container may have put something into it. `collectGarbage` tries again later.
+  // The folder may be gone, or another container may have put something into it. `collectGarbage`
+  // tries again later.
   for (const { volume, name } of onDisk.folders)
     nullIfFails(() => removeAll(getVolume(folders, volume), name));
 }
@@ -137,7 +140,10 @@ export function discard(folders: Folders, onDisk: DiskRevision): void {
 /** A file that is on the disk. */
 type StoredFile = { readonly onDisk: DiskRevision; readonly location: FileLocation };
 
-/** Fills each location from equal files that are already on the disk. Returns the files that must be fetched, each one once. */
+/**
+ * Fills each location from equal files that are already on the disk. Returns the files that must be
+ * fetched, each one once.
+ */
 function reuseFiles(
   folders: Folders,
   onDisk: DiskRevision,
@@ -173,7 +179,10 @@ function reuseFiles(
   });
 }
 
-/** Hard-links a file, or copies it if the volume or the mode differs. Returns false if the stored file is damaged. */
+/**
+ * Hard-links a file, or copies it if the volume or the mode differs. Returns false if the stored
+ * file is damaged.
+ */
 function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): boolean {
   try {
     atLocation(folders, from.onDisk, from.location, (inner, stored) =>
@@ -186,14 +195,17 @@ function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): boolean 
     if (atLocation(folders, to.onDisk, to.location, digestOf) === to.location.file.sha256)
       return true;
   } catch (error) {
-    // These errors would occur for any other file, too. Other errors mean that the stored file cannot be used.
+    // These errors would occur for any other file, too. Other errors mean that the stored file
+    // cannot be used.
     if (isCode(error, 'ENOSPC', 'EDQUOT', 'EROFS', 'EIO')) throw error;
   }
   atLocation(folders, to.onDisk, to.location, remove);
   return false;
 }
 
-/** Hard links must be on one file system, and they share their mode. A link is preferred to a copy. */
+/**
+ * Hard links must be on one file system, and they share their mode. A link is preferred to a copy.
+ */
 function isLinkable(from: FileLocation, to: FileLocation): boolean {
   return from.volume === to.volume && from.mode === to.mode;
 }
@@ -241,7 +253,10 @@ export function receive(
         );
     }
   };
-  /** Writes the next bytes of one file. Returns true once all files are complete, checked and synced. Throws on wrong bytes. */
+  /**
+   * Writes the next bytes of one file. Returns true once all files are complete, checked and
+   * synced. Throws on wrong bytes.
+   */
   const write = (piece: Uint8Array): boolean => {
     if (piece.length === 0) return false;
     openFile ??= openNextFile();

@@ -51,9 +51,10 @@ type Link = {
 };
 
 /**
- * Points every volume at these files, one volume after the other. The links of removed keys are deleted.
- * The layout is the kubelet's: `..data` → the timestamped folder, and `key` → `..data/key`.
- * A volume that already shows these files is not touched, because an app that watches it would reload twice.
+ * Points every volume at these files, one volume after the other. The links of removed keys are
+ * deleted. The layout is the kubelet's: `..data` → the timestamped folder, and `key` →
+ * `..data/key`. A volume that already shows these files is not touched, because an app that watches
+ * it would reload twice.
  */
 export function swap(folders: Folders, onDisk: DiskRevision): void {
   const appFolders = asAppSees(folders);
@@ -142,7 +143,8 @@ function createLinks(links: readonly Link[]): void {
 }
 
 function createLink({ folder, name, temporary, target }: Link): void {
-  // A rename cannot replace a folder. A folder named `..something` is removed, because no key has such a name.
+  // A rename cannot replace a folder. A folder named `..something` is removed, because no key has
+  // such a name.
   if (isFolder(folder, name)) {
     const message = `a folder that is not the sidecar's is in the place of ${JSON.stringify(name)}: remove it`;
     // Any other folder may hold the app's data.
@@ -164,13 +166,17 @@ function removeStaleLinks(folder: Folder, linkNames: ReadonlySet<string>): void 
 }
 
 /*
- * The app's folder holds only one revision. Older revisions are kept outside it, where the app cannot see them.
- * So a program that walks the folder finds each file once. A program that watches a file gets a delete event, as with the kubelet.
+ * The app's folder holds only one revision. Older revisions are kept outside it, where the app
+ * cannot see them. So a program that walks the folder finds each file once. A program that watches
+ * a file gets a delete event, as with the kubelet.
  */
 
 const COPY_SUFFIX = '_copy';
 
-/** Copies the files, and makes no hard links: a watcher gets no delete event for a file that still has another link. */
+/**
+ * Copies the files, and makes no hard links: a watcher gets no delete event for a file that still
+ * has another link.
+ */
 function copyForApp(volume: OpenVolume, name: string): void {
   const copy = name + COPY_SUFFIX;
   removeAll(volume, copy);
@@ -195,21 +201,28 @@ function copyAll(from: Folder, to: Folder): void {
   fs.fsyncSync(to.fd);
 }
 
-/** Moves the copy into the app's folder. No symlink points at it yet, unless it replaces a damaged copy. */
+/**
+ * Moves the copy into the app's folder. No symlink points at it yet, unless it replaces a damaged
+ * copy.
+ */
 function moveCopyToApp(volume: OpenVolume, name: string): void {
   removeAll(volume.app, name);
   fs.renameSync(pathIn(volume, name + COPY_SUFFIX), pathIn(volume.app, name));
 }
 
 /*
- * A subPath mount holds the file's inode, so the container does not see a rename. These files therefore have their own folder, and are
- * overwritten in place. A reader may see a partial file during the write, which happens just before the reload.
+ * A subPath mount holds the file's inode, so the container does not see a rename. These files
+ * therefore have their own folder, and are overwritten in place. A reader may see a partial file
+ * during the write, which happens just before the reload.
  */
 
 /** The folder for these files. It is in the volume, beside the app's folder. */
 const SUBPATH_FOLDER = 'alone';
 
-/** Writes the files that differ. The file of a removed key stays, because it cannot be unmounted from a running container. */
+/**
+ * Writes the files that differ. The file of a removed key stays, because it cannot be unmounted
+ * from a running container.
+ */
 function writeSubPathFiles(folders: Folders, onDisk: DiskRevision): void {
   for (const location of subPathLocations(folders, onDisk)) {
     const volume = getVolume(folders, location.volume);
@@ -244,7 +257,10 @@ function subPathLocations(folders: Folders, onDisk: DiskRevision): FileLocation[
   );
 }
 
-/** Truncates only after the write. A program that maps the file gets SIGBUS if it reads beyond the end. */
+/**
+ * Truncates only after the write. A program that maps the file gets SIGBUS if it reads beyond the
+ * end.
+ */
 function writeInPlace(
   folder: Folder,
   name: string,

@@ -1,6 +1,7 @@
 /**
  * Opens the volumes that the sidecar fills, and reads, checks and deletes the revisions in them.
- * A revision on the disk (`DiskRevision`) has a timestamped folder in each volume. The symlink `..data` points at the folder that the app sees.
+ * A revision on the disk (`DiskRevision`) has a timestamped folder in each volume. The symlink
+ * `..data` points at the folder that the app sees.
  */
 
 import fs from 'node:fs';
@@ -31,7 +32,10 @@ import { type FileLocation, locateFiles, type Volume } from './layout.ts';
 /** The folders of this pod's volumes, by the volume's name. */
 export type Folders = ReadonlyMap<string, OpenVolume>;
 
-/** A volume. Its `fd` is the root folder, where the sidecar keeps the revisions. `app` is the folder that the app mounts. */
+/**
+ * A volume. Its `fd` is the root folder, where the sidecar keeps the revisions. `app` is the folder
+ * that the app mounts.
+ */
 export type OpenVolume = Volume & Folder & { readonly app: Folder };
 
 /**
@@ -71,7 +75,10 @@ function openVolume(name: string, root: string): Folder & { readonly app: Folder
   }
 }
 
-/** The folder must exist before the app's container starts. Otherwise the kubelet creates it, with root as its owner. */
+/**
+ * The folder must exist before the app's container starts. Otherwise the kubelet creates it, with
+ * root as its owner.
+ */
 function appFolder(volume: Folder): Folder {
   fs.mkdirSync(pathIn(volume, APP_FOLDER), { recursive: true });
   const app = openSubfolder(volume, APP_FOLDER);
@@ -131,8 +138,9 @@ export function atLocation<T>(
 }
 
 /**
- * Creates the folders where the pod mounts other volumes. The container runtime cannot create them, because the app's mount is read-only.
- * A failure only calls `warn`. The container that needs the folder then reports its own error.
+ * Creates the folders where the pod mounts other volumes. The container runtime cannot create them,
+ * because the app's mount is read-only. A failure only calls `warn`. The container that needs the
+ * folder then reports its own error.
  */
 export function makeMountPoints(folders: Folders, warn: (message: string) => void): void {
   for (const folder of asAppSees(folders).values()) {
@@ -151,7 +159,10 @@ export function hasFiles(folders: Folders): boolean {
   return [...asAppSees(folders).values()].some((folder) => linkTarget(folder, DATA) !== null);
 }
 
-/** Removes the timestamped folders that are neither in `keep` nor in use, and the leftovers of an interrupted swap. */
+/**
+ * Removes the timestamped folders that are neither in `keep` nor in use, and the leftovers of an
+ * interrupted swap.
+ */
 export function collectGarbage(folders: Folders, keep: readonly DiskRevision[]): void {
   for (const [volume, folder] of folders) {
     const kept = keep.flatMap((onDisk) => onDisk.folders).filter((each) => each.volume === volume);
@@ -199,7 +210,10 @@ export function readText(
   return atLocation(folders, onDisk, location, readBytes).toString('utf8');
 }
 
-/** Describes the first file of a revision that is missing or changed on the disk. Returns null if all are intact. */
+/**
+ * Describes the first file of a revision that is missing or changed on the disk. Returns null if
+ * all are intact.
+ */
 export function findDamage(folders: Folders, onDisk: DiskRevision): string | null {
   const missingVolume = onDisk.folders.find(({ volume }) => !folders.has(volume));
   if (missingVolume !== undefined)

@@ -1,4 +1,7 @@
-/** Tries the logins of a reload before any file changes. Otherwise the app could get files that nobody can verify. */
+/**
+ * Tries the logins of a reload before any file changes. Otherwise the app could get files that
+ * nobody can verify.
+ */
 
 import type { Access, Handle } from '../../lib/protocol/protocol.ts';
 import { Problem } from '../../lib/text/problem.ts';

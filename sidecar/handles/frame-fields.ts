@@ -58,12 +58,16 @@ export function sourcePath(value: unknown): SourcePath {
 }
 
 /**
- * An `Access` has the policy's settings for a request to the app. It has only the names of Secrets and ConfigMaps: the kubelet mounts their
- * values into the sidecar, so they never pass through the operator. This is the default: HTTP without a login, and any 2xx is a success.
+ * An `Access` has the policy's settings for a request to the app. It has only the names of Secrets
+ * and ConfigMaps: the kubelet mounts their values into the sidecar, so they never pass through the
+ * operator. This is the default: HTTP without a login, and any 2xx is a success.
  */
 export const PLAIN_HTTP: Access = { scheme: 'HTTP', ca: null, auth: null, expect: ANY_2XX };
 
-/** Parses the optional field `access` of a frame. Returns `{}` if it is absent, so the result can be spread. Throws if it is invalid. */
+/**
+ * Parses the optional field `access` of a frame. Returns `{}` if it is absent, so the result can be
+ * spread. Throws if it is invalid.
+ */
 export function readAccess(frame: Fields): { readonly access?: Access } {
   if (frame['access'] === undefined) return {};
   const { scheme, ca, auth, expect } = object(frame['access'], 'access');
@@ -77,7 +81,9 @@ export function readAccess(frame: Fields): { readonly access?: Access } {
   };
 }
 
-/** Parses null, or the reference to a key, such as `{ source: 'configmaps/trust', key: 'ca.crt' }`. */
+/**
+ * Parses null, or the reference to a key, such as `{ source: 'configmaps/trust', key: 'ca.crt' }`.
+ */
 export function readKeyReference(value: unknown, name: string): MountedKey | null {
   if (value === null) return null;
   const { source, key } = object(value, name);

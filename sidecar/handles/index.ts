@@ -1,4 +1,7 @@
-/** A handle is the policy's way to make the app reload, such as a signal. A runner is the sidecar's code for one kind of handle. */
+/**
+ * A handle is the policy's way to make the app reload, such as a signal. A runner is the sidecar's
+ * code for one kind of handle.
+ */
 
 import type { HandleName } from '../../crds/handles/handle.ts';
 import { type Handle, TOO_OLD, type Verify } from '../../lib/protocol/protocol.ts';
@@ -9,7 +12,10 @@ import { type HandleRunner, handleRunner } from './kind.ts';
 import { model } from './model/model.ts';
 import { signal } from './signal/signal.ts';
 
-/** The reload method for an app that watches its files. `reloadsOnSwap` means that the swap of the files starts the reload. */
+/**
+ * The reload method for an app that watches its files. `reloadsOnSwap` means that the swap of the
+ * files starts the reload.
+ */
 const fileWatch = handleRunner({
   reloadsOnSwap: true,
   read: () => ({}),
@@ -27,14 +33,20 @@ const RUNNERS = {
   model,
 } as const satisfies Record<HandleName, unknown>;
 
-/** The compiler cannot match a runner to the fields of a parsed frame. `readHandle` guarantees that they match. */
+/**
+ * The compiler cannot match a runner to the fields of a parsed frame. `readHandle` guarantees that
+ * they match.
+ */
 type AnyRunner = HandleRunner<object>;
 type RunnerActions = Pick<
   AnyRunner,
   'name' | 'findFault' | 'precheck' | 'fire' | 'reloadsOnSwap' | 'keep'
 >;
 
-/** Parses the `handle` of a frame. An unknown kind keeps only its name, and `runnerFor` returns a runner that refuses it. */
+/**
+ * Parses the `handle` of a frame. An unknown kind keeps only its name, and `runnerFor` returns a
+ * runner that refuses it.
+ */
 export function readHandle(frame: Fields, verify: Verify | null): Handle {
   const kind = String(frame['kind']).slice(0, 64);
   return { ...findRunner(kind)?.read(frame), kind, verify };

@@ -1,6 +1,7 @@
 /**
- * The interface that each kind of handle implements. A handle is the policy's way to make the app reload, such as a signal.
- * The sidecar calls `precheck`, swaps the app's files, and then calls `fire`.
+ * The interface that each kind of handle implements. A handle is the policy's way to make the app
+ * reload, such as a signal. The sidecar calls `precheck`, swaps the app's files, and then calls
+ * `fire`.
  */
 
 import type { TokenCache } from '../../lib/http/oauth2.ts';
@@ -29,7 +30,9 @@ export type HandleContext = {
   readonly known: () => readonly DiskRevision[];
   /** Reads the text of one file of a revision. */
   readonly read: (onDisk: DiskRevision, source: SourcePath, key: string) => string;
-  /** Filters text from the app before it goes into a message, because the text may contain a Secret. */
+  /**
+   * Filters text from the app before it goes into a message, because the text may contain a Secret.
+   */
   readonly quote: Quote;
   /** The folder where logins and certificates are mounted. */
   readonly logins: string;
@@ -53,7 +56,9 @@ export type CheckContext = Pick<HandleContext, 'proc' | 'self' | 'kill'>;
 export type PrecheckResult = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
 export type FireResult = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
 
-/** One way to make an app reload its files. The policy's fields for each kind are in crds/handles/. */
+/**
+ * One way to make an app reload its files. The policy's fields for each kind are in crds/handles/.
+ */
 export type HandleRunner<Spec extends object> = {
   /** True if the app watches its files, so that the swap itself starts the reload. */
   readonly reloadsOnSwap?: true;
@@ -80,9 +85,9 @@ export type HandleRunner<Spec extends object> = {
     context: HandleContext,
   ) => FireResult | Promise<FireResult>;
   /**
-   * For an app that loses its state when it restarts. The sidecar calls `keep` every few seconds while it is idle.
-   * `keep` brings the app in line with its files. It returns a log message, or null if it did nothing. `sinceMs` is the time since these
-   * files were applied.
+   * For an app that loses its state when it restarts. The sidecar calls `keep` every few seconds
+   * while it is idle. `keep` brings the app in line with its files. It returns a log message, or
+   * null if it did nothing. `sinceMs` is the time since these files were applied.
    */
   readonly keep?: (handle: Spec, sinceMs: number, context: HandleContext) => Promise<string | null>;
 };
@@ -92,7 +97,9 @@ export function handleRunner<Spec extends object>(runner: HandleRunner<Spec>): H
   return runner;
 }
 
-/** Reads a key from the files that the app should run. Throws unless exactly one source has the key. */
+/**
+ * Reads a key from the files that the app should run. Throws unless exactly one source has the key.
+ */
 export function readKeyText(
   key: string,
   { onDisk, read }: Pick<HandleContext, 'onDisk' | 'read'>,

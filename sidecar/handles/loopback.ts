@@ -43,8 +43,9 @@ export type AppAnswer =
   | (Failure & { readonly late?: boolean });
 
 /**
- * Sends an HTTP request to the app on the pod's loopback. It uses no proxy, follows no redirect, and opens a new connection.
- * An unexpected answer is returned as a failure. The message includes the app's text only if `quote` allows it.
+ * Sends an HTTP request to the app on the pod's loopback. It uses no proxy, follows no redirect,
+ * and opens a new connection. An unexpected answer is returned as a failure. The message includes
+ * the app's text only if `quote` allows it.
  */
 export async function askApp(request: AppRequest, context: AppRequestContext): Promise<AppAnswer> {
   const { access = PLAIN_HTTP } = request;
@@ -64,7 +65,10 @@ export async function askApp(request: AppRequest, context: AppRequestContext): P
   return overIpv6.kind === 'failed' && !overIpv6.appReached ? answer : overIpv6;
 }
 
-/** An app may repeat the login in its answer. So the answers to a request with a login are never quoted. */
+/**
+ * An app may repeat the login in its answer. So the answers to a request with a login are never
+ * quoted.
+ */
 export function quotingFor({ auth }: Access = PLAIN_HTTP, quote: Quote): Quote {
   return auth === null ? quote : () => null;
 }

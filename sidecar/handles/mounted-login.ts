@@ -1,6 +1,7 @@
 /**
  * Prepares a login from the keys that the kubelet has mounted. The sidecar cannot see a Secret's
- * annotations. A policy's author still cannot send the Secret elsewhere, because it has its own `tokenUrl`.
+ * annotations. A policy's author still cannot send the Secret elsewhere, because it has its own
+ * `tokenUrl`.
  */
 
 import { once } from 'node:events';
@@ -56,8 +57,9 @@ async function postForToken({ url, ca, headers, body }: TokenPost, deadline: num
 }
 
 /**
- * Reads the values of `keys` from their files, such as `<root>/secrets/reload-token/token`. Returns a Problem if one is missing or empty.
- * Nothing is cached, so the next request uses a rotated Secret.
+ * Reads the values of `keys` from their files, such as `<root>/secrets/reload-token/token`. Returns
+ * a Problem if one is missing or empty. Nothing is cached, so the next request uses a rotated
+ * Secret.
  */
 export function readMountedKeys(
   root: string,

@@ -6,7 +6,9 @@ import type { Process } from '../state/journal.ts';
 
 export type RunningProcess = Process & { readonly name: string; readonly parent: number };
 
-/** Lists the visible processes that have not ended. `proc` is `/proc` of the pod's PID namespace. */
+/**
+ * Lists the visible processes that have not ended. `proc` is `/proc` of the pod's PID namespace.
+ */
 export function listProcesses(proc: string): RunningProcess[] {
   return fs
     .readdirSync(proc)
@@ -16,7 +18,8 @@ export function listProcesses(proc: string): RunningProcess[] {
 /** Returns null if the process has ended, or is a zombie. */
 export function readProcess(proc: string, pid: number): RunningProcess | null {
   const stat = read(`${proc}/${pid}/stat`);
-  // The name is in brackets, and may contain any character. Fields 3 and up of proc(5) follow the last bracket.
+  // The name is in brackets, and may contain any character. Fields 3 and up of proc(5) follow the
+  // last bracket.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const [state, parent] = fields;
   const startTime = fields[19];
@@ -25,7 +28,10 @@ export function readProcess(proc: string, pid: number): RunningProcess | null {
   return { pid, startTime, parent: Number(parent), name: processName(proc, pid, comm) };
 }
 
-/** Returns the command, or the title that the process set, such as `nginx: worker process is shutting down`. */
+/**
+ * Returns the command, or the title that the process set, such as
+ * `nginx: worker process is shutting down`.
+ */
 export function readTitle(proc: string, pid: number): string {
   return (read(`${proc}/${pid}/cmdline`).split('\0', 1)[0] ?? '').trim();
 }
@@ -57,8 +63,8 @@ export type Memory = { readonly limit: number; readonly free: number };
 
 /**
  * Reads the memory of the container whose process listens on the port.
- * Returns null if the container has no limit, or if the sidecar cannot see the process: the pod does not share its processes, or the app
- * has another user or more rights.
+ * Returns null if the container has no limit, or if the sidecar cannot see the process: the pod
+ * does not share its processes, or the app has another user or more rights.
  */
 export function readContainerMemory(port: number, proc: string): Memory | null {
   const sockets = findListeners(port, proc);

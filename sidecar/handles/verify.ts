@@ -1,6 +1,7 @@
 /**
- * After a reload, checks that the app really runs the new config. The policy's `verify` selects one of two checks:
- * `workers` (a master process, as in nginx, has replaced its workers), or `http` (the app answers with the expected value).
+ * After a reload, checks that the app really runs the new config. The policy's `verify` selects one
+ * of two checks: `workers` (a master process, as in nginx, has replaced its workers), or `http`
+ * (the app answers with the expected value).
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -19,7 +20,10 @@ import { isQuitting, listProcesses, readProcess, readTitle } from './processes.t
 type VerifyWork = Extract<Work, { kind: 'verify' }>;
 type NotYet = Extract<Check, { kind: 'not yet' }>;
 
-/** The first checks come quickly, so that a fast reload is confirmed early. Later checks are less frequent. */
+/**
+ * The first checks come quickly, so that a fast reload is confirmed early. Later checks are less
+ * frequent.
+ */
 const FIRST_PAUSE_MS = 5;
 const MAX_PAUSE_MS = 50;
 /**
@@ -78,7 +82,8 @@ async function checkOnce(
       return { kind: 'never', message: 'its workers before the reload are not known' };
     return checkWorkers(before, runnerFor(assign.handle).name(assign.handle), tookMs, context.proc);
   }
-  // The app must answer with the revision's name, or with the value of a key. If `equals` is null, any successful answer counts.
+  // The app must answer with the revision's name, or with the value of a key. If `equals` is null,
+  // any successful answer counts.
   const { equals } = method;
   const expected =
     equals === 'Revision'
@@ -122,7 +127,8 @@ const WORKER_START_MS = 1000;
 
 /**
  * Checks whether a master has replaced its workers, which proves that it accepted the config.
- * Old workers may drain for a long time. But no old worker may still serve, because it could accept a connection with the old config.
+ * Old workers may drain for a long time. But no old worker may still serve, because it could accept
+ * a connection with the old config.
  */
 export function checkWorkers(
   before: AppProcesses,
@@ -181,7 +187,10 @@ function areEnoughStarted(
   return hasTotalGrown && tookMs >= WORKER_START_MS;
 }
 
-/** nginx renames a worker that is shutting down, so a worker with this title still serves. Other programs' titles never match. */
+/**
+ * nginx renames a worker that is shutting down, so a worker with this title still serves. Other
+ * programs' titles never match.
+ */
 function isServing(title: string): boolean {
   return title.endsWith(': worker process');
 }
@@ -196,8 +205,8 @@ function pids(processes: readonly Process[]): string {
 }
 
 /**
- * Asks the app which config it runs. `expected` is trimmed, or null if any successful answer counts.
- * If `expected` comes from a Secret, the message shows neither it nor the answer.
+ * Asks the app which config it runs. `expected` is trimmed, or null if any successful answer
+ * counts. If `expected` comes from a Secret, the message shows neither it nor the answer.
  */
 export async function checkOverHttp(
   verify: Extract<Verify, { kind: 'http' }>,
@@ -231,7 +240,9 @@ export async function checkOverHttp(
   };
 }
 
-/** `value` is null if the answer has nothing to compare. `shown` describes the answer for messages. */
+/**
+ * `value` is null if the answer has nothing to compare. `shown` describes the answer for messages.
+ */
 type Reported = { readonly value: string | null; readonly shown: string };
 
 function valueIn(

@@ -1,6 +1,7 @@
 /**
- * Validates the JSON frames that the operator sends to the sidecar: `assign` (the revision to run), `question` (an HTTP check of the app,
- * for a gate), and `ca` (the CA of the operator's next certificate). Also builds `hello`, the sidecar's first frame.
+ * Validates the JSON frames that the operator sends to the sidecar: `assign` (the revision to run),
+ * `question` (an HTTP check of the app, for a gate), and `ca` (the CA of the operator's next
+ * certificate). Also builds `hello`, the sidecar's first frame.
  */
 
 import { hash } from 'node:crypto';
@@ -43,8 +44,9 @@ import { readHandle } from '../handles/index.ts';
 import { type Journal, revisionsIn } from '../state/journal.ts';
 
 /**
- * Parses a text frame of the operator. Returns null for an unknown type. Throws if it is malformed: the message goes into the close frame.
- * Keys are validated later, when files are staged. So an invalid key causes a refusal, and does not close the stream.
+ * Parses a text frame of the operator. Returns null for an unknown type. Throws if it is malformed:
+ * the message goes into the close frame. Keys are validated later, when files are staged. So an
+ * invalid key causes a refusal, and does not close the stream.
  */
 export function parseOperatorFrame(text: string): FromOperator | null {
   if (text.length > MAX_TEXT_BYTES)
@@ -165,7 +167,10 @@ function readFileEntry(value: unknown): FileEntry {
   };
 }
 
-/** Parses file contents that came inside the frame, as base64 by sha256. The digests are checked later, when the files are written. */
+/**
+ * Parses file contents that came inside the frame, as base64 by sha256. The digests are checked
+ * later, when the files are written.
+ */
 function readEnclosed(fields: Fields): Assign['enclosed'] {
   return Object.fromEntries(
     Object.entries(fields).map(([sha256, bytes]) => [
@@ -220,8 +225,9 @@ type PendingList = {
 };
 
 /**
- * Completes assignments whose list of files is too long for one frame. Such an assignment has only the size and the digest of the list.
- * The sidecar requests the list, and the operator sends it in binary frames.
+ * Completes assignments whose list of files is too long for one frame. Such an assignment has only
+ * the size and the digest of the list. The sidecar requests the list, and the operator sends it in
+ * binary frames.
  */
 export function createFileListReceiver(
   journal: () => Journal,
@@ -229,7 +235,10 @@ export function createFileListReceiver(
 ) {
   let pending: PendingList | null = null;
   return {
-    /** Returns the assignment with its files if they are known. Otherwise it requests the list, and returns null. */
+    /**
+     * Returns the assignment with its files if they are known. Otherwise it requests the list, and
+     * returns null.
+     */
     complete: (assign: Assign): Assign | null => {
       const { list } = assign;
       pending = null;
@@ -241,7 +250,10 @@ export function createFileListReceiver(
       return null;
     },
     isWaiting: () => pending !== null,
-    /** Adds a piece of the list. Returns null until the list is complete. Throws if its digest is wrong. */
+    /**
+     * Adds a piece of the list. Returns null until the list is complete. Throws if its digest is
+     * wrong.
+     */
     take: (piece: Uint8Array): Assign | null => {
       if (pending === null) return null;
       const { assign, list, pieces } = pending;
@@ -264,9 +276,10 @@ export function createFileListReceiver(
 const VERSION = '0.1.0';
 
 /**
- * Builds the sidecar's first frame. It reports the journal (the persistent state), so that a new leader learns what this pod runs.
- * `now` is monotonic, in ms.
- * `storedCaDigest` is the sha256 of the last CA certificate that the operator sent, or null. The operator need not send that CA again.
+ * Builds the sidecar's first frame. It reports the journal (the persistent state), so that a new
+ * leader learns what this pod runs. `now` is monotonic, in ms. `storedCaDigest` is the sha256 of
+ * the last CA certificate that the operator sent, or null. The operator need not send that CA
+ * again.
  */
 export function buildHello(journal: Journal, now: number, storedCaDigest: string | null): Hello {
   const { epoch, good: lastGood, unsure, refused, booted, try: currentTry } = journal;
@@ -295,7 +308,8 @@ export function buildHello(journal: Journal, now: number, storedCaDigest: string
       agoMs: msSince(refused.at),
       ...(refused.isLoginFailure && { isLoginFailure: true }),
     },
-    // The step `leave` undoes a try that a newer assignment has replaced. Such a try is not reported.
+    // The step `leave` undoes a try that a newer assignment has replaced. Such a try is not
+    // reported.
     trying: currentTry === null || currentTry.step === 'leave' ? null : idOf(currentTry.assign),
     booted,
     trusts: storedCaDigest,

@@ -1,4 +1,7 @@
-/** The sidecar's WebSocket connection to the operator, called the stream. Text frames carry JSON, and binary frames carry files. */
+/**
+ * The sidecar's WebSocket connection to the operator, called the stream. Text frames carry JSON,
+ * and binary frames carry files.
+ */
 
 import { hash } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -55,11 +58,15 @@ const HANDSHAKE_MS = 30_000;
  * this long. A mesh's proxy also accepts connections, but gives up sooner if the operator is gone.
  */
 const QUEUED_MS = 20_000;
-/** A live node accepts a TCP connection at once. The address of a deleted pod never answers, so a longer wait does not help. */
+/**
+ * A live node accepts a TCP connection at once. The address of a deleted pod never answers, so a
+ * longer wait does not help.
+ */
 const CONNECT_MS = 4_000;
 /**
  * The sidecar closes the stream if no ping arrives for this long.
- * The time is long enough for another leader to take the Lease. An earlier reconnect would reach no leader.
+ * The time is long enough for another leader to take the Lease. An earlier reconnect would reach no
+ * leader.
  */
 const SILENCE_MS = PING_MS + 20_000;
 /** A stream must last this long to reset the backoff for reconnects. */
@@ -76,7 +83,10 @@ export function createStream(options: StreamOptions) {
   let lastLogged = '';
   let closed = false;
   let signsOfLife = 0;
-  /** When the present try's TCP connection was accepted. Null once the operator has answered, or the try has ended. */
+  /**
+   * When the present try's TCP connection was accepted. Null once the operator has answered, or the
+   * try has ended.
+   */
   let waitingSince: number | null = null;
   /** The last try ended in the operator's queue, or with its answer `busy`. */
   let isOperatorBusy = false;
@@ -254,15 +264,27 @@ function receive(
   if (frame !== null) onFrame(frame);
 }
 
-/** All sidecars lose the operator at the same moment. Their first reconnects are spread over this time. */
+/**
+ * All sidecars lose the operator at the same moment. Their first reconnects are spread over this
+ * time.
+ */
 const MIN_BACKOFF_MS = 2_000;
 const MAX_BACKOFF_MS = 10_000;
-/** A new leader needs a second or two, and the Service a little longer. So the backoff does not grow during the first tries. */
+/**
+ * A new leader needs a second or two, and the Service a little longer. So the backoff does not grow
+ * during the first tries.
+ */
 const EARLY_TRIES = 4;
-/** The pause after a replica answered that it is not the leader. The Service will soon point at the leader. */
+/**
+ * The pause after a replica answered that it is not the leader. The Service will soon point at the
+ * leader.
+ */
 const NOT_LEADER_PAUSE_MS = 400;
 
-/** Exponential backoff with full jitter, in ms, so that the sidecars do not reconnect together. `random` is in [0, 1). */
+/**
+ * Exponential backoff with full jitter, in ms, so that the sidecars do not reconnect together.
+ * `random` is in [0, 1).
+ */
 export function reconnectDelayMs(failedTries: number, random: number): number {
   return (
     random * Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.max(0, failedTries - EARLY_TRIES))
@@ -276,13 +298,18 @@ export function notLeaderDelayMs(random: number): number {
 
 const STORED_CA_FILE = 'ca.pem';
 
-/** Returns the CAs that may sign the operator's certificate: the mounted one, and the one from an earlier stream. Either may be missing. */
+/**
+ * Returns the CAs that may sign the operator's certificate: the mounted one, and the one from an
+ * earlier stream. Either may be missing.
+ */
 export function readTrustedCas(mountedCaFile: string, stateFolder: string): string[] {
   const pems = [readOrEmpty(mountedCaFile), readOrEmpty(path.join(stateFolder, STORED_CA_FILE))];
   return pems.filter((pem) => pem.includes('-----BEGIN CERTIFICATE-----'));
 }
 
-/** Stores the CA of the operator's next certificate. The kubelet may update the mounted CA too late. */
+/**
+ * Stores the CA of the operator's next certificate. The kubelet may update the mounted CA too late.
+ */
 export function storeCa(stateFolder: string, pem: string): void {
   writeAtomically(path.join(stateFolder, STORED_CA_FILE), pem);
 }

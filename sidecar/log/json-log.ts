@@ -1,4 +1,7 @@
-/** The sidecar's log. It uses no library, to keep the sidecar small. `Quote` keeps Secrets out of messages. */
+/**
+ * The sidecar's log. It uses no library, to keep the sidecar small. `Quote` keeps Secrets out of
+ * messages.
+ */
 
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
 
@@ -8,10 +11,16 @@ export type Log = (
   fields?: Readonly<Record<string, unknown>> & { readonly event?: LogEvent },
 ) => void;
 
-/** The values of the log field `event`. Programs such as `kubectl reload get` read this field, and not the message. */
+/**
+ * The values of the log field `event`. Programs such as `kubectl reload get` read this field, and
+ * not the message.
+ */
 type LogEvent = 'Connected' | 'Disconnected' | 'Assigned' | 'Applied' | 'Refused' | 'Held';
 
-/** Writes one JSON object per line. Control characters are escaped, so a message cannot add lines or control a terminal. */
+/**
+ * Writes one JSON object per line. Control characters are escaped, so a message cannot add lines or
+ * control a terminal.
+ */
 export function createJsonLog(write: (line: string) => void): Log {
   return (level, msg, fields = {}) => {
     const line = JSON.stringify({ ts: new Date().toISOString(), level, msg, ...fields });
@@ -21,7 +30,10 @@ export function createJsonLog(write: (line: string) => void): Log {
   };
 }
 
-/** Filters text from the app before it goes into a message. Returns null if the text must not be shown. */
+/**
+ * Filters text from the app before it goes into a message. Returns null if the text must not be
+ * shown.
+ */
 export type Quote = (text: string) => string | null;
 
 /**

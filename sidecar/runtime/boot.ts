@@ -1,7 +1,8 @@
 /**
- * The start of the sidecar: it checks its journal (the persistent state) against the disk, and waits for the pod's first files.
- * They come from an assignment of the operator, or from the bootstrap volume, where the kubelet mounts the stable revision.
- * Meanwhile `serveHealth` tells the kubelet why the pod waits.
+ * The start of the sidecar: it checks its journal (the persistent state) against the disk, and
+ * waits for the pod's first files. They come from an assignment of the operator, or from the
+ * bootstrap volume, where the kubelet mounts the stable revision. Meanwhile `serveHealth` tells the
+ * kubelet why the pod waits.
  */
 
 import fs from 'node:fs';
@@ -29,7 +30,8 @@ const LOG_EVERY_MS = 60_000;
 
 /**
  * Compares the journal with the disk at the start, and returns the corrected journal.
- * It puts the last good files in place if no assignment was being applied. If they are damaged, it calls `warn` and forgets them.
+ * It puts the last good files in place if no assignment was being applied. If they are damaged, it
+ * calls `warn` and forgets them.
  */
 export function recoverJournal(
   saved: Journal | null,
@@ -38,7 +40,8 @@ export function recoverJournal(
 ): Journal {
   // Files without a journal mean that a sidecar ran here before. So the app may be running.
   if (saved === null) return { ...EMPTY_JOURNAL, booted: hasFiles(folders) };
-  // A journal without files means that the pod's sandbox was recreated. That emptied the in-memory volumes, and stopped the app.
+  // A journal without files means that the pod's sandbox was recreated. That emptied the in-memory
+  // volumes, and stopped the app.
   if (!hasFiles(folders)) return { ...EMPTY_JOURNAL, epoch: saved.epoch, fired: saved.fired };
   if (saved.good === null) return saved;
   const damage = findDamage(folders, saved.good);
@@ -58,7 +61,10 @@ export function recoverJournal(
 export type AwaitFilesOptions = {
   readonly folders: Folders;
   readonly bootstrapRoot: string;
-  /** The folder where the kubelet mounts the live sources. A source that has files there is used instead of its stable copy. */
+  /**
+   * The folder where the kubelet mounts the live sources. A source that has files there is used
+   * instead of its stable copy.
+   */
   readonly liveRoot?: string | null;
   readonly state: () => SidecarState;
   readonly post: (event: SidecarEvent) => void;
@@ -104,8 +110,8 @@ export function awaitFiles({
 }
 
 /**
- * Puts the files of the bootstrap volume in place. A pod starts with them if the operator does not answer.
- * The kubelet mounts the stable copy of each source (a ConfigMap or Secret) below `root`.
+ * Puts the files of the bootstrap volume in place. A pod starts with them if the operator does not
+ * answer. The kubelet mounts the stable copy of each source (a ConfigMap or Secret) below `root`.
  * Throws in the kubelet's words if a required source is missing.
  */
 export function bootstrap(
@@ -116,7 +122,8 @@ export function bootstrap(
 ): DiskRevision {
   const volumes = [...folders.values()];
   const appSources = volumes.flatMap((volume) => volume.sources.map(({ source }) => source));
-  // The digest covers all of the policy's sources, even those that the app does not mount. The webhook mounts them all below `root`.
+  // The digest covers all of the policy's sources, even those that the app does not mount. The
+  // webhook mounts them all below `root`.
   const isInjected = !volumes.every(isByHand);
   const policySources = isInjected ? listMountedSources(root) : [];
   const sources = [...new Set([...appSources, ...policySources])];
@@ -168,7 +175,8 @@ function findMount(source: SourcePath, root: string, required: boolean): Mount[]
     : [];
   if (keys.length > 0) return [{ source, at: resolvedPath, keys }];
   if (!required) return [];
-  // The mount is optional, so a missing copy looks the same as an empty one. The pod must wait for the operator in both cases.
+  // The mount is optional, so a missing copy looks the same as an empty one. The pod must wait for
+  // the operator in both cases.
   throw new Error(`${describeMissingSource(source)}: ${mounted} has no files`);
 }
 
@@ -176,7 +184,10 @@ function readEntry(source: SourcePath, folder: Folder, key: string): FileEntry {
   return { source, key, sha256: digestOf(folder, key), bytes: sizeOf(folder, key), mode: 0o644 };
 }
 
-/** These limits are enough for the kubelet. They stop other clients from filling the sidecar's memory, or blocking the probe. */
+/**
+ * These limits are enough for the kubelet. They stop other clients from filling the sidecar's
+ * memory, or blocking the probe.
+ */
 const PROBE_TIMEOUT_MS = 2000;
 const MAX_CONNECTIONS = 32;
 const LISTEN_AGAIN_MS = 1000;
@@ -184,7 +195,8 @@ const LISTEN_AGAIN_MS = 1000;
 /**
  * Serves HTTP probes, for pods that were not injected. GET /healthz returns 200.
  * GET /startup returns 200 once the app may start. Until then it returns 503 with the reason.
- * If the port is in use, the server calls `onError` and retries each second, so that the sidecar keeps running.
+ * If the port is in use, the server calls `onError` and retries each second, so that the sidecar
+ * keeps running.
  */
 export function serveHealth(
   port: number,

@@ -1,6 +1,7 @@
 /**
- * The event loop of the sidecar. The pure function `step` turns an event into a new state and a list of effects, such as a file swap.
- * This file saves the journal (the persistent part of the state) first, and then runs the effects. So a restarted sidecar can continue.
+ * The event loop of the sidecar. The pure function `step` turns an event into a new state and a
+ * list of effects, such as a file swap. This file saves the journal (the persistent part of the
+ * state) first, and then runs the effects. So a restarted sidecar can continue.
  */
 
 import { errorSummary } from '../../lib/text/one-line.ts';
@@ -31,7 +32,8 @@ export function createDriver(initialDecision: Decision, dependencies: DriverDepe
 
   const saveJournal = ({ journal }: SidecarState): void => {
     const durableJournal = toDurable(journal);
-    // The comparison skips the long lists of files, because the digests in the journal identify them.
+    // The comparison skips the long lists of files, because the digests in the journal identify
+    // them.
     const text = withoutLists(durableJournal);
     if (text === lastWrittenText) return;
     dependencies.write(durableJournal);
@@ -46,8 +48,9 @@ export function createDriver(initialDecision: Decision, dependencies: DriverDepe
     try {
       saveJournal(decision.state);
     } catch (error) {
-      // The decision was not saved, so its effects must not run. The state machine gets the event `unwritable` instead.
-      // The fallback only refuses the assignment and undoes changes, so it is safe even if it cannot be saved.
+      // The decision was not saved, so its effects must not run. The state machine gets the event
+      // `unwritable` instead. The fallback only refuses the assignment and undoes changes, so it is
+      // safe even if it cannot be saved.
       const fallback = step(
         state,
         { kind: 'unwritable', message: errorSummary(error), lost: event },
@@ -69,7 +72,9 @@ export function createDriver(initialDecision: Decision, dependencies: DriverDepe
     queue.push(event);
     if (!isHandlingEvents) handleQueuedEvents();
   };
-  /** Runs the initial effects. They may call back into the driver, so the caller must have it first. */
+  /**
+   * Runs the initial effects. They may call back into the driver, so the caller must have it first.
+   */
   const start = (): void => {
     isHandlingEvents = true;
     applyDecision(initialDecision);
@@ -81,10 +86,10 @@ export function createDriver(initialDecision: Decision, dependencies: DriverDepe
 }
 
 /**
- * For tests only: hack/images/programs.ts removes it from releases. Kills the sidecar with SIGKILL at a failpoint.
- * A failpoint names a moment, a step and an attempt: `before swap of 2.1`, `in verify of 2.1`, `after fireBack of 2.1`, `before ack of
- * 2.1`.
- * `after` means that the work is done, but not yet in the journal.
+ * For tests only: hack/images/programs.ts removes it from releases. Kills the sidecar with SIGKILL
+ * at a failpoint. A failpoint names a moment, a step and an attempt: `before swap of 2.1`,
+ * `in verify of 2.1`, `after fireBack of 2.1`, `before ack of 2.1`. `after` means that the work is
+ * done, but not yet in the journal.
  */
 export function withFailpoint(failpoint: string): typeof createDriver {
   const killIfAt = (position: string): void => {

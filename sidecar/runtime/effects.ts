@@ -1,6 +1,7 @@
 /**
- * Does the I/O that the sidecar's state machine asks for: writes files, reloads the app, and sends acks to the operator.
- * Each piece of work has a ticket number. Its result goes back to the state machine with that number.
+ * Does the I/O that the sidecar's state machine asks for: writes files, reloads the app, and sends
+ * acks to the operator. Each piece of work has a ticket number. Its result goes back to the state
+ * machine with that number.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -48,7 +49,10 @@ type ReceiveWork = Extract<Work, { kind: 'receive' }>;
 
 type Enclosed = NonNullable<Assign['enclosed']>;
 
-/** Runs the effects of the state machine. An error of a file or of the app becomes a failed result, and is never thrown. */
+/**
+ * Runs the effects of the state machine. An error of a file or of the app becomes a failed result,
+ * and is never thrown.
+ */
 export function createEffectRunner(dependencies: EffectDependencies) {
   const { folders, context } = dependencies;
   /** The new files, from staging until the swap. */
@@ -73,7 +77,10 @@ export function createEffectRunner(dependencies: EffectDependencies) {
     return { ...context, onDisk, isRollback, quote, timeoutMs, signal: abortController.signal };
   };
 
-  /** Returns null if the work waits for files from the operator. The transfer then reports the result. */
+  /**
+   * Returns null if the work waits for files from the operator. The transfer then reports the
+   * result.
+   */
   const startWork = (ticket: number, work: Work): WorkResult | Promise<WorkResult> | null => {
     switch (work.kind) {
       case 'stage': {
@@ -190,7 +197,9 @@ function createFileTransfer(dependencies: EffectDependencies) {
   };
 
   return {
-    /** Returns null if files were requested. `take` or the silence timer then reports the result. */
+    /**
+     * Returns null if files were requested. `take` or the silence timer then reports the result.
+     */
     start(ticket: number, work: ReceiveWork, staged: DiskRevision): WorkResult | null {
       if (work.missingFiles.every(({ sha256 }) => sha256 in enclosed))
         return writeEnclosedFiles(staged, work.missingFiles);
@@ -235,7 +244,10 @@ async function precheck({ handle, containerId, appRuns }: Assign, context: Handl
   return failure ?? (await runnerFor(handle).precheck(handle, containerId, context));
 }
 
-/** Names the missing files. If the list of files was too long for one frame, it uses their indexes, which are shorter. */
+/**
+ * Names the missing files. If the list of files was too long for one frame, it uses their indexes,
+ * which are shorter.
+ */
 function filesToRequest(
   { list, files }: Assign,
   missingFiles: readonly FileEntry[],
@@ -245,7 +257,10 @@ function filesToRequest(
   return missingFiles.flatMap((file) => indexes.get(file) ?? []);
 }
 
-/** Returns `ENOSPC: no space left on device` without the rest of the message. A path below /proc/self/fd does not help a user. */
+/**
+ * Returns `ENOSPC: no space left on device` without the rest of the message. A path below
+ * /proc/self/fd does not help a user.
+ */
 function describeFileError(error: unknown): string {
   const reason = errorSummary(error);
   return error instanceof Error && 'syscall' in error ? (reason.split(', ')[0] ?? reason) : reason;

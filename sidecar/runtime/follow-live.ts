@@ -10,7 +10,10 @@ import path from 'node:path';
 import { nullIfFails } from '../files/folder.ts';
 import type { Folders } from '../files/volume-folders.ts';
 
-/** How long the operator must be unreachable before edits are copied. A leader change takes less time. */
+/**
+ * How long the operator must be unreachable before edits are copied. A leader change takes less
+ * time.
+ */
 export const CUT_OFF_MS = 90_000;
 
 export type LiveFollowerOptions = {

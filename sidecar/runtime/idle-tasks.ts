@@ -1,4 +1,7 @@
-/** Two tasks that run between reloads: one keeps the app in line with its files, and one frees memory. */
+/**
+ * Two tasks that run between reloads: one keeps the app in line with its files, and one frees
+ * memory.
+ */
 
 import { errorSummary } from '../../lib/text/one-line.ts';
 import { runnerFor } from '../handles/index.ts';
@@ -17,9 +20,10 @@ type KeeperOptions = {
 };
 
 /**
- * A handle is the way in which an app is reloaded. Some handles have a function `keep`, which restores state that the app has lost.
- * The keeper calls it regularly while no assignment is being applied. For example, a restarted model server must load its model again.
- * Call `start` after each ack: it sets a timer only if the handle has `keep`. `stop` cancels the current call.
+ * A handle is the way in which an app is reloaded. Some handles have a function `keep`, which
+ * restores state that the app has lost. The keeper calls it regularly while no assignment is being
+ * applied. For example, a restarted model server must load its model again. Call `start` after each
+ * ack: it sets a timer only if the handle has `keep`. `stop` cancels the current call.
  */
 export function createKeeper({ state: getState, context, log }: KeeperOptions): {
   start(): void;
@@ -75,8 +79,9 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
 const QUIET_MS = 5_000;
 
 /**
- * Returns a function to call after each reload. It runs the garbage collector once the sidecar has been idle for `quietMs`.
- * Otherwise V8 keeps several megabytes in every pod. It does nothing unless node runs with `--expose-gc`.
+ * Returns a function to call after each reload. It runs the garbage collector once the sidecar has
+ * been idle for `quietMs`. Otherwise V8 keeps several megabytes in every pod. It does nothing
+ * unless node runs with `--expose-gc`.
  */
 export function freeMemoryWhenIdle(
   collect: (() => unknown) | undefined = collector(),

@@ -1,4 +1,7 @@
-/** Both sides of the startup probe. The kubelet starts the app's container only after the probe passes, so the app always finds its files. */
+/**
+ * Both sides of the startup probe. The kubelet starts the app's container only after the probe
+ * passes, so the app always finds its files.
+ */
 
 import fs from 'node:fs';
 import net from 'node:net';
@@ -18,7 +21,8 @@ const WAIT_MS = 10_000;
 
 /**
  * Answers the startup probe on a Unix socket, as soon as the app may start.
- * Other pods cannot reach a Unix socket, and pods on the host's network cannot conflict over a port.
+ * Other pods cannot reach a Unix socket, and pods on the host's network cannot conflict over a
+ * port.
  */
 export function answerStartup(
   path: string,

@@ -1,7 +1,7 @@
 /**
  * The journal lets a restarted sidecar continue where it stopped.
- * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this pod to run.
- * To "swap" is to switch the app's files. To "fire" is to tell the app to reload them.
+ * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this
+ * pod to run. To "swap" is to switch the app's files. To "fire" is to tell the app to reload them.
  */
 
 import fs from 'node:fs';
@@ -15,17 +15,31 @@ import type {
   Proof,
 } from '../../lib/protocol/protocol.ts';
 
-/** The sidecar's persistent state. It is written to the disk before any effect that depends on it. */
+/**
+ * The sidecar's persistent state. It is written to the disk before any effect that depends on it.
+ */
 export type Journal = {
-  /** The highest epoch seen. Epochs order the assignments of all leaders, so an assignment with a lower one is refused. */
+  /**
+   * The highest epoch seen. Epochs order the assignments of all leaders, so an assignment with a
+   * lower one is refused.
+   */
   readonly epoch: Epoch | null;
-  /** True once the startup probe has passed. From then on the app may be running, and new files need a reload. */
+  /**
+   * True once the startup probe has passed. From then on the app may be running, and new files need
+   * a reload.
+   */
   readonly booted: boolean;
-  /** The last good files: the last revision that was applied. A refusal restores them. Null until the pod has files. */
+  /**
+   * The last good files: the last revision that was applied. A refusal restores them. Null until
+   * the pod has files.
+   */
   readonly good: LastGood | null;
   /** The good files before `good`. They stay on the disk, so a rollback needs no transfer. */
   readonly previous: DiskRevision | null;
-  /** True if the app may be running other files than `good`. Then an assignment of these files reloads the app. */
+  /**
+   * True if the app may be running other files than `good`. Then an assignment of these files
+   * reloads the app.
+   */
   readonly unsure: boolean;
   /** The try that is running. */
   readonly try: Try | null;
@@ -50,7 +64,10 @@ export type DiskRevision = {
   readonly folders: readonly { readonly volume: string; readonly name: string }[];
 };
 
-/** The last good files. `at` is when they were applied, in ms of the monotonic clock. `firedAt` is the wall-clock time of the reload. */
+/**
+ * The last good files. `at` is when they were applied, in ms of the monotonic clock. `firedAt` is
+ * the wall-clock time of the reload.
+ */
 export type LastGood = DiskRevision & {
   /** How the sidecar knows that the app has these files. */
   readonly proof: Proof;
@@ -72,9 +89,15 @@ type Refused = Pick<Assign, 'content' | 'revision' | 'attempt'> &
 export type Try =
   | { readonly step: 'stage'; readonly assign: Assign }
   | (StagedTry & { readonly step: 'receive'; readonly missingFiles: readonly FileEntry[] })
-  /** Checks that the app can be reloaded. `swapped`: the try resumed after a restart, so its files may already be in place. */
+  /**
+   * Checks that the app can be reloaded. `swapped`: the try resumed after a restart, so its files
+   * may already be in place.
+   */
   | (StagedTry & { readonly step: 'precheck'; readonly swapped: boolean; readonly since: number })
-  /** Recorded before the swap, so the old or the new files may be in place. `absent`: the app is not running. */
+  /**
+   * Recorded before the swap, so the old or the new files may be in place. `absent`: the app is not
+   * running.
+   */
   | (StagedTry & {
       readonly step: 'swap';
       readonly before: AppProcesses | null;
@@ -82,7 +105,10 @@ export type Try =
     })
   /** The intent to reload the app. It is recorded before the reload. */
   | (StagedTry & Reloading & { readonly step: 'fire' })
-  /** `resumed`: the try resumed after a restart of the sidecar. Then it is unknown whether the app was reloaded. */
+  /**
+   * `resumed`: the try resumed after a restart of the sidecar. Then it is unknown whether the app
+   * was reloaded.
+   */
   | (StagedTry &
       Reloading & {
         readonly step: 'verify';
@@ -105,7 +131,10 @@ export type StagedTry = { readonly assign: Assign; readonly onDisk: DiskRevision
 /** `before`: the app's processes before the reload. `since`: when the reload began. */
 type Reloading = { readonly before: AppProcesses | null; readonly since: number };
 
-/** A try that has failed, and returns to the last good files. `message` is the message for the operator. */
+/**
+ * A try that has failed, and returns to the last good files. `message` is the message for the
+ * operator.
+ */
 export type FailedTry = {
   readonly assign: Assign;
   readonly message: string;
@@ -113,13 +142,22 @@ export type FailedTry = {
   readonly isLoginFailure?: true;
 };
 
-/** The process that gets a signal, and its children before the signal. Pids are reused, so each has its start time too. */
+/**
+ * The process that gets a signal, and its children before the signal. Pids are reused, so each has
+ * its start time too.
+ */
 export type AppProcesses = Process & {
   readonly name: string;
   readonly workers: readonly Process[];
-  /** The children that an earlier reload replaced. They may stay for days, and prove nothing about the next reload. */
+  /**
+   * The children that an earlier reload replaced. They may stay for days, and prove nothing about
+   * the next reload.
+   */
   readonly draining: readonly Process[];
-  /** True if only children with the master's name count as workers. Other children may be short-lived helpers. */
+  /**
+   * True if only children with the master's name count as workers. Other children may be
+   * short-lived helpers.
+   */
   readonly sameName: boolean;
 };
 export type Process = { readonly pid: number; readonly startTime: string };
@@ -197,8 +235,8 @@ function durableTry(currentTry: Try): Try | null {
 }
 
 /**
- * The file has `{ version, journal, lists }`. `lists` has each list of files once, by the digest of the files (`content`).
- * Returns null if the file is missing, unreadable, or of another version.
+ * The file has `{ version, journal, lists }`. `lists` has each list of files once, by the digest of
+ * the files (`content`). Returns null if the file is missing, unreadable, or of another version.
  */
 export function readJournal(folder: string): Journal | null {
   try {
@@ -215,7 +253,10 @@ export function readJournal(folder: string): Journal | null {
   }
 }
 
-/** Serializes a journal without its lists of files. The lists may be long and repeated, and `content` identifies each one. */
+/**
+ * Serializes a journal without its lists of files. The lists may be long and repeated, and
+ * `content` identifies each one.
+ */
 export function withoutLists(journal: Journal): string {
   return JSON.stringify(journal, (key, value) => (key === 'files' ? [] : value));
 }

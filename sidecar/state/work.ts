@@ -4,7 +4,8 @@
  * 2. The runtime saves the state, and runs the effects. An effect can start one piece of `Work`.
  * 3. The work ends with a `WorkResult`, from which the state machine makes its next decision.
  *
- * An assignment (`Assign`) names the revision that the operator wants this pod to run. An `Ack` is the answer.
+ * An assignment (`Assign`) names the revision that the operator wants this pod to run. An `Ack` is
+ * the answer.
  */
 
 import type { LoginFault } from '../../crds/access.ts';
@@ -78,7 +79,10 @@ type Verify = AppWork &
 /** The fields of all work that involves the app. */
 type AppWork = {
   readonly assign: Assign;
-  /** The files that the app should load. After a failure, these are the last good files, not the assigned ones. */
+  /**
+   * The files that the app should load. After a failure, these are the last good files, not the
+   * assigned ones.
+   */
   readonly onDisk: DiskRevision;
   readonly timeoutMs: number;
 };

@@ -8,7 +8,9 @@ import { HANG_MS } from './until.ts';
 
 type Ran = { readonly stdout: string; readonly stderr: string; readonly code: number };
 
-/** Runs kubectl in one namespace of a real cluster that has our CRDs. Needs KUBECONFIG and KUBECTL. */
+/**
+ * Runs kubectl in one namespace of a real cluster that has our CRDs. Needs KUBECONFIG and KUBECTL.
+ */
 export type ApiUser = {
   readonly namespace: string;
   /** Returns stdout, stderr and the exit code. */
@@ -96,8 +98,8 @@ function withoutDetails(refusal: string): string {
 }
 
 /**
- * Retries until `attempt` succeeds, because the API server takes a moment to apply changes to its own
- * configuration.
+ * Retries until `attempt` succeeds, because the API server takes a moment to apply changes to its
+ * own configuration.
  */
 export async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
   const until = Date.now() + HANG_MS;

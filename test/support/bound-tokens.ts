@@ -84,7 +84,10 @@ export function tokenOfPod(
   return tokenOf(kube, namespace, { kind: 'Pod', name, uid }, audience);
 }
 
-/** Changes a token's claims, and signs it again with the cluster's key, which is next to the kubeconfig. */
+/**
+ * Changes a token's claims, and signs it again with the cluster's key, which is next to the
+ * kubeconfig.
+ */
 export function resigned(
   token: string,
   change: (claims: Record<string, object>) => object,

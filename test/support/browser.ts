@@ -4,7 +4,9 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 export const DESK = { width: 1280, height: 800 };
 export const PHONE = { width: 390, height: 844 };
 
-/** The machine's Chromium, which hack/make/chromium.sh installs. Playwright downloads no browser. */
+/**
+ * The machine's Chromium, which hack/make/chromium.sh installs. Playwright downloads no browser.
+ */
 export function openBrowser(): Promise<Browser> {
   const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], {
     encoding: 'utf8',

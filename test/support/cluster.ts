@@ -4,11 +4,16 @@ import { reflect, type Store } from '../../lib/kube/reflector.ts';
 import type { CallOptions, Query } from '../../lib/kube/transport.ts';
 import { HANG_MS } from './until.ts';
 
-/** A connection to the cluster in KUBECONFIG, which has our images and CRDs. Closing it stops its watches. */
+/**
+ * A connection to the cluster in KUBECONFIG, which has our images and CRDs. Closing it stops its
+ * watches.
+ */
 export type Cluster = {
   readonly kube: Kube;
   readonly signal: AbortSignal;
-  /** Watches a collection, and resolves once the cache has synced. Calls `onChange` for each change. */
+  /**
+   * Watches a collection, and resolves once the cache has synced. Calls `onChange` for each change.
+   */
   readonly follow: <T extends KubeObject>(
     path: string,
     onChange?: (object: T) => void,
@@ -55,7 +60,9 @@ export async function createCluster(kubeconfig = process.env.KUBECONFIG): Promis
 const nothing = () => {};
 const SILENT = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
-/** Sets a separate field manager, so that managedFields tells the test's writes from the operator's. */
+/**
+ * Sets a separate field manager, so that managedFields tells the test's writes from the operator's.
+ */
 function withTestFieldManager(kube: Kube): Kube {
   const withManager = (options?: CallOptions) => ({
     ...options,

@@ -25,8 +25,9 @@ export type Pod = {
 };
 
 /**
- * The `resources` of containers that must answer in time. Pods without a request share the least CPU weight of the node.
- * On a busy machine such a pod waited 2.6 s for 3 ms of CPU. Its probe then fails, and a good edit is rolled back.
+ * The `resources` of containers that must answer in time. Pods without a request share the least
+ * CPU weight of the node. On a busy machine such a pod waited 2.6 s for 3 ms of CPU. Its probe then
+ * fails, and a good edit is rolled back.
  */
 export const SOME_CPU = { requests: { cpu: '25m' } };
 
@@ -48,7 +49,9 @@ export function restartsOf(pod: Pod, container: string): number {
   return statusOf(pod, container)?.restartCount ?? 0;
 }
 
-/** The host pid of the container's first process. The test node's processes are visible on the host. */
+/**
+ * The host pid of the container's first process. The test node's processes are visible on the host.
+ */
 export function pidOf(pod: Pod, container: string): number {
   const status = statusOf(pod, container);
   const id = status?.state?.running && status.containerID?.replace(/^.*\/\//, '');
@@ -90,7 +93,9 @@ function statusOf({ status }: Pod, container: string): ContainerStatus | undefin
   );
 }
 
-/** In ticks since the machine booted: field 22 of proc(5), counted behind the name's last bracket. */
+/**
+ * In ticks since the machine booted: field 22 of proc(5), counted behind the name's last bracket.
+ */
 function startTimeOf(pid: string): number {
   const stat = read(`/proc/${pid}/stat`);
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? 0);

@@ -30,7 +30,10 @@ export async function applyDefinitions(): Promise<void> {
   });
 }
 
-/** The admission policies of a release that manages one namespace, as YAML. The release and its own namespace have the same name. */
+/**
+ * The admission policies of a release that manages one namespace, as YAML. The release and its own
+ * namespace have the same name.
+ */
 export async function renderAdmissionPolicies(release: string, namespace: string): Promise<string> {
   const rendered = await helmTemplate(
     release,

@@ -1,4 +1,7 @@
-/** One story about a fleet of eight namespaces with three pods each. The caller delivers its objects. */
+/**
+ * One story about a fleet of eight namespaces with three pods each. The caller delivers its
+ * objects.
+ */
 
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

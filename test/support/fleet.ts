@@ -97,7 +97,10 @@ export type Kind = {
   readonly serves: (ip: string, timeoutMs?: number) => Promise<string>;
 };
 
-/** Recreates the namespace first, unless `isThere` says that the caller has already called `makeAnew`. */
+/**
+ * Recreates the namespace first, unless `isThere` says that the caller has already called
+ * `makeAnew`.
+ */
 export async function createFleet(
   namespace: string,
   kind: Kind,

@@ -16,7 +16,10 @@ export function gated(fleet: Fleet, gates: object): Promise<void> {
   return fleet.patch({ gates: { http: null, metrics: null, job: null, ...gates } });
 }
 
-/** Applies an edit and asserts that it is rolled back: the canary reloads twice, and the other pod never. */
+/**
+ * Applies an edit and asserts that it is rolled back: the canary reloads twice, and the other pod
+ * never.
+ */
 export async function comesBack(
   fleet: Fleet,
   content: string,

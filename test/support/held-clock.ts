@@ -50,7 +50,10 @@ export function holdClock(t?: TestContext) {
     now: clock.now,
     /** Advances the time, and runs the timers that fall due. */
     turn: (ms: number) => clock.turn(ms),
-    /** Turns in two halves, and lets sockets deliver data before each. A timer that data restarts does not fire. */
+    /**
+     * Turns in two halves, and lets sockets deliver data before each. A timer that data restarts
+     * does not fire.
+     */
     async turnBetweenReads(ms: number): Promise<void> {
       for (let half = 0; half < 2; half++) {
         await setImmediate();

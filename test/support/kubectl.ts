@@ -3,7 +3,10 @@ import { execFile } from 'node:child_process';
 import { hasDefaultTimings, withDefaultTimings } from './timings.ts';
 import { HANG_MS } from './until.ts';
 
-/** `HANG_MS` as a duration for kubectl, Helm and manifests. Use it for a timeout that must not expire. */
+/**
+ * `HANG_MS` as a duration for kubectl, Helm and manifests. Use it for a timeout that must not
+ * expire.
+ */
 export const HANG_TIMEOUT = `${HANG_MS / 1000}s`;
 
 /** True if other stories use the same operator and cluster at this moment. */
@@ -45,7 +48,9 @@ export function canI(args: readonly string[]): Promise<boolean> {
   });
 }
 
-/** The verbs of test/cluster/cluster, such as `kill apiserver`, on the cluster that CLUSTER names. */
+/**
+ * The verbs of test/cluster/cluster, such as `kill apiserver`, on the cluster that CLUSTER names.
+ */
 export function onCluster(...verb: readonly string[]): Promise<string> {
   if (verb[0] === 'kill' || verb[0] === 'freeze') assertOwnCluster(verb.join(' '));
   return run(

@@ -1,4 +1,7 @@
-/** A handle, both gates and an ExternalConfig, which all log in with the Secret `login`. Each returns `ok`, or what went wrong. */
+/**
+ * A handle, both gates and an ExternalConfig, which all log in with the Secret `login`. Each
+ * returns `ok`, or what went wrong.
+ */
 
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -97,7 +97,9 @@ function pageWith(version: string, healthz: string, more: string): string {
 `;
 }
 
-/** Reads the X-Config header over a new connection, so that a worker from the latest reload answers. */
+/**
+ * Reads the X-Config header over a new connection, so that a worker from the latest reload answers.
+ */
 function versionAt(ip: string, timeoutMs = 5000): Promise<string> {
   return new Promise((resolve) => {
     get({ host: ip, port: 8080, path: '/', agent: false, timeout: timeoutMs }, (response) => {

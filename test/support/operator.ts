@@ -6,7 +6,10 @@ import { isReady, linesOf, type Pod, pidOf, restartsOf } from './containers.ts';
 import { assertOwnCluster, HANG_TIMEOUT, isShared, kubectl, onCluster } from './kubectl.ts';
 import { until } from './until.ts';
 
-/** The operator in its two pods, as the chart installs it, but with a short Lease so that a takeover takes 5 s. */
+/**
+ * The operator in its two pods, as the chart installs it, but with a short Lease so that a takeover
+ * takes 5 s.
+ */
 export type Operator = {
   /** The pod of the process that holds the Lease. */
   readonly leader: () => Pod;
@@ -15,9 +18,15 @@ export type Operator = {
   readonly pods: () => readonly Pod[];
   /** The pods of the webhook, which runs separately from the operator. */
   readonly webhooks: () => readonly Pod[];
-  /** Waits until two replicas are Ready and one is the leader, even if an earlier test disrupted them. */
+  /**
+   * Waits until two replicas are Ready and one is the leader, even if an earlier test disrupted
+   * them.
+   */
   readonly settle: () => Promise<void>;
-  /** kill -9 of the leader's process. The kubelet starts it again; meanwhile the other replica takes over. */
+  /**
+   * kill -9 of the leader's process. The kubelet starts it again; meanwhile the other replica takes
+   * over.
+   */
   readonly killLeader: () => void;
   /** Waits until a process other than `identity` holds the Lease. */
   readonly otherLeads: (identity: string) => Promise<void>;

@@ -1,4 +1,6 @@
-/** An nginx workload that knows nothing of Fleet Reload, for stories in which the pods come first. */
+/**
+ * An nginx workload that knows nothing of Fleet Reload, for stories in which the pods come first.
+ */
 
 import assert from 'node:assert/strict';
 import { isReady, type Pod, SOME_CPU } from './containers.ts';

@@ -10,7 +10,10 @@ import { until } from './until.ts';
 const FOLDER = mkdtempSync(join(tmpdir(), 'users-'));
 after(() => rmSync(FOLDER, { recursive: true }));
 
-/** Creates a ServiceAccount with an optional ClusterRole in its namespace. Returns the path of its kubeconfig. */
+/**
+ * Creates a ServiceAccount with an optional ClusterRole in its namespace. Returns the path of its
+ * kubeconfig.
+ */
 export async function createUser(namespace: string, name: string, role?: string): Promise<string> {
   await kubectl(['create', 'serviceaccount', name, '-n', namespace]);
   if (role !== undefined)

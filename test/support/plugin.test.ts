@@ -19,7 +19,9 @@ contexts: [{ name: nobody, context: { cluster: nobody, user: nobody } }]
 current-context: nobody
 `,
 );
-/** Ends by itself only if the kill is missing, and then before the default `maxMs` would hide that. */
+/**
+ * Ends by itself only if the kill is missing, and then before the default `maxMs` would hide that.
+ */
 const WAIT = ['wait', 'web', '--timeout=60s', `--kubeconfig=${kubeconfig}`];
 
 test('an aborted command is killed', async () => {

@@ -26,7 +26,9 @@ type Options = {
 
 let bundled: Promise<string> | undefined;
 
-/** The plugin as one file, as users have it: it starts in a third of the time that its modules take. */
+/**
+ * The plugin as one file, as users have it: it starts in a third of the time that its modules take.
+ */
 export function program(): Promise<string> {
   bundled ??= bundle('cli/main.ts', 'esm').then((text) => {
     const folder = mkdtempSync(join(tmpdir(), 'kubectl-reload-'));
@@ -38,7 +40,10 @@ export function program(): Promise<string> {
   return bundled;
 }
 
-/** Runs `kubectl reload ARGS`. A command that is aborted or times out is killed, and its status is null. */
+/**
+ * Runs `kubectl reload ARGS`. A command that is aborted or times out is killed, and its status is
+ * null.
+ */
 export async function plugin(
   args: readonly string[],
   { until, givenUp, maxMs = HANG_MS, input = '', kubeconfig }: Options = {},

@@ -4,8 +4,9 @@ import { createTransport, findCredentials } from '../../lib/kube/transport.ts';
 import { HANG_MS } from './until.ts';
 
 /**
- * Creates a pod that never runs. One key in its volume has the byte 0xff. The API server cleans the key in `spec`, and repeats the raw byte in `managedFields`.
- * Returns the answer of the API server. `as`: a user to impersonate.
+ * Creates a pod that never runs. One key in its volume has the byte 0xff. The API server cleans the
+ * key in `spec`, and repeats the raw byte in `managedFields`. Returns the answer of the API server.
+ * `as`: a user to impersonate.
  */
 export async function createPodWithRawByte(
   namespace: string,

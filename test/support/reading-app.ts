@@ -11,7 +11,9 @@ import { createServer } from 'node:http';
 
 type Options = {
   readonly mounts: readonly string[];
-  /** Also log each file's group. With an fsGroup, the group does not depend on who wrote the file. */
+  /**
+   * Also log each file's group. With an fsGroup, the group does not depend on who wrote the file.
+   */
   readonly isGrouped: boolean;
   /** Read once and exit, as an init container or a Job does. */
   readonly endsAtOnce: boolean;

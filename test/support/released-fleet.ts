@@ -27,7 +27,10 @@ export type ReleasedFleet = {
   readonly responses: () => Promise<readonly string[]>;
   /** Waits until the pods give exactly these responses. */
   readonly comesTo: (...responses: readonly string[]) => Promise<void>;
-  /** `helm upgrade`, which keeps the values that are not given. `wait: false`: it does not wait for the pods. */
+  /**
+   * `helm upgrade`, which keeps the values that are not given. `wait: false`: it does not wait for
+   * the pods.
+   */
   readonly upgrade: (values: Values, options?: { readonly wait?: boolean }) => Promise<void>;
   readonly helm: (...args: readonly string[]) => Promise<string>;
   readonly kubectl: (...args: readonly string[]) => Promise<string>;

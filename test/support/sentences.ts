@@ -22,7 +22,10 @@ export function sentencesIn(code: string): readonly string[] {
     .filter((text) => text.split(' ').length > 2);
 }
 
-/** Replaces the innermost placeholders first, because a placeholder may contain a template of its own. */
+/**
+ * Replaces the innermost placeholders first, because a placeholder may contain a template of its
+ * own.
+ */
 function withoutPlaceholders(line: string): string {
   const replaced = line.replaceAll(
     /\$\{(?:[^{}`]|\{[^{}`]*\})*(?:`[^`]*`(?:[^{}`]|\{[^{}`]*\})*)*\}/g,

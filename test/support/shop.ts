@@ -70,7 +70,9 @@ export function workloadOf(
   };
 }
 
-/** A pod template whose app serves the files of the ConfigMap `web`, and does not start on `bad`. */
+/**
+ * A pod template whose app serves the files of the ConfigMap `web`, and does not start on `bad`.
+ */
 export function servingTemplate(name: string) {
   const container = {
     ...containerOf('web'),

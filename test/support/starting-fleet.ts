@@ -124,7 +124,10 @@ export async function createStartingFleet(
   return fleet;
 }
 
-/** False for a detached pod, which its Deployment controls directly while it waits for its replacement. */
+/**
+ * False for a detached pod, which its Deployment controls directly while it waits for its
+ * replacement.
+ */
 function hasController({ metadata }: Pod): boolean {
   if (metadata.labels?.['pod-template-hash']?.startsWith('detached-')) return false;
   return (

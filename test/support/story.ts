@@ -1,4 +1,7 @@
-/** A story is a test on a real cluster. It has a namespace of its own, so stories run in any order and side by side. */
+/**
+ * A story is a test on a real cluster. It has a namespace of its own, so stories run in any order
+ * and side by side.
+ */
 
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
@@ -23,10 +26,15 @@ export type Stage = {
   readonly t: TestContext;
 };
 
-/** `values` are for the chart, as `--set` takes them. Only stories in test/on-cluster/disruptive can have values. */
+/**
+ * `values` are for the chart, as `--set` takes them. Only stories in test/on-cluster/disruptive can
+ * have values.
+ */
 export type StoryOptions = { readonly values?: readonly string[] };
 
-/** If the story fails, its error also has the state of the namespace and the operator's last lines. */
+/**
+ * If the story fails, its error also has the state of the namespace and the operator's last lines.
+ */
 export function story(
   title: string,
   act: (stage: Stage) => Promise<void>,

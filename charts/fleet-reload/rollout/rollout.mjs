@@ -1,4 +1,5 @@
-// `helm test`: an edit of a ConfigMap reaches two pods in two waves. NAMESPACE has the policy, the ConfigMap and a Deployment without pods.
+// `helm test`: an edit of a ConfigMap reaches two pods in two waves. NAMESPACE has the policy, the
+// ConfigMap and a Deployment without pods.
 import { globSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -41,7 +42,10 @@ console.log(
   `${metadata.name} ${status.outcome}: both apps run v2, after ${status.waves.length} waves`,
 );
 
-/** A pod can use only the pull Secrets of its own namespace. The key of a pull Secret determines its type. */
+/**
+ * A pod can use only the pull Secrets of its own namespace. The key of a pull Secret determines its
+ * type.
+ */
 async function copyPullSecrets() {
   for (const file of globSync('/pull-secrets/*/.docker{configjson,cfg}')) {
     const [name, key] = file.split('/').slice(-2);

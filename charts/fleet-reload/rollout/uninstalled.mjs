@@ -30,7 +30,10 @@ for (const { namespace, name } of detached)
   console.log(`Delete pod ${namespace}/${name} when its successor is Ready: no ReplicaSet has it`);
 await nameStaleWorkloads();
 
-/** No operator writes the status any more, so it would say Healthy for ever. Returns the policies' namespaces. */
+/**
+ * No operator writes the status any more, so it would say Healthy for ever. Returns the policies'
+ * namespaces.
+ */
 async function markPolicies() {
   const message =
     'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart). Revert a refused edit first: new pods get it';

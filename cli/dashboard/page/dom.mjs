@@ -8,8 +8,8 @@ export function byId(id) {
 }
 
 /**
- * Creates an element: `h('li.pod', { title: 'web-1' }, 'text', node)`. Strings are never parsed as markup. Null and false attributes are
- * left out.
+ * Creates an element: `h('li.pod', { title: 'web-1' }, 'text', node)`. Strings are never parsed as
+ * markup. Null and false attributes are left out.
  * @param {string} tag
  * @param {Record<string, string | number | boolean | null | undefined>} attributes
  * @param {...Child} children
@@ -37,7 +37,8 @@ function flatten(child) {
 }
 
 /**
- * A symbol such as ✓, in the colour of `tone`. A screen reader skips it, because the text beside it says the same.
+ * A symbol such as ✓, in the colour of `tone`. A screen reader skips it, because the text beside it
+ * says the same.
  * @param {string} symbol
  * @param {string} [tone]
  */
@@ -48,7 +49,8 @@ export function mark(symbol, tone) {
 const SVG_TAGS = new Set(['svg', 'polyline', 'line']);
 
 /**
- * Copies `data-share`, from 0 to 1, to the CSS property --share. The page's security policy allows no style attributes.
+ * Copies `data-share`, from 0 to 1, to the CSS property --share. The page's security policy allows
+ * no style attributes.
  * @param {HTMLElement | SVGElement} node
  * @param {string} key
  * @param {string} value
@@ -59,7 +61,8 @@ function set(node, key, value) {
 }
 
 /**
- * Sets the children of `node`. Unchanged children are kept, so the focus and the scroll position stay.
+ * Sets the children of `node`. Unchanged children are kept, so the focus and the scroll position
+ * stay.
  * @param {Node} node
  * @param {...Child} children
  */

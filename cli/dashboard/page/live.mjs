@@ -20,7 +20,8 @@ export async function request(path, options = {}) {
 }
 
 /**
- * Calls `onUpdate` with each update, and `onDisconnect` with a message when the connection is lost. Reconnects automatically.
+ * Calls `onUpdate` with each update, and `onDisconnect` with a message when the connection is lost.
+ * Reconnects automatically.
  * @param {(update: PageUpdate) => void} onUpdate
  * @param {(message: string) => void} onDisconnect
  */

@@ -9,7 +9,10 @@ import { count, formatTime, policyKey } from './words.mjs';
 /** @import { DiffLine, PageUpdate } from '../dashboard.ts' */
 /** @import { PolicyView, RolloutView } from '../view.ts' */
 
-/** The last update, and the user's choices. `compared` is the rollout whose changes are shown. Null means the newest. */
+/**
+ * The last update, and the user's choices. `compared` is the rollout whose changes are shown. Null
+ * means the newest.
+ */
 const state = {
   update: /** @type {PageUpdate | null} */ (null),
   receivedAt: 0,
@@ -20,8 +23,8 @@ const state = {
   filter: '',
 };
 /**
- * The diffs, by query. `lines` is an array, an error message, or null during the first fetch. `retryAt` is the time of the retry after a
- * failure.
+ * The diffs, by query. `lines` is an array, an error message, or null during the first fetch.
+ * `retryAt` is the time of the retry after a failure.
  * @type {Map<string, { lines: DiffLine[] | string | null, retryAt: number }>}
  */
 const diffs = new Map();

@@ -8,7 +8,8 @@ const MAX_PROBLEMS = 12;
 const MAX_NAMES = 5;
 
 /**
- * Renders a cell for each pod. `chosen` is the name of the pod whose details are shown below the map.
+ * Renders a cell for each pod. `chosen` is the name of the pod whose details are shown below the
+ * map.
  * @param {PolicyView} policy
  * @param {string | null} chosen
  */

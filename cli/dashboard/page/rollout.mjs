@@ -9,7 +9,8 @@ import { count, duration, short } from './words.mjs';
 /** @import { Child } from './dom.mjs' */
 
 /**
- * Renders the waves of the current or last rollout, then the policy's remaining waves. `now` is the time by the server's clock.
+ * Renders the waves of the current or last rollout, then the policy's remaining waves. `now` is the
+ * time by the server's clock.
  * @param {PolicyView} policy
  * @param {number} now
  */

@@ -76,7 +76,10 @@ export function aBakingShop(size: number): Api {
   );
 }
 
-/** Three pods have refused rollout 7 in its third wave. The 4% of the pods that still run the edit are on their way back. */
+/**
+ * Three pods have refused rollout 7 in its third wave. The 4% of the pods that still run the edit
+ * are on their way back.
+ */
 export function aFailedShop(size: number): Api {
   const ranks = rankPods(size);
   const mistake = 'nginx: [emerg] host not found in upstream "shop-v2"';
@@ -124,7 +127,10 @@ export function aFailedShop(size: number): Api {
   );
 }
 
-/** Two pods without a sidecar. The canary of rollout 7 is in CrashLoopBackOff, and the status has no failed pod yet. */
+/**
+ * Two pods without a sidecar. The canary of rollout 7 is in CrashLoopBackOff, and the status has no
+ * failed pod yet.
+ */
 export function aCrashingShop(status: ReloadPolicyStatus): Api {
   const pinned = (name: string, revision: string, container: object) => ({
     metadata: {

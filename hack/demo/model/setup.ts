@@ -58,7 +58,10 @@ export function policyFor(address: string, { ca }: Host): readonly object[] {
   ];
 }
 
-/** `tritonFolder`: the folder that test/third-party/models/install.sh prints. Its server needs this machine's Python and libraries. */
+/**
+ * `tritonFolder`: the folder that test/third-party/models/install.sh prints. Its server needs this
+ * machine's Python and libraries.
+ */
 export function servers(tritonFolder: string, replicas: number): readonly object[] {
   const [python = ''] = readdirSync(join(tritonFolder, 'lib'));
   const server = `/triton/lib/${python}/site-packages/pytriton/tritonserver`;

@@ -13,7 +13,9 @@ type Options = {
   readonly answer?: string | null;
 };
 
-/** A machine with all tools and the context kind-dev. It records the commands that change something. */
+/**
+ * A machine with all tools and the context kind-dev. It records the commands that change something.
+ */
 export function aMachine(t: TestContext, options: Options = {}) {
   const { platform = 'linux', env = {}, failing, answer = 'y' } = options;
   const outputs = Object.entries({

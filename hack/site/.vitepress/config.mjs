@@ -1,6 +1,7 @@
 /**
- * The site of `make docs`. It shows the repository's Markdown as it is, so the same links work on GitHub.
- * SITE_BASE is the site's path, such as /fleet-reload/. SOURCE_URL is where links to code lead, such as https://example.com/repo/blob/main.
+ * The site of `make docs`. It shows the repository's Markdown as it is, so the same links work on
+ * GitHub. SITE_BASE is the site's path, such as /fleet-reload/. SOURCE_URL is where links to code
+ * lead, such as https://example.com/repo/blob/main.
  */
 
 import { existsSync, globSync, readFileSync } from 'node:fs';
@@ -73,7 +74,10 @@ function readAsGitHub(md) {
   });
 }
 
-/** A link leads to a page of the site, or to SOURCE_URL. Without that URL, a link to code becomes text. Throws if the file is missing. */
+/**
+ * A link leads to a page of the site, or to SOURCE_URL. Without that URL, a link to code becomes
+ * text. Throws if the file is missing.
+ */
 function resolveLink([open, ...rest], page) {
   const [path, anchor] = open.attrGet('href').split('#');
   if (path === '' || /^[a-z]+:/.test(path)) return;

@@ -63,7 +63,9 @@ export function createBaselines(
       return baseline !== undefined && (!baseline.isEarly || isAfterRollback === true);
     },
 
-    /** Reads the recent past of these pods, which are on stable. Rejects if the API server fails. */
+    /**
+     * Reads the recent past of these pods, which are on stable. Rejects if the API server fails.
+     */
     take: async (
       policy: ReloadPolicy,
       uids: readonly string[],

@@ -43,7 +43,9 @@ export function addSeen(seen: Seen, interval: readonly SignalCounts[]): Seen {
   return { intervals: seen.intervals + 1, totals: [...totals.values()] };
 }
 
-/** Whether each fault is ruled out, or the pods show nothing. Pods that cannot be read never pass. */
+/**
+ * Whether each fault is ruled out, or the pods show nothing. Pods that cannot be read never pass.
+ */
 export function hasSeenEnough({ intervals, totals }: Seen): boolean {
   if (intervals < MIN_INTERVALS) return false;
   // The silence of a general signal proves nothing, so only its errors are worth waiting for.

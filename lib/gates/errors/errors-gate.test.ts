@@ -41,7 +41,10 @@ type Given = {
   readonly log?: (pod: string, container: string) => string;
 };
 
-/** A pod's uid is its name, and begins with the name of its workload. Returns the result of the last round. */
+/**
+ * A pod's uid is its name, and begins with the name of its workload. Returns the result of the last
+ * round.
+ */
 async function measure(rounds: number, given: Given) {
   const {
     errors = {},
@@ -123,7 +126,9 @@ async function measure(rounds: number, given: Given) {
 const failsOn = (name: string) => (pod: string) =>
   pod === name ? 'ERROR password=hunter2\n'.repeat(20) : 'INFO fine\n';
 
-/** Serves each pod's counters: 100 more requests at each read. `errorsAt` gives the total of errors. */
+/**
+ * Serves each pod's counters: 100 more requests at each read. `errorsAt` gives the total of errors.
+ */
 function counters(
   errorsAt: (pod: string, read: number) => number,
   name = 'http_requests_total',

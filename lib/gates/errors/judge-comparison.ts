@@ -163,7 +163,10 @@ export function findFault(
   );
 }
 
-/** After a rollback: `certain` if the fault that caused it is still there, so the edit was not its cause. */
+/**
+ * After a rollback: `certain` if the fault that caused it is still there, so the edit was not its
+ * cause.
+ */
 export function judgeReturn(
   comparison: Comparison,
   blamed: Finding,
@@ -234,8 +237,8 @@ function judgeStreak(
 }
 
 /**
- * One idle pod is not a fault: it may be a standby, or clients may keep their old connections. A quiet
- * log is not a fault either, because the edit may have changed the log level.
+ * One idle pod is not a fault: it may be a standby, or clients may keep their old connections. A
+ * quiet log is not a fault either, because the edit may have changed the log level.
  */
 function isHarmlessIdling({ signal, total }: Finding, { mustWork }: Circumstances): boolean {
   return signal.topic === 'work' && (!mustWork || total.canary.isLog);
@@ -261,7 +264,10 @@ export function describeFault(
   };
 }
 
-/** Most work fails on stable, and succeeds on the canary. A canary that is merely idle does not count. */
+/**
+ * Most work fails on stable, and succeeds on the canary. A canary that is merely idle does not
+ * count.
+ */
 function failsOnlyOnStable({ signal, total: { canary, stable } }: Test): boolean {
   const isStableFailing = stable.errors >= Math.max(CURE.stableErrors, stable.requests / 2);
   const isCanaryWorking = canary.requests - canary.errors >= CURE.canarySuccesses;

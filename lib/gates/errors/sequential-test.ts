@@ -35,15 +35,24 @@ const NO_COUNTS: Counts = { canary: NO_COUNT, stable: NO_COUNT, fresh: NO_COUNT 
 
 /** Healthy pods differ. A canary with twice the error rate of stable is still healthy. */
 const TOLERATED_FACTOR = 2;
-/** The hypotheses: the canary fails this many times as often as stable. The evidence is the mean of their likelihood ratios. */
+/**
+ * The hypotheses: the canary fails this many times as often as stable. The evidence is the mean of
+ * their likelihood ratios.
+ */
 const FACTORS = [4, 16, 256];
-/** Errors come in bursts, so one interval proves little. A suspicion needs four intervals: 6 × 6 × 6 × 6 > 1,000. */
+/**
+ * Errors come in bursts, so one interval proves little. A suspicion needs four intervals: 6 × 6 × 6
+ * × 6 > 1,000.
+ */
 const MAX_RATIO_OF_INTERVAL = 6;
 /** Without this floor, one outage of all pods would hide every later error of the canary. */
 const MIN_RATIO = 0.01;
 /** At this evidence the canary is `suspect`. */
 const SUSPECT_EVIDENCE = 1000;
-/** As much evidence as two suspicions. That needs eight intervals, so a warm-up of 80 s does not reach it. */
+/**
+ * As much evidence as two suspicions. That needs eight intervals, so a warm-up of 80 s does not
+ * reach it.
+ */
 const CERTAIN_EVIDENCE = SUSPECT_EVIDENCE ** 2;
 /** One stray error stays below this. */
 const RISING_EVIDENCE = 4;
@@ -86,7 +95,10 @@ export function addInterval(test: Test, counts: Counts): Test {
     canary[signal.per] / stable[signal.per],
     canary.isLog ? canary.seconds / stable.seconds : 0,
   );
-  /** The logarithm of the chance that the errors fall on the two sides as they did, if the canary's rate is `factor` times as high. */
+  /**
+   * The logarithm of the chance that the errors fall on the two sides as they did, if the canary's
+   * rate is `factor` times as high.
+   */
   const logChance = (factor: number) =>
     canary.errors * Math.log(factor * weight) -
     (canary.errors + stable.errors) * Math.log1p(factor * weight);

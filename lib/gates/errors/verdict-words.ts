@@ -1,4 +1,6 @@
-/** Renders the verdicts of the gate `errors`. Each names its signals, its counts and their source. */
+/**
+ * Renders the verdicts of the gate `errors`. Each names its signals, its counts and their source.
+ */
 
 import type { ComparisonVerdict } from '../../model/situation.ts';
 import { RATE_UNITS } from '../../model/words.ts';
@@ -15,7 +17,9 @@ export type PodNames = {
   readonly stable: readonly string[] | 'before';
 };
 
-/** `web-7 failed 212 of 640 requests (33 %); 4 pods on stable failed 1 of 2,580, by the access log`. */
+/**
+ * `web-7 failed 212 of 640 requests (33 %); 4 pods on stable failed 1 of 2,580, by the access log`.
+ */
 export function sayFault(
   { signal, total }: Pick<Test, 'signal' | 'total'>,
   names: PodNames,

@@ -1,4 +1,7 @@
-/** The gate `http` sends a request to each pod on the candidate (the canary). If they fail, pods on stable (the control) are asked too. */
+/**
+ * The gate `http` sends a request to each pod on the candidate (the canary). If they fail, pods on
+ * stable (the control) are asked too.
+ */
 
 import pLimit from 'p-limit';
 import { RE2JS } from 're2js';
@@ -76,7 +79,10 @@ const BLOCKED_CODES = /TOO_SLOW|TIMEOUT|TIMEDOUT|RESET|SOCKET|UNREACH|EPIPE/;
 /** How many pods on stable are probed when the canary fails. */
 const MAX_CONTROL_PODS = 3;
 
-/** Sends a request to each canary pod. A failure counts only if a pod on stable passes the gate. The gate cannot pass without answers. */
+/**
+ * Sends a request to each canary pod. A failure counts only if a pod on stable passes the gate. The
+ * gate cannot pass without answers.
+ */
 export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
   const expect = expectToWire(spec.expect);
   const expression = expect.matches === null ? null : expressionOf(expect.matches, context.inTurn);
@@ -142,7 +148,9 @@ function dropPodsWithoutLogin(
   };
 }
 
-/** Returns an outcome that holds the rollout if the canary's faults prove nothing against the edit. */
+/**
+ * Returns an outcome that holds the rollout if the canary's faults prove nothing against the edit.
+ */
 function findDoubt(canary: Probed, control: Probed, wave: number): Outcome | null {
   const { pods, faults } = canary;
   const isBlocked = faults.length === pods.length && faults.every((it) => it.isBlocked);
@@ -187,7 +195,10 @@ async function probeAll(
   return faults.flat();
 }
 
-/** The sidecar has the login and the CA: the operator needs no right to Secrets, and no password crosses the network. */
+/**
+ * The sidecar has the login and the CA: the operator needs no right to Secrets, and no password
+ * crosses the network.
+ */
 function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: HttpGateContext): Probe {
   const question = {
     port: spec.port,
@@ -209,7 +220,9 @@ type Expectation = {
   readonly tokens: TokenCache;
 };
 
-/** Sends the requests from the operator. Returns a Problem if the login or the CA cannot be read. */
+/**
+ * Sends the requests from the operator. Returns a Problem if the login or the CA cannot be read.
+ */
 async function probeDirectly(
   spec: HttpSpec,
   { policy, expect, expression, tokens }: Expectation,
@@ -265,7 +278,10 @@ async function probeDirectly(
 
 export type Expression = { readonly probe: (text: string) => Promise<MatchResult> };
 
-/** Checks a user's regular expression, which may match anywhere in a text. Returns a Problem if it is invalid or too costly. */
+/**
+ * Checks a user's regular expression, which may match anywhere in a text. Returns a Problem if it
+ * is invalid or too costly.
+ */
 export function expressionOf(text: string, inTurn: InTurn): Expression | Problem {
   if (isSlowToCompile(text))
     return new Problem(
@@ -273,7 +289,8 @@ export function expressionOf(text: string, inTurn: InTurn): Expression | Problem
     );
   try {
     RE2JS.compile(text);
-    // A compiled expression may take a megabyte, and a namespace may have thousands of gates: none is kept.
+    // A compiled expression may take a megabyte, and a namespace may have thousands of gates: none
+    // is kept.
     return { probe: (value) => inTurn(async () => matchExpression(RE2JS.compile(text), value)) };
   } catch (error) {
     return new Problem(`matches is not a valid expression: ${reasonOf(error)}`);

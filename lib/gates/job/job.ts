@@ -1,4 +1,6 @@
-/** The gate `job`: runs the user's test as a Job while a wave bakes, and passes if the Job succeeds. */
+/**
+ * The gate `job`: runs the user's test as a Job while a wave bakes, and passes if the Job succeeds.
+ */
 
 import type { JobSpec } from '../../../crds/gates/job.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -39,7 +41,10 @@ export const job: GateRunner<JobSpec> = {
   measure: jobGate,
 };
 
-/** Runs one Job in each bake. The Job's name has the rollout and the wave, so the next leader finds it and creates no second Job. */
+/**
+ * Runs one Job in each bake. The Job's name has the rollout and the wave, so the next leader finds
+ * it and creates no second Job.
+ */
 export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube' | 'podOf'>): Gate {
   let isBakeOver = false;
   /** The uid of our Job while it runs. */
@@ -77,7 +82,8 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     if (!isOwnedByPolicy(job, bake.policy))
       return mistake(`a Job ${jobName(bake)} already exists and is not ours: delete it`);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
-    // The Job is from an earlier bake of this wave, or from another template. The next poll creates a new one.
+    // The Job is from an earlier bake of this wave, or from another template. The next poll creates
+    // a new one.
     if (job.metadata.annotations?.[MADE_FOR_ANNOTATION] !== fingerprint(spec, bake)) {
       await remove(bake, job.metadata.uid);
       return RUNNING;
@@ -132,7 +138,10 @@ function outcomeOfError(error: unknown): Outcome {
   return unknown(`its Job cannot be read: ${messageForUser(error)}`);
 }
 
-/** Returns a name such as `web-3-w1-gate`. It becomes a label of the Job's pod, so it has at most 63 characters. */
+/**
+ * Returns a name such as `web-3-w1-gate`. It becomes a label of the Job's pod, so it has at most 63
+ * characters.
+ */
 function jobName({ policy, measure }: Bake): string {
   const suffix = measure.isOnStable ? 'base' : 'gate';
   return `${shortPolicyName(policy.metadata.name)}-${measure.rollout}-w${measure.wave + 1}-${suffix}`;
@@ -192,7 +201,10 @@ function buildJob(
 
 type Env = readonly { readonly name: string; readonly value: string }[];
 
-/** Adds the variables to each container. An invalid list is left as it is, because the API server gives a better error. */
+/**
+ * Adds the variables to each container. An invalid list is left as it is, because the API server
+ * gives a better error.
+ */
 function withEnv(
   spec: Readonly<Record<string, unknown>>,
   field: 'containers' | 'initContainers',

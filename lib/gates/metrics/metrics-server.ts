@@ -1,4 +1,7 @@
-/** Sends the requests of a metrics gate to its server, with the headers, token and CA that the gate names. */
+/**
+ * Sends the requests of a metrics gate to its server, with the headers, token and CA that the gate
+ * names.
+ */
 
 import type { ServerAccess } from '../../../crds/gates/metrics.ts';
 import { authorization } from '../../http/auth-headers.ts';
@@ -23,7 +26,10 @@ type ServerContext = Pick<GateContext, 'kube' | 'askServer' | 'inTurn'> & {
   readonly tokens: TokenCache;
 };
 
-/** Reads the Secrets for one round. Returns a Problem if one cannot be read, or may not be sent to this server. */
+/**
+ * Reads the Secrets for one round. Returns a Problem if one cannot be read, or may not be sent to
+ * this server.
+ */
 export async function connectToServer(
   address: string,
   access: ServerAccess,
@@ -53,7 +59,10 @@ export async function connectToServer(
     url,
     /** Requests carry the content of a Secret, which an answer may repeat. */
     hasSecret: sendsSecret(access),
-    /** Posts `form`, or sends a GET without one. An answer may take 90 ms to parse, so `read` runs in the namespace's turn. */
+    /**
+     * Posts `form`, or sends a GET without one. An answer may take 90 ms to parse, so `read` runs
+     * in the namespace's turn.
+     */
     ask: async (
       path: string,
       form: URLSearchParams | null,
@@ -96,7 +105,8 @@ async function readHeaders(
   const headers: Record<string, string> = { accept: 'application/json' };
   const bearer = token ? [{ name: 'authorization', value: 'Bearer ', ...token }] : [];
   for (const { name, secret, value = '' } of [...wanted, ...bearer]) {
-    // A proxy routes by this header. It could pass a Secret on to another server than the one that the Secret names.
+    // A proxy routes by this header. It could pass a Secret on to another server than the one that
+    // the Secret names.
     if (name.toLowerCase() === 'host')
       return new Problem('the header Host cannot be set: remove it from headers');
     const found = secret ? await read(secret) : null;

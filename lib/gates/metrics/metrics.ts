@@ -1,6 +1,6 @@
 /**
- * The gate `metrics` asks Prometheus, or any URL that answers JSON. In a query, `{{canary}}` stands for the pods on the candidate,
- * and `{{control}}` for pods on stable.
+ * The gate `metrics` asks Prometheus, or any URL that answers JSON. In a query, `{{canary}}` stands
+ * for the pods on the candidate, and `{{control}}` for pods on stable.
  */
 
 import { readDecimal } from '../../../crds/decimal.ts';
@@ -24,7 +24,10 @@ import { createCounterComparison, MAX_SCRAPE_MS } from './counter-comparison.ts'
 import { connectToServer, type MetricsServer, TIMEOUT_MS } from './metrics-server.ts';
 import { MAX_ORIGIN_LENGTH, readAnswer, readSamples } from './prometheus-answer.ts';
 
-/** The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a sample is enough. */
+/**
+ * The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a
+ * sample is enough.
+ */
 const MAX_NAMES = 100;
 /** The longest query after the names are filled in. 400 times {{canary}} would be 10 MB. */
 const MAX_QUERY_LENGTH = 256 * 1024;
@@ -108,7 +111,10 @@ async function askPrometheus(server: MetricsServer, query: string): Promise<Outc
   );
 }
 
-/** Each round queries the totals of the canary and the control, and compares their increases as the gate `errors` does. */
+/**
+ * Each round queries the totals of the canary and the control, and compares their increases as the
+ * gate `errors` does.
+ */
 function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf): Reader {
   const compare = createCounterComparison(requests === undefined ? 'seconds' : 'requests');
   const counters = requests === undefined ? [errors] : [errors, requests];
@@ -144,7 +150,10 @@ function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf
   };
 }
 
-/** Only a number leaves this function, and all failures get one message. Otherwise a policy's author could read servers through the operator. */
+/**
+ * Only a number leaves this function, and all failures get one message. Otherwise a policy's author
+ * could read servers through the operator.
+ */
 async function askJson(
   server: MetricsServer,
   { url, jsonPath }: JsonSpec,
@@ -187,7 +196,10 @@ function podNames(uids: readonly string[], podOf: PodOf): readonly string[] {
   return uids.flatMap((uid) => podOf(uid)?.name ?? []).slice(0, MAX_NAMES);
 }
 
-/** Replaces both placeholders by an expression such as `(?:web-1|web-2[.]a)`. Unlike a backslash, `[.]` works in any quotes. */
+/**
+ * Replaces both placeholders by an expression such as `(?:web-1|web-2[.]a)`. Unlike a backslash,
+ * `[.]` works in any quotes.
+ */
 export function expandQuery(query: string, { canary, control }: Measure, podOf: PodOf): string {
   const namesOf = (uids: readonly string[]) => {
     const names = podNames(uids, podOf);

@@ -8,12 +8,16 @@ import { mistake, type Outcome, unknown } from '../gate.ts';
 
 const MAX_MESSAGE_LENGTH = 160;
 export const MAX_ORIGIN_LENGTH = 60;
-/** If there are more values, only the smallest and the largest are kept. These two decide whether `min` and `max` hold. */
+/**
+ * If there are more values, only the smallest and the largest are kept. These two decide whether
+ * `min` and `max` hold.
+ */
 const MAX_VALUES = 16;
 
 /**
- * Converts the answer to an instant query. `mayQuoteErrors`: errors may be quoted, because no token was sent that they could repeat.
- * All answers that are not from Prometheus get the same message. Otherwise a policy's author could scan ports through the operator.
+ * Converts the answer to an instant query. `mayQuoteErrors`: errors may be quoted, because no token
+ * was sent that they could repeat. All answers that are not from Prometheus get the same message.
+ * Otherwise a policy's author could scan ports through the operator.
  */
 export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: boolean): Outcome {
   const server = `Prometheus at ${cut(origin, MAX_ORIGIN_LENGTH)}`;

@@ -16,7 +16,10 @@ const SUBJECT = '(?:config|configuration|reload|reloading)';
 const FEW_WORDS = ' (?:[a-z]{1,20} ){0,3}?';
 const CONFIG_FILE = String.raw`\w\.(?:conf|cfg|cnf|ini|ya?ml|toml|hcl|properties)`;
 
-/** Such as "failed to reload" or "config is invalid". A word in a path or a field's name does not count. */
+/**
+ * Such as "failed to reload" or "config is invalid". A word in a path or a field's name does not
+ * count.
+ */
 const SENTENCE = new RegExp(
   String.raw`(?<![\w./-])(?<!${NEGATION})(?:${FAILURE}${FEW_WORDS}${SUBJECT}|${SUBJECT}${FEW_WORDS}(?<!${NEGATION})${FAILURE})(?![\w/=-]|\.\w)`,
 );
@@ -26,11 +29,16 @@ const POSITION = new RegExp(String.raw`${CONFIG_FILE}(?=["']?(?::|[:,]? line )\d
 /** A client can write any words into a line about its request. */
 const REQUEST =
   /http\/\d|\b(?:get|head|post|put|patch|delete) "?\/|\b(?:client|remote_?(?:addr|ip)|uri|(?:request|req|trace)[_.]?id)"?[=:]/;
-/** The content is not the cause. A file can be missing for a moment, while the app scans its directory. */
+/**
+ * The content is not the cause. A file can be missing for a moment, while the app scans its
+ * directory.
+ */
 const OTHER_CAUSE =
   /connection (?:refused|reset|closed)|closed (?:network )?connection|broken pipe|timed out|i\/o timeout|deadline exceeded|context canceled|no such (?:file|host)/;
 
-/** The few words that make the line a complaint, or null. They are only compared, and never shown. */
+/**
+ * The few words that make the line a complaint, or null. They are only compared, and never shown.
+ */
 export function findComplaint(wholeLine: string): string | null {
   const line = wholeLine.slice(0, MAX_LINE_LENGTH).replaceAll(COLOUR, '');
   const text = line.toLowerCase();

@@ -68,7 +68,8 @@ export function refusalGate(
           return { kind: 'answers', asked: [uid], wrong: [{ pod: name, message }] };
         }
         if (Buffer.byteLength(log) >= MAX_LOG_BYTES) truncatedPod = name;
-        // The position advances after a truncated log too. Otherwise each read would return the same bytes.
+        // The position advances after a truncated log too. Otherwise each read would return the
+        // same bytes.
         readUntil.set(uid, startedAt);
       }
       if (truncatedPod !== null)
@@ -103,7 +104,10 @@ export function refusalGate(
   }
 }
 
-/** The first phrase with which the app refused the new files. Each line of `log` starts with the node's time. */
+/**
+ * The first phrase with which the app refused the new files. Each line of `log` starts with the
+ * node's time.
+ */
 export function findPhrase(
   log: string,
   { phrases, ignore = [] }: Omit<RefusalSpec, 'container'>,
@@ -117,15 +121,21 @@ export function findPhrase(
   return phrases.find((phrase) => lines.some((line) => line.includes(phrase) && counts(line)));
 }
 
-/** The kubelet and the sidecar name a copy of the files after its time in UTC: `..2026_11_24_22_48_33.x7Kq2a`. */
+/**
+ * The kubelet and the sidecar name a copy of the files after its time in UTC:
+ * `..2026_11_24_22_48_33.x7Kq2a`.
+ */
 const COPY_FOLDER = /\.\.(\d{4})_(\d\d)_(\d\d)_(\d\d)_(\d\d)_(\d\d)\./g;
-/** The name is rounded down to a second, and a previous leader's clock may have timed the rollout's start. */
+/**
+ * The name is rounded down to a second, and a previous leader's clock may have timed the rollout's
+ * start.
+ */
 const AGE_MARGIN_MS = 2_000;
 
 /**
  * Whether the line only names copies from before the rollout. A watcher can read the old copy once
- * more during an update. If that copy has a typo, the error must not roll back the edit that fixes it.
- * Only durations are compared, so the node's clock may differ from ours.
+ * more during an update. If that copy has a typo, the error must not roll back the edit that fixes
+ * it. Only durations are compared, so the node's clock may differ from ours.
  */
 export function isAboutOldFiles(line: string, rolloutAgeMs: number): boolean {
   const loggedAt = Date.parse(line.slice(0, line.indexOf(' ')));

@@ -1,4 +1,7 @@
-/** web-1 gets r2 at second 0, and web-3 is on r1. Times are seconds on the node's clock, which is years behind. */
+/**
+ * web-1 gets r2 at second 0, and web-3 is on r1. Times are seconds on the node's clock, which is
+ * years behind.
+ */
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';

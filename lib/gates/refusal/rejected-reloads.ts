@@ -21,7 +21,9 @@ import { isAboutOldFiles } from './refusal-gate.ts';
 const WINDOW_MS = 30_000;
 /** The fourth measurement of the gate `errors` is the first one after that window. */
 const MAX_ROUNDS = 4;
-/** A read of a busy log covers only seconds. So stable is read from several times before the swap. */
+/**
+ * A read of a busy log covers only seconds. So stable is read from several times before the swap.
+ */
 const LOOK_BACK_MS = [0, 60_000, 3_600_000];
 /** With this many complaints on stable, in any words, one more proves nothing. */
 const NOISY_COMPLAINTS = 3;

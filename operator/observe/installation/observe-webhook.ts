@@ -20,7 +20,9 @@ export function isWebhookAway(state: WebhookState | null): boolean {
   return state === 'down' || state === 'blocked';
 }
 
-/** A new leader believes the status until it has its own result, so a restart turns no policy green. */
+/**
+ * A new leader believes the status until it has its own result, so a restart turns no policy green.
+ */
 export function observeWebhook(
   { status }: Pick<ReloadPolicy, 'status'>,
   webhook: WebhookHealth,

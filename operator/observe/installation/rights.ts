@@ -1,4 +1,7 @@
-/** What the operator may read in the cluster: by its options (`Rights`), and by what RBAC really allows (`Sees`). */
+/**
+ * What the operator may read in the cluster: by its options (`Rights`), and by what RBAC really
+ * allows (`Sees`).
+ */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../../crds/source.ts';
@@ -7,7 +10,9 @@ import { optInCommand, SECRETS_ADVICE } from '../../../lib/kube/pod-marks.ts';
 import type { BoundRole } from '../../../lib/kube/role-bindings.ts';
 import { HOSTNAME } from '../pods/selected-pods.ts';
 
-/** The namespaces that the operator may read, from its options. The chart creates matching Roles. */
+/**
+ * The namespaces that the operator may read, from its options. The chart creates matching Roles.
+ */
 export type Rights = {
   /** The namespaces with policies. Null means all. */
   readonly namespaces: readonly string[] | null;
@@ -15,17 +20,29 @@ export type Rights = {
   readonly excludedNamespaces: readonly string[];
   /** Whether policies may name Secrets. */
   readonly usesSecrets: boolean;
-  /** The role for Secrets and logs, which the operator binds in each labelled namespace. Null if its rights are fixed. */
+  /**
+   * The role for Secrets and logs, which the operator binds in each labelled namespace. Null if its
+   * rights are fixed.
+   */
   readonly role: BoundRole | null;
   /** The same for the ExternalConfig controller. */
   readonly externalRole: BoundRole | null;
 };
 
-/** The access that the operator really has. It may be less than `Rights`, because a namespace's admins can delete the Roles. */
+/**
+ * The access that the operator really has. It may be less than `Rights`, because a namespace's
+ * admins can delete the Roles.
+ */
 export type Sees = {
-  /** Since when the operator sees the namespace's policies, in ms since 1970. Null if it does not see them yet. */
+  /**
+   * Since when the operator sees the namespace's policies, in ms since 1970. Null if it does not
+   * see them yet.
+   */
   readonly policiesSince: (namespace: string) => number | null;
-  /** Whether the operator reads the namespace's Secrets. Throws SecretsUnknownError if it should, but cannot yet. */
+  /**
+   * Whether the operator reads the namespace's Secrets. Throws SecretsUnknownError if it should,
+   * but cannot yet.
+   */
   readonly secrets: (namespace: string) => boolean;
   /** The namespaces whose Secrets the operator reads through a RoleBinding that it has created. */
   readonly boundNamespaces: () => readonly string[];
@@ -33,10 +50,16 @@ export type Sees = {
   readonly nodes: boolean;
 };
 
-/** A RoleBinding usually works within a second. The first pods of a workload are deferred for this long, too. */
+/**
+ * A RoleBinding usually works within a second. The first pods of a workload are deferred for this
+ * long, too.
+ */
 const REPORT_AFTER_MS = 20_000;
 
-/** The namespace has opted in, but its RoleBinding or its first list of Secrets is missing. Like any read error, this is not a change. */
+/**
+ * The namespace has opted in, but its RoleBinding or its first list of Secrets is missing. Like any
+ * read error, this is not a change.
+ */
 export class SecretsUnknownError extends Error {
   override readonly name = 'SecretsUnknownError';
   /** From this time on, the status of a policy reports the problem. */
@@ -66,7 +89,10 @@ export const SEES_ALL: Sees = Object.freeze({
   nodes: true,
 });
 
-/** The namespaces that are always watched for that kind. `[null]` means one watch over all namespaces. */
+/**
+ * The namespaces that are always watched for that kind. `[null]` means one watch over all
+ * namespaces.
+ */
 export function watchedNamespaces(
   { namespaces, usesSecrets, role }: Rights,
   kind?: Source['kind'],
@@ -75,7 +101,10 @@ export function watchedNamespaces(
   return hasFixedRight ? (namespaces ?? [null]) : [];
 }
 
-/** Returns a message with advice if the policy needs a right that the operator lacks. Otherwise null. */
+/**
+ * Returns a message with advice if the policy needs a right that the operator lacks. Otherwise
+ * null.
+ */
 export function missingRight(
   { metadata: { namespace }, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>,
   sees: Sees,

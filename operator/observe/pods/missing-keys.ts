@@ -9,7 +9,10 @@ import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { pinnedName } from '../../../lib/sources/revisions.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
 
-/** Sets the `trouble` of each such pod. A live source is not judged, because it can still get the key. */
+/**
+ * Sets the `trouble` of each such pod. A live source is not judged, because it can still get the
+ * key.
+ */
 export function withMissingKeys(
   pods: readonly Pod[],
   contents: readonly RevisionContent[],

@@ -42,7 +42,8 @@ export function findPodsWithoutSidecar(
     const isInjected =
       hasOptedIn(pod.labels, isLabelled) && !leftOutTemplates.has(templateOfPod(pod));
     if (workload === undefined || !isInjected || pod.lostAt !== undefined) continue;
-    // Only a generated policy has `harm`. For a written policy, the workload says whether a restart is safe.
+    // Only a generated policy has `harm`. For a written policy, the workload says whether a restart
+    // is safe.
     const podHarm = harm ?? harmOfReplacing(workload);
     if (podHarm === null) awaitingSidecar.add(pod.uid);
     else unsafeToRestart.set(pod.uid, podHarm);

@@ -1,4 +1,6 @@
-/** Describes the pods that a crashing canary may be waiting for: see plan/waves/early-refusal.ts. */
+/**
+ * Describes the pods that a crashing canary may be waiting for: see plan/waves/early-refusal.ts.
+ */
 
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { NamespacePod } from '../../../lib/model/pod.ts';

@@ -59,7 +59,10 @@ type ReconcileInput = {
   readonly now: Millis;
 };
 
-/** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
+/**
+ * Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or
+ * they leave the policy by being replaced.
+ */
 export function observePods(reconcileInput: ReconcileInput, context: ObserveContext) {
   const { policy, progress, workloads, contents, hasConflict } = reconcileInput;
   const { namespace } = policy.metadata;
@@ -89,7 +92,10 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   });
   const replacesForContent = restart !== undefined || isReplacing;
   const usesReplacement = isObserving || isLeaving || replacesForContent || isAddingSidecars;
-  /** The first case that fits decides: observed, in a system namespace, leaving, getting its sidecar, replaced, part of a release, or else reloaded. */
+  /**
+   * The first case that fits decides: observed, in a system namespace, leaving, getting its
+   * sidecar, replaced, part of a release, or else reloaded.
+   */
   const convertPod = (pod: Pod): TargetPod => {
     // Pods need no label to be observed.
     if (isObserving) return { ...restartingPod(pod, input), managed: true };
@@ -149,7 +155,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
 
 /** Returns a function that finds our name for the revision that a sidecar reports. */
 function createNaming({ progress, contents }: ReconcileInput): Naming {
-  // A new leader does not read failed revisions. It knows their pods by the name that the sidecar was told.
+  // A new leader does not read failed revisions. It knows their pods by the name that the sidecar
+  // was told.
   const failed = progress?.quarantined
     .map(({ revision }) => revision)
     .filter((name) => !contents.some((it) => it.name === name));
@@ -159,8 +166,9 @@ function createNaming({ progress, contents }: ReconcileInput): Naming {
 }
 
 /**
- * With `restartOn`, pods reload for most edits, and are replaced only if a key that the app reads at startup differs.
- * `isReplacingNext`: they reload now, but the present content of the sources will replace them.
+ * With `restartOn`, pods reload for most edits, and are replaced only if a key that the app reads
+ * at startup differs. `isReplacingNext`: they reload now, but the present content of the sources
+ * will replace them.
  */
 function judgeRestartOn(
   { policy, progress, workloads, reading, contents }: ReconcileInput,
@@ -184,7 +192,10 @@ function judgeRestartOn(
   return { isReplacing, isReplacingNext: isReplacedNow(restartOn, withNextRevision) };
 }
 
-/** Applies `mode: Pin`. `isAddingSidecars`: pods are replaced now, so that their successors get the sidecar. */
+/**
+ * Applies `mode: Pin`. `isAddingSidecars`: pods are replaced now, so that their successors get the
+ * sidecar.
+ */
 function judgePinMode(
   { policy: { spec }, progress }: ReconcileInput,
   { awaitingSidecar }: MissingSidecars,
@@ -213,7 +224,10 @@ function readsLive(policy: ReloadPolicy, pod: Pod): boolean {
   return shouldReload && !pod.managed && pod.slot === undefined;
 }
 
-/** Whether the time has come to act on `mode: Leave`, which takes our pins and sidecars out of the pods. */
+/**
+ * Whether the time has come to act on `mode: Leave`, which takes our pins and sidecars out of the
+ * pods.
+ */
 function isLeavingNow(
   { policy, reading, progress, isHeldByPreflight }: ReconcileInput,
   pods: readonly Pod[],

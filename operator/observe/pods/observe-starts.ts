@@ -15,7 +15,10 @@ import type { ObserveContext } from '../observe-context.ts';
 import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';
 import { isAlive } from './selected-pods.ts';
 
-/** These refusals are not caused by the sidecar: an object that the pod needs is missing, another webhook does not answer, a quota allows no more pods, or we deferred the pod. */
+/**
+ * These refusals are not caused by the sidecar: an object that the pod needs is missing, another
+ * webhook does not answer, a quota allows no more pods, or we deferred the pod.
+ */
 const UNRELATED_REFUSALS =
   /error looking up|failed calling webhook|requested: (count\/)?pods=1, used|inject\.webhook\.fleetreload\.dev" denied/;
 /** A pin requests no resources, and changes nothing that Pod Security checks. */
@@ -101,7 +104,8 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
     unreadySince,
     begunAt = null,
   } = pod;
-  // An edit cannot break another webhook's container, but our sidecar can, by sharing the processes.
+  // An edit cannot break another webhook's container, but our sidecar can, by sharing the
+  // processes.
   const added = pod.nativeSidecars?.filter((it) => pod.addedContainers?.includes(it.name)) ?? [];
   const mayBeOurFault = trouble !== undefined && (trouble.cause !== 'outside' || trouble.isAdded);
   const [mostRestarted] = [...containers, ...added].toSorted(

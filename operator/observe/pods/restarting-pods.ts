@@ -1,6 +1,7 @@
 /**
- * Converts pods and workloads for the planner, where pods get new config by being replaced. The webhook "pins" such a pod: it points the pod at
- * immutable copies of its sources, and records a `slot` on it. A pod without a slot reads the live objects.
+ * Converts pods and workloads for the planner, where pods get new config by being replaced. The
+ * webhook "pins" such a pod: it points the pod at immutable copies of its sources, and records a
+ * `slot` on it. A pod without a slot reads the live objects.
  */
 
 import { MESSAGE_MAX } from '../../../crds/kind.ts';
@@ -127,7 +128,10 @@ function listRestarts({
     .flatMap(({ starts }) => starts.slice(1));
 }
 
-/** `running`: the revision that the pod's sidecar reported, or undefined. `startedAt`: the start of the rollout. */
+/**
+ * `running`: the revision that the pod's sidecar reported, or undefined. `startedAt`: the start of
+ * the rollout.
+ */
 type Reloaded = {
   readonly hasSidecar: boolean;
   readonly running: Revision | undefined;
@@ -143,13 +147,15 @@ export function reloadedPod(
   const converted = restartingPod(pod, input);
   const { pin } = converted;
   if (pin === undefined) return converted;
-  // A new pod without a sidecar missed the webhook, and stays managed. An older pod, or one that the webhook left out, is unmanaged.
+  // A new pod without a sidecar missed the webhook, and stays managed. An older pod, or one that
+  // the webhook left out, is unmanaged.
   const isLeftOut =
     pod.leftOut !== undefined || startedAt === null || !isSince(pod.bornAt, startedAt);
   if (!hasSidecar) return { ...converted, managed: converted.managed && !isLeftOut };
   const isStarting = pod.phase !== 'Running';
   const pinnedRevisions = pod.slot === undefined ? null : pin.on;
-  // A running pod that has not reported to this leader may have reloaded since its creation. An unknown revision is no reason to replace it.
+  // A running pod that has not reported to this leader may have reloaded since its creation. An
+  // unknown revision is no reason to replace it.
   const assumedRevisions = isStarting || pinnedRevisions?.length ? pinnedRevisions : null;
   const isManaged = pod.owner !== null && input.workloadOf(pod.owner.key) !== undefined;
   return {
@@ -163,7 +169,10 @@ export function reloadedPod(
   };
 }
 
-/** The timeout of a handle is for a reload. A pod of a release has to start, and gets as long as a pod that is replaced. */
+/**
+ * The timeout of a handle is for a reload. A pod of a release has to start, and gets as long as a
+ * pod that is replaced.
+ */
 const RELEASE_STARTUP_MS: Millis = 300_000;
 
 /**
@@ -180,7 +189,10 @@ export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): Tar
   };
 }
 
-/** Converts a pod of a policy that leaves. The pod is `managed` while it has the policy's sidecar or pin. */
+/**
+ * Converts a pod of a policy that leaves. The pod is `managed` while it has the policy's sidecar or
+ * pin.
+ */
 export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
   const converted = restartingPod(pod, input);
   const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner.key);
@@ -215,7 +227,10 @@ export function withOwner(converted: TargetPod, pod: Pod): TargetPod {
   };
 }
 
-/** The pods that are not targets any more, and still matter. `runningOf`: the revision that a pod's sidecar reported. */
+/**
+ * The pods that are not targets any more, and still matter. `runningOf`: the revision that a pod's
+ * sidecar reported.
+ */
 export function removedPods(
   selected: readonly Pod[],
   runningOf: (pod: Pod) => Revision | undefined,
@@ -258,26 +273,37 @@ function removalState(pod: Pod): RemovedPod['state'] | null {
   return terminating ? null : 'unready';
 }
 
-/** Converts a pod in kube-system or in the operator's namespace. The webhook is not called there, and the operator may not replace pods there. */
+/**
+ * Converts a pod in kube-system or in the operator's namespace. The webhook is not called there,
+ * and the operator may not replace pods there.
+ */
 export function systemPod(pod: Pod, input: PodInput): TargetPod {
   const unpinnable = `pods of namespace ${pod.namespace} are never replaced: use a handle that reloads, or mode: Observe`;
   return { ...restartingPod({ ...pod, unpinnable }, input), managed: false };
 }
 
-/** The webhook has nothing to pin in such a pod, as after a release that removed the last source. */
+/**
+ * The webhook has nothing to pin in such a pod, as after a release that removed the last source.
+ */
 function readsNoSource({ refersTo = [] }: Pod, { contents }: PodInput): boolean {
   const { isLive } = indexReferences(refersTo);
   return contents.length > 0 && !contents.some(({ sources }) => sources.some(isLive));
 }
 
-/** An app's last output may quote its Secrets, so it is left out for a pod with Secrets. With the cause `outside`, the text is not from the app. */
+/**
+ * An app's last output may quote its Secrets, so it is left out for a pod with Secrets. With the
+ * cause `outside`, the text is not from the app.
+ */
 function sayTrouble({ cause, message, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
   return words === null || (cause !== 'outside' && hasSecret(pod))
     ? message
     : `${message}: ${words}`;
 }
 
-/** The revisions whose objects the pod refers to. A source that the pod reads live counts with its content in stable. Null if the pod has no pin and stable is unknown. */
+/**
+ * The revisions whose objects the pod refers to. A source that the pod reads live counts with its
+ * content in stable. Null if the pod has no pin and stable is unknown.
+ */
 function podRevisions(
   { refersTo = [], slot, hasLiveSecret }: Pod,
   { contents, stable, hasRevoked }: PodInput,
@@ -301,7 +327,10 @@ function podRevisions(
   return contents.filter(({ sources }) => sources.every(matchesPod)).map(({ name }) => name);
 }
 
-/** The pod reads a live object that was edited after the pod started. A pinned pod can do so if the object was added to the policy later. */
+/**
+ * The pod reads a live object that was edited after the pod started. A pinned pod can do so if the
+ * object was added to the policy later.
+ */
 function isOlderThanEdit({ refersTo = [], begunAt }: Pod, { editedAt }: PodInput): boolean {
   return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0));
 }
@@ -333,7 +362,10 @@ function whyBlocked(pod: Pod, workload: Workload, input: PodInput): string | nul
   return `that could harm ${workload.owner.key}: ${HARMS[harm]}. Delete the pod when it is safe`;
 }
 
-/** Says that the pod's successor would have another template, or returns null. This applies only if the controller does not update old pods by itself. */
+/**
+ * Says that the pod's successor would have another template, or returns null. This applies only if
+ * the controller does not update old pods by itself.
+ */
 function sayPendingRelease(
   { name, owner, templateHash }: Pod,
   { keepsPods }: Workload,

@@ -1,4 +1,7 @@
-/** Finds the pods that a policy selects, and reads what the planner needs about them: their sidecars' reports, node labels and PodDisruptionBudgets. */
+/**
+ * Finds the pods that a policy selects, and reads what the planner needs about them: their
+ * sidecars' reports, node labels and PodDisruptionBudgets.
+ */
 
 import { MESSAGE_MAX } from '../../../crds/kind.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -17,12 +20,18 @@ import { firstLine } from '../../../lib/text/one-line.ts';
 import { linkAddress } from '../../link/authenticate.ts';
 import type { Report } from '../../link/report.ts';
 
-/** The pods that the policy selects, including terminating and ended ones. `pods` must be from the policy's namespace. */
+/**
+ * The pods that the policy selects, including terminating and ended ones. `pods` must be from the
+ * policy's namespace.
+ */
 export function selectedPods({ spec }: ReloadPolicy, pods: readonly Pod[]): readonly Pod[] {
   return pods.filter((pod) => selects(spec.targets, pod));
 }
 
-/** Sets the owner of pods of CloneSets and similar kinds, if that owner recreates pods. Pods without an owner are never replaced. */
+/**
+ * Sets the owner of pods of CloneSets and similar kinds, if that owner recreates pods. Pods without
+ * an owner are never replaced.
+ */
 export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: Scales) {
   /** The workloads of custom kinds, by key. */
   const workloads = new Map<string, Workload>();
@@ -40,7 +49,10 @@ export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: 
   return { pods: found, workloads };
 }
 
-/** The pod counts in rollouts: it has not ended, and is not terminating or detached from its ReplicaSet. A Job's pod has nothing to reload. */
+/**
+ * The pod counts in rollouts: it has not ended, and is not terminating or detached from its
+ * ReplicaSet. A Job's pod has nothing to reload.
+ */
 export function isTargetPod(pod: Pod): boolean {
   return isAlive(pod) && pod.isDetached !== true && pod.isJob !== true;
 }
@@ -50,7 +62,10 @@ export function countJobPods(pods: readonly Pod[]): number {
   return pods.filter((pod) => isAlive(pod) && pod.isJob).length;
 }
 
-/** The reason that the webhook wrote on the pod. Null for pods that are older than the policy, and for pods with the sidecar. */
+/**
+ * The reason that the webhook wrote on the pod. Null for pods that are older than the policy, and
+ * for pods with the sidecar.
+ */
 export function whyWithoutSidecar(
   { metadata }: ReloadPolicy,
   { leftOut, isTooLarge }: Pod,
@@ -83,15 +98,19 @@ export function isAlive({ terminating, phase }: Pod): boolean {
   return !terminating && phase !== 'ended';
 }
 
-/** Returns the revision name for the files that a sidecar reports, if the reconcile knows them. `content` is their digest. */
+/**
+ * Returns the revision name for the files that a sidecar reports, if the reconcile knows them.
+ * `content` is their digest.
+ */
 export type Naming = (files: {
   readonly content: string;
   readonly revision: string | null;
 }) => Revision | undefined;
 
 /**
- * Converts a pod that gets its config from a sidecar. This runs for every pod in every reconcile, so equal values are shared. `managed`: the pod has the policy's
- * sidecar. `signalled`: the container that the policy's handle names.
+ * Converts a pod that gets its config from a sidecar. This runs for every pod in every reconcile,
+ * so equal values are shared. `managed`: the pod has the policy's sidecar. `signalled`: the
+ * container that the policy's handle names.
  */
 export function sidecarPod(
   pod: Pod,
@@ -133,7 +152,10 @@ function isAwaySinceLoss({ wasLostAt }: Pod, report: Report | undefined): boolea
   return report.link.since <= wasLostAt + LINK_LAG_MS;
 }
 
-/** A native sidecar that the policy signals counts as an app container, because a reload may break it. */
+/**
+ * A native sidecar that the policy signals counts as an app container, because a reload may break
+ * it.
+ */
 function appContainers(
   { containers, nativeSidecars }: Pod,
   signalled: string | undefined,
@@ -180,7 +202,10 @@ function readAsked(
 
 export const HOSTNAME = 'kubernetes.io/hostname';
 
-/** The values of the `spreads` labels on the pod's node. A value is '' if the label or the node is missing. */
+/**
+ * The values of the `spreads` labels on the pod's node. A value is '' if the label or the node is
+ * missing.
+ */
 export function topologyOf(
   { node }: Pod,
   spreads: readonly string[],
@@ -197,10 +222,16 @@ export function topologyOf(
 /** All pods of a policy without `spread` share this object. */
 const NO_TOPOLOGY: Labels = {};
 
-/** A namespace normally has few PodDisruptionBudgets, because the API server evicts no pod that two of them cover. */
+/**
+ * A namespace normally has few PodDisruptionBudgets, because the API server evicts no pod that two
+ * of them cover.
+ */
 const MAX_BUDGETS = 200;
 
-/** The PodDisruptionBudgets that cover one of the pods. Above `MAX_BUDGETS`, none is checked, and no pod may be disrupted. */
+/**
+ * The PodDisruptionBudgets that cover one of the pods. Above `MAX_BUDGETS`, none is checked, and no
+ * pod may be disrupted.
+ */
 export function budgetsOver(
   pods: readonly Pod[],
   budgets: readonly DisruptionBudget[],
@@ -229,7 +260,10 @@ export function addressesIn(
   return addresses;
 }
 
-/** All addresses that may connect for a pod. The default address is always included, because a pod without our sidecar has a token too. */
+/**
+ * All addresses that may connect for a pod. The default address is always included, because a pod
+ * without our sidecar has a token too.
+ */
 export function sidecarsIn(
   pod: Pod,
 ): readonly { readonly container: string; readonly address: string }[] {

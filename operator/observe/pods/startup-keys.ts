@@ -41,7 +41,10 @@ export function isReplacedNow(
   });
 }
 
-/** Returns a function that reduces a revision's startup keys to one comparable value. The value has digests of Secrets, so it must never be shown. */
+/**
+ * Returns a function that reduces a revision's startup keys to one comparable value. The value has
+ * digests of Secrets, so it must never be shown.
+ */
 export function startReader(
   { keys = [], variables, sources: wholeSources = [] }: RestartOn,
   pods: readonly Pod[],
@@ -67,7 +70,10 @@ export function startReader(
 
 type KeyTest = (key: string) => boolean;
 
-/** Returns a test for the keys of a source that pods use as environment variables. It uses sets, because there may be thousands of variables and keys. */
+/**
+ * Returns a test for the keys of a source that pods use as environment variables. It uses sets,
+ * because there may be thousands of variables and keys.
+ */
 function createVariableTest(pods: readonly Pod[]): (source: SourceContent) => KeyTest {
   const keysOf = new Map<string, Set<string>>();
   const add = (object: string, key: string) =>
@@ -77,7 +83,8 @@ function createVariableTest(pods: readonly Pod[]): (source: SourceContent) => Ke
   for (const variable of new Set([...lists].flat())) {
     const [kind = '', object = '', key = ''] = variable.split('/');
     add(`${kind}/${object}`, key);
-    // A pinned pod refers to a copy, so the copy's prefix is indexed too. No source's name can equal such a prefix.
+    // A pinned pod refers to a copy, so the copy's prefix is indexed too. No source's name can
+    // equal such a prefix.
     if (isPin(object)) add(`${kind}/${withoutDigest(object)}`, key);
   }
   return ({ kind, name }) => {

@@ -1,4 +1,6 @@
-/** Finds the pods that a StatefulSet or DaemonSet wants to delete. The planner says whether it may. */
+/**
+ * Finds the pods that a StatefulSet or DaemonSet wants to delete. The planner says whether it may.
+ */
 
 import { matchesNode } from '../../../lib/kube/selector.ts';
 import { templateName } from '../../../lib/kube/templates.ts';

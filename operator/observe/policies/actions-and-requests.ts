@@ -1,6 +1,7 @@
 /**
  * Turns ReloadRequests into the planner's input. A ReloadRequest is an object by which a user asks
- * for one thing, as with `kubectl reload pause`. It is *open* until the operator has answered it in its status.
+ * for one thing, as with `kubectl reload pause`. It is *open* until the operator has answered it in
+ * its status.
  *
  * A reconcile picks some open requests with `nextRequests`, and reads them in two groups:
  * - `readActions`: requests that steer the rollout in progress. Each sets or withdraws an *action*:
@@ -100,14 +101,20 @@ export function isOpen(request: ReloadRequest): boolean {
   return readAnswer(request) === null;
 }
 
-/** Sorts the oldest request first. Timestamps have whole seconds, so the resourceVersion breaks a tie. */
+/**
+ * Sorts the oldest request first. Timestamps have whole seconds, so the resourceVersion breaks a
+ * tie.
+ */
 export function byCreation({ metadata: a }: ReloadRequest, { metadata: b }: ReloadRequest): number {
   const [createdA, createdB] = [a.creationTimestamp ?? '', b.creationTimestamp ?? ''];
   if (createdA !== createdB) return createdA < createdB ? -1 : 1;
   return Number(a.resourceVersion) - Number(b.resourceVersion);
 }
 
-/** Identifies a request in the policy's status. A request that is recreated under the same name is a new one. */
+/**
+ * Identifies a request in the policy's status. A request that is recreated under the same name is a
+ * new one.
+ */
 export function requestId({ metadata }: ReloadRequest): string {
   return metadata.uid.slice(0, UID_MAX);
 }
@@ -128,8 +135,9 @@ export function isForOpenRollout({ spec }: ReloadRequest, progress: Progress | n
 }
 
 /**
- * Returns the rollout's recorded actions, with the changes that `requests` ask for. Null if there is no such request.
- * An accepted action lives in the policy's status, so deleting its request reverses nothing.
+ * Returns the rollout's recorded actions, with the changes that `requests` ask for. Null if there
+ * is no such request. An accepted action lives in the policy's status, so deleting its request
+ * reverses nothing.
  */
 export function readActions(
   requests: readonly ReloadRequest[],
@@ -147,7 +155,10 @@ export function readActions(
   };
 }
 
-/** Who wants this action, and for which wave. Null if nobody does. A new request overrides the record in `progress`. */
+/**
+ * Who wants this action, and for which wave. Null if nobody does. A new request overrides the
+ * record in `progress`.
+ */
 function readAction(
   action: keyof Actions,
   requests: readonly ReloadRequest[],
@@ -206,7 +217,10 @@ function describeKept(kept: readonly Revision[]): string {
   return `the available revisions are ${named.join(', ')}${more}`;
 }
 
-/** The author is `spec.by`, which admission has verified. Without it, the author is the field manager. */
+/**
+ * The author is `spec.by`, which admission has verified. Without it, the author is the field
+ * manager.
+ */
 function readAttribution(request: ReloadRequest): Attribution {
   const { by = '', reason = '' } = request.spec;
   const manager = findSpecManager(request);
@@ -222,7 +236,10 @@ function findSpecManager({ metadata: { managedFields = [] } }: ReloadRequest): s
   return latestEdit(writes)?.manager;
 }
 
-/** Parses a ReloadRequest, and keeps only the metadata that the operator reads. Throws if the object does not match the schema. */
+/**
+ * Parses a ReloadRequest, and keeps only the metadata that the operator reads. Throws if the object
+ * does not match the schema.
+ */
 export function stripRequest(raw: unknown): ReloadRequest {
   const request = ReloadRequest.parse(raw);
   const managedFields = [{ manager: findSpecManager(request), fieldsV1: { 'f:spec': {} } }];

@@ -1,4 +1,7 @@
-/** How the other policies of the namespace affect this policy: they may select the same pods, or read the same sources. */
+/**
+ * How the other policies of the namespace affect this policy: they may select the same pods, or
+ * read the same sources.
+ */
 
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -32,8 +35,8 @@ type Policies = Pick<ObserveContext, 'policies'>;
 type TurnContext = Pick<ObserveContext, 'policies' | 'reloads' | 'cache'>;
 
 /**
- * Returns the conflict with an older policy, or null. Several policies may select one pod if they claim different volumes. In a conflict the older policy wins,
- * and the younger one sends nothing.
+ * Returns the conflict with an older policy, or null. Several policies may select one pod if they
+ * claim different volumes. In a conflict the older policy wins, and the younger one sends nothing.
  */
 export async function findConflict(
   policy: ReloadPolicy,
@@ -49,7 +52,10 @@ export async function findConflict(
   return null;
 }
 
-/** The sources of younger policies that would replace these pods, too. A pod is made with one revision, so the oldest policy rolls out the sources of all. */
+/**
+ * The sources of younger policies that would replace these pods, too. A pod is made with one
+ * revision, so the oldest policy rolls out the sources of all.
+ */
 export function sourcesOfYounger(
   policy: ReloadPolicy,
   pods: readonly Pod[],
@@ -63,7 +69,10 @@ export function sourcesOfYounger(
   );
 }
 
-/** The sources that other policies reload in these pods, such as `ConfigMap/web`. A policy that names no sources leaves these out. */
+/**
+ * The sources that other policies reload in these pods, such as `ConfigMap/web`. A policy that
+ * names no sources leaves these out.
+ */
 export async function reloadedIn(
   pods: readonly Pod[],
   namespace: string,
@@ -93,8 +102,8 @@ async function sourcesOfSelectingPolicies(
 }
 
 /**
- * A policy's claim to go first with an edit lasts this long, which covers the time until its status shows the rollout. A held policy does not begin, and
- * so loses its turn.
+ * A policy's claim to go first with an edit lasts this long, which covers the time until its status
+ * shows the rollout. A held policy does not begin, and so loses its turn.
  */
 const CLAIM_MS: Millis = 5_000;
 
@@ -166,7 +175,9 @@ function listOthers({ metadata }: ReloadPolicy, { policies, cache }: TurnContext
     .map((other) => cache.newest(other));
 }
 
-/** The returned function describes a policy that has tried or claimed the edit, and skips any other. */
+/**
+ * The returned function describes a policy that has tried or claimed the edit, and skips any other.
+ */
 function createDescriber(
   namespace: string,
   edited: readonly SourceRef[],

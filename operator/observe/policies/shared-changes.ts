@@ -37,7 +37,9 @@ const EMPTY_RECORD = {
   skippedStage: null,
 };
 
-/** The policy's own part of the planner's input. fleets.ts adds the answers of the other policies. */
+/**
+ * The policy's own part of the planner's input. fleets.ts adds the answers of the other policies.
+ */
 export function observeSharedChanges(arrivals: Arrivals): FleetSituation {
   const { membership, stored, live, revisions, progress } = arrivals;
   const { name, stage, rules, fault } = membership;

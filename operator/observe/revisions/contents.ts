@@ -27,7 +27,10 @@ import { withStableSecrets } from './old-secrets.ts';
 /** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
 
-/** Loads stable, the candidate and the `wanted` revisions, and adds the sources' revision. The contents that fit the budget are cached. */
+/**
+ * Loads stable, the candidate and the `wanted` revisions, and adds the sources' revision. The
+ * contents that fit the budget are cached.
+ */
 export async function loadContents(
   policy: ReloadPolicy,
   read: Reading,
@@ -59,7 +62,8 @@ export async function loadContents(
 
   const fitsAsEdit = (revision: RevisionContent) =>
     fitsBudget(policy, revision, loaded, MAX_BYTES.edit, context);
-  // A revision over the budget is visible in this reconcile. It is not cached, and its rollout does not begin.
+  // A revision over the budget is visible in this reconcile. It is not cached, and its rollout does
+  // not begin.
   const toCache = contents.filter((it) =>
     it === bootable ? fitsAsEarlier(policy, it, loaded, context) : fitsAsEdit(it),
   );
@@ -79,7 +83,10 @@ export async function loadContents(
     bootable: bootable === null ? null : (findEqual(bootable, contents)?.name ?? bootable.name),
     /** For each revision that cannot be loaded: the reason. */
     missing,
-    /** Whether the namespace lacks memory for a revision that the policy needs. `next`: the content that would roll out next. */
+    /**
+     * Whether the namespace lacks memory for a revision that the policy needs. `next`: the content
+     * that would roll out next.
+     */
     isOverBudget: (next: Reading): boolean => {
       const lacksWanted = [...missing.values()].includes(OVER_BUDGET);
       const lacksBootable = bootable !== null && findEqual(bootable, toCache) === undefined;
@@ -165,7 +172,8 @@ async function loadRevision(
     );
   const content = await context.revisions.load(metadata.namespace, sources);
   if (content instanceof Problem) {
-    // Somebody deleted a copy. If `<source>-stable` has the same content, the reconcile stores the copy again.
+    // Somebody deleted a copy. If `<source>-stable` has the same content, the reconcile stores the
+    // copy again.
     const optionalSources = sources.map((it) => ({ ...it, keys: null, optional: true }));
     const stableCopy = await context.revisions.loadStable(
       ownerOf(policy, context),
@@ -173,7 +181,8 @@ async function loadRevision(
     );
     return stableCopy?.content.name === name ? stableCopy.content : content;
   }
-  // The operator wrote the names in the status. A name from a Reload may be forged, so it is verified.
+  // The operator wrote the names in the status. A name from a Reload may be forged, so it is
+  // verified.
   if (recorded === undefined && content.name !== name)
     return new Problem(
       `revision ${name} does not match its name: its content is that of ${content.name}`,
@@ -182,7 +191,10 @@ async function loadRevision(
   return content.name === name ? content : { ...content, name };
 }
 
-/** Finds a revision with equal bytes. The names may differ: an optional source may be empty in one revision and absent in the other. */
+/**
+ * Finds a revision with equal bytes. The names may differ: an optional source may be empty in one
+ * revision and absent in the other.
+ */
 function findEqual(
   { content }: RevisionContent,
   contents: readonly RevisionContent[],
@@ -190,7 +202,10 @@ function findEqual(
   return contents.find((it) => it.content === content);
 }
 
-/** Returns the next open ReloadRequests, the retry or undo among them, and the kept revision that an undo needs. */
+/**
+ * Returns the next open ReloadRequests, the retry or undo among them, and the kept revision that an
+ * undo needs.
+ */
 export function observeRequests(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
@@ -207,7 +222,10 @@ export function observeRequests(
   };
 }
 
-/** An undo restores only ConfigMaps, so its target may be a new revision. Null if it needs no content. */
+/**
+ * An undo restores only ConfigMaps, so its target may be a new revision. Null if it needs no
+ * content.
+ */
 export function findUndoTarget(
   request: RevisionRequest,
   policy: ReloadPolicy,
@@ -226,7 +244,10 @@ export function findUndoTarget(
   return { request: { ...request, revision: name, missing }, sources };
 }
 
-/** At most this many running revisions are loaded, because each sidecar may report another one. A pod on any other revision is replaced, not reloaded. */
+/**
+ * At most this many running revisions are loaded, because each sidecar may report another one. A
+ * pod on any other revision is replaced, not reloaded.
+ */
 const MAX_RUNNING = 8;
 
 /** The kept revisions that the workloads' pods run. */
@@ -270,7 +291,10 @@ export function observeUndoneChanges(
   return { takenBack, wanted };
 }
 
-/** Only `restartOn` needs these: whether an edit replaces a pod depends on the revision that the pod runs. */
+/**
+ * Only `restartOn` needs these: whether an edit replaces a pod depends on the revision that the pod
+ * runs.
+ */
 function listRunningRevisions(
   policy: ReloadPolicy,
   { selected }: Workloads,
@@ -293,7 +317,8 @@ export const OVER_BUDGET = `the revisions of this namespace need more than ${MAX
 
 /**
  * Whether the policy may keep the revision in memory. A revision that it already has always fits.
- * `beside`: the other revisions that the policy keeps. Stable and the candidate are exempt from the budget, so that pods can always go back.
+ * `beside`: the other revisions that the policy keeps. Stable and the candidate are exempt from the
+ * budget, so that pods can always go back.
  */
 function fitsBudget(
   { metadata }: ReloadPolicy,

@@ -33,7 +33,10 @@ type EarlierStable = {
   readonly content: RevisionContent;
   /** Why the live content was kept from the pods, if the record says so. */
   readonly hold: LiveHold | null;
-  /** The sources whose stable value was still in use beside their present one, if the record says so. */
+  /**
+   * The sources whose stable value was still in use beside their present one, if the record says
+   * so.
+   */
   readonly stillValid?: readonly SourceRef[];
 };
 
@@ -81,7 +84,9 @@ function hasEarlierSidecar(pod: Pod, { metadata }: ReloadPolicy): boolean {
   return pod.phase === 'Running' || pod.bornAt <= Date.parse(metadata.creationTimestamp ?? '');
 }
 
-/** Loads `<source>-stable`. Null if there is none, or if it is only the leftover of a deleted app. */
+/**
+ * Loads `<source>-stable`. Null if there is none, or if it is only the leftover of a deleted app.
+ */
 async function loadRecorded(
   policy: ReloadPolicy,
   read: Reading,
@@ -110,7 +115,9 @@ async function loadRecorded(
   return { content, stillValid, hold: hasForeignSpecs ? { ...hold, specs: [] } : hold };
 }
 
-/** The revision that was stable, with its revoked values. Null if the copy of such a value is gone. */
+/**
+ * The revision that was stable, with its revoked values. Null if the copy of such a value is gone.
+ */
 async function loadWithRevoked(
   namespace: string,
   { content, revoked }: StoredStable,
@@ -169,7 +176,10 @@ async function listUnedited(
   return unedited;
 }
 
-/** Loads the copy of each source that most serving pods are pinned to. In a tie the older pod wins, because the newer one may be the canary of a bad edit. */
+/**
+ * Loads the copy of each source that most serving pods are pinned to. In a tie the older pod wins,
+ * because the newer one may be the canary of a bad edit.
+ */
 async function loadPinned(
   namespace: string,
   sources: readonly SourceContent[],

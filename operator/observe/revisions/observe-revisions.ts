@@ -1,6 +1,7 @@
 /**
- * Loads the revisions that a reconcile needs, and finds the one that would roll out next. That is usually the
- * present content of the sources. But a renewal, such as a new certificate, may go ahead of a person's edit.
+ * Loads the revisions that a reconcile needs, and finds the one that would roll out next. That is
+ * usually the present content of the sources. But a renewal, such as a new certificate, may go
+ * ahead of a person's edit.
  */
 
 import { hasReason } from '../../../lib/inject/claim.ts';

@@ -26,7 +26,10 @@ export type RevocationInput = {
   readonly isUrgencyBanned?: boolean;
   /** The sources that the newest pod templates name, each with the name of its object. */
   readonly named: readonly (SourceRef & { readonly object: string })[];
-  /** Stable content that an earlier policy left, unless that policy still used it beside the live content. */
+  /**
+   * Stable content that an earlier policy left, unless that policy still used it beside the live
+   * content.
+   */
   readonly restored: readonly SourceRef[];
 };
 
@@ -89,7 +92,10 @@ export function describeRevoked(
   return { revoked: new Map(revisions.map((it) => [it.name, namesIn(it)])) };
 }
 
-/** An earlier revision's ConfigMaps with the Secrets of stable. Its own Secrets are never read again. */
+/**
+ * An earlier revision's ConfigMaps with the Secrets of stable. Its own Secrets are never read
+ * again.
+ */
 export function withStableSecrets(
   { status }: ReloadPolicy,
   earlier: readonly SourceRef[],

@@ -1,6 +1,6 @@
 /**
- * Finds a policy's sources from its pods. A pod may be "pinned": it refers to an immutable copy of a source, whose name ends in a digest. Such a
- * reference is traced back to its source.
+ * Finds a policy's sources from its pods. A pod may be "pinned": it refers to an immutable copy of
+ * a source, whose name ends in a digest. Such a reference is traced back to its source.
  */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -34,7 +34,9 @@ import {
 import { type SourceData, sourcePath, type VersionOf } from '../../../lib/sources/source-kinds.ts';
 import type { Sees } from '../installation/rights.ts';
 
-/** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
+/**
+ * Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to.
+ */
 export type Discovery = ReturnType<typeof createDiscovery>;
 
 type DiscoveryInput = {
@@ -62,8 +64,9 @@ type Categorized = {
 };
 
 /**
- * A category is read again after `ttlMs`, or after its object was missing. An edit alone causes no read: a leader lock changes every few seconds.
- * Only the category is cached, because annotations may hold the whole content.
+ * A category is read again after `ttlMs`, or after its object was missing. An edit alone causes no
+ * read: a leader lock changes every few seconds. Only the category is cached, because annotations
+ * may hold the whole content.
  */
 const CACHE = { max: 10_000, ttlMs: 600_000 };
 
@@ -112,10 +115,12 @@ export function createDiscovery(
         const previous = findSource(previousSources, { kind, name });
         const isOptional = pods.length > 0 && !required.has(ref);
         const found = await findCategory(kind, namespace, objectFor(names, { kind, name }));
-        // An object that the pods' own controller writes is not a source. That controller delivers its changes itself.
+        // An object that the pods' own controller writes is not a source. That controller delivers
+        // its changes itself.
         const isOfOwnController = found !== null && workloadUids.has(found.controller ?? '');
         if (isOfOwnController && !inStable.has(ref)) continue;
-        // A missing object is a source if it was one before, or if it is optional and may be created later.
+        // A missing object is a source if it was one before, or if it is optional and may be
+        // created later.
         const isAwaited = previous !== undefined || isOptional;
         const isSource = found === null ? isAwaited : isFollowed(ref, found);
         // A source becomes required only once a revision contains it.
@@ -173,7 +178,10 @@ export function createDiscovery(
     return pinned;
   }
 
-  /** Adds the sources whose copies an earlier policy pinned the pods to. `pinned` maps the prefix of a copy to its source, such as `ConfigMap/web`. */
+  /**
+   * Adds the sources whose copies an earlier policy pinned the pods to. `pinned` maps the prefix of
+   * a copy to its source, such as `ConfigMap/web`.
+   */
   async function addPinnedEarlier(
     pinned: Map<string, string>,
     namespace: string,
@@ -232,7 +240,10 @@ export function createDiscovery(
   }
 }
 
-/** The sources that have content in the stable revision. They stay sources, whatever their metadata says. */
+/**
+ * The sources that have content in the stable revision. They stay sources, whatever their metadata
+ * says.
+ */
 export function listStableSources(policy: ReloadPolicy | undefined): ReadonlySet<string> {
   const sources = stableIn(policy?.status)?.sources ?? [];
   return new Set(sources.flatMap(({ kind, name, digest }) => (digest ? `${kind}/${name}` : [])));

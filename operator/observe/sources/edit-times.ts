@@ -10,7 +10,10 @@ import type { SourceContent } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { type Burst, burstOf } from '../../plan/holds/index.ts';
 
-/** Updates the policy's burst in `bursts` (keyed by policy uid), and returns the times of its first and last edit. Null without a burst. */
+/**
+ * Updates the policy's burst in `bursts` (keyed by policy uid), and returns the times of its first
+ * and last edit. Null without a burst.
+ */
 export function editedSince(
   bursts: Map<string, Burst>,
   uid: string,
@@ -27,7 +30,10 @@ export function editedSince(
   return burst === null ? null : { first: burst.first, last: burst.last };
 }
 
-/** For each source, keyed like `ConfigMap web`: its digest, and the times of the changes that this leader saw in the last hour. */
+/**
+ * For each source, keyed like `ConfigMap web`: its digest, and the times of the changes that this
+ * leader saw in the last hour.
+ */
 export type Changes = ReadonlyMap<
   string,
   { readonly digest: string | null; readonly times: readonly Millis[] }
@@ -36,7 +42,10 @@ export type Changes = ReadonlyMap<
 const HOUR_MS: Millis = 3_600_000;
 const MAX_PER_HOUR = 20;
 
-/** Updates `changesByPolicy` (keyed by policy uid), and returns the sources that change too often to be config. A new leader starts with the list in the status. */
+/**
+ * Updates `changesByPolicy` (keyed by policy uid), and returns the sources that change too often to
+ * be config. A new leader starts with the list in the status.
+ */
 export function restlessSources(
   changesByPolicy: Map<string, Changes>,
   { metadata: { uid }, status }: Pick<ReloadPolicy, 'metadata' | 'status'>,

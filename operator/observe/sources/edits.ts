@@ -70,7 +70,10 @@ export function heldBy(reason: SourceFault, message: string | null) {
   return message === null ? null : ({ kind: 'held', reason, message } as const);
 }
 
-/** `isReleasing` skips the comparison with stable. It is true for a new pod template, which may need other keys, and also for a renewal. */
+/**
+ * `isReleasing` skips the comparison with stable. It is true for a new pod template, which may need
+ * other keys, and also for a renewal.
+ */
 type Edit = {
   readonly policy: ReloadPolicy;
   readonly reading: Reading;
@@ -81,7 +84,10 @@ type Edit = {
   readonly guessedCheck?: Checker | undefined;
 };
 
-/** Holds an edit that preflight is checking or has rejected. Only a new edit is checked. A revision that is rolling out has passed, even if a newer operator would hold it. */
+/**
+ * Holds an edit that preflight is checking or has rejected. Only a new edit is checked. A revision
+ * that is rolling out has passed, even if a newer operator would hold it.
+ */
 export function heldByPreflight(
   { policy, reading, contents, pods, isReleasing, guessedCheck }: Edit,
   checks: Pick<Checks, 'verdictOn'>,
@@ -90,7 +96,8 @@ export function heldByPreflight(
   const stable = contents.find(({ name }) => name === status?.stableRevision);
   const isNewContent = reading.kind === 'present' && !isKnown(reading.revision.name, status);
   const edit = isNewContent && stable !== undefined ? reading.revision : null;
-  // Preflight has two parts. The comparison with stable comes first, and the other checks run only if it finds no fault.
+  // Preflight has two parts. The comparison with stable comes first, and the other checks run only
+  // if it finds no fault.
   const comparisonFault =
     edit && stable && !isReleasing
       ? compareWithStable(stable.sources, edit.sources, spec.preflight)
@@ -143,7 +150,10 @@ function isKnown(revision: string, status: ReloadPolicy['status']): boolean {
   return [stableRevision, candidateRevision, ...known].includes(revision);
 }
 
-/** The sources whose content differs from stable. An absent source is not an edit. Empty without a stable revision, or without content. */
+/**
+ * The sources whose content differs from stable. An absent source is not an edit. Empty without a
+ * stable revision, or without content.
+ */
 export function editedSources(
   { status }: ReloadPolicy,
   reading: Reading,
@@ -155,7 +165,10 @@ export function editedSources(
   );
 }
 
-/** The `fleetreload.dev/urgent` marks of the edited sources. A new policy gets all marks, which belong to earlier edits. */
+/**
+ * The `fleetreload.dev/urgent` marks of the edited sources. A new policy gets all marks, which
+ * belong to earlier edits.
+ */
 export function findUrgentMarks(policy: ReloadPolicy, reading: Reading): readonly string[] {
   if (reading.kind !== 'present' || policy.spec.urgentEdits === 'Forbid') return [];
   const isNewPolicy = policy.status?.stableRevision === undefined;

@@ -53,7 +53,10 @@ export async function withSources(
   return await withDiscoveredSources(policy, workloads, names, context);
 }
 
-/** Drops the sources with `live: true`, unless that is banned. Adds the sources of younger policies for the same pods. */
+/**
+ * Drops the sources with `live: true`, unless that is banned. Adds the sources of younger policies
+ * for the same pods.
+ */
 async function withNamedSources(
   policy: ReloadPolicy,
   pods: readonly Pod[],
@@ -62,7 +65,8 @@ async function withNamedSources(
   const { namespace } = policy.metadata;
   const own = sourcesOf(policy.spec.sources);
   const younger = await sourcesOfYounger(policy, pods, context);
-  // A younger policy's mistake must not hold this policy. So its sources are optional, and Secrets that the operator may not read are left out.
+  // A younger policy's mistake must not hold this policy. So its sources are optional, and Secrets
+  // that the operator may not read are left out.
   const readable = younger.filter(
     ({ kind }) => kind !== 'Secret' || context.sees.secrets(namespace),
   );
@@ -114,8 +118,8 @@ async function withDiscoveredSources(
       Object.keys(usages).map((it) => sourceFor(names, it)),
     ),
   );
-  // A source that only the pods of another template read has no delivery of its own. We roll it out,
-  // unless `harm` forbids replacing pods. Then it stays live, because the app may reread it.
+  // A source that only the pods of another template read has no delivery of its own. We roll it
+  // out, unless `harm` forbids replacing pods. Then it stays live, because the app may reread it.
   const followsOthers = deliveries?.harm == null;
   // Deliveries come from the workload, which may name a renamed object before any template does.
   // Dropping the source for that moment would lose its stable content.
@@ -200,7 +204,10 @@ function withSourceList(policy: ReloadPolicy, sources: readonly Source[]): Reloa
   return { ...policy, spec: { ...policy.spec, sources: entriesOf(sources) } };
 }
 
-/** Renames the pods' references from objects to sources: kustomize's `ConfigMap/web-7c8d9bk4t2` becomes `ConfigMap/web`. */
+/**
+ * Renames the pods' references from objects to sources: kustomize's `ConfigMap/web-7c8d9bk4t2`
+ * becomes `ConfigMap/web`.
+ */
 export function withSourceNames(pods: readonly Pod[], names: Names): readonly Pod[] {
   if (Object.keys(names).length === 0) return pods;
   // A variable is written `ConfigMap/NAME/KEY`.
@@ -213,7 +220,10 @@ export function withSourceNames(pods: readonly Pod[], names: Names): readonly Po
   }));
 }
 
-/** Above this limit, the operator does not look for sources. The limit is high because each of 10,000 pods may have its own certificate. */
+/**
+ * Above this limit, the operator does not look for sources. The limit is high because each of
+ * 10,000 pods may have its own certificate.
+ */
 const MAX_REFERENCES = 20_000;
 
 /** Collects the objects that the pods refer to. The search stops soon after MAX_REFERENCES. */

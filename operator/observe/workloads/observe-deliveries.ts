@@ -106,8 +106,8 @@ export async function observeDeliveries(
 }
 
 /**
- * A source that was made Live stays so. Another one joins only between two rollouts, and only if the
- * pods have no sidecar, which would go on serving its files.
+ * A source that was made Live stays so. Another one joins only between two rollouts, and only if
+ * the pods have no sidecar, which would go on serving its files.
  */
 function listTooFast(policy: ReloadPolicy): readonly string[] {
   const { deliveries = [], candidateRevision } = policy.status ?? {};

@@ -1,4 +1,6 @@
-/** Observes which workloads the label `fleetreload.dev/protect=true` protects, and with which class. */
+/**
+ * Observes which workloads the label `fleetreload.dev/protect=true` protects, and with which class.
+ */
 
 import { type DeliveryFields, toPolicyFields } from '../../../lib/delivery/delivery-fields.ts';
 import { isOtherOwner } from '../../../lib/kube/pod-owner.ts';

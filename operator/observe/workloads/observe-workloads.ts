@@ -33,7 +33,10 @@ export type Workloads = {
   readonly selected: readonly Pod[];
   /** The workloads of custom kinds, such as CloneSets. */
   readonly otherWorkloads: readonly string[];
-  /** Finds the workload of a selected pod or template by its key, which is the planner's name for it. */
+  /**
+   * Finds the workload of a selected pod or template by its key, which is the planner's name for
+   * it.
+   */
   readonly workloadOf: (key: string) => Workload | undefined;
   /** The current and earlier pod templates of the workloads. */
   readonly templates: readonly Template[];
@@ -117,7 +120,10 @@ function followAborts(
   });
 }
 
-/** Yields each workload that lacks pods, with the pods that it has. The API server may be refusing the others. */
+/**
+ * Yields each workload that lacks pods, with the pods that it has. The API server may be refusing
+ * the others.
+ */
 function* findShortOfPods(
   owners: ReadonlyMap<string, WorkloadId>,
   allPods: readonly Pod[],
@@ -170,7 +176,10 @@ type OwnerInput = Pick<Workloads, 'workloadOf'> & {
   readonly now: Millis;
 };
 
-/** Describes the workloads of the pods and of the templates. `selected` includes terminating and detached pods. */
+/**
+ * Describes the workloads of the pods and of the templates. `selected` includes terminating and
+ * detached pods.
+ */
 export function observeOwners(
   selected: readonly Pod[],
   allTemplates: readonly Template[],
@@ -257,7 +266,10 @@ function describeArgoRollout(
   return { promotion, missing: Math.max(0, Math.max(wanted, inSets) - pods.length) };
 }
 
-/** Counts as Kubernetes does for `status.currentReplicas`. That field lags behind the pods that we see. */
+/**
+ * Counts as Kubernetes does for `status.currentReplicas`. That field lags behind the pods that we
+ * see.
+ */
 function describeOldTemplate(
   name: string | undefined,
   newest: Template | undefined,
@@ -293,8 +305,8 @@ function describeLosses(workload: Workload | undefined, pods: readonly Pod[]): P
 const TERMINATION_MS: Millis = 60_000;
 
 /**
- * Returns a message if a terminating pod blocks its successor, as in a StatefulSet or a DaemonSet. If its node is down, the pod stays until a person deletes the
- * pod or the node.
+ * Returns a message if a terminating pod blocks its successor, as in a StatefulSet or a DaemonSet.
+ * If its node is down, the pod stays until a person deletes the pod or the node.
  */
 function whyBlockedByTermination(
   owner: WorkloadId,

@@ -2,10 +2,16 @@
 
 import type { Millis, Progress, Revision, Situation } from '../../../lib/model/situation.ts';
 
-/** Edits that have not started a rollout yet, as this leader saw them. `revision`: the result of the last edit. */
+/**
+ * Edits that have not started a rollout yet, as this leader saw them. `revision`: the result of the
+ * last edit.
+ */
 export type Burst = NonNullable<Situation['edited']> & { readonly revision: Revision };
 
-/** Returns the burst after the sources were read as `revision`. Usually null if that needs no new rollout. */
+/**
+ * Returns the burst after the sources were read as `revision`. Usually null if that needs no new
+ * rollout.
+ */
 export function burstOf(
   before: Burst | null,
   revision: Revision,

@@ -54,9 +54,9 @@ export function holdByNoRoom(snapshot: Snapshot): Hold | null {
 }
 
 /**
- * Holds a rollout that has yet to pin a pod. Reloads, and restarts that remove pins, need no webhook.
- * Renewals and urgent edits wait too: a successor would read all live sources, even a refused edit,
- * and could not be rolled back.
+ * Holds a rollout that has yet to pin a pod. Reloads, and restarts that remove pins, need no
+ * webhook. Renewals and urgent edits wait too: a successor would read all live sources, even a
+ * refused edit, and could not be rolled back.
  */
 export function holdByBlockedWebhook(snapshot: Snapshot): Hold | null {
   const { blockedWebhookPort, candidate, driver, pods, isLeaving } = snapshot;

@@ -34,7 +34,9 @@ import {
 } from '../state/index.ts';
 import { hasPodToProtect } from './pacing.ts';
 
-/** Keeps the sources' revision from starting. The leader wakes the policy when the answer changes. */
+/**
+ * Keeps the sources' revision from starting. The leader wakes the policy when the answer changes.
+ */
 export function holdStartByFleet(snapshot: Snapshot): Hold | null {
   const { fleet, source, stable, state, quarantined } = snapshot;
   if (fleet === undefined || source.kind !== 'present' || stable === null) return null;
@@ -105,7 +107,10 @@ function isSecretNeededNow(snapshot: Snapshot): boolean {
   return hasRevokedSecret(snapshot, snapshot.stable) || isNeededNow(withoutRelease);
 }
 
-/** A pipeline has a timeout, the next pod may come at any time, and an app that is down needs its fix. */
+/**
+ * A pipeline has a timeout, the next pod may come at any time, and an app that is down needs its
+ * fix.
+ */
 function cannotQueue(snapshot: Snapshot): boolean {
   const { harm, pods } = snapshot;
   const isDown = pods.length > 0 && pods.every((pod) => isFailing(pod, snapshot));

@@ -63,7 +63,8 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
     const earlierStages = stages.filter((stage) => stage < ownStage);
     const failed = [...earlierStages, ownStage].flatMap((stage) => summarize(stage, change).failed);
     const failures = new Set(failed.map(({ namespace }) => namespace)).size;
-    // A policy may try again what has failed in it. Otherwise two failures would block each other's fix.
+    // A policy may try again what has failed in it. Otherwise two failures would block each other's
+    // fix.
     if (failures > rules.maxFailures && !hasFailed(change)) return { kind: 'stopped', failures };
 
     const { canProve } = member.record;

@@ -125,8 +125,8 @@ export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
 }
 
 /**
- * Another policy has refused the edit that is rolling out. Nothing is rolled back, because the other
- * app may just be fragile.
+ * Another policy has refused the edit that is rolling out. Nothing is rolled back, because the
+ * other app may just be fragile.
  */
 export function holdByRefusedCandidate(snapshot: Snapshot): Hold | null {
   const { candidateRefusedBy, rollout, now } = snapshot;

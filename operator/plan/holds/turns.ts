@@ -6,8 +6,8 @@
  * A policy whose workload has a new template does not wait for its turn. A policy without pods
  * goes last.
  *
- * operator/observe/policies/other-policies.ts calls this before the plan is made, and holds/pacing.ts turns
- * the result into a hold.
+ * operator/observe/policies/other-policies.ts calls this before the plan is made, and
+ * holds/pacing.ts turns the result into a hold.
  */
 
 import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
@@ -84,7 +84,8 @@ function stateInRollout({ progress, hasPods, countReaders }: OtherPolicy, now: M
   // With `onFailure: Pause`, a failed edit stays the candidate until a person decides.
   if (progress.failed !== null) return 'refused';
   const [firstWave] = progress.waves;
-  // Many small apps are a large fleet. After a short bake, they wait until the edit is stable there.
+  // Many small apps are a large fleet. After a short bake, they wait until the edit is stable
+  // there.
   const isTooEarly = firstWave?.shortened !== undefined && countReaders() >= LARGE_FLEET_PODS;
   if (firstWave?.passedAt != null && !isTooEarly) return 'passed';
 

@@ -29,8 +29,8 @@ export function countTolerated(
   const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
   const broken = unready.filter((pod) => isOnStable(pod) && isDown(pod, snapshot));
   if (snapshot.candidate === null) return toleratedInRollback(snapshot, owner, broken);
-  // A successor that may still be starting uses the surge. One that has surely failed must not block
-  // the candidate, which may be its fix.
+  // A successor that may still be starting uses the surge. One that has surely failed must not
+  // block the candidate, which may be its fix.
   const starting = findAwaitedSuccessors(snapshot, owner).filter(
     (pod) => pod.pin?.trouble == null && snapshot.now < surelyLateAt(pod, snapshot.policy),
   );

@@ -111,8 +111,8 @@ function belongsInSet(view: View, owner: Owner, pods: readonly TargetPod[], uid:
 }
 
 /**
- * Our delete was refused, and the pod's ReplicaSet wants no pods. That ReplicaSet deletes the pod if
- * it gets it back. Otherwise the pod would outlive a scale to zero, or its template.
+ * Our delete was refused, and the pod's ReplicaSet wants no pods. That ReplicaSet deletes the pod
+ * if it gets it back. Otherwise the pod would outlive a scale to zero, or its template.
  */
 function needsSetToDelete({ removed }: Snapshot, { templates }: Owner, uid: Uid): boolean {
   const pod = removed.find((it) => it.uid === uid);

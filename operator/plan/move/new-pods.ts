@@ -51,7 +51,9 @@ export function slotsLeft(view: View): number {
   return Math.max(0, allowed - holders.length);
 }
 
-/** The edit works in one workload, but another's first canary is crashing, and has no verdict yet. */
+/**
+ * The edit works in one workload, but another's first canary is crashing, and has no verdict yet.
+ */
 function isFirstCanaryCrashing(view: View): boolean {
   const canaries = view.answers.filter(({ pod }) => hasSlot(view, pod));
   const proved = new Set(canaries.flatMap(({ pod }) => (wasEverReady(pod) ? pod.owner : [])));
@@ -61,8 +63,8 @@ function isFirstCanaryCrashing(view: View): boolean {
 }
 
 /**
- * A pod that is still failing has failed before the rollout, and on the candidate, too. It goes back to stable, so
- * its successor must get no slot.
+ * A pod that is still failing has failed before the rollout, and on the candidate, too. It goes
+ * back to stable, so its successor must get no slot.
  */
 function isStillFailingPodGoingBack(view: View): boolean {
   const { pods, rollout } = view;

@@ -86,7 +86,9 @@ export function whyReloadsWait(snapshot: Snapshot, waiting: readonly TargetPod[]
   return { reason: 'PodsNotReady', limit: String(policy.maxUnavailable), names };
 }
 
-/** After its reload, a pod may be unready or not yet known to serve. Returns when each wait ends. */
+/**
+ * After its reload, a pod may be unready or not yet known to serve. Returns when each wait ends.
+ */
 export function settleDeadlines(snapshot: Snapshot): readonly Millis[] {
   const { pods, policy, now } = snapshot;
   return startedPods(pods)

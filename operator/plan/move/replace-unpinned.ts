@@ -132,8 +132,8 @@ function replaceableFailingPods(view: View, rollout: ActiveRollout): readonly Ta
 }
 
 /**
- * Behind a blocked webhook, each successor reads the live sources. That helps only a pod that should
- * have their content and lacks it, as after a revert.
+ * Behind a blocked webhook, each successor reads the live sources. That helps only a pod that
+ * should have their content and lacks it, as after a revert.
  */
 export function isReplacedInVain(view: View, { pin }: TargetPod, assigned?: Revision): boolean {
   if (view.blockedWebhookPort === undefined || view.isLeaving || pin?.isLeftover) return false;

@@ -78,7 +78,8 @@ function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]
 /**
  * No pod serves, and we will decide about a new template in a moment. Until then a resize protects
  * nothing. It would only swap pods that are starting for younger ones, or start old code on data
- * that the new version has migrated. The wait has a limit, so that a hold does not keep the app down.
+ * that the new version has migrated. The wait has a limit, so that a hold does not keep the app
+ * down.
  */
 function awaitsDecisionUntil(
   { situation }: View,

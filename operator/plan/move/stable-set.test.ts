@@ -1,4 +1,6 @@
-/** A release has run ahead while the webhook was down. Its stable set has 2 of 4 pods, and needs 3. */
+/**
+ * A release has run ahead while the webhook was down. Its stable set has 2 of 4 pods, and needs 3.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -52,14 +52,16 @@ export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const mayLack = wanted - floor;
 
   const afterEvictions = Math.min(wanted, sizeOf(from) - counts.evictable);
-  // The controller of a paused Deployment fills the surge at each sync, and would undo a lower size.
+  // The controller of a paused Deployment fills the surge at each sync, and would undo a lower
+  // size.
   const size = isPaused ? sizeOf(from) : afterEvictions;
   return { set: from, bound: { role: 'stable', pods: mayLack }, size: Math.max(floor, size) };
 }
 
 /**
  * Other sets shrink before the stable set grows, and they count on its pods. If its controller may
- * still take those away, the set first gets a floor at its present size. It grows a reconcile later.
+ * still take those away, the set first gets a floor at its present size. It grows a reconcile
+ * later.
  */
 export function secureBeforeGrowth({ owner, from }: Release, planned: Sized): Sized {
   const size = sizeOf(from);

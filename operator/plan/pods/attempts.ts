@@ -77,7 +77,10 @@ function countLoginRepeats({ refused }: TargetPod): number {
   return refused?.isLoginFailure ? Number(/-(\d{1,9})$/.exec(refused.attempt)?.[1] ?? 0) : 0;
 }
 
-/** When a pod that refused a rollback, or could not log in, may be asked again. Null if it need not wait. */
+/**
+ * When a pod that refused a rollback, or could not log in, may be asked again. Null if it need not
+ * wait.
+ */
 export function retryWaitsUntil({ rollout, now }: Snapshot, { refused }: TargetPod): Millis | null {
   if (refused === null || !(refused.isLoginFailure || wasGivenUp(rollout))) return null;
   const until = refused.at + (refused.isLoginFailure ? LOGIN_RETRY_MS : ROLLBACK_RETRY_MS);

@@ -70,7 +70,9 @@ export function passesAtZero(view: ActiveView): boolean {
   return rollout.isAtZero && (!isTriedOnFirstPods(view) || findPromoter(rollout) !== null);
 }
 
-/** Another policy is trying the edit, and no pod has it here. New pods start on stable meanwhile. */
+/**
+ * Another policy is trying the edit, and no pod has it here. New pods start on stable meanwhile.
+ */
 export function awaitsTurn(snapshot: Snapshot): boolean {
   const { turn, source, candidate, pods, harm, releases } = snapshot;
   if (turn?.kind !== 'begun' || liveRevision(source) !== candidate) return false;

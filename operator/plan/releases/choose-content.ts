@@ -6,8 +6,8 @@
  * 2. A1 with P1 follows. This is the `live` content. It is tried even if step 1 failed, because the
  *    password may belong to a new user in A1.
  *
- * operator/observe/revisions/renewal-first.ts calls this before the plan is made, so the rest of the planner
- * sees only the chosen content.
+ * operator/observe/revisions/renewal-first.ts calls this before the plan is made, so the rest of
+ * the planner sees only the chosen content.
  */
 
 import { isByPerson } from '../../../lib/model/reasons.ts';

@@ -2,7 +2,8 @@
  * Waves exist to protect pods that serve on stable. This file finds where there is nothing to
  * protect: a workload has no pods, or its pods were failing before the change.
  *
- * The parameter `pods` has the pods of one workload. `situation.pods` has those of the whole policy.
+ * The parameter `pods` has the pods of one workload. `situation.pods` has those of the whole
+ * policy.
  */
 
 import type { Millis, NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';

@@ -75,7 +75,8 @@ function isAppliedAgain(snapshot: Snapshot, failure: Quarantined): boolean {
   const isBeingUndone = isActive(rollout) && rollout.undone === revision;
   if (withdrawn === undefined || isBeingUndone) return false;
   if (withdrawn === 'Sources' && revision !== stable) return true;
-  // The edit has failed beside an image that was then reverted. It may work in the present pod spec.
+  // The edit has failed beside an image that was then reverted. It may work in the present pod
+  // spec.
   const isOtherTarget = !isSameTarget(failure, targetOf(snapshot, revision));
   const isEditAlone = revision !== stable && waitingReleases(snapshot).length === 0;
   if (isEditAlone && isOtherTarget && !isByPerson(failure.reason)) return true;

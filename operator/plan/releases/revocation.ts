@@ -27,7 +27,8 @@ export function judgeOldSecret(
 ): 'valid' | 'revoked' | 'whileNamed' {
   // Only the user brings a value back, by writing it into the Secret.
   if (isLive) return 'valid';
-  // A revocation gives new pods the edit at once. The editor's own mark must not replace an approval.
+  // A revocation gives new pods the edit at once. The editor's own mark must not replace an
+  // approval.
   const mayRevokeByMark = urgency.isExplicitlyAllowed || !urgency.needsApproval;
   if (wasRevoked || isRestored || (hasUrgentEdit && mayRevokeByMark)) return 'revoked';
   // We may see a prune before the template that goes with it.

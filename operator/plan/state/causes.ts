@@ -14,7 +14,10 @@ export type Cause = {
   readonly waitsForResume: boolean;
   /** With `onNewRevision: Finish`, it waits for the end of the present rollout. */
   readonly waitsForFinish: boolean;
-  /** It pauses when another policy refuses its edit. Two refusals must not block each other's retries. */
+  /**
+   * It pauses when another policy refuses its edit. Two refusals must not block each other's
+   * retries.
+   */
   readonly obeysRefusals: boolean;
   /** Pod templates that wait for a rollout are a part of this one. */
   readonly takesTemplates: boolean;

@@ -124,7 +124,9 @@ export type PodAnswer =
       readonly message: string;
       /** The pod has a problem that the revision cannot have caused, such as a missing node. */
       readonly isOutside?: true;
-      /** Another workload's restart excuses the pod. `until` is then only the time to look again. */
+      /**
+       * Another workload's restart excuses the pod. `until` is then only the time to look again.
+       */
       readonly isExcused?: true;
       /** The pod has served on the revision, and has then crashed or stopped being Ready. */
       readonly isSuspect?: true;

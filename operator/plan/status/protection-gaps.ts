@@ -19,7 +19,8 @@ import type { PodVitals } from './reported-health.ts';
 
 /**
  * How each gap changes a status that would otherwise say that all is well:
- * - `pauses`: we cannot know what some pods run, or cannot reload them, so the phase becomes Paused.
+ * - `pauses`: we cannot know what some pods run, or cannot reload them, so the phase becomes
+ *   Paused.
  * - `isReported`: the phase stays, and the message names the gap.
  * - `none`: only the condition `Protected` shows the gap.
  */

@@ -55,7 +55,10 @@ export function deriveReasons(view: View): readonly Reason[] {
   );
 }
 
-/** A later reconcile begins the restart. The reason `Pinning` keeps `kubectl reload pin` waiting until then. */
+/**
+ * A later reconcile begins the restart. The reason `Pinning` keeps `kubectl reload pin` waiting
+ * until then.
+ */
 function isAboutToAddSidecars({ wantsSidecars = false, rollout }: View): boolean {
   return wantsSidecars && !isActive(rollout);
 }

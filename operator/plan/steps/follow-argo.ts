@@ -80,7 +80,9 @@ function isPromotedWithoutEdit({ pods, rollout }: ActiveView, release: ArgoRelea
   return isPromoted(release) && (rollout.kind === 'Pending' || haveAllMissedEdit);
 }
 
-/** Blue keeps its content while Argo keeps it ready for an undo, unless the next change has come. */
+/**
+ * Blue keeps its content while Argo keeps it ready for an undo, unless the next change has come.
+ */
 function isOver(view: ActiveView, release: ArgoRelease): boolean {
   const { owner, record } = release;
   const isBlueScaledDown = !owner.templates.find(({ name }) => name === record.from)?.size;

@@ -125,7 +125,8 @@ test('new assignments never exceed the open wave or maxUnavailable', () => {
         podsOnCandidate <= countReached(upTo, live),
         `${podsOnCandidate} of ${live} in a wave of ${upTo}`,
       );
-      // If no pod is Ready, an assignment cannot reduce availability (docs/design/decisions/0006-waves-protect-pods-that-serve.md).
+      // If no pod is Ready, an assignment cannot reduce availability
+      // (docs/design/decisions/0006-waves-protect-pods-that-serve.md).
       const areAllPodsDown = given.pods.every(({ ready }) => !ready);
       const since = progress.startedAt ?? 0;
       const newlyUnready = given.pods.filter(

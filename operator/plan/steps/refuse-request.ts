@@ -23,7 +23,10 @@ export function whyRefused(view: View, request: RevisionRequest): string | null 
   return request.kind === 'retry' ? whyNoRetry(view, request) : whyNoUndo(view, request);
 }
 
-/** A retry needs a failure of that rollout: one that waits for a person, is in quarantine, or happened elsewhere. */
+/**
+ * A retry needs a failure of that rollout: one that waits for a person, is in quarantine, or
+ * happened elsewhere.
+ */
 function whyNoRetry(view: View, request: RevisionRequest): string | null {
   const { quarantined, rollout } = view;
   if (waitsForDecision(view, request)) return whyStopped(view);
@@ -90,7 +93,10 @@ export function waitsForDecision(view: View, request: RevisionRequest): boolean 
   return hasFailed && request.rollout === view.rollout.number;
 }
 
-/** The policy waits for its fleet, or a neighbour has refused its edit. Such a retry names the rollout that it will begin. */
+/**
+ * The policy waits for its fleet, or a neighbour has refused its edit. Such a retry names the
+ * rollout that it will begin.
+ */
 export function overridesRefusal(
   { state, rollout, turn }: View,
   request: RevisionRequest,

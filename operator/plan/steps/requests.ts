@@ -100,7 +100,8 @@ function retry(view: View, request: RevisionRequest): State {
     return startRollout(view, state, { revision: source.revision, startedBy });
 
   const retried = quarantined.filter((it) => it.rollout === request.rollout);
-  // A queued edit starts like a new one, which would need an approval to bring back an undone change.
+  // A queued edit starts like a new one, which would need an approval to bring back an undone
+  // change.
   const isQueued = (revision: Revision) =>
     request.queue && retried.some((it) => it.revision === revision);
   const pardoned = {

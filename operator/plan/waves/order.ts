@@ -47,7 +47,9 @@ export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
     .map(({ pod }) => pod);
 }
 
-/** Whether `orderPods` would repeat the order of that view. The check is far quicker than the sort. */
+/**
+ * Whether `orderPods` would repeat the order of that view. The check is far quicker than the sort.
+ */
 export function keepsOrder(view: View, next: Snapshot): boolean {
   if (next.pods !== view.pods || next.candidate !== view.candidate) return false;
   const [fresh, nextFresh] = [freshPods(view), freshPods(next)];

@@ -1,7 +1,7 @@
 /**
- * A pod is still failing if it was failing before the rollout (`rollout.unhealthy`), and fails on the
- * candidate too. It is no evidence against the candidate, so it leaves the waves. `rollout.stillFailing`
- * remembers such pods by name.
+ * A pod is still failing if it was failing before the rollout (`rollout.unhealthy`), and fails on
+ * the candidate too. It is no evidence against the candidate, so it leaves the waves.
+ * `rollout.stillFailing` remembers such pods by name.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';

@@ -26,7 +26,9 @@ const MIN_FIRST_BAKE_MS: Millis = 30_000;
  */
 const STATEFUL_SET_FACTOR = 2;
 
-/** A release may exceed its budget by this much. The default budget ends 30 s before Helm's timeout. */
+/**
+ * A release may exceed its budget by this much. The default budget ends 30 s before Helm's timeout.
+ */
 const OVERRUN_MS: Millis = 25_000;
 
 /** The longest bake that the budget allows for the open wave. Infinity if there is no limit. */
@@ -69,7 +71,9 @@ export function isWaveUnaffordable(snapshot: Snapshot): boolean {
   return finishes.some((it) => isLate(it.inWaves)) && !finishes.some((it) => isLate(it.atOnce));
 }
 
-/** The wave before has passed for all workloads, and no gate that a person wrote would be skipped. */
+/**
+ * The wave before has passed for all workloads, and no gate that a person wrote would be skipped.
+ */
 function maySkipWave(snapshot: Snapshot): boolean {
   const { rollout, policy, workloads } = snapshot;
   if (rollout.kind !== 'Rolling' || isLastWave(rollout)) return false;

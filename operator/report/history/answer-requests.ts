@@ -19,13 +19,18 @@ import {
 } from '../../observe/policies/actions-and-requests.ts';
 import type { ReportContext } from '../report-context.ts';
 
-/** The number of answered requests that are kept for each policy. Reloads are the lasting record. */
+/**
+ * The number of answered requests that are kept for each policy. Reloads are the lasting record.
+ */
 export const MAX_ANSWERED_REQUESTS = 20;
 
 type Decision = Pick<Plan, 'progress' | 'answer'>;
 type AnswerContext = Pick<ReportContext, 'kube' | 'requests' | 'now'>;
 
-/** Call this after the plan is recorded. If the operator crashes in between, the next reconcile finds the answer in the policy's status. */
+/**
+ * Call this after the plan is recorded. If the operator crashes in between, the next reconcile
+ * finds the answer in the policy's status.
+ */
 export async function answerRequests(
   { policy, requests, situation }: Observed,
   decision: Decision,
@@ -50,7 +55,8 @@ function answerRevisionRequest(
   // `answer.reload` names the request that the planner has answered.
   if (answer?.reload !== requestName(request)) return null;
   if (answer.refused !== null) return { refused: shortenDigests(answer.refused) };
-  // A retry that only lifts a quarantine needs no rollout. Neither does an undo that stays on the adopted revision.
+  // A retry that only lifts a quarantine needs no rollout. Neither does an undo that stays on the
+  // adopted revision.
   const hasRollout =
     request.spec.action === 'Undo' ? rollout > 0 : rollout > (before?.rollout ?? 0);
   return { refused: null, ...(hasRollout && { rollout }) };

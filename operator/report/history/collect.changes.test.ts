@@ -1,4 +1,7 @@
-/** The collections that follow a change in one namespace. They run with real copies in a fake API server. */
+/**
+ * The collections that follow a change in one namespace. They run with real copies in a fake API
+ * server.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -122,7 +125,10 @@ for (const [why, handle, sourceRevision, copies] of [
     assert.equal(shop.values().length, copies);
   });
 
-/** The source `web` had these values, one each second. The last one has just become stable, and Reloads name them all. */
+/**
+ * The source `web` had these values, one each second. The last one has just become stable, and
+ * Reloads name them all.
+ */
 async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
   const { time, pass } = passingTime();
   const store = aStore();

@@ -166,7 +166,10 @@ function forgetDeletedReloads({ reloads, cache }: Collecting): void {
     if (!existingUids.has(uid)) cache.reloads.written.delete(uid);
 }
 
-/** Deletes the unused objects among `copies`. The cheapest checks come first: references in memory, then each object, then the pods. */
+/**
+ * Deletes the unused objects among `copies`. The cheapest checks come first: references in memory,
+ * then each object, then the pods.
+ */
 async function collectIn(
   namespace: string,
   copies: readonly StoredCopy[],
@@ -227,8 +230,8 @@ function admissionLeftMs(kind: SourceKind, copy: StoredCopy, { cache, now }: Col
 }
 
 /**
- * ConfigMaps stay for an undo while a Reload names them. The Reload of a young copy may not be known yet.
- * The oldest of them give way to a quota, unless an approval depends on them.
+ * ConfigMaps stay for an undo while a Reload names them. The Reload of a young copy may not be
+ * known yet. The oldest of them give way to a quota, unless an approval depends on them.
  */
 function withoutHistory(
   namespace: string,
@@ -275,7 +278,10 @@ async function deleteUnlessInUse(
   }
 }
 
-/** Whether the operator made the object, and no policy could start from it later. The label is not enough. */
+/**
+ * Whether the operator made the object, and no policy could start from it later. The label is not
+ * enough.
+ */
 async function isOrphan(
   kind: SourceKind,
   object: SourceData,

@@ -49,8 +49,9 @@ export function copyNames(sources: readonly SourceRef[]): readonly string[] {
 }
 
 /**
- * Returns a test of whether a policy needs a copy: for stable, the candidate, or the present content.
- * Every copy counts as needed while a policy is unreadable, or policies are not watched yet.
+ * Returns a test of whether a policy needs a copy: for stable, the candidate, or the present
+ * content. Every copy counts as needed while a policy is unreadable, or policies are not watched
+ * yet.
  */
 export function neededByPolicies(
   namespace: string,
@@ -100,7 +101,10 @@ export function historyIn(
   return new Set(copyNames(sourcesNamedBy([], reloads.list(namespace))));
 }
 
-/** The copies before and after each undone change. They show whether an edit brings that change back. */
+/**
+ * The copies before and after each undone change. They show whether an edit brings that change
+ * back.
+ */
 export function undoneIn(
   namespace: string,
   { policies, reloads }: Pick<ReportContext, 'policies' | 'reloads'>,
@@ -146,8 +150,9 @@ export async function recordedIn(
 }
 
 /**
- * The objects of `among`, such as `ConfigMap/NAME`, that a pod of the namespace mounts or takes its environment from. A pod that has ended does not count.
- * Other references are not kept: pods may have millions.
+ * The objects of `among`, such as `ConfigMap/NAME`, that a pod of the namespace mounts or takes its
+ * environment from. A pod that has ended does not count. Other references are not kept: pods may
+ * have millions.
  */
 export async function mountedIn(
   namespace: string,

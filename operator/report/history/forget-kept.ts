@@ -44,16 +44,18 @@ type CleanupContext = Pick<
 >;
 
 /**
- * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left: `mode: Leave` is set, and no pod depends on it.
- * For the last policy of a namespace, it also deletes the objects that earlier policies left behind.
- * Returns false if it must be called again, because a pod still refers to one of the objects.
+ * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left:
+ * `mode: Leave` is set, and no pod depends on it. For the last policy of a namespace, it also
+ * deletes the objects that earlier policies left behind. Returns false if it must be called again,
+ * because a pod still refers to one of the objects.
  */
 export async function forgetKept(policy: ReloadPolicy, context: CleanupContext): Promise<boolean> {
   const { namespace, name, uid } = policy.metadata;
   const entries = context.policies.list(namespace);
   // Delete nothing if this version cannot read a policy, which might refer to any of the objects.
   if (entries.some(hasUnreadableParts)) return true;
-  // Other policies that are leaving do not count. Objects that their pods refer to are protected below.
+  // Other policies that are leaving do not count. Objects that their pods refer to are protected
+  // below.
   const otherPolicies = policiesIn(entries).filter(
     (other) => other.metadata.uid !== uid && !isLeaving(other),
   );
@@ -69,7 +71,10 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
     : ownObjects;
 
   const usedByWatchedPods = watchedReferencesIn(namespace, context);
-  /** Pods are listed only if an object may be deleted, because this runs every two seconds while pods terminate. */
+  /**
+   * Pods are listed only if an object may be deleted, because this runs every two seconds while
+   * pods terminate.
+   */
   let mounted: ReadonlySet<string> | null = null;
   let areOwnObjectsGone = true;
   for (const ref of new Set(candidates)) {
@@ -146,7 +151,8 @@ async function deleteReloads(
   context: CleanupContext,
 ): Promise<void> {
   for (const { metadata, status } of context.reloads.list(namespace).filter(isObsolete)) {
-    // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
+    // The operator may delete only Reloads that have ended. A policy can leave in the middle of a
+    // rollout.
     if (status?.outcome === undefined)
       await context.kube.patch(
         reloadsAt(namespace, metadata.name, 'status'),

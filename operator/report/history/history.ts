@@ -1,4 +1,7 @@
-/** Writes the history of a policy's rollouts: one Reload object for each rollout, named `<policy>-<n>`. */
+/**
+ * Writes the history of a policy's rollouts: one Reload object for each rollout, named
+ * `<policy>-<n>`.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { API_VERSION, MESSAGE_MAX } from '../../../crds/kind.ts';
@@ -29,7 +32,8 @@ import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reloa
 
 /**
  * Keeps one Reload for each rollout, derived from the policy's status.
- * A Reload that is deleted during its rollout is created again. The next reconcile repeats a write that a crash skipped.
+ * A Reload that is deleted during its rollout is created again. The next reconcile repeats a write
+ * that a crash skipped.
  */
 export async function keepHistory(
   observed: Observed,
@@ -172,7 +176,10 @@ function reloadSpecOf(
   };
 }
 
-/** The revision of the current rollout. A failed rollout is current until its pods are back on stable. */
+/**
+ * The revision of the current rollout. A failed rollout is current until its pods are back on
+ * stable.
+ */
 function rollingRevision(before: Progress | null, after: Progress): Revision | null {
   if (after.rollout === 0) return null;
   for (const progress of [after, before]) {
@@ -188,10 +195,11 @@ function rollingRevision(before: Progress | null, after: Progress): Revision | n
 type Owned = Pick<ReloadPolicy, 'apiVersion' | 'kind' | 'metadata'>;
 
 /**
- * The owners of a Reload. The policy is one, so that Argo CD and `kubectl tree` show the Reload below it.
- * The Namespace is the other, so that the garbage collector keeps the Reload when the policy is deleted.
- * If the Namespace cannot be read, there are no owners: otherwise the history would be deleted with the policy.
- * For a generated policy the workload is the other owner. The Reloads go with the workload, and then the copies that they name are collected.
+ * The owners of a Reload. The policy is one, so that Argo CD and `kubectl tree` show the Reload
+ * below it. The Namespace is the other, so that the garbage collector keeps the Reload when the
+ * policy is deleted. If the Namespace cannot be read, there are no owners: otherwise the history
+ * would be deleted with the policy. For a generated policy the workload is the other owner. The
+ * Reloads go with the workload, and then the copies that they name are collected.
  */
 export async function ownersOf(
   { apiVersion, kind, metadata }: Owned,

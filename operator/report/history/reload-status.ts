@@ -1,6 +1,7 @@
 /**
  * Computes the status of a Reload, the record of one rollout, for history.ts to write. The field
- * `actions` lists the actions of people, such as pause or abort, that the operator has acknowledged.
+ * `actions` lists the actions of people, such as pause or abort, that the operator has
+ * acknowledged.
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
@@ -41,7 +42,10 @@ export type Transition = {
   readonly receivers: readonly string[];
 };
 
-/** The status that the Reload should have now. Each reconcile derives it from the progress, so a write that a crash skipped is repeated. */
+/**
+ * The status that the Reload should have now. Each reconcile derives it from the progress, so a
+ * write that a crash skipped is repeated.
+ */
 export function buildReloadStatus(
   reload: Reload,
   currentStatus: ReloadStatus,
@@ -105,7 +109,8 @@ function finalRecordFields(
   transition: Transition,
 ): ReloadStatus {
   const { after, targetPods, receivers } = transition;
-  // The policy has not reached this number. The Reload belongs to an earlier policy of the same name.
+  // The policy has not reached this number. The Reload belongs to an earlier policy of the same
+  // name.
   if (rollout > after.rollout) return {};
   const ownProgress = progressOfRollout(rollout, transition);
   const isSuperseded =
@@ -115,7 +120,8 @@ function finalRecordFields(
     : outcomeFields(ownProgress, transition);
   if (end.outcome === undefined) return {};
   const times = ownProgress && timeFields(ownProgress);
-  // The receivers are recorded together with the outcome. So a receiver that is added later gets no messages about old rollouts.
+  // The receivers are recorded together with the outcome. So a receiver that is added later gets no
+  // messages about old rollouts.
   const initialMarks = Object.fromEntries(receivers.map((name) => [name, DUE]));
   const messages =
     receivers.length === 0 ? {} : { messages: { ...initialMarks, ...status?.messages } };
@@ -200,7 +206,10 @@ function countPods(
   };
 }
 
-/** The pods that have the candidate, in the reconcile in which its rollout ends or begins to roll back. Null in other reconciles. */
+/**
+ * The pods that have the candidate, in the reconcile in which its rollout ends or begins to roll
+ * back. Null in other reconciles.
+ */
 export function findPodsOnCandidate(
   before: Progress | null,
   after: Progress,
@@ -225,7 +234,10 @@ export function findPodsOnCandidate(
   return { rollout: before.rollout, pods };
 }
 
-/** If a rollout keeps the revision, all pods run it. Only the pods that were made since its start belong to it. */
+/**
+ * If a rollout keeps the revision, all pods run it. Only the pods that were made since its start
+ * belong to it.
+ */
 function replacedPods(
   targetPods: readonly TargetPod[],
   progress: Progress | null,

@@ -1,4 +1,7 @@
-/** Builds the messages about a rollout from its Reload object, and formats them for receivers such as Slack. */
+/**
+ * Builds the messages about a rollout from its Reload object, and formats them for receivers such
+ * as Slack.
+ */
 
 import { z } from 'zod';
 import type { Reload } from '../../../crds/reload.ts';
@@ -15,7 +18,10 @@ import { Problem } from '../../../lib/text/problem.ts';
 export type MessageKind = (typeof MESSAGE_KINDS)[number];
 const MESSAGE_KINDS = ['Started', 'AwaitingApproval', ...Outcome.options] as const;
 
-/** A message to a receiver. It is derived only from stored objects, so a repeated message has the same content and id. */
+/**
+ * A message to a receiver. It is derived only from stored objects, so a repeated message has the
+ * same content and id.
+ */
 export type Message = Readonly<z.output<typeof Message>>;
 const Message = z.object({
   /** Receivers use the id to drop duplicates. */
@@ -43,8 +49,8 @@ const Message = z.object({
 });
 
 /**
- * The last message of a rollout that a receiver accepted: `Due` (none yet), `Started`, `Wave2` (awaits approval) or `Ended`.
- * It is stored on the Reload.
+ * The last message of a rollout that a receiver accepted: `Due` (none yet), `Started`, `Wave2`
+ * (awaits approval) or `Ended`. It is stored on the Reload.
  */
 export type Mark = string;
 export const DUE: Mark = 'Due';
@@ -54,7 +60,8 @@ type ReceiverFilter = { readonly name: string; readonly only?: readonly MessageK
 
 /**
  * The messages of a rollout that the receiver has not accepted yet, in order.
- * A rollout that ended before the receiver was configured has no mark, and no messages. A wave that was approved meanwhile has no message.
+ * A rollout that ended before the receiver was configured has no mark, and no messages. A wave that
+ * was approved meanwhile has no message.
  */
 export function dueMessages(
   reload: Reload,
@@ -155,7 +162,10 @@ function messageOf(
 
 type Body = { readonly type: string; readonly body: string };
 
-/** The body for each kind of receiver. A new kind needs a line here, and a paragraph in docs/operations/messages.md. */
+/**
+ * The body for each kind of receiver. A new kind needs a line here, and a paragraph in
+ * docs/operations/messages.md.
+ */
 export const FORMATS = {
   CloudEvents: cloudEvent,
   Slack: slack,
@@ -210,7 +220,9 @@ function teams({ text }: Message): Body {
   });
 }
 
-/** Replaces `{{policy}}` with that field, escaped for a JSON string. A missing field becomes empty. */
+/**
+ * Replaces `{{policy}}` with that field, escaped for a JSON string. A missing field becomes empty.
+ */
 function fillTemplate(message: Message, template: string): Body {
   if (template === '') return json(message);
   const fields: Readonly<Record<string, string | number | undefined>> = message;
@@ -247,7 +259,10 @@ const Messages = z.strictObject({
 });
 export type Receiver = Messages['receivers'][number];
 
-/** Whether the receiver gets messages about rollouts in that namespace. `team-a-*` stands for all names that begin with `team-a-`. */
+/**
+ * Whether the receiver gets messages about rollouts in that namespace. `team-a-*` stands for all
+ * names that begin with `team-a-`.
+ */
 export function follows({ namespaces }: Pick<Receiver, 'namespaces'>, namespace: string): boolean {
   return (
     namespaces?.some((it) =>

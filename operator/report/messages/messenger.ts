@@ -1,6 +1,7 @@
 /**
- * Tells receivers, such as a Slack channel, about rollouts. Each rollout has a Reload object. Its status has a "mark" for each receiver:
- * the last message that the receiver accepted. All later messages are due.
+ * Tells receivers, such as a Slack channel, about rollouts. Each rollout has a Reload object. Its
+ * status has a "mark" for each receiver: the last message that the receiver accepted. All later
+ * messages are due.
  */
 
 import type { Reload } from '../../../crds/reload.ts';
@@ -27,7 +28,10 @@ import {
 
 /** Changes within this time share one delivery. */
 const DEBOUNCE_MS = 500;
-/** The pause between two deliveries to a receiver. Each delivery scans the Reloads of all namespaces. */
+/**
+ * The pause between two deliveries to a receiver. Each delivery scans the Reloads of all
+ * namespaces.
+ */
 const PAUSE_MS = 1_000;
 const MAX_RETRY_MS = 3_600_000;
 
@@ -98,7 +102,10 @@ export type MessengerContext = Pick<ReportContext, 'reloads' | 'policies' | 'now
   readonly onAnswer: (receiver: string, result: Delivery['kind']) => void;
 };
 
-/** The result of sending one message. `refused` applies to this message only. `away` means that the receiver takes no messages now. */
+/**
+ * The result of sending one message. `refused` applies to this message only. `away` means that the
+ * receiver takes no messages now.
+ */
 type Delivery =
   | { readonly kind: 'accepted' }
   | { readonly kind: 'refused'; readonly reason: string }
@@ -121,9 +128,10 @@ function retryMs(times: number): number {
 }
 
 /**
- * Sends a receiver all messages that it has not accepted yet, the oldest rollout first. Returns null unless the receiver is away.
- * The mark on the Reload is written after the message is accepted. A crash between the two repeats the message, with the same id.
- * It updates `refusals`, which is keyed by the Reload's uid.
+ * Sends a receiver all messages that it has not accepted yet, the oldest rollout first. Returns
+ * null unless the receiver is away. The mark on the Reload is written after the message is
+ * accepted. A crash between the two repeats the message, with the same id. It updates `refusals`,
+ * which is keyed by the Reload's uid.
  */
 async function deliver(
   receiver: Receiver,
@@ -135,7 +143,8 @@ async function deliver(
   const due: Reload[] = [];
   const stillRefused = new Set<string>();
   for await (const reload of inBatches(context.reloads.list())) {
-    // A rollout is tried now unless the receiver refused its newest message, and the backoff still runs.
+    // A rollout is tried now unless the receiver refused its newest message, and the backoff still
+    // runs.
     const last = messagesOf(reload).at(-1);
     if (last === undefined) continue;
     const refusal = refusals.get(reload.metadata.uid);
@@ -150,7 +159,10 @@ async function deliver(
   }
   return null;
 
-  /** The message after a refused one is sent, too. If that is accepted, its mark covers the refused one: nobody needs "began" after "succeeded". */
+  /**
+   * The message after a refused one is sent, too. If that is accepted, its mark covers the refused
+   * one: nobody needs "began" after "succeeded".
+   */
   async function deliverRollout({
     namespace,
     name,
@@ -159,7 +171,8 @@ async function deliver(
     const times = (refusals.get(uid)?.times ?? 0) + 1;
     const refused = new Set<string>();
     for (;;) {
-      // The Reload is read again, because the watch may be late and its copy lacks some fields of a message.
+      // The Reload is read again, because the watch may be late and its copy lacks some fields of a
+      // message.
       const reload = await findByName<Reload>(kube, reloadsAt(namespace), name);
       const next = reload && messagesOf(reload).find(({ message }) => !refused.has(message.id));
       if (next === undefined || signal.aborted || !lead.isLeading()) return null;

@@ -79,10 +79,12 @@ function findingTimes({ waves, candidate, outcome }: Progress): Readonly<Record<
 }
 
 /**
- * The number of revisions that started pods run, and the time when the second of them first appeared.
- * Both come from the pods' reports, so the next leader gets the same values. Pods without a report are ignored.
+ * The number of revisions that started pods run, and the time when the second of them first
+ * appeared. Both come from the pods' reports, so the next leader gets the same values. Pods without
+ * a report are ignored.
  *
- * Example: all pods run r1 since 9:00, and a canary runs r2 since 10:00. The result is 2, since 10:00, until the last pod has r2.
+ * Example: all pods run r1 since 9:00, and a canary runs r2 since 10:00. The result is 2, since
+ * 10:00, until the last pod has r2.
  */
 export function skewOf(pods: readonly TargetPod[]): {
   readonly revisions: number;
@@ -131,7 +133,10 @@ const MAX_GATE_NAMES = 32;
 
 const RESULTS = ['stopped', 'passed', 'unknown'] as const;
 
-/** Classifies an edit that a policy with `mode: Observe` saw: a wave would have stopped it, its pods got Ready, or nobody can tell. */
+/**
+ * Classifies an edit that a policy with `mode: Observe` saw: a wave would have stopped it, its pods
+ * got Ready, or nobody can tell.
+ */
 function resultOf({
   wave,
   message,
@@ -152,13 +157,17 @@ export function policyMetrics(metered: Metered, now: () => number) {
       const labels = { namespace, policy };
       const before = snapshots.get(`${namespace}/${policy}`);
       if (before === undefined) beginAtZero(labels);
-      // A verdict counts each time it changes. Nothing is measured between two bakes, so the next bake counts again.
+      // A verdict counts each time it changes. Nothing is measured between two bakes, so the next
+      // bake counts again.
       for (const verdict of snapshot.gates)
         if (!before?.gates.some(({ gate, kind }) => gate === verdict.gate && kind === verdict.kind))
           countVerdict(labels, verdict);
       snapshots.set(`${namespace}/${policy}`, { ...snapshot, labels });
     },
-    /** Removes the series of a deleted policy. Otherwise they would pile up in a cluster that creates and deletes policies all day. */
+    /**
+     * Removes the series of a deleted policy. Otherwise they would pile up in a cluster that
+     * creates and deletes policies all day.
+     */
     gone: (namespace: string, policy: string) => {
       snapshots.delete(`${namespace}/${policy}`);
       remove({ namespace, policy });
@@ -168,7 +177,10 @@ export function policyMetrics(metered: Metered, now: () => number) {
   };
 }
 
-/** One series of a policy's gauge: its value, and its labels beside the policy's. A null value has no series. */
+/**
+ * One series of a policy's gauge: its value, and its labels beside the policy's. A null value has
+ * no series.
+ */
 type Sample = readonly [value: number | null, labels?: Readonly<Record<string, string>>];
 
 function policyGauges(
@@ -317,7 +329,10 @@ function policyCounters(metered: Metered) {
     readonly metric: Counter;
     readonly labels: Policy & Readonly<Record<string, string>>;
   };
-  /** By policy: its series, so that they can be removed without a search. The series that was counted longest ago is first. */
+  /**
+   * By policy: its series, so that they can be removed without a search. The series that was
+   * counted longest ago is first.
+   */
   const seriesByPolicy = new Map<string, Map<string, Series>>();
   const seriesOf = ({ namespace, policy }: Policy) =>
     seriesByPolicy.get(`${namespace}/${policy}`) ?? new Map<string, Series>();
@@ -332,7 +347,10 @@ function policyCounters(metered: Metered) {
   };
 
   return {
-    /** A pod's reload ended. `reason` is the proof, or `refused`; `tookMs` is null if the app was not told to reload. */
+    /**
+     * A pod's reload ended. `reason` is the proof, or `refused`; `tookMs` is null if the app was
+     * not told to reload.
+     */
     reloaded: (
       namespace: string,
       policy: string,
@@ -355,11 +373,16 @@ function policyCounters(metered: Metered) {
         action: verb,
         result: refused === null ? 'taken' : 'refused',
       }),
-    /** Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout. */
+    /**
+     * Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout.
+     */
     beginAtZero: (policy: Policy) => {
       for (const outcome of OutcomeField.options) count(rollouts, { ...policy, outcome }, 0);
     },
-    /** Counts a gate's verdict. Above MAX_GATE_NAMES, the series of the gate that was counted longest ago are removed. */
+    /**
+     * Counts a gate's verdict. Above MAX_GATE_NAMES, the series of the gate that was counted
+     * longest ago are removed.
+     */
     countVerdict: (policy: Policy, { gate, kind }: GateVerdict) => {
       count(verdicts, { ...policy, gate, verdict: kind });
       const series = seriesOf(policy);

@@ -14,7 +14,8 @@ const REVIEW_SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.
 
 /**
  * The operator's /metrics. Labels are bounded: they contain no pod and no free text.
- * A policy has about 20 series, and 45 after its first rollout. Only the leader has them. All other series are fewer than 150.
+ * A policy has about 20 series, and 45 after its first rollout. Only the leader has them. All other
+ * series are fewer than 150.
  */
 export function createMetrics(now: () => number = Date.now) {
   const metered = createRegistry();
@@ -200,7 +201,10 @@ function linkMetrics({ gauge, counter }: Metered): Counters {
   };
 }
 
-/** The validity of certificates. `serving` is this replica's, `ca` is the CA that signed it, and `webhook` is the webhook's. */
+/**
+ * The validity of certificates. `serving` is this replica's, `ca` is the CA that signed it, and
+ * `webhook` is the webhook's.
+ */
 function certificateMetrics({ gauge }: Metered) {
   const which =
     'serving, ca (which signed it), webhook (of each replica of the webhook). Each replica.';
@@ -221,7 +225,10 @@ function certificateMetrics({ gauge }: Metered) {
   };
 }
 
-/** This function is not in lib/pki, because the webhook would then load the library that signs certificates. */
+/**
+ * This function is not in lib/pki, because the webhook would then load the library that signs
+ * certificates.
+ */
 function findSigner(cert: string, bundle: string): string | undefined {
   const cas = bundle.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return cas.find((ca) => new X509Certificate(cert).verify(new X509Certificate(ca).publicKey));

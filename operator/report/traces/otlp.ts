@@ -1,4 +1,7 @@
-/** The adapter to OpenTelemetry's exporter. Import this file only with `import()`: most operators send no traces. */
+/**
+ * The adapter to OpenTelemetry's exporter. Import this file only with `import()`: most operators
+ * send no traces.
+ */
 
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import {
@@ -17,7 +20,10 @@ type SendFailure = { readonly message: string; readonly isRefused: boolean };
 /** Sends one batch. Resolves to null if the collector took it, and never rejects. */
 export type Send = (spans: readonly Span[]) => Promise<SendFailure | null>;
 
-/** The library reads headers and resource attributes from the `OTEL_*` variables of the process. It retries a batch for up to `timeoutMs`. */
+/**
+ * The library reads headers and resource attributes from the `OTEL_*` variables of the process. It
+ * retries a batch for up to `timeoutMs`.
+ */
 export function createSend(url: URL, timeoutMs: number): Send {
   const exporter = new OTLPTraceExporter({ url: url.href, timeoutMillis: timeoutMs });
   const resource = resourceFromAttributes({ 'service.name': 'fleet-reload' })
@@ -41,7 +47,10 @@ type ReadableSpan = Parameters<OTLPTraceExporter['export']>[0][number];
 /** Values of OpenTelemetry's enums SpanKind, SpanStatusCode and TraceFlags. */
 const [INTERNAL, UNSET, ERROR, SAMPLED] = [0, 0, 2, 1];
 
-/** No Tracer makes our spans: their ids and times come from the rollout, so that the next leader continues the same trace. */
+/**
+ * No Tracer makes our spans: their ids and times come from the rollout, so that the next leader
+ * continues the same trace.
+ */
 function toReadableSpan(
   { traceId, spanId, parentId, name, start, end, fields, error }: Span,
   resource: Resource,

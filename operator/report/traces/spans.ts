@@ -1,5 +1,6 @@
 /**
- * Builds the trace of a rollout. A span is created only when it ends, by comparing the progress before and after a reconcile.
+ * Builds the trace of a rollout. A span is created only when it ends, by comparing the progress
+ * before and after a reconcile.
  */
 
 import { hash } from 'node:crypto';
@@ -57,7 +58,10 @@ type SpanInput = {
   readonly change?: string | undefined;
 };
 
-/** A period in which a rollout has one reason, such as Baking. `wave` is the open wave from 1, or 0 before the first. */
+/**
+ * A period in which a rollout has one reason, such as Baking. `wave` is the open wave from 1, or 0
+ * before the first.
+ */
 export type Stage = {
   readonly rollout: number;
   readonly wave: number;
@@ -65,7 +69,10 @@ export type Stage = {
   readonly since: Millis;
 };
 
-/** The current stage: `before` itself if nothing changed, and null between rollouts. A new leader counts from its first reconcile. */
+/**
+ * The current stage: `before` itself if nothing changed, and null between rollouts. A new leader
+ * counts from its first reconcile.
+ */
 export function stageOf(
   { rollout, waves, candidate, reasons }: Progress,
   before: Stage | null,
@@ -77,7 +84,10 @@ export function stageOf(
   return isSame ? before : { rollout, wave, reason, since: now };
 }
 
-/** The spans that ended in this reconcile: a stage, a wave with its gates, the rollback, or the rollout. */
+/**
+ * The spans that ended in this reconcile: a stage, a wave with its gates, the rollback, or the
+ * rollout.
+ */
 export function rolloutSpans(input: SpanInput): readonly Span[] {
   const { policy, situation, after, stage } = input;
   const { progress: before, now } = situation;

@@ -119,7 +119,10 @@ function aSpan(name: string): Span {
   };
 }
 
-/** Starts a collector and the exporter. The collector answers with each of `statuses` once, and then with 200. */
+/**
+ * Starts a collector and the exporter. The collector answers with each of `statuses` once, and then
+ * with 200.
+ */
 async function start(t: TestContext, env: NodeJS.ProcessEnv = {}) {
   const requests: { readonly headers: IncomingHttpHeaders; readonly body: string }[] = [];
   const statuses: number[] = [];

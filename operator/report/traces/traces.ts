@@ -5,7 +5,10 @@ import { Problem } from '../../../lib/text/problem.ts';
 import type { Send } from './otlp.ts';
 import type { Span } from './spans.ts';
 
-/** The collector's URL, from OpenTelemetry's variables. Null if traces are off. A Problem says why the variables cannot be used. */
+/**
+ * The collector's URL, from OpenTelemetry's variables. Null if traces are off. A Problem says why
+ * the variables cannot be used.
+ */
 export function endpointIn(env: NodeJS.ProcessEnv): URL | Problem | null {
   const base = (env['OTEL_EXPORTER_OTLP_ENDPOINT'] ?? '').trim().replace(/\/$/, '');
   const text =
@@ -39,8 +42,9 @@ const MAX_BUFFERED_SPANS = 8_192;
 const BATCH_SIZE = 512;
 
 /**
- * Sends spans in batches, in the background. While the collector is away, the newest MAX_BUFFERED_SPANS spans are kept.
- * OpenTelemetry's BatchSpanProcessor is not used, because it drops every batch that fails.
+ * Sends spans in batches, in the background. While the collector is away, the newest
+ * MAX_BUFFERED_SPANS spans are kept. OpenTelemetry's BatchSpanProcessor is not used, because it
+ * drops every batch that fails.
  */
 export async function createTraces(
   url: URL,

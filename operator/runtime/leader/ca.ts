@@ -1,7 +1,8 @@
 /**
- * The operator's own certificate authority (CA). Sidecars verify the operator's certificate with the "bundle": the PEMs of all CAs that
- * are trusted now. The bundle has more than one CA during a rotation. Pods mount it from a ConfigMap in their namespace.
- * The leader also keeps the admission webhook's certificate in a Secret.
+ * The operator's own certificate authority (CA). Sidecars verify the operator's certificate with
+ * the "bundle": the PEMs of all CAs that are trusted now. The bundle has more than one CA during a
+ * rotation. Pods mount it from a ConfigMap in their namespace. The leader also keeps the admission
+ * webhook's certificate in a Secret.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -38,18 +39,25 @@ type CaOptions = Omit<RenewOptions, 'authority'> & {
   readonly caLifeMs?: number | undefined;
 };
 
-/** The CA and the serving certificate. Every replica has them. The leader rotates the CA, and copies it to the namespaces of policies. */
+/**
+ * The CA and the serving certificate. Every replica has them. The leader rotates the CA, and copies
+ * it to the namespaces of policies.
+ */
 export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOptions) {
   const { clock } = options;
   /** When this replica became the leader. Null while it does not lead. */
   let leaderSince: number | null = null;
-  /** The first read of the CA in this leadership. Another leader may have rotated the CA, and pods must not get the old bundle again. */
+  /**
+   * The first read of the CA in this leadership. Another leader may have rotated the CA, and pods
+   * must not get the old bundle again.
+   */
   let firstRead: Promise<void> | null = null;
   const renewal = await keepServing({
     ...options,
     authority: (bundleChangedAt) => {
-      // A new CA may sign only after pods have had its bundle for some time. Only the leader publishes the bundle, so that time counts
-      // from the later of the bundle's change and the start of this leadership. With null, the CA is not rotated.
+      // A new CA may sign only after pods have had its bundle for some time. Only the leader
+      // publishes the bundle, so that time counts from the later of the bundle's change and the
+      // start of this leadership. With null, the CA is not rotated.
       const publishedSince =
         leaderSince === null || bundleChangedAt === null
           ? null
@@ -58,7 +66,10 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
     },
   });
 
-  /** The signing CA and the bundle. The first call of a leadership reads them from the API server again. */
+  /**
+   * The signing CA and the bundle. The first call of a leadership reads them from the API server
+   * again.
+   */
   const trusted = async (): Promise<Trusted> => {
     const pending = (firstRead ??= renewal.refresh());
     try {
@@ -86,7 +97,10 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
       leaderSince = null;
     },
     trusted,
-    /** Writes the bundle to the namespace's ConfigMap. Returns null, or an error message. Throws if the API server does not answer. */
+    /**
+     * Writes the bundle to the namespace's ConfigMap. Returns null, or an error message. Throws if
+     * the API server does not answer.
+     */
     publish: async (policyNamespace: string, labels?: object): Promise<string | null> => {
       try {
         await trusted();
@@ -161,7 +175,9 @@ export type WebhookKeysOptions = {
 /** Call `sync` when the CA has changed: it checks the object in the cluster again. */
 export type Syncer = { readonly sync: () => void };
 
-/** The Secret is checked at this interval, because its certificate ages and somebody may delete it. */
+/**
+ * The Secret is checked at this interval, because its certificate ages and somebody may delete it.
+ */
 const SYNC_MS = 60_000;
 
 /**
@@ -205,7 +221,10 @@ export function keepWebhookKeys(options: WebhookKeysOptions): Syncer {
 
 type Expected = Trusted & { readonly token: string; readonly now: number };
 
-/** Whether the Secret has the current bundle and token, and a certificate from the current CA with a third of its life left. */
+/**
+ * Whether the Secret has the current bundle and token, and a certificate from the current CA with a
+ * third of its life left.
+ */
 function isCurrent(texts: SecretTexts, { authority, bundle, token, now }: Expected): boolean {
   const serving = servingIn(texts);
   if (serving === null || texts[CA] !== bundle || texts[TOKEN] !== token) return false;

@@ -21,7 +21,10 @@ type DeferralContext = ProtectionContext & {
   readonly cache: { readonly failingSince: ReadonlyMap<string, Millis> };
 };
 
-/** Returns a function that says how much longer a workload's pods may wait. That is 0 if no policy is going to protect them. */
+/**
+ * Returns a function that says how much longer a workload's pods may wait. That is 0 if no policy
+ * is going to protect them.
+ */
 export function createDeferral(
   generator: { readonly isFailingIn: (namespace: string) => boolean },
   context: DeferralContext,

@@ -1,7 +1,8 @@
 /**
  * Keeps a replica of a new install unready until the next pod would be protected. So
  * `helm install --wait`, Argo CD and `kubectl rollout status` all wait for that.
- * An install is new if its webhook has no paths or no keys yet. A restart or an upgrade never waits.
+ * An install is new if its webhook has no paths or no keys yet. A restart or an upgrade never
+ * waits.
  */
 
 import { type Kube, pathOf, SECRETS } from '../../../lib/kube/client.ts';
@@ -56,7 +57,10 @@ export async function startInstallCheck(options: InstallCheckOptions) {
   return () => (isWaiting ? WAITING : null);
 }
 
-/** Returns whether the install is new. Adds missing paths, which a leader of an older version would never do. */
+/**
+ * Returns whether the install is new. Adds missing paths, which a leader of an older version would
+ * never do.
+ */
 async function beginInstall({
   kube,
   namespace,

@@ -1,6 +1,7 @@
 /**
- * Connects the parts that every replica runs (watches, the sidecars' port) to the Leadership, which exists only while this replica leads.
- * It also labels the leader's pod, so that the Service routes sidecars to that pod.
+ * Connects the parts that every replica runs (watches, the sidecars' port) to the Leadership, which
+ * exists only while this replica leads. It also labels the leader's pod, so that the Service routes
+ * sidecars to that pod.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -45,7 +46,10 @@ const LABEL_RETRY_MS = 2_000;
 /** The interval for checking that the pod watch shows the label. */
 const LABEL_POLL_MS = 20;
 
-/** Forwards events to the current Leadership. While another replica leads, events are dropped: a new Leadership starts from the watches. */
+/**
+ * Forwards events to the current Leadership. While another replica leads, events are dropped: a new
+ * Leadership starts from the watches.
+ */
 export function createLead({ podName, publishCa, ...options }: LeadOptions) {
   const { kube, namespace: operatorNamespace, metrics, log } = options;
   let leadership: Leadership | null = null;
@@ -102,7 +106,10 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
       await endedLeadership?.end();
       metrics.forget();
     },
-    /** Removes the leader label. Call this after the Lease is released: other replicas check the Lease when our pod changes. */
+    /**
+     * Removes the leader label. Call this after the Lease is released: other replicas check the
+     * Lease when our pod changes.
+     */
     resign: async () => {
       if (podName === null || watches === null) return;
       await labelPod(kube, operatorNamespace, podName, null).catch((error: unknown) =>
@@ -120,7 +127,8 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
       try {
         const wasUnlabelled = !hasLeaderLabel(name);
         await takeLeaderLabel(kube, operatorNamespace, name);
-        // The pod watch surely includes our own pod only if it covers all namespaces. A label that was there before proves nothing.
+        // The pod watch surely includes our own pod only if it covers all namespaces. A label that
+        // was there before proves nothing.
         if (wasUnlabelled && options.rights.namespaces === null)
           await waitUntilWatchShowsLabel(ownLeadership, name);
         return;
@@ -134,7 +142,10 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
     }
   }
 
-  /** The pod watch delivers changes in order. So when it shows our label, it has delivered every change by the previous leader. */
+  /**
+   * The pod watch delivers changes in order. So when it shows our label, it has delivered every
+   * change by the previous leader.
+   */
   async function waitUntilWatchShowsLabel(ownLeadership: Leadership, name: string): Promise<void> {
     while (leadership === ownLeadership && !hasLeaderLabel(name)) await sleep(LABEL_POLL_MS);
     if (leadership === ownLeadership) ownLeadership.caughtUp();
@@ -148,7 +159,10 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
 /** The Service that sidecars dial selects the pod with this label. */
 const LEADER_LABEL = 'fleetreload.dev/leader';
 
-/** Puts the label on our own pod, and takes it off every other one: a leader that was killed could not do that itself. */
+/**
+ * Puts the label on our own pod, and takes it off every other one: a leader that was killed could
+ * not do that itself.
+ */
 async function takeLeaderLabel(
   kube: Pick<Kube, 'list' | 'patch'>,
   namespace: string,

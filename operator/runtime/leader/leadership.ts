@@ -1,4 +1,7 @@
-/** Creates and connects all that runs only in the leader: the queue of reconciles, its context, and the background workers. */
+/**
+ * Creates and connects all that runs only in the leader: the queue of reconciles, its context, and
+ * the background workers.
+ */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { createHttpClient, withProxy } from '../../../lib/http/http-client.ts';
@@ -32,10 +35,16 @@ import { createLeaderContext, type LeadershipOptions } from './leader-context.ts
 import { createChangedPods, createLoop } from './loop.ts';
 import { isRoutine } from './report-bursts.ts';
 
-/** Everything that one replica runs between taking the Lease and losing it. The next leader knows only what is stored in the cluster. */
+/**
+ * Everything that one replica runs between taking the Lease and losing it. The next leader knows
+ * only what is stored in the cluster.
+ */
 export type Leadership = ReturnType<typeof createLeadership>;
 
-/** The pause after pods were matched to policies again, for each policy of the namespace. An idle policy's reconcile takes about 1 ms. */
+/**
+ * The pause after pods were matched to policies again, for each policy of the namespace. An idle
+ * policy's reconcile takes about 1 ms.
+ */
 const REST_MS_PER_POLICY = 5;
 
 /** One check serves all policies that depend on their fleet, so that none of them has to poll. */
@@ -61,7 +70,10 @@ export function createLeadership(options: LeadershipOptions) {
   const podReported = createChangedPods((pod) =>
     watches.policiesOf(pod).forEach((key) => loop.enqueueAfterBurst(key)),
   );
-  /** The namespaces whose pods must be matched to policies again. Edits in a row share one run, because a run is expensive. */
+  /**
+   * The namespaces whose pods must be matched to policies again. Edits in a row share one run,
+   * because a run is expensive.
+   */
   const rematchQueue = createQueue({
     workers: 1,
     work: rematchPods,
@@ -80,7 +92,10 @@ export function createLeadership(options: LeadershipOptions) {
       messenger.schedule();
     },
     enqueueAll,
-    /** Matches pods to policies again, after a policy of the namespace was created or deleted, or its selector changed. */
+    /**
+     * Matches pods to policies again, after a policy of the namespace was created or deleted, or
+     * its selector changed.
+     */
     rematchPods: rematchQueue.add,
     /** Brings the generated policies of a namespace up to date. */
     generatePolicies: policyGenerator.add,
@@ -105,7 +120,10 @@ export function createLeadership(options: LeadershipOptions) {
       markCaughtUp();
       enqueueAll(null);
     },
-    /** The state of a sidecar has changed. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
+    /**
+     * The state of a sidecar has changed. `address` is the pod's uid, followed by `/container` if
+     * the pod has several sidecars.
+     */
     linkChanged: (address: string) => {
       const pod = watches.podAt(address);
       if (pod === undefined) return;
@@ -140,14 +158,20 @@ export function createLeadership(options: LeadershipOptions) {
     options.revisions.forgetStable(key);
   }
 
-  /** Queues a reconcile of all policies of a namespace. Null means all namespaces. Rollouts and edits do not wait for idle policies. */
+  /**
+   * Queues a reconcile of all policies of a namespace. Null means all namespaces. Rollouts and
+   * edits do not wait for idle policies.
+   */
   function enqueueAll(namespace: string | null): void {
     for (const entry of watches.policies.list(namespace ?? undefined))
       if (entry.kind === 'policy')
         (isIdle(entry.policy, watches) ? loop.enqueueInBackground : enqueue)(keyOf(entry.policy));
   }
 
-  /** Forgets sidecars that no policy claims any more, so that an old assignment does not reach them later. */
+  /**
+   * Forgets sidecars that no policy claims any more, so that an old assignment does not reach them
+   * later.
+   */
   async function rematchPods(namespace: string): Promise<void> {
     for await (const pod of inBatches(watches.pods.list(namespace))) {
       const claimed = new Set(

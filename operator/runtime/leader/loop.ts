@@ -1,4 +1,7 @@
-/** The leader's work queue. It runs the reconciles of policies, paces them, and retries those that fail. */
+/**
+ * The leader's work queue. It runs the reconciles of policies, paces them, and retries those that
+ * fail.
+ */
 
 import { setImmediate } from 'node:timers/promises';
 import { isKube, KubeError } from '../../../lib/kube/errors.ts';
@@ -12,14 +15,20 @@ import type { Context } from '../context.ts';
 import { reconcile } from '../reconcile.ts';
 import { createReportBursts } from './report-bursts.ts';
 
-/** The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long this replica has led. */
+/**
+ * The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long
+ * this replica has led.
+ */
 export function restMs(pods: number, leadershipMs: number): number {
   return pods * PAUSE_MS_PER_POD * (leadershipMs < RECONNECT_MS ? 2 : 1);
 }
 
 /** The number of concurrent reconciles. A reconcile mostly waits for the API server. */
 const WORKERS = 16;
-/** The limit for one namespace, so that endless edits there cannot occupy all workers or the API server. */
+/**
+ * The limit for one namespace, so that endless edits there cannot occupy all workers or the API
+ * server.
+ */
 const WORKERS_PER_NAMESPACE = 4;
 /**
  * A write conflict is logged as an error once the reconciles of its policy have failed this long.
@@ -27,9 +36,15 @@ const WORKERS_PER_NAMESPACE = 4;
 const CONFLICT_GRACE_MS = 30_000;
 /** Changes within this time share one reconcile. */
 const DEBOUNCE_MS = 20;
-/** A reconcile of 10,000 pods takes about 100 ms. Without a pause, their acks would cause one reconcile after another. */
+/**
+ * A reconcile of 10,000 pods takes about 100 ms. Without a pause, their acks would cause one
+ * reconcile after another.
+ */
 const PAUSE_MS_PER_POD = 0.1;
-/** A new leader pauses twice as long for this time. That leaves CPU for the TLS handshakes of sidecars that reconnect. */
+/**
+ * A new leader pauses twice as long for this time. That leaves CPU for the TLS handshakes of
+ * sidecars that reconnect.
+ */
 const RECONNECT_MS = 60_000;
 
 /**
@@ -60,7 +75,8 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
         metrics.reconciled('failed', performance.now() - startedAt);
         throw error;
       } finally {
-        // If the policy was deleted during the reconcile, the reconcile has stored things that nothing else would remove.
+        // If the policy was deleted during the reconcile, the reconcile has stored things that
+        // nothing else would remove.
         if (uid !== null && uid !== uidOf(key)) forgetPolicy(key, uid);
       }
     },
@@ -68,7 +84,8 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
     onError: (key, error, retryDelayMs) => {
       const [namespace, policy] = key.split('/');
       const fields = { namespace, policy, retryInMs: Math.round(retryDelayMs) };
-      // A conflict and a short outage of the API server are normal, so they are not logged as errors. A conflict that lasts is not normal.
+      // A conflict and a short outage of the API server are normal, so they are not logged as
+      // errors. A conflict that lasts is not normal.
       const isLasting =
         now() >= (cache.failingSince.get(uidOf(key) ?? '') ?? now()) + CONFLICT_GRACE_MS;
       if (isKube(error, 'Conflict') && !isLasting)
@@ -93,9 +110,9 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
 }
 
 /**
- * Collects pods whose sidecars reported a change, and calls `enqueuePolicies` for them a moment later.
- * Finding a pod's policies can take milliseconds, and thousands of sidecars may report at once.
- * So pods with the same labels share one call.
+ * Collects pods whose sidecars reported a change, and calls `enqueuePolicies` for them a moment
+ * later. Finding a pod's policies can take milliseconds, and thousands of sidecars may report at
+ * once. So pods with the same labels share one call.
  */
 export function createChangedPods(enqueuePolicies: (pod: Pod) => void): (pod: Pod) => void {
   const byNamespace = new Map<string, Map<Pod['labels'], Pod>>();

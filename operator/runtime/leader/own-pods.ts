@@ -6,12 +6,16 @@ import type { RawPod } from '../../../lib/kube/pods.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
 import type { Log } from '../../../lib/process/process.ts';
 
-/** When a container has ended, the kubelet copies this file into the pod's status: the termination message. */
+/**
+ * When a container has ended, the kubelet copies this file into the pod's status: the termination
+ * message.
+ */
 const TERMINATION_LOG = '/dev/termination-log';
 
 /**
- * Writes the process's identity to its termination message. When the process ends, the next leader need not wait for the Lease to expire.
- * Call this before the process can lead. A later process in the same pod has another identity.
+ * Writes the process's identity to its termination message. When the process ends, the next leader
+ * need not wait for the Lease to expire. Call this before the process can lead. A later process in
+ * the same pod has another identity.
  */
 export function writeTerminationMessage(identity: string, file: string = TERMINATION_LOG): void {
   try {
@@ -42,7 +46,10 @@ export function watchEndedProcesses({ namespace, ...options }: EndedProcessesOpt
     strip: endedIn,
   });
   return {
-    /** Whether the kubelet reports that the container of this process has ended. False for a pod that is cut off, frozen or deleted by force. */
+    /**
+     * Whether the kubelet reports that the container of this process has ended. False for a pod
+     * that is cut off, frozen or deleted by force.
+     */
     has: (identity: string) => pods.list().some((identities) => identities.includes(identity)),
   };
 }

@@ -20,7 +20,9 @@ export function isRoutine(report: Report | undefined): boolean {
   );
 }
 
-/** Returns the function to call for each routine report, with its policy's key and number of pods. */
+/**
+ * Returns the function to call for each routine report, with its policy's key and number of pods.
+ */
 export function createReportBursts(enqueue: (key: string) => void, clock: Pick<Clock, 'after'>) {
   /** By policy in a burst: whether a report has come during the present wait. */
   const hasNews = new Map<string, boolean>();

@@ -1,6 +1,7 @@
 /**
- * The watches analyse how pods use their config only in namespaces that need it. Elsewhere they skip
- * that work. The caches keep no specs, so skipped objects are listed again when a namespace opts in.
+ * The watches analyse how pods use their config only in namespaces that need it. Elsewhere they
+ * skip that work. The caches keep no specs, so skipped objects are listed again when a namespace
+ * opts in.
  */
 
 import { setImmediate } from 'node:timers/promises';

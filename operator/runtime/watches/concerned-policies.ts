@@ -1,4 +1,7 @@
-/** Finds the policies that a change in the cluster concerns, so that only those are reconciled. Results are keys: `namespace/name`. */
+/**
+ * Finds the policies that a change in the cluster concerns, so that only those are reconciled.
+ * Results are keys: `namespace/name`.
+ */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
@@ -15,7 +18,10 @@ import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 
 type PolicyKeys = readonly string[];
 
-/** Above this number of pairs of a policy and a pod, all policies of the namespace are reconciled. That costs less than the comparisons. */
+/**
+ * Above this number of pairs of a policy and a pod, all policies of the namespace are reconciled.
+ * That costs less than the comparisons.
+ */
 const MAX_PAIRS = 10_000;
 
 /** `policies` is a function, because the watch of policies starts last. */
@@ -52,7 +58,9 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       const hasNewStable = policy.status?.stableRevision !== before?.status?.stableRevision;
       return hasNewStable && change.kind !== 'added' ? matching(namespace, hasRefusedEdit) : [];
     },
-    /** Policies that may be waiting for the changed policy's result with an edit of a shared source. */
+    /**
+     * Policies that may be waiting for the changed policy's result with an edit of a shared source.
+     */
     awaitingTurn: (change: Change<PolicyEntry>): PolicyKeys => {
       if (change.kind === 'added') return [];
       const before = policyIn(change.kind === 'changed' ? change.before : change.object);
@@ -70,10 +78,14 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
         return matching(namespace, () => true);
       return new Set(distinctPods.flatMap(selecting));
     },
-    /** Policies that have the object as a source, or as a copy of a source. `key` is the object's `namespace/name`. */
+    /**
+     * Policies that have the object as a source, or as a copy of a source. `key` is the object's
+     * `namespace/name`.
+     */
     reading: (kind: Source['kind'], key: string): PolicyKeys => {
       const [namespace, objectName = ''] = key.split('/');
-      // A namespace has one CA ConfigMap, so a reconcile of any one policy with sidecars repairs it.
+      // A namespace has one CA ConfigMap, so a reconcile of any one policy with sidecars repairs
+      // it.
       if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP)
         return matching(namespace, (it) => !alwaysReplacesPods(it)).slice(0, 1);
       const usesObject = createUsageTest(kind, objectName);
@@ -82,7 +94,9 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
   };
 }
 
-/** Pods with the same owner and labels are selected by the same policies, so one of them is enough. */
+/**
+ * Pods with the same owner and labels are selected by the same policies, so one of them is enough.
+ */
 function onePerOwnerAndLabels(pods: readonly Pod[]): readonly Pod[] {
   const byOwner = Map.groupBy(pods, ({ owner }) => owner?.key);
   return [...byOwner.values()].flatMap((siblings) => {
@@ -105,7 +119,8 @@ function createUsageTest(
   const field = kind === 'Secret' ? 'secret' : 'configMap';
 
   return (policy) => {
-    // This runs for all policies of the namespace on each edit, so it builds no list for named sources.
+    // This runs for all policies of the namespace on each edit, so it builds no list for named
+    // sources.
     const named = policy.spec.sources;
     if (named.length > 0) return named.some((source) => matches(source[field]?.name));
 
@@ -121,7 +136,9 @@ function awaitsObject({ status }: ReloadPolicy, kind: Source['kind'], name: stri
   return deliveries.some((it) => it.reason === 'Missing' && it.kind === kind && it.name === name);
 }
 
-/** Whether the change may end the policy's turn: see plan/turns.ts. The start of a rollout does not. */
+/**
+ * Whether the change may end the policy's turn: see plan/turns.ts. The start of a rollout does not.
+ */
 function hasNewResult(before: ReloadPolicy, after: ReloadPolicy): boolean {
   const wasRolling = before.status?.candidateRevision !== undefined;
   const resultOf = (policy: ReloadPolicy) => {

@@ -1,4 +1,7 @@
-/** Finds workloads in the watches. Two kinds need more than their own object: a Rollout with `workloadRef`, and another owner of pods. */
+/**
+ * Finds workloads in the watches. Two kinds need more than their own object: a Rollout with
+ * `workloadRef`, and another owner of pods.
+ */
 
 import { isOtherOwner } from '../../../lib/kube/pod-owner.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';

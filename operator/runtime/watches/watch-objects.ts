@@ -1,6 +1,6 @@
 /**
- * Starts a watch for each kind. In each watch, `strip` says what is kept of an object, and `onChange`
- * says which policies a change of it concerns.
+ * Starts a watch for each kind. In each watch, `strip` says what is kept of an object, and
+ * `onChange` says which policies a change of it concerns.
  */
 
 import { hasLeft, isGenerated } from '../../../lib/inject/claim.ts';

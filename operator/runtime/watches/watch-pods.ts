@@ -120,7 +120,8 @@ export function watchLimits(tools: WatchTools, pods: WatchCache<Pod>, reloads: W
     ...inScopes({ apiVersion: 'v1', plural: 'limitranges' }),
     ifRefused: 'do without',
     strip: stripLimitRange,
-    // New sidecars must fit the LimitRanges of their namespace, so a change concerns all its policies.
+    // New sidecars must fit the LimitRanges of their namespace, so a change concerns all its
+    // policies.
     onChange: enqueueOnChange<LimitRange>(({ object }) =>
       concerned.matching(object.namespace, () => true),
     ),

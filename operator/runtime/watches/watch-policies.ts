@@ -75,7 +75,8 @@ export function watchPolicies(
       const entry = readPolicy(raw, before, policies.list, classes.get);
       const { namespace, name, uid } = raw.metadata;
       if (entry.kind === 'unreadable') {
-        // The API server validates each policy, so the CRD of another version must have accepted this one.
+        // The API server validates each policy, so the CRD of another version must have accepted
+        // this one.
         log.error(
           { namespace, policy: name, message: entry.message },
           'policy is not understood by this version, and left alone',
@@ -110,7 +111,10 @@ export function watchPolicies(
   return { classes, policies };
 }
 
-/** The parts of a policy that decide about generated policies. Most writes of the status change none of them. */
+/**
+ * The parts of a policy that decide about generated policies. Most writes of the status change none
+ * of them.
+ */
 function protectionInputOf(entry: PolicyEntry): string {
   if (entry.kind !== 'policy') return '';
   const { generation, ownerReferences } = entry.policy.metadata;

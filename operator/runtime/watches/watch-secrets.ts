@@ -30,7 +30,10 @@ export function createSecretWatches({
   ...base
 }: SecretWatchOptions) {
   const running = new Map<string, { readonly store: Store<string>; readonly stop: () => void }>();
-  /** The last complete list outlives a deleted RoleBinding. Otherwise the Secrets would look deleted. */
+  /**
+   * The last complete list outlives a deleted RoleBinding. Otherwise the Secrets would look
+   * deleted.
+   */
   const lastSynced = new Map<string, Store<string>>();
   const unknownSince = new Map<string, number>();
   const starts = new Set<Promise<unknown>>();

@@ -1,4 +1,6 @@
-/** Watches the versions of ConfigMaps and Secrets, and the RoleBindings that let us read Secrets. */
+/**
+ * Watches the versions of ConfigMaps and Secrets, and the RoleBindings that let us read Secrets.
+ */
 
 import type { Source } from '../../../crds/source.ts';
 import { namespaceOf } from '../../../lib/kube/cache.ts';
@@ -41,7 +43,10 @@ export function watchSources(tools: WatchTools, namespaces: WatchCache<WatchedNa
       return concerned.reading(kind, key);
     }),
   });
-  /** Watches the metadata of ConfigMaps or Secrets. A cluster has many, so only one string is kept for each. */
+  /**
+   * Watches the metadata of ConfigMaps or Secrets. A cluster has many, so only one string is kept
+   * for each.
+   */
   const watchVersions = (kind: Source['kind']): WatchCache<string> =>
     reflectors.watch<KubeObject, string>({
       ...inScopes(

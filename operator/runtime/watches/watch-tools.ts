@@ -31,14 +31,20 @@ export type Listener = {
   readonly podDetached: (key: string) => void;
   /** A freeze of that Namespace begins, ends, or has another reason. */
   readonly freezeChanged: (namespace: string) => void;
-  /** The namespace's label or one of our RoleBindings has changed, or its Secrets have become readable. */
+  /**
+   * The namespace's label or one of our RoleBindings has changed, or its Secrets have become
+   * readable.
+   */
   readonly rightsChanged: (namespace: string) => void;
 };
 
 export type WatchOptions = {
   readonly kube: Kube;
   readonly rights: Rights;
-  /** The operator's own namespace. It is always watched, because a freeze on it applies to the whole cluster. */
+  /**
+   * The operator's own namespace. It is always watched, because a freeze on it applies to the whole
+   * cluster.
+   */
   readonly namespace: string;
   readonly listener: Listener;
   readonly log: Log;
@@ -55,13 +61,18 @@ export function createWatchTools(options: WatchOptions, policies: () => WatchCac
   const concerned = createConcernedPolicies(policies);
   // `intern` saves memory: objects with equal values in the named fields share one copy of them.
   const intern = createInterner();
-  /** The options for one watch in each scope. A scope is a namespace, or null for the whole cluster. */
+  /**
+   * The options for one watch in each scope. A scope is a namespace, or null for the whole cluster.
+   */
   const inScopes = (resource: Resource, scopes = watchedNamespaces(rights)) => ({
     name: resource.plural,
     in: scopes,
     at: (scope: Scope) => ({ path: pathIn(resource, scope) }),
   });
-  /** An `onChange` that reconciles the policies that `find` returns. It skips a change that leaves the kept part as it was. */
+  /**
+   * An `onChange` that reconciles the policies that `find` returns. It skips a change that leaves
+   * the kept part as it was.
+   */
   const enqueueOnChange =
     <T>(find: (change: Change<T>) => Iterable<string>) =>
     (change: Change<T>) => {

@@ -1,4 +1,6 @@
-/** Starts the operator's watches, whose caches let a reconcile read the cluster without requests. */
+/**
+ * Starts the operator's watches, whose caches let a reconcile read the cluster without requests.
+ */
 
 import type { Source } from '../../../crds/source.ts';
 import { POLICIES } from '../../../lib/kube/client.ts';
@@ -15,10 +17,16 @@ import { watchObjects } from './watch-objects.ts';
 import { KEPT_PREFIX } from './watch-sources.ts';
 import type { WatchOptions } from './watch-tools.ts';
 
-/** The operator's local view of the cluster. A `WatchCache` is the cache of one watch, like an informer's store: reading it makes no request. */
+/**
+ * The operator's local view of the cluster. A `WatchCache` is the cache of one watch, like an
+ * informer's store: reading it makes no request.
+ */
 export type Watches = ReturnType<typeof createWatches>;
 
-/** Starts the watches that reconciles read. For ConfigMaps and Secrets only metadata is watched: their content is read by name. */
+/**
+ * Starts the watches that reconciles read. For ConfigMaps and Secrets only metadata is watched:
+ * their content is read by name.
+ */
 export function createWatches(options: WatchOptions) {
   const {
     stores,
@@ -41,7 +49,10 @@ export function createWatches(options: WatchOptions) {
   const templatesOf = (namespace?: string) => templates.flatMap((cache) => cache.list(namespace));
   const findVersion = (kind: Source['kind'], namespace: string, name: string) =>
     versions[kind].get(`${namespace}/${name}`);
-  /** Only the start waits for Secrets. A namespace that is labelled later must not make the replica unready. */
+  /**
+   * Only the start waits for Secrets. A namespace that is labelled later must not make the replica
+   * unready.
+   */
   let isStarting = true;
 
   return {
@@ -70,7 +81,10 @@ export function createWatches(options: WatchOptions) {
     shapeOf: (namespace: string, { kind, name }: WorkloadId) =>
       finder.get(namespace, kind, name)?.protectable.shape,
     podOf: (uid: string): Pod | undefined => podsByUid.get(uid),
-    /** The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
+    /**
+     * The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has
+     * several sidecars.
+     */
     podAt: (address: string): Pod | undefined => {
       const { podUid, container } = partsOf(address);
       const pod = podsByUid.get(podUid);
@@ -97,12 +111,18 @@ export function createWatches(options: WatchOptions) {
       );
       return hasNewReplicaSet ? workload : { ...workload, isChanging: true };
     },
-    /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
+    /**
+     * The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod
+     * templates.
+     */
     templatesOf,
     /** The object's resourceVersion, or null if it does not exist. */
     versionOf: (kind: Source['kind'], namespace: string, name: string): string | null =>
       findVersion(kind, namespace, name)?.replace(KEPT_PREFIX, '') ?? null,
-    /** Like `versionOf`, but null unless the object has COPY_LABEL, which is on every ConfigMap and Secret that the operator stores. */
+    /**
+     * Like `versionOf`, but null unless the object has COPY_LABEL, which is on every ConfigMap and
+     * Secret that the operator stores.
+     */
     versionOfCopy: (kind: Source['kind'], namespace: string, name: string): string | null => {
       const version = findVersion(kind, namespace, name);
       return version?.startsWith(KEPT_PREFIX) ? version.slice(KEPT_PREFIX.length) : null;

@@ -1,9 +1,11 @@
 /**
  * The webhook asks the leader four questions.
- * - A slot question: which revision does a new pod start with? A slot is the permission to start on the candidate.
+ * - A slot question: which revision does a new pod start with? A slot is the permission to start on
+ *   the candidate.
  * - A hold question: must a StatefulSet or DaemonSet keep a pod that it wants to delete?
  * - A defer question: how much longer may the pods of a new workload wait for its policy?
- * - Which policies or workloads is the leader failing to reconcile? Any answer also shows that there is a leader.
+ * - Which policies or workloads is the leader failing to reconcile? Any answer also shows that
+ *   there is a leader.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,16 +18,24 @@ import type { PinOptions } from '../../../lib/inject/pin.ts';
 /** The most ConfigMaps and Secrets in one question. A policy cannot have more sources. */
 export const MAX_REFERENCES = SOURCES_MAX;
 
-/** The webhook asks the leader which revision a new pod gets. Every field is bounded, so a huge pod still makes a small question. */
+/**
+ * The webhook asks the leader which revision a new pod gets. Every field is bounded, so a huge pod
+ * still makes a small question.
+ */
 export type SlotQuestion = z.output<typeof SlotQuestion>;
 export const SlotQuestion = z.strictObject({
   /** The policy's uid. */
   policy: z.string().max(64),
-  /** The slot that the pod already has. The API server calls us a second time if another webhook changed the pod. */
+  /**
+   * The slot that the pod already has. The API server calls us a second time if another webhook
+   * changed the pod.
+   */
   slot: z.uuid().nullable(),
   /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
   template: z.string().max(253).nullable(),
-  /** The uid of the pod's controller. A new workload may use the template names of a deleted one. */
+  /**
+   * The uid of the pod's controller. A new workload may use the template names of a deleted one.
+   */
   controller: z.string().max(253).optional(),
   /** The pod's references, such as `ConfigMap/web`. */
   refersTo: z.array(z.string().max(264)).max(MAX_REFERENCES),
@@ -41,8 +51,8 @@ export const SlotQuestion = z.strictObject({
 export const ANSWER_MS = 250;
 
 /**
- * The revision that the pod starts with. The slot id stands for the pod until a reconcile has seen it.
- * Null if the policy has no stable revision yet.
+ * The revision that the pod starts with. The slot id stands for the pod until a reconcile has seen
+ * it. Null if the policy has no stable revision yet.
  */
 export type SlotAnswer = Omit<PinOptions, 'sidecar'> | null;
 
@@ -103,7 +113,9 @@ export const HOLD_PATH = '/hold';
 export const DEFER_PATH = '/defer';
 export const FAILING_PATH = '/failing';
 
-/** The leader is up, but gives no decision: the policy is failing, or its namespace asks too often. */
+/**
+ * The leader is up, but gives no decision: the policy is failing, or its namespace asks too often.
+ */
 export const UNDECIDED_STATUSES = [409, 429];
 
 export type LeaderClientOptions = {
@@ -111,14 +123,18 @@ export type LeaderClientOptions = {
   readonly origin: string;
   /** The DNS name in the leader's certificate. */
   readonly servername: string;
-  /** The CA of the leader's certificate in PEM, and the webhook's bearer token. Null until their Secret is read. */
+  /**
+   * The CA of the leader's certificate in PEM, and the webhook's bearer token. Null until their
+   * Secret is read.
+   */
   readonly access: () => { readonly ca: string; readonly token: string } | null;
   readonly timeoutMs: number;
 };
 
 /**
  * Resolves to `away` if the leader does not answer in time or gives no decision. It never rejects.
- * With `isForRollout`, the call retries during a leader change: a pod that starts on stable in a rollout must be replaced again.
+ * With `isForRollout`, the call retries during a leader change: a pod that starts on stable in a
+ * rollout must be replaced again.
  */
 export type AskSlot = (
   question: SlotQuestion,
@@ -128,15 +144,22 @@ export type AskDefer = (question: DeferQuestion) => Promise<number | 'away'>;
 export type AskFailing = () => Promise<ReadonlySet<string> | 'away'>;
 export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
 
-/** The most questions in flight. A question about a new template keeps its connection until the leader's next reconcile. */
+/**
+ * The most questions in flight. A question about a new template keeps its connection until the
+ * leader's next reconcile.
+ */
 const MAX_CONNECTIONS = 64;
 
 /**
- * A slot question gets 3.5 times the base timeout, because the leader may need 3 s to reconcile a new template.
- * Without that answer, a release may reach all pods or start with old config. The question's `waitMs` shortens both.
+ * A slot question gets 3.5 times the base timeout, because the leader may need 3 s to reconcile a
+ * new template. Without that answer, a release may reach all pods or start with old config. The
+ * question's `waitMs` shortens both.
  */
 const SLOT_TIMEOUT_FACTOR = 3.5;
-/** A hold question may wait 2.5 s for the leader's decision. The API server waits 4 s for such a review. */
+/**
+ * A hold question may wait 2.5 s for the leader's decision. The API server waits 4 s for such a
+ * review.
+ */
 const HOLD_TIMEOUT_FACTOR = 3;
 /** The pause between two tries while no replica leads. */
 const RETRY_MS = 100;
@@ -156,7 +179,10 @@ type CallTiming = {
 
 type Pool = { readonly ca: string; readonly agent: Agent };
 
-/** The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which workloads are held. */
+/**
+ * The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which
+ * workloads are held.
+ */
 export function createLeaderClient(options: LeaderClientOptions) {
   const askLeader = connectToLeader(options);
   // A flood of reviews must not make the leader look absent. So this question has its own
@@ -204,7 +230,8 @@ function connectToLeader({ origin, servername, access, timeoutMs }: LeaderClient
     const waitsForLeader =
       mayWait &&
       (unreachableSince === null || performance.now() < unreachableSince + MAX_LEADER_CHANGE_MS);
-    // While the leader is known to be unreachable, a call that does not wait for a new leader gets only the base timeout.
+    // While the leader is known to be unreachable, a call that does not wait for a new leader gets
+    // only the base timeout.
     const factor = waitsForLeader || unreachableSince === null ? timeoutFactor : 1;
     const signal = AbortSignal.timeout(Math.min(maxMs, timeoutMs * factor));
     // The first try may reach a replica that no longer leads.
@@ -220,7 +247,8 @@ function connectToLeader({ origin, servername, access, timeoutMs }: LeaderClient
         unreachableSince = null;
         return answer === 'undecided' ? 'away' : answer;
       }
-      // Open connections stay with the old leader's pod. The Service routes new connections to the current leader.
+      // Open connections stay with the old leader's pod. The Service routes new connections to the
+      // current leader.
       closePool(usedPool);
       if (waitsForLeader && !signal.aborted) await sleep(RETRY_MS);
     }

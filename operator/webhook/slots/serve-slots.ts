@@ -46,7 +46,10 @@ type SlotPortOptions = {
   readonly timeoutMs?: number;
 };
 
-/** These limits apply to a connection until its first answer. The webhook's replicas then keep their connections open. */
+/**
+ * These limits apply to a connection until its first answer. The webhook's replicas then keep their
+ * connections open.
+ */
 const LIMITS: Limits = {
   perSecond: 100,
   burst: 200,
@@ -57,9 +60,15 @@ const LIMITS: Limits = {
   timeoutMs: 2_000,
   slowAfterMs: 500,
 };
-/** The rate of questions for each namespace. A controller creates about 20 pods a second, so only a flood reaches this limit. */
+/**
+ * The rate of questions for each namespace. A controller creates about 20 pods a second, so only a
+ * flood reaches this limit.
+ */
 const QUESTION_RATE = { perSecond: 200, burst: 2_000 };
-/** The most questions of one namespace that may wait for a reconcile. Each one blocks one of the webhook's 64 connections. */
+/**
+ * The most questions of one namespace that may wait for a reconcile. Each one blocks one of the
+ * webhook's 64 connections.
+ */
 const MAX_WAITING = { perNamespace: 32, total: Infinity };
 /** The namespace of a policy is cached, because a lookup searches all policies. */
 const NAMESPACE_CACHE = { max: 10_000, ttlMs: 60_000 };
@@ -117,7 +126,10 @@ export async function serveSlots(options: SlotPortOptions) {
     },
   };
 
-  /** Sends the reply. The connection stays open without a decision too, because questions of other namespaces share it. */
+  /**
+   * Sends the reply. The connection stays open without a decision too, because questions of other
+   * namespaces share it.
+   */
   function respond(
     { socket }: IncomingMessage,
     response: ServerResponse,
@@ -183,7 +195,10 @@ function createAnswerer({ slots, namespaceOf, deferMs, clock }: SlotPortOptions)
     return namespace ?? '';
   }
 
-  /** Answers within the rate limit of the policy's namespace. If too many of its questions wait, `decide` must answer at once. */
+  /**
+   * Answers within the rate limit of the policy's namespace. If too many of its questions wait,
+   * `decide` must answer at once.
+   */
   async function withinLimits(
     { policy, isHurried = false }: Omit<HoldQuestion, 'pod'>,
     decide: (isHurried: boolean) => Promise<unknown>,

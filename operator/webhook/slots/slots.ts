@@ -1,10 +1,12 @@
 /**
- * Decides which revision a new pod starts with: stable, or the candidate that is rolling out. A slot is the permission for one new pod to
- * start on the candidate. Each reconcile says how many slots are free (the offer), and the webhook takes one for each pod.
+ * Decides which revision a new pod starts with: stable, or the candidate that is rolling out. A
+ * slot is the permission for one new pod to start on the candidate. Each reconcile says how many
+ * slots are free (the offer), and the webhook takes one for each pod.
  *
  * This is the leader's memory between reconciles. Two sides use it:
  * - A reconcile writes its decisions with `offer` and `hold`.
- * - The webhook asks with `take` (which revision does this new pod get?) and `keeps` (must this delete be refused?).
+ * - The webhook asks with `take` (which revision does this new pod get?) and `keeps` (must this
+ *   delete be refused?).
  * If the last reconcile did not know the pod, the question waits briefly for the next one.
  */
 
@@ -38,17 +40,29 @@ export type Offer = {
   readonly refusingAt?: number;
   /** The slots of pods that the reconcile has seen. `freeSlots` already accounts for them. */
   readonly seen: ReadonlySet<string>;
-  /** The revision that pods of each ReplicaSet or ControllerRevision start with. `waves` means that it depends on `freeSlots`. */
+  /**
+   * The revision that pods of each ReplicaSet or ControllerRevision start with. `waves` means that
+   * it depends on `freeSlots`.
+   */
   readonly templates: ReadonlyMap<string, 'candidate' | 'stable' | 'waves'>;
-  /** The uids of the pod controllers that the reconcile has judged. Other pods wait for the next one. */
+  /**
+   * The uids of the pod controllers that the reconcile has judged. Other pods wait for the next
+   * one.
+   */
   readonly controllers?: ReadonlySet<string> | undefined;
-  /** The ConfigMaps and Secrets that the reconcile has examined as possible sources. Null if the policy names its sources. */
+  /**
+   * The ConfigMaps and Secrets that the reconcile has examined as possible sources. Null if the
+   * policy names its sources.
+   */
   readonly known: ReadonlySet<string> | null;
 };
 
 type OfferedRevision = { readonly revision: string; readonly sources: readonly SourceRef[] };
 
-/** The leader gives each new pod a slot. So a hundred pods that are created at once cannot get the candidate beyond the wave's size. */
+/**
+ * The leader gives each new pod a slot. So a hundred pods that are created at once cannot get the
+ * candidate beyond the wave's size.
+ */
 export type Slots = ReturnType<typeof createSlots>;
 
 type SlotRequest = Partial<Omit<SlotQuestion, 'policy'>> & {
@@ -75,21 +89,31 @@ class PolicySlots {
   refused = new Set<string>();
   /** Slots of the open wave whose pods no reconcile has seen yet. */
   readonly taken = new Map<string, TakenSlot>();
-  /** The ConfigMaps and Secrets of pods that are being created, until a reconcile has examined them. */
+  /**
+   * The ConfigMaps and Secrets of pods that are being created, until a reconcile has examined them.
+   */
   readonly expected = new Set<string>();
   /** Callbacks of requests that wait for the next reconcile. */
   readonly waiters = new Set<() => void>();
 }
 
-/** A slot is free again if its pod does not appear in this time. For example, a quota can refuse the pod after the webhook. */
+/**
+ * A slot is free again if its pod does not appear in this time. For example, a quota can refuse the
+ * pod after the webhook.
+ */
 const SLOT_EXPIRY_MS = 60_000;
 /** The same, while pods are being refused. A pod that was created is in our cache by then. */
 const REFUSED_SLOT_EXPIRY_MS = 1_000;
-/** How long a pod waits for a stable revision that its policy did not have in the last reconcile. */
+/**
+ * How long a pod waits for a stable revision that its policy did not have in the last reconcile.
+ */
 const FIRST_STABLE_MS = 800;
 /** How long a pod waits for a reconcile that has seen its new policy, template or sources. */
 const NEW_TEMPLATE_MS = 3_000;
-/** A controller can act on a change before our watches have it. They almost always have it after this time. */
+/**
+ * A controller can act on a change before our watches have it. They almost always have it after
+ * this time.
+ */
 const WATCH_LAG_MS = 250;
 /** How long a question about a delete waits for the reconcile's decision. */
 const DECISION_MS = 2_250;
@@ -123,7 +147,9 @@ export function createSlots({
     stateByPolicy.set(uid, state);
     return state;
   };
-  /** The last reconcile failed before it had acted, so the offer and the deletions may be outdated. */
+  /**
+   * The last reconcile failed before it had acted, so the offer and the deletions may be outdated.
+   */
   const hasFailed = (uid: string) => failingSince.has(uid) && unfinishedSince.has(uid);
   const isOutage = (since?: number | null) => now() >= (since ?? Infinity) + OUTAGE_AFTER_MS;
   const cannotDecide = (uid: string, { deleteAskedAt }: PolicySlots) =>
@@ -140,7 +166,10 @@ export function createSlots({
       for (const ref of examined) state.expected.delete(ref);
       for (const wake of state.waiters) wake();
     },
-    /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
+    /**
+     * Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is
+     * unknown or has no stable revision yet.
+     */
     take: async (uid: string, request: SlotRequest = {}): Promise<SlotAnswer> => {
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return null;
       const state = stateOf(uid);
@@ -159,7 +188,10 @@ export function createSlots({
       state.deleteAskedAt = null;
       for (const wake of state.waiters) wake();
     },
-    /** Whether the pod's controller must keep it. It waits up to 2.5 s for a decision, because a controller backs off for minutes after refusals. */
+    /**
+     * Whether the pod's controller must keep it. It waits up to 2.5 s for a decision, because a
+     * controller backs off for minutes after refusals.
+     */
     keeps: async (
       uid: string,
       pod: string,
@@ -179,13 +211,17 @@ export function createSlots({
         );
       }
       if (cannotDecide(uid, state)) return 'undecided';
-      // While the reconcile is late or being retried, the delete is refused, and the controller tries again.
+      // While the reconcile is late or being retried, the delete is refused, and the controller
+      // tries again.
       const awaitsReconcile = deletion() !== 'allowed' && state.deleteAskedAt !== null;
       const isKept = awaitsReconcile || deletion() === 'refused' || deletion() === 'deciding';
       if (isKept && state.refused.size < MAX_REFUSED) state.refused.add(pod);
       return isKept;
     },
-    /** By policy uid: the pods whose delete was refused just before an outage. Each is returned once. */
+    /**
+     * By policy uid: the pods whose delete was refused just before an outage. Each is returned
+     * once.
+     */
     takeStalled: (): ReadonlyMap<string, ReadonlySet<string>> => {
       const stalled = new Map<string, ReadonlySet<string>>();
       for (const [uid, state] of stateByPolicy) {
@@ -196,17 +232,26 @@ export function createSlots({
       }
       return stalled;
     },
-    /** Reconciles are failing, and none has seen the pod's template. That template may need newer content than the offer has. */
+    /**
+     * Reconciles are failing, and none has seen the pod's template. That template may need newer
+     * content than the offer has.
+     */
     isUndecided: (uid: string, request: SlotRequest): boolean =>
       hasFailed(uid) && !knowsPod(stateByPolicy.get(uid)?.offer ?? null, request),
-    /** The policies (by uid) and single Deployments whose plans have not been carried out for a while. */
+    /**
+     * The policies (by uid) and single Deployments whose plans have not been carried out for a
+     * while.
+     */
     listFailing: (): readonly string[] => [
       ...keysInOutage(unfinishedSince),
       ...[...unsizedSince].flatMap(([uid, workloads]) =>
         keysInOutage(workloads).map((workload) => failingKey(uid, workload)),
       ),
     ],
-    /** The references of pods that are being created. The next reconcile examines them as possible sources. */
+    /**
+     * The references of pods that are being created. The next reconcile examines them as possible
+     * sources.
+     */
     expected: (uid: string): ReadonlySet<string> => stateByPolicy.get(uid)?.expected ?? new Set(),
     /** The sources of the revisions that new pods may get. */
     offeredSources: (uid: string): readonly SourceRef[] => {
@@ -273,7 +318,10 @@ export function createSlots({
   }
 }
 
-/** The API server may ask twice about one pod, and gets the same answer. Null if the pod is a new one. */
+/**
+ * The API server may ask twice about one pod, and gets the same answer. Null if the pod is a new
+ * one.
+ */
 function repeatGrant({ taken }: PolicySlots, request: SlotRequest): Grant | null {
   const slot = request.slot ?? '';
   const earlier = taken.get(slot);

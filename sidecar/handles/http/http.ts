@@ -49,7 +49,10 @@ export const http = handleRunner({
   },
 });
 
-/** Returns the request's body, which is the value of this key in the new revision. Returns a failure if the key cannot be read. */
+/**
+ * Returns the request's body, which is the value of this key in the new revision. Returns a failure
+ * if the key cannot be read.
+ */
 function readBody(key: string | undefined, context: HandleContext) {
   try {
     return key === undefined ? '' : readKeyText(key, context, 'handle.http.body');

@@ -1,4 +1,7 @@
-/** Downloads the files of an ML model over HTTPS, into a volume that the model server reads. Each file is checked against its sha256. */
+/**
+ * Downloads the files of an ML model over HTTPS, into a volume that the model server reads. Each
+ * file is checked against its sha256.
+ */
 
 import { createHash, type Hash } from 'node:crypto';
 import fs from 'node:fs';
@@ -65,8 +68,8 @@ type FetchContext = Pick<HandleContext, 'models' | 'logins' | 'signal'> & {
 };
 
 /**
- * The sidecar's folder in the volume. It has partial downloads, and each complete file under its sha256.
- * The folder of a version has hard links to these files, so versions share equal files.
+ * The sidecar's folder in the volume. It has partial downloads, and each complete file under its
+ * sha256. The folder of a version has hard links to these files, so versions share equal files.
  */
 const STORE = '.fleet-reload';
 const MAX_REDIRECTS = 5;
@@ -83,8 +86,9 @@ const ABANDONED_AFTER_MS = 60 * 60_000;
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
 
 /**
- * Downloads the files of a version into the volume, and returns their size in bytes. Earlier downloads are reused or resumed.
- * Nothing is written outside the volume, even if the app has created symlinks in it.
+ * Downloads the files of a version into the volume, and returns their size in bytes. Earlier
+ * downloads are reused or resumed. Nothing is written outside the volume, even if the app has
+ * created symlinks in it.
  */
 export async function fetchModel(
   model: Model,
@@ -109,7 +113,10 @@ export async function fetchModel(
   return maxBytes - bytesLeft;
 }
 
-/** Deletes the downloaded versions that are not in `keep`, and abandoned downloads. Folders that the sidecar did not create stay. */
+/**
+ * Deletes the downloaded versions that are not in `keep`, and abandoned downloads. Folders that the
+ * sidecar did not create stay.
+ */
 export function deleteUnusedModels(
   name: string,
   keep: readonly string[],
@@ -152,7 +159,10 @@ function link(root: Folder, store: Folder, path: string, sha256: string): void {
   });
 }
 
-/** Only a complete file gets its sha256 as its name. After a broken connection, the download resumes at the last byte. */
+/**
+ * Only a complete file gets its sha256 as its name. After a broken connection, the download resumes
+ * at the last byte.
+ */
 async function download(
   file: ModelFile,
   store: Folder,
@@ -188,7 +198,10 @@ async function download(
   return partial.bytes;
 }
 
-/** A partial file and its digest so far. `hasProgressed`: the last try received bytes. `message`: the error of the last try. */
+/**
+ * A partial file and its digest so far. `hasProgressed`: the last try received bytes. `message`:
+ * the error of the last try.
+ */
 type Download = {
   readonly fd: number;
   hash: Hash;
@@ -222,7 +235,10 @@ function restartDownload(partial: Download): void {
   partial.bytes = 0;
 }
 
-/** Returns true if the file is complete, and false if the connection failed. Throws PermanentError if a retry cannot help. */
+/**
+ * Returns true if the file is complete, and false if the connection failed. Throws PermanentError
+ * if a retry cannot help.
+ */
 async function receive(
   file: ModelFile,
   partial: Download,
@@ -291,7 +307,10 @@ function diskOperation<T>(volume: string, work: () => T): T {
   }
 }
 
-/** Follows redirects only to HTTPS, and only to the policy's hosts. Only the first host gets the login. */
+/**
+ * Follows redirects only to HTTPS, and only to the policy's hosts. Only the first host gets the
+ * login.
+ */
 async function requestFile(
   firstUrl: URL,
   offset: number,

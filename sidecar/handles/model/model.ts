@@ -1,7 +1,7 @@
 /**
  * Reloads an ML model server. A file of the revision names the model's version.
- * `precheck` loads and tests that version, and `fire` sends the clients to it. `keep` runs every few seconds between reloads.
- * The steps are: download, load, warm up, compare, swap and unload.
+ * `precheck` loads and tests that version, and `fire` sends the clients to it. `keep` runs every
+ * few seconds between reloads. The steps are: download, load, warm up, compare, swap and unload.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -48,7 +48,10 @@ export const model = handleRunner({
   read: readModelHandle,
   name: () => 'the swap of its model',
   findFault: ({ port }, _containerId, { proc }) => checkPort(port, proc),
-  /** The new version is tested before any file changes. So clients do not notice a version that is refused here. */
+  /**
+   * The new version is tested before any file changes. So clients do not notice a version that is
+   * refused here.
+   */
   precheck: async (handle, _containerId, context) => {
     try {
       await loadAndTest(handle, context);
@@ -66,7 +69,10 @@ export const model = handleRunner({
       return failed(errorSummary(error), { appReached: true });
     }
   },
-  /** Loads the version again if the server has restarted. Otherwise it unloads the old versions, once `drainMs` has passed. */
+  /**
+   * Loads the version again if the server has restarted. Otherwise it unloads the old versions,
+   * once `drainMs` has passed.
+   */
   keep: async (handle, sinceMs, context) => {
     const run = createRun(handle, context);
     const state = await readServerState(run);
@@ -86,7 +92,8 @@ export const model = handleRunner({
 
 /**
  * Unloading a failed version has its own timeout, because the load may have used all the time.
- * It must be shorter than the operator's extra wait after `timeout`, or the refusal would arrive too late.
+ * It must be shorter than the operator's extra wait after `timeout`, or the refusal would arrive
+ * too late.
  */
 const UNLOAD_TIMEOUT_MS = 1_000;
 
@@ -118,7 +125,10 @@ async function loadAndTest(handle: ModelHandle, context: HandleContext): Promise
 
 type ModelHandle = ReturnType<typeof readModelHandle>;
 
-/** Parses `handle.model` of a frame. An optional field may be missing or null: `== null` covers both. */
+/**
+ * Parses `handle.model` of a frame. An optional field may be missing or null: `== null` covers
+ * both.
+ */
 function readModelHandle(fields: Fields) {
   return {
     server: oneOf(fields['server'], 'server', SERVER_NAMES),
@@ -278,7 +288,10 @@ async function runStep(run: Run, step: ModelStep): Promise<unknown> {
   }
 }
 
-/** Sends the same samples to both versions. A rollback skips the comparison, because that version has served before. */
+/**
+ * Sends the same samples to both versions. A rollback skips the comparison, because that version
+ * has served before.
+ */
 async function compareAnswers(
   { handle, context, server, connection }: Run,
   newId: string,

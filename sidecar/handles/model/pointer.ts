@@ -1,4 +1,7 @@
-/** Parses `model.json`, the file in the user's ConfigMap that says which version of an ML model the pods should serve. */
+/**
+ * Parses `model.json`, the file in the user's ConfigMap that says which version of an ML model the
+ * pods should serve.
+ */
 
 import { parseQuantity } from '../../../crds/quantity.ts';
 import { isObject, parseJson } from '../../../lib/text/json.ts';
@@ -24,10 +27,16 @@ export type ModelFile = {
 };
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,127}$/;
-/** A version begins with a digit and has no `-`. So `fraud-2` is a version of `fraud`, and `fraud-eu` is another model. */
+/**
+ * A version begins with a digit and has no `-`. So `fraud-2` is a version of `fraud`, and
+ * `fraud-eu` is another model.
+ */
 const VERSION = /^v?[0-9][\w.]{0,62}$/;
 
-/** The name of a version on the server, such as `fraud-2`. Each version is a separate model there, so two can be loaded at once. */
+/**
+ * The name of a version on the server, such as `fraud-2`. Each version is a separate model there,
+ * so two can be loaded at once.
+ */
 export function idOf({ name, version }: Pick<Model, 'name' | 'version'>): string {
   return `${name}-${version}`;
 }

@@ -15,7 +15,10 @@ import {
   readTitle,
 } from '../processes.ts';
 
-/** Reloads the app with a Unix signal. `precheck` finds the process before the files change, and `fire` sends the signal. */
+/**
+ * Reloads the app with a Unix signal. `precheck` finds the process before the files change, and
+ * `fire` sends the signal.
+ */
 export const signal = handleRunner({
   read: (fields): Signal => ({
     signal: oneOf(fields['signal'], 'signal', SIGNALS),
@@ -37,13 +40,18 @@ export const signal = handleRunner({
 
 export type Signal = {
   readonly signal: (typeof SIGNALS)[number];
-  /** The signal goes to the oldest process with this name (`comm`) whose parent has another name. */
+  /**
+   * The signal goes to the oldest process with this name (`comm`) whose parent has another name.
+   */
   readonly process: string;
   /** The container's name, for messages. */
   readonly container: string | null;
 };
 
-/** Finds the process that gets the signal, and its children. Without a container name, only the process name counts. */
+/**
+ * Finds the process that gets the signal, and its children. Without a container name, only the
+ * process name counts.
+ */
 export function findTarget(
   { process: wanted, container }: Signal,
   containerId: string | null,
@@ -69,7 +77,8 @@ export function findTarget(
   if (master === undefined) {
     if (matching.some(({ pid }) => pid === 1))
       return failed(`${name} is process 1${where}, which is never signalled: ${SHARE_ADVICE}`);
-    // If the sidecar is process 1, the pod does not share its processes. Otherwise the app is not running.
+    // If the sidecar is process 1, the pod does not share its processes. Otherwise the app is not
+    // running.
     return failed(
       `no process named ${name} runs${where}${ownPid === 1 ? `: ${SHARE_ADVICE}` : ''}`,
       { absent: ownPid !== 1 },

@@ -10,7 +10,10 @@ import { createPinning } from '../../../operator/webhook/pinning.ts';
 /** The pod template of a real chart, reduced to what injection looks at, with neutral names. */
 export type Shape = { readonly id: string; readonly kind: string; readonly pod: PodManifest };
 
-/** `missing` says why the shape cannot be managed. It is null if every ConfigMap and Secret is pinned. */
+/**
+ * `missing` says why the shape cannot be managed. It is null if every ConfigMap and Secret is
+ * pinned.
+ */
 export type Covered = { readonly id: string; readonly missing: string | null };
 
 /** Kubernetes puts these in every namespace. They are not app config. */

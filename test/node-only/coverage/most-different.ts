@@ -6,7 +6,9 @@
 import type { Container, Volume } from '../../../lib/kube/pod-spec.ts';
 import type { Shape } from './coverage.ts';
 
-/** Picks the `count` most diverse shapes. Each pick is the one farthest from those already chosen. */
+/**
+ * Picks the `count` most diverse shapes. Each pick is the one farthest from those already chosen.
+ */
 export function mostDifferent(shapes: readonly Shape[], count: number): readonly Shape[] {
   const all = shapes.map((shape) => ({ shape, features: featuresOf(shape) }));
   const chosen = all.toSorted((a, b) => b.features.size - a.features.size).slice(0, 1);

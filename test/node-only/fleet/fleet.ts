@@ -33,7 +33,10 @@ import { isSameData } from './same-data.ts';
 import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
 import type { AppReload, PodFiles } from './sidecars.ts';
 
-/** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
+/**
+ * How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its
+ * own.
+ */
 export type Driver = {
   /** What the planner sees of pods and workloads. */
   readonly observe: (
@@ -50,7 +53,9 @@ type Content = RevisionContent & { readonly text: string; readonly secret: strin
 
 const DIGEST_KEY = Buffer.alloc(32, 7);
 
-/** One policy and its pods in memory, around the real planner. Time passes only when a test says so. */
+/**
+ * One policy and its pods in memory, around the real planner. Time passes only when a test says so.
+ */
 export class Fleet {
   driver: Driver;
   now = 1_000_000;
@@ -207,7 +212,8 @@ export class Fleet {
     // A new rollout has a new Reload, without actions.
     if (progress.rollout !== before?.rollout) this.actions = null;
     if (!dies) this.requests = this.requests.filter(({ reload }) => reload !== answer?.reload);
-    // With `restartOn`, only the next reconcile knows whether a new revision reloads pods or replaces them.
+    // With `restartOn`, only the next reconcile knows whether a new revision reloads pods or
+    // replaces them.
     const mayChangeDriver =
       this.hasRestartOn &&
       (before?.stable !== progress.stable || before.candidate !== progress.candidate);
@@ -238,7 +244,10 @@ export class Fleet {
     return false;
   }
 
-  /** Another leader begins. It knows only the status and the pods, until sidecars report and gates are measured again. */
+  /**
+   * Another leader begins. It knows only the status and the pods, until sidecars report and gates
+   * are measured again.
+   */
   takeOver(isCaughtUp = false): void {
     this.leaderSince = this.now;
     this.isCaughtUp = isCaughtUp;
@@ -308,7 +317,10 @@ export class Fleet {
     return this.policy.releases !== 'None' && !this.isLeaving && this.cluster.webhook === 'answers';
   }
 
-  /** The content of ConfigMap web. In `good 1, port 80` the second part is listen.conf, which apps read only as they start. */
+  /**
+   * The content of ConfigMap web. In `good 1, port 80` the second part is listen.conf, which apps
+   * read only as they start.
+   */
   get text(): string {
     return this.live?.text ?? '';
   }
@@ -318,7 +330,10 @@ export class Fleet {
     this.write(text, this.secret);
   }
 
-  /** The content of Secret db, which a machine renews and apps read as they start. Null: they read none. */
+  /**
+   * The content of Secret db, which a machine renews and apps read as they start. Null: they read
+   * none.
+   */
   get secret(): string | null {
     return this.live?.secret ?? null;
   }
@@ -391,7 +406,9 @@ export class Fleet {
     return this.pods.filter((pod) => this.textOf(pod) === text && !pod.terminating).length;
   }
 
-  /** Undefined for a pod that reads the sources itself. Two revisions may differ only in the Secret. */
+  /**
+   * Undefined for a pod that reads the sources itself. Two revisions may differ only in the Secret.
+   */
   revisionOf({ uid }: Pod): Revision | undefined {
     return this.files.get(uid)?.revision;
   }

@@ -318,7 +318,9 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   };
 }
 
-/** Runs the readiness probe if it is due. Returns whether the kubelet believes that the app answers. */
+/**
+ * Runs the readiness probe if it is due. Returns whether the kubelet believes that the app answers.
+ */
 function runProbe({ app, down, failedProbes, now }: Fleet, pod: Pod, answers: boolean): boolean {
   const { probe } = app;
   if (probe === null) return answers;

@@ -1,6 +1,7 @@
 /**
  * A fleet of namespaces in memory, with one policy each. The policies coordinate through the real
- * operator/observe/policies/fleets.ts, and only its `takeOutdated` wakes one that waits for another.
+ * operator/observe/policies/fleets.ts, and only its `takeOutdated` wakes one that waits for
+ * another.
  */
 
 import type { z } from 'zod';
@@ -14,7 +15,10 @@ import type { Fleet } from './fleet.ts';
 import { createRestartingFleet } from './replaced-pods.ts';
 import { isSameData } from './same-data.ts';
 
-/** One namespace. `stage` is its label, and `annotation` is `fleetreload.dev/change` on ConfigMap web. */
+/**
+ * One namespace. `stage` is its label, and `annotation` is `fleetreload.dev/change` on ConfigMap
+ * web.
+ */
 export type Tenant = Fleet & { name: string; stage: string; annotation: string; writes: number };
 
 export const ALICE = { by: 'alice', reason: 'a test' };

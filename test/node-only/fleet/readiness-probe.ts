@@ -1,4 +1,6 @@
-/** A readiness probe as the kubelet runs it. The in-memory fleet and the sidecar simulation use it. */
+/**
+ * A readiness probe as the kubelet runs it. The in-memory fleet and the sidecar simulation use it.
+ */
 
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, stripPod } from '../../../lib/kube/pods.ts';

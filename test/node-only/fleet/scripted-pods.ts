@@ -115,7 +115,8 @@ function playSecond(fleet: Fleet): void {
 function act(fleet: Fleet, { now }: Situation, { forSidecars }: Plan): readonly Assignment[] {
   const news = forSidecars.filter((assignment) => {
     const pod = fleet.scriptedPods.get(assignment.pod);
-    // The link keeps an assignment for a sidecar that has not reported yet, and sends it after the hello.
+    // The link keeps an assignment for a sidecar that has not reported yet, and sends it after the
+    // hello.
     return pod !== undefined && pod.link.kind !== 'away' && needsSending(pod, assignment);
   });
   for (const { pod, revision, attempt } of news)

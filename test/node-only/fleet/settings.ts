@@ -66,7 +66,9 @@ export function aTemplate(owner: WorkloadId, hash: string, number: number): Temp
   };
 }
 
-/** The operator's writes. `patch`, `delete` and `evict` are for pods, and `sets` is for ReplicaSets. */
+/**
+ * The operator's writes. `patch`, `delete` and `evict` are for pods, and `sets` is for ReplicaSets.
+ */
 export const WRITES = ['status', 'copies', 'patch', 'delete', 'evict', 'sets'] as const;
 export type Write = (typeof WRITES)[number];
 export const REFUSAL = 'an admission policy denied the request';
@@ -75,7 +77,10 @@ export const REFUSAL = 'an admission policy denied the request';
 export class Cluster {
   /** How many pods the nodes can run, as with one pod to a node. */
   places = Infinity;
-  /** How far the clocks of the nodes, and of the API server, are ahead of the operator's. Negative: behind. */
+  /**
+   * How far the clocks of the nodes, and of the API server, are ahead of the operator's. Negative:
+   * behind.
+   */
   nodesAheadMs = 0;
   serverAheadMs = 0;
   /** How long a new pod takes to appear. */
@@ -91,7 +96,9 @@ export class Cluster {
   readonly lingering = new Set<string>();
   /** By uid: why an admission webhook refuses to let the pod go. */
   readonly unreplaced = new Map<string, string>();
-  /** The API server refuses these writes of the operator. Kubernetes' own controllers still work. */
+  /**
+   * The API server refuses these writes of the operator. Kubernetes' own controllers still work.
+   */
   refused: readonly Write[] = [];
   /** The PodDisruptionBudget's minAvailable, or null without a budget. */
   minAvailable: number | null = null;

@@ -8,7 +8,8 @@ const WHOLE_LIST = 'includes indexOf join sort toSorted';
 
 /**
  * One unit of work is an item that is read from a list of `input`, an item that a built-in function
- * visits in any list or object, or ten characters of JSON. A plain loop over a derived list is not seen.
+ * visits in any list or object, or ten characters of JSON. A plain loop over a derived list is not
+ * seen.
  */
 export function countWork(input: object, run: (input: never) => unknown): number {
   let work = 0;

@@ -1,6 +1,6 @@
 /**
- * A tenant chooses the length of each list in its objects. So the work of a watch must grow with the
- * sum of two lengths, and never with their product. This test grows each pair of lists.
+ * A tenant chooses the length of each list in its objects. So the work of a watch must grow with
+ * the sum of two lengths, and never with their product. This test grows each pair of lists.
  */
 
 import assert from 'node:assert/strict';
@@ -168,7 +168,10 @@ function findProducts(build: Build, strip: Strip): readonly string[] {
   measure(pairs[0] ?? [], FIRST_LENGTH);
   return pairs.filter(isProduct).map((pair) => pair.join(' × '));
 
-  /** Linear work adds the same in both steps. One unit for each pair of items adds 2 × STEP² more in the second. */
+  /**
+   * Linear work adds the same in both steps. One unit for each pair of items adds 2 × STEP² more in
+   * the second.
+   */
   function isProduct(pair: readonly string[]): boolean {
     const [first = 0, second = 0, third = 0] = many(3, (i) =>
       measure(pair, FIRST_LENGTH + i * STEP),

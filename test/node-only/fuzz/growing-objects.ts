@@ -1,4 +1,7 @@
-/** Objects of the watched kinds, with lists of any length. Items of different lists refer to each other. */
+/**
+ * Objects of the watched kinds, with lists of any length. Items of different lists refer to each
+ * other.
+ */
 
 /** Builds the list of that name. The test chooses its length. */
 export type List = <T>(name: string, createItem: (id: string) => T) => T[];

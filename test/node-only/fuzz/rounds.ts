@@ -6,7 +6,10 @@ import fc from 'fast-check';
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 
-/** The number of frames for each direction. `make test` uses 20,000 in total, and FRAMES=… overrides that. */
+/**
+ * The number of frames for each direction. `make test` uses 20,000 in total, and FRAMES=… overrides
+ * that.
+ */
 export const FRAMES = Math.round(Number(process.env['FRAMES'] ?? 20_000) / 2);
 
 /**

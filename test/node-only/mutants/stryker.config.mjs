@@ -1,4 +1,7 @@
-/** `make suite NAME=mutants`: Stryker changes the planner in one small way at a time, and checks that a test fails. ONLY has words, of which a file's path must contain one. */
+/**
+ * `make suite NAME=mutants`: Stryker changes the planner in one small way at a time, and checks
+ * that a test fails. ONLY has words, of which a file's path must contain one.
+ */
 
 import { globSync } from 'node:fs';
 
@@ -18,16 +21,19 @@ export default {
   testRunner: 'command',
   // The quick tests run first: the first failure ends the run for a mutant.
   commandRunner: {
-    // A mutant may allocate without end. The limit of 3 GB ends it before the kernel ends other programs.
+    // A mutant may allocate without end. The limit of 3 GB ends it before the kernel ends other
+    // programs.
     command: `ulimit -d 3000000 && ${test} 'test/node-only/scenarios/*.test.ts' && ${test} 'operator/plan/**/*.test.ts' && node test/node-only/mutants/short-simulation.ts`,
   },
   timeoutMS: 30_000,
   reporters: ['clear-text', 'progress-append-only'],
-  // Mark a mutant that changes no behaviour in the code: `// Stryker disable next-line EqualityOperator: the reason`.
+  // Mark a mutant that changes no behaviour in the code:
+  // `// Stryker disable next-line EqualityOperator: the reason`.
   thresholds: { high: 95, low: 90, break: 90 },
   tempDirName: 'dist/stryker',
   ignorePatterns: ['/dist'],
-  // Node does not check types. Stryker would read tsconfig.json with an API that TypeScript 7 does not have.
+  // Node does not check types. Stryker would read tsconfig.json with an API that TypeScript 7 does
+  // not have.
   disableTypeChecks: false,
   tsconfigFile: '',
 };

@@ -1,6 +1,6 @@
 /**
- * `make suite NAME=simulate ONLY=outages`: simulates each real outage of outages.ts on twenty pods in memory. It prints
- * whether the bad edit was stopped, and the policy's final status message.
+ * `make suite NAME=simulate ONLY=outages`: simulates each real outage of outages.ts on twenty pods
+ * in memory. It prints whether the bad edit was stopped, and the policy's final status message.
  */
 
 import { OUTAGES } from './outages.ts';

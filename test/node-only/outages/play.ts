@@ -36,8 +36,8 @@ export const PODS = 20;
 const STEP_MS = 15_000;
 
 /**
- * Rolls the edit out to that many pods in memory, with the real preflight and planner. `settings` is
- * the policy's spec without its targets, in YAML.
+ * Rolls the edit out to that many pods in memory, with the real preflight and planner. `settings`
+ * is the policy's spec without its targets, in YAML.
  */
 export function play({ before, after, harm }: Edit, settings = '', pods = PODS): Played {
   const spec = ReloadPolicySpec.parse({

@@ -1,4 +1,7 @@
-/** Plays an outage and formats the result, for `make suite NAME=simulate ONLY=outages` and for the docs. */
+/**
+ * Plays an outage and formats the result, for `make suite NAME=simulate ONLY=outages` and for the
+ * docs.
+ */
 
 import type { Outage } from './outages.ts';
 import { type Played, PODS, play } from './play.ts';

@@ -1,4 +1,7 @@
-/** The rules of a fleet, and the ways in which they could do harm. docs/guides/fleets.md explains them. */
+/**
+ * The rules of a fleet, and the ways in which they could do harm. docs/guides/fleets.md explains
+ * them.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

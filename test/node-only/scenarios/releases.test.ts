@@ -46,7 +46,10 @@ async function retell(script: string): Promise<string> {
   return transcript.join('\n');
 }
 
-/** Such as `Deployment 4 reloads surge=0 unavailable=1`. Without settings, the strategy is Kubernetes' default. */
+/**
+ * Such as `Deployment 4 reloads surge=0 unavailable=1`. Without settings, the strategy is
+ * Kubernetes' default.
+ */
 async function createFleet(
   kind: 'Deployment' | 'StatefulSet',
   [replicas = '', ...settings]: readonly string[],
@@ -181,7 +184,8 @@ async function perform(
       return;
     }
     case 'worse': {
-      // The gate `errors` finds the pods far worse than before, in the present bake or after a rollback.
+      // The gate `errors` finds the pods far worse than before, in the present bake or after a
+      // rollback.
       fleet.policy = {
         ...fleet.policy,
         gates: [{ kind: 'errors', name: 'errors', dryRun: false }],

@@ -198,7 +198,8 @@ export function retell(script: string): string {
         fleet.progress = null;
         return [];
       case 'measure':
-        // Such as `measure errors values 0.1 0.2`, `measure health answers pod-1 pod-2=500`, `measure job failed no such host`.
+        // Such as `measure errors values 0.1 0.2`, `measure health answers pod-1 pod-2=500`,
+        // `measure job failed no such host`.
         recordMeasurement(fleet, name, measurementOf(args[1] ?? '', args.slice(2), fleet.now));
         return [];
       case 'measuring':

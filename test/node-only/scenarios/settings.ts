@@ -86,7 +86,10 @@ function parseSetting(policy: Policy, key: string, value: string): Partial<Polic
   }
 }
 
-/** Such as `metrics errors max=0.01 failures=2 noData=Fail dryRun control`, `http health failures=2`, or `job`. */
+/**
+ * Such as `metrics errors max=0.01 failures=2 noData=Fail dryRun control`, `http health
+ * failures=2`, or `job`.
+ */
 export function gateOf([kind = '', name = 'job', ...settings]: readonly string[]): Gate {
   const given = new Map(settings.map((it) => [it.split('=')[0] ?? '', it.split('=')[1]] as const));
   const number = (key: string) => (given.has(key) ? Number(given.get(key)) : null);
@@ -114,7 +117,10 @@ export function gateOf([kind = '', name = 'job', ...settings]: readonly string[]
   }
 }
 
-/** Such as `values 0.1 0.2`, `answers pod-1 pod-2=500`, `job failed no such host`, `unknown no answer`, `mistake no such Secret`. */
+/**
+ * Such as `values 0.1 0.2`, `answers pod-1 pod-2=500`, `job failed no such host`,
+ * `unknown no answer`, `mistake no such Secret`.
+ */
 export function measurementOf(kind: string, words: readonly string[], at: number): Measurement {
   const split = words.indexOf('stable:');
   if (split >= 0) {

@@ -52,7 +52,10 @@ const ACTIONS = [
 ] as const;
 type Action = (typeof ACTIONS)[number];
 
-/** A reconcile takes up one action or request before it judges the wave, so a failed gate may wait for a few of them. */
+/**
+ * A reconcile takes up one action or request before it judges the wave, so a failed gate may wait
+ * for a few of them.
+ */
 const MAX_RECONCILES_AFTER_FAILURE = 8;
 
 /** How often the simulation has reached each state, such as `abort accepted`. */

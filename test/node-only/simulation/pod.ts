@@ -175,7 +175,10 @@ export function isServing(app: App): boolean {
   return isReady(app) && isAnswering(app);
 }
 
-/** The container starts, and the app reads what is in place. With some texts it does not start at all. */
+/**
+ * The container starts, and the app reads what is in place. With some texts it does not start at
+ * all.
+ */
 export function startApp(app: App, text: string | null, now: number): void {
   app.alive = boots(text);
   app.startedAt = now;

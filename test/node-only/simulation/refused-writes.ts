@@ -1,4 +1,6 @@
-/** Lets the API server refuse the operator's writes at random, and checks that pods do not pile up. */
+/**
+ * Lets the API server refuse the operator's writes at random, and checks that pods do not pile up.
+ */
 
 import { type Fleet, WRITES } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';

@@ -117,7 +117,10 @@ function trackPredecessors(fleet: Fleet) {
 /** I15: a rollout removes a Ready pod only if enough other pods are serving. */
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
-  /** By uid: the replicas that the workload wanted when the pod's ReplicaSet was scaled below its Ready pods. */
+  /**
+   * By uid: the replicas that the workload wanted when the pod's ReplicaSet was scaled below its
+   * Ready pods.
+   */
   let wantedAtRemoval = new Map<string, number>();
   const checkReloads = trackFailedReloads(fleet, promise);
   return () => {
@@ -155,8 +158,8 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
 }
 
 /**
- * Returns a check for the Ready pods that have just crashed on the candidate. I1 limits how many stop
- * being Ready in one rollout. Pods that are starting, or were down before it, do not count.
+ * Returns a check for the Ready pods that have just crashed on the candidate. I1 limits how many
+ * stop being Ready in one rollout. Pods that are starting, or were down before it, do not count.
  */
 function trackFailedReloads(fleet: Fleet, promise: AssertPromise) {
   let down: readonly Pod[] = [];

@@ -67,7 +67,9 @@ export async function rest(context: Context): Promise<void> {
   context.promises.onSettleTimeout(due(context));
 }
 
-/** Kills the leader and all containers of a fleet at rest. Checks I12 once the pods have settled. */
+/**
+ * Kills the leader and all containers of a fleet at rest. Checks I12 once the pods have settled.
+ */
 export async function restartWithoutOperator(context: Context): Promise<void> {
   const kills = [...context.pods.keys()].flatMap((pod) => [`kill ${pod} now`, `exit ${pod}`]);
   for (const line of ['crash leader', ...kills]) await happen(context, line);

@@ -173,7 +173,8 @@ async function playStory(
   let edits = 0;
   let isScaling = false;
   const drawHappening = () => {
-    // Actions and gates need rollouts that come as far as a bake, so their stories have fewer faults.
+    // Actions and gates need rollouts that come as far as a bake, so their stories have fewer
+    // faults.
     const isQuiet = actions !== null && actionRandom.chance(0.6);
     return isQuiet
       ? actionRandom.pick(['edit', 'wait', 'wait'] as const)
@@ -358,7 +359,10 @@ function installPodChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPro
   };
 }
 
-/** Judges each new pod that has bad content. A pod without a pin reads the sources itself, so it does not count. */
+/**
+ * Judges each new pod that has bad content. A pod without a pin reads the sources itself, so it
+ * does not count.
+ */
 function checkBadContent(fleet: Fleet, faults: Faults, assertPromise: AssertPromise): () => void {
   /** Revisions and Secrets that go to all new pods, as without us. */
   const unguarded = new Set<string | null | undefined>();
@@ -392,7 +396,8 @@ function checkBadContent(fleet: Fleet, faults: Faults, assertPromise: AssertProm
       if (!unguarded.has(revision)) assertPromise(fleet.countOn(revision) <= 1, ONE_POD);
       countOnce(ONE_POD, revision, !unguarded.has(revision));
       if (!hasBadSecret(pod)) continue;
-      // A Secret is tried with an edit, and alone. While other pods are down, the first canary may stay.
+      // A Secret is tried with an edit, and alone. While other pods are down, the first canary may
+      // stay.
       const withSecret = bad.filter((it) => secretOf(it) === secret);
       const isSecondTarget = withSecret.some((it) => fleet.revisionOf(it) !== revision);
       const isArmed = !unguarded.has(secret) && !(faults.isDisturbed && isSecondTarget);
@@ -495,8 +500,9 @@ async function checkRecovery(
     fleet.text = 'good again';
     await settle(fleet);
   }
-  // Bad config can become stable at zero replicas. A renewal is then tried again until it is mended.
-  // The last pods that serve are not replaced by crashing ones either (I15), and the status says so.
+  // Bad config can become stable at zero replicas. A renewal is then tried again until it is
+  // mended. The last pods that serve are not replaced by crashing ones either (I15), and the status
+  // says so.
   const waitsForPods = fleet.progress?.reasons.some(
     ({ reason }) => reason === 'PodsWait' || reason === 'PodsBehind',
   );
@@ -659,7 +665,10 @@ function countWithoutSuccessor(taken: readonly number[], { serving }: Fleet): nu
   }).length;
 }
 
-/** Returns a function for after each reconcile. It counts the detached pods that have just ended, each with a Ready successor of its own. */
+/**
+ * Returns a function for after each reconcile. It counts the detached pods that have just ended,
+ * each with a Ready successor of its own.
+ */
 function trackDetached(fleet: Fleet): () => number {
   /** By detached pod: the pods that cannot be its successor. */
   const excluded = new Map<string, Set<string>>();

@@ -1,4 +1,6 @@
-/** Random stories in which a Secret's old value is revoked, and its new value crashes pods (I22). */
+/**
+ * Random stories in which a Secret's old value is revoked, and its new value crashes pods (I22).
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

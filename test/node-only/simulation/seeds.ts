@@ -1,8 +1,9 @@
 /**
  * Which seeds a simulation plays, and how their results are judged.
  *
- * `make unit` plays fixed seeds, so that only a change of the code can fail it. `make suite NAME=simulate`
- * sets FROM to a new number each time. SEED replays one seed, or one stored story.
+ * `make unit` plays fixed seeds, so that only a change of the code can fail it.
+ * `make suite NAME=simulate` sets FROM to a new number each time. SEED replays one seed, or one
+ * stored story.
  */
 
 import assert from 'node:assert/strict';

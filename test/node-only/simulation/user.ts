@@ -53,7 +53,10 @@ export function createPolicy({ api, wall }: Context): void {
   put(api, 'policies', POLICY, policy);
 }
 
-/** A new spec is a new generation; annotations alone are not. A spec that the API server refuses changes nothing. */
+/**
+ * A new spec is a new generation; annotations alone are not. A spec that the API server refuses
+ * changes nothing.
+ */
 export function editPolicy({ api }: Context, settings: readonly string[]): void {
   const policy = policyIn(api);
   if (policy === undefined) return;

@@ -1,4 +1,6 @@
-/** Garbage collection on a real API server. It deletes only unreferenced copies that have our label. */
+/**
+ * Garbage collection on a real API server. It deletes only unreferenced copies that have our label.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

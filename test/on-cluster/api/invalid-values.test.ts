@@ -1,4 +1,6 @@
-/** Invalid values must be rejected for clients that do not ask for strict validation, such as Helm. */
+/**
+ * Invalid values must be rejected for clients that do not ask for strict validation, such as Helm.
+ */
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';

@@ -123,7 +123,8 @@ async function rowsOf(account: string, namespace: string): Promise<readonly stri
 
 /**
  * Applies the roles, and waits until the API server's authorizer has seen them. It watches each of
- * the four RBAC kinds in order. So it has seen all earlier changes when it knows a marker of each kind.
+ * the four RBAC kinds in order. So it has seen all earlier changes when it knows a marker of each
+ * kind.
  */
 async function applyRoles(roles: string): Promise<void> {
   const name = `rights-marker-${randomUUID()}`;
@@ -135,7 +136,9 @@ async function applyRoles(roles: string): Promise<void> {
   });
 }
 
-/** A role and its binding to the user `name`. They grant access to a ConfigMap that does not exist. */
+/**
+ * A role and its binding to the user `name`. They grant access to a ConfigMap that does not exist.
+ */
 function markerOf(kind: string, name: string): string {
   const metadata = `{ name: ${name}, namespace: ${SHOP}, labels: { ${MARKER_LABEL}: "" } }`;
   return `

@@ -37,7 +37,8 @@ let external: Kube;
 let installed = '';
 
 before(async () => {
-  // The label must have no effect on the operator's namespace, kube-system and an excluded namespace.
+  // The label must have no effect on the operator's namespace, kube-system and an excluded
+  // namespace.
   await Promise.all([makeAnew(OWN), makeAnew(SHOP), makeAnew(EXCLUDED), makeUnlabelled(OUTSIDE)]);
   await label('kube-system', '=manual');
   installed = await renderAccounts();
@@ -185,7 +186,10 @@ function tryBinding(namespace: string, binding: object): Promise<unknown> {
   return operator.create(pathIn(ROLE_BINDINGS, namespace), binding, DRY);
 }
 
-/** The owner is forged. No cluster serves its version, so the garbage collector leaves the object alone. */
+/**
+ * The owner is forged. No cluster serves its version, so the garbage collector leaves the object
+ * alone.
+ */
 function aTarget(metadata: object = {}) {
   const owner = {
     apiVersion: 'fleetreload.dev/v0',

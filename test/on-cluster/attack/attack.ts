@@ -38,7 +38,9 @@ export type Tenant = {
   /** Runs `kubectl ARGS` as the tenant, in its namespace. Throws with stderr. */
   readonly kubectl: (args: readonly string[], input?: string) => Promise<string>;
   readonly apply: (...objects: readonly object[]) => Promise<void>;
-  /** Uses `kubectl create`, because a large object does not fit in the annotation that `apply` adds. */
+  /**
+   * Uses `kubectl create`, because a large object does not fit in the annotation that `apply` adds.
+   */
   readonly create: (...objects: readonly object[]) => Promise<void>;
   /** Writes to the data of a ConfigMap, quicker than by kubectl. */
   readonly edit: (source: string, data: Readonly<Record<string, string>>) => Promise<void>;
@@ -110,7 +112,10 @@ export function attack(title: string, act: (scene: Scene) => Promise<void>): voi
 /** A median of fewer rounds is noise. */
 const MIN_ROUNDS = 7;
 
-/** Both neighbours edit at the same moments until the attack is over. Each round is added to `rounds`. */
+/**
+ * Both neighbours edit at the same moments until the attack is over. Each round is added to
+ * `rounds`.
+ */
 async function measureRounds(
   neighbour: Neighbour,
   control: Neighbour,
@@ -125,7 +130,10 @@ async function measureRounds(
   } while (!isOver() || rounds.length < MIN_ROUNDS);
 }
 
-/** The leader's CPU time from now on. It tells whether a slow edit waited for the leader or for Kubernetes. */
+/**
+ * The leader's CPU time from now on. It tells whether a slow edit waited for the leader or for
+ * Kubernetes.
+ */
 async function createCpuShare(
   operator: Operator,
 ): Promise<{ readonly percent: () => Promise<number> }> {
@@ -191,7 +199,9 @@ export function aSource(name: string, data: Readonly<Record<string, string>>): o
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data };
 }
 
-/** The API server ends a request after 60 s, so a busy machine needs several to empty a collection. */
+/**
+ * The API server ends a request after 60 s, so a busy machine needs several to empty a collection.
+ */
 export async function removeAll({ kube }: Cluster, collection: string): Promise<void> {
   const remove = () =>
     kube.remove(collection, { gracePeriodSeconds: 0 }, { timeoutMs: 120_000 }).then(

@@ -52,7 +52,10 @@ attack(
   },
 );
 
-/** A protected Deployment gets a template that is too large. Its release ends, and its policy says why it is unprotected. */
+/**
+ * A protected Deployment gets a template that is too large. Its release ends, and its policy says
+ * why it is unprotected.
+ */
 async function growDeployment(tenant: Tenant): Promise<void> {
   const value = many(10_000, () => 'x');
   const patch = [{ op: 'add', path: '/spec/template/spec/containers/0/args', value }];

@@ -9,7 +9,10 @@ import { createFleet } from '../../support/fleet.ts';
 import { installOperator, USUAL_LEASE } from '../../support/operator.ts';
 import { until } from '../../support/until.ts';
 
-/** Another namespace with one policy and one real pod. Its edits must reach the pod during an attack. */
+/**
+ * Another namespace with one policy and one real pod. Its edits must reach the pod during an
+ * attack.
+ */
 export type Neighbour = {
   /** Edits the source. Resolves with the ms until the pod served the edit. */
   readonly edit: () => Promise<number>;

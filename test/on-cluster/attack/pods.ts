@@ -108,7 +108,10 @@ export function aDeployment(
 
 let leakedPaths: Promise<readonly string[]> | undefined;
 
-/** Sends a review straight to one webhook replica, and returns the response. By default, the attacker knows the secret path. */
+/**
+ * Sends a review straight to one webhook replica, and returns the response. By default, the
+ * attacker knows the secret path.
+ */
 export async function review(host: string, body: string, path?: string): Promise<string> {
   const outgoing = request({
     host,

@@ -1,4 +1,7 @@
-/** Fields of Kubernetes 1.37. `make suite NAME=platforms ONLY=compat VERSION=1.37.3` enables the alpha ones. */
+/**
+ * Fields of Kubernetes 1.37. `make suite NAME=platforms ONLY=compat VERSION=1.37.3` enables the
+ * alpha ones.
+ */
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';

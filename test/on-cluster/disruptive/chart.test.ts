@@ -158,7 +158,10 @@ async function replaceReplicas({ pods }: Operator, change: () => Promise<unknown
   );
 }
 
-/** The output of `kubectl auth can-i --list`, without self-reviews and discovery, which all users have. */
+/**
+ * The output of `kubectl auth can-i --list`, without self-reviews and discovery, which all users
+ * have.
+ */
 async function listPermissions(user: string, namespace: string): Promise<string> {
   const [, ...rows] = (await kubectl(['auth', 'can-i', '--list', '--as', user, '-n', namespace]))
     .trimEnd()

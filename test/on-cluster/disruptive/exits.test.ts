@@ -1,4 +1,7 @@
-/** Each way out names the workloads that no longer get edits. One workload is pinned, and one has a written policy's sidecar. */
+/**
+ * Each way out names the workloads that no longer get edits. One workload is pinned, and one has a
+ * written policy's sidecar.
+ */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

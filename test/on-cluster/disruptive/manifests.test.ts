@@ -11,7 +11,8 @@ import { story } from '../../support/story.ts';
 story(
   'crds/ and deploy/ install an operator that stops a bad edit',
   async ({ namespace, cluster, operator, t }) => {
-    // A new user has no CRD and no key. The next story's Helm release must not find these objects either.
+    // A new user has no CRD and no key. The next story's Helm release must not find these objects
+    // either.
     const remove = async () => {
       await kubectl(['delete', '-k', 'deploy/', '--ignore-not-found', '--timeout=180s']);
       await kubectl(['delete', '-f', 'crds/', '--ignore-not-found', '--timeout=180s']);

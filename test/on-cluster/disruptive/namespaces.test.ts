@@ -17,7 +17,8 @@ const waves = [
   { upTo: 1, bake: '1s' },
   { upTo: '100%', bake: '0s' },
 ];
-// The chart's values name the namespaces, so each story would need an install of its own. These steps share one.
+// The chart's values name the namespaces, so each story would need an install of its own. These
+// steps share one.
 story(
   'an operator that is limited to some namespaces',
   async ({ namespace: here, cluster, operator, t }) => {

@@ -1,4 +1,6 @@
-/** Tests `kubectl reload off` and `on`. `blue 1` is a pod of the template blue with the config 1. */
+/**
+ * Tests `kubectl reload off` and `on`. `blue 1` is a pod of the template blue with the config 1.
+ */
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';

@@ -199,7 +199,10 @@ story(
   },
 );
 
-/** Nodes without a kubelet: the story reports them and their pods Ready. Returns the function that removes them. */
+/**
+ * Nodes without a kubelet: the story reports them and their pods Ready. Returns the function that
+ * removes them.
+ */
 async function runMadeUpNodes(
   { kube }: Cluster,
   namespace: string,

@@ -1,4 +1,7 @@
-/** This story floods the API server and measures the operator's memory, so no other story may run beside it. */
+/**
+ * This story floods the API server and measures the operator's memory, so no other story may run
+ * beside it.
+ */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -46,7 +46,8 @@ story(
       assert.equal(operator.connected(blog.namespace).size, 0);
     } finally {
       await onCluster('helm', 'uninstall', '--wait', '--cascade=foreground', ...second);
-      // The operator's own keys outlive its release. test/on-cluster/hygiene would take them for a user's Secrets.
+      // The operator's own keys outlive its release. test/on-cluster/hygiene would take them for a
+      // user's Secrets.
       await kubectl(['delete', 'secrets', '--all', '--namespace', `${namespace}-system`]);
     }
   },

@@ -347,7 +347,8 @@ function startFlood(namespace: string, hosts: readonly string[]) {
     if (response.statusCode === 200) answered += 1;
   };
   const asking = Array.from({ length: 2 }, async (_, lane) => {
-    // A replica that was killed refuses connections at once: without a pause the flood would only burn our own CPU.
+    // A replica that was killed refuses connections at once: without a pause the flood would only
+    // burn our own CPU.
     for (let i = lane; !isOver; i += 2)
       await ask(hosts[i % hosts.length] ?? '', i).catch(
         () => new Promise((resolve) => setTimeout(resolve, 100)),

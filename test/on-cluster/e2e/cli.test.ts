@@ -1,4 +1,7 @@
-/** Runs each `kubectl reload` command on four nginx pods, and compares the output with cli.golden.txt. */
+/**
+ * Runs each `kubectl reload` command on four nginx pods, and compares the output with
+ * cli.golden.txt.
+ */
 
 import assert from 'node:assert/strict';
 import { parse } from 'yaml';

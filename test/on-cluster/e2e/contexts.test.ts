@@ -1,4 +1,7 @@
-/** `kubectl reload --contexts`. Two namespaces stand for two clusters. A third context accepts connections, and never answers. */
+/**
+ * `kubectl reload --contexts`. Two namespaces stand for two clusters. A third context accepts
+ * connections, and never answers.
+ */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -88,7 +91,10 @@ story(
   },
 );
 
-/** Each namespace gets a policy with one pod, at the change c1. Returns the path of the kubeconfig. `stranger` has a wrong token. */
+/**
+ * Each namespace gets a policy with one pod, at the change c1. Returns the path of the kubeconfig.
+ * `stranger` has a wrong token.
+ */
 async function createContexts({ namespace, t }: Stage): Promise<string> {
   for (const name of [namespace, `${namespace}-eu`]) {
     await makeAnew(name);
@@ -130,7 +136,10 @@ async function createContexts({ namespace, t }: Stage): Promise<string> {
   return join(folder, 'kubeconfig');
 }
 
-/** `source` and `policy` are the changes that the ConfigMap and the policy name. The app crashes if `exitCode` is not 0. */
+/**
+ * `source` and `policy` are the changes that the ConfigMap and the policy name. The app crashes if
+ * `exitCode` is not 0.
+ */
 type Commit = { readonly source: string; readonly policy: string; readonly exitCode?: number };
 
 async function apply(namespace: string, { source, policy, exitCode = 0 }: Commit): Promise<void> {

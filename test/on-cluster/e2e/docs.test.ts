@@ -1,6 +1,6 @@
 /**
- * Runs the commands of a doc page on a real cluster. test/on-cluster/disruptive/docs.test.ts covers the pages
- * that change the installation.
+ * Runs the commands of a doc page on a real cluster. test/on-cluster/disruptive/docs.test.ts covers
+ * the pages that change the installation.
  */
 
 import { kubectl } from '../../support/kubectl.ts';

@@ -212,7 +212,9 @@ suite('signals and baselines', { concurrency: true }, () => {
   });
 });
 
-/** Makes a pod log failures in an unknown format, depending on its version and on those of all pods. */
+/**
+ * Makes a pod log failures in an unknown format, depending on its version and on those of all pods.
+ */
 function sendStrangers(fleet: Fleet, fails: (own: string, all: string[]) => boolean): Disposable {
   const send = async () => {
     const ips = fleet.pods().map(({ status }) => status?.podIP ?? '');

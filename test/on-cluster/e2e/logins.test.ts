@@ -1,4 +1,7 @@
-/** The handle logs in with OAuth2, and a gate with a client certificate. The token server runs in this process. */
+/**
+ * The handle logs in with OAuth2, and a gate with a client certificate. The token server runs in
+ * this process.
+ */
 
 import assert from 'node:assert/strict';
 import { networkInterfaces } from 'node:os';

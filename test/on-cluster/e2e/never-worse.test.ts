@@ -139,7 +139,8 @@ story(
     );
     await inNamespace(fleet, 'delete', 'configmaps', '--all');
 
-    // Another key gives the same content other digests. A backup tool drops the status, the uids and the owners.
+    // Another key gives the same content other digests. A backup tool drops the status, the uids
+    // and the owners.
     const withOtherKey = backup.replaceAll(
       new RegExp(`(?<="${KEY_ANNOTATION}": ")\\w+`, 'g'),
       'ffffffff',

@@ -1,4 +1,6 @@
-/** A ReplicationController stands for any owner that we do not know: the operator cannot read one. */
+/**
+ * A ReplicationController stands for any owner that we do not know: the operator cannot read one.
+ */
 
 import assert from 'node:assert/strict';
 import { isReady, type Pod } from '../../support/containers.ts';

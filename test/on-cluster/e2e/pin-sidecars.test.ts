@@ -1,6 +1,6 @@
 /**
- * `kubectl reload pin` replaces pods so that they get the sidecar. Each story checks one way in which
- * that could do harm, or never end. promises/readme-policy.test.ts has the usual case.
+ * `kubectl reload pin` replaces pods so that they get the sidecar. Each story checks one way in
+ * which that could do harm, or never end. promises/readme-policy.test.ts has the usual case.
  */
 
 import assert from 'node:assert/strict';

@@ -205,7 +205,8 @@ suite('trouble in a release', { concurrency: 2 }, () => {
       await fleet.kubectl('create', 'quota', 'pods', '--hard=pods=4');
       await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
       await fleet.comesTo(...all(3, 'v1 1'), 'v2 2');
-      // After each refusal by the quota, a ReplicaSet waits longer, up to many minutes. So the story does not wait for the other pods.
+      // After each refusal by the quota, a ReplicaSet waits longer, up to many minutes. So the
+      // story does not wait for the other pods.
       assert.ok(fleet.fewestReady() >= 3);
     },
   );

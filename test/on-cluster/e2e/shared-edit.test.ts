@@ -3,7 +3,10 @@ import { plugin } from '../../support/plugin.ts';
 import { configOf, createShop, servingTemplate, workloadOf } from '../../support/shop.ts';
 import { story } from '../../support/story.ts';
 
-/** Both rollouts stop at the approval, each with one canary. The second wave ends the first one's turn. */
+/**
+ * Both rollouts stop at the approval, each with one canary. The second wave ends the first one's
+ * turn.
+ */
 const WAVES = [
   { upTo: 1, bake: '1s' },
   { upTo: '50%', bake: '1s' },

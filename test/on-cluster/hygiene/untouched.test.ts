@@ -94,7 +94,9 @@ story(
 
 /** The operator, and `kubectl reload`. */
 const OUR_MANAGERS = /^(fleet|kubectl)-reload/;
-/** The kinds that the operator creates. Its copies and generated policies are recognized by a label. */
+/**
+ * The kinds that the operator creates. Its copies and generated policies are recognized by a label.
+ */
 const OUR_KINDS = ['Reload', 'LogKey', 'Event', 'Lease', 'Job'];
 
 function isOurs({ kind, metadata: { name, labels = {} } }: Managed): boolean {

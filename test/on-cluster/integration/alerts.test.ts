@@ -1,4 +1,7 @@
-/** Checks the chart's alerts and dashboard with promtool, and against the operator's registered metrics. */
+/**
+ * Checks the chart's alerts and dashboard with promtool, and against the operator's registered
+ * metrics.
+ */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -217,7 +217,8 @@ const lines = (root, at) => fs.readdirSync(root + at).filter((name) => name !== 
   const shown = line + ' ' + (at === '' ? stat.mode & ~0o1222 : stat.mode).toString(8) + (grouped ? ' group ' + stat.gid : '');
   return stat.isDirectory() ? [shown, ...lines(root, to)] : [shown + ' ' + bytes(root + to, stat.mode)];
 });
-// The kubelet may be replacing its files right now. The listings then differ, and the test asks again.
+// The kubelet may be replacing its files right now. The listings then differ, and the test asks
+// again.
 let kubelets;
 try {
   kubelets = lines('/kubelets', '').join('\\n');

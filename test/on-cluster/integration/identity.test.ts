@@ -120,7 +120,10 @@ test('a pod gets only its assigned revision, whichever files it requests', async
   }
 });
 
-/** Each row: the token's flaw, how to make such a token, the expected response, and the metric's reason. */
+/**
+ * Each row: the token's flaw, how to make such a token, the expected response, and the metric's
+ * reason.
+ */
 const REFUSED: readonly (readonly [
   what: string,
   token: (target: TargetPod) => Promise<string> | string,

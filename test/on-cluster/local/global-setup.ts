@@ -1,4 +1,7 @@
-/** `node --test --test-global-setup` runs this file. It gives all test files one control plane that needs no root. */
+/**
+ * `node --test --test-global-setup` runs this file. It gives all test files one control plane that
+ * needs no root.
+ */
 
 import { startControlPlane } from '../../../hack/local/control-plane.ts';
 import { createWorkspace } from '../../../hack/local/workspace.ts';

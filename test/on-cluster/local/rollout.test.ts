@@ -1,4 +1,7 @@
-/** The main job, on a control plane that needs no root. The pods are local processes: see hack/local. */
+/**
+ * The main job, on a control plane that needs no root. The pods are local processes: see
+ * hack/local.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,6 @@
-/** Imitates a private GKE cluster, whose control plane reaches only the ports 443 and 10250 of pods. */
+/**
+ * Imitates a private GKE cluster, whose control plane reaches only the ports 443 and 10250 of pods.
+ */
 
 import assert from 'node:assert/strict';
 import { isReady, linesOf } from '../../support/containers.ts';

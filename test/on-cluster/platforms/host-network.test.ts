@@ -1,6 +1,7 @@
 /**
- * EKS with another CNI: the API server cannot reach the webhook's port on a pod's address. There are two nodes for two replicas,
- * so no port is free during an upgrade. The operator runs on node-1, where kube-router enforces our NetworkPolicies.
+ * EKS with another CNI: the API server cannot reach the webhook's port on a pod's address. There
+ * are two nodes for two replicas, so no port is free during an upgrade. The operator runs on
+ * node-1, where kube-router enforces our NetworkPolicies.
  */
 
 import assert from 'node:assert/strict';

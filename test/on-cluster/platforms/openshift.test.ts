@@ -1,4 +1,7 @@
-/** Each pod must run as a user of its namespace's range. The suite's API server also checks owner references as OpenShift's does. */
+/**
+ * Each pod must run as a user of its namespace's range. The suite's API server also checks owner
+ * references as OpenShift's does.
+ */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

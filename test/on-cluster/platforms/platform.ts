@@ -35,7 +35,9 @@ export async function runHelmTest(): Promise<void> {
   });
 }
 
-/** Protects a workload that reads variables, and waits until an edit has replaced both of its pods. */
+/**
+ * Protects a workload that reads variables, and waits until an edit has replaced both of its pods.
+ */
 export async function rollOutByRestart(stage: Stage, workload: object = workloadOf('web')) {
   const shop = await createShop(stage);
   await shop.protect();

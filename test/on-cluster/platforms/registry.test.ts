@@ -1,4 +1,7 @@
-/** Our images are in a registry with a login. Each pod pulls again, so the node's cache hides no missing Secret. */
+/**
+ * Our images are in a registry with a login. Each pod pulls again, so the node's cache hides no
+ * missing Secret.
+ */
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';

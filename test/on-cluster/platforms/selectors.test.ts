@@ -1,4 +1,7 @@
-/** AKS and GKE Autopilot add expressions to the namespaceSelector of each webhook. Helm's next apply then conflicts. */
+/**
+ * AKS and GKE Autopilot add expressions to the namespaceSelector of each webhook. Helm's next apply
+ * then conflicts.
+ */
 
 import assert from 'node:assert/strict';
 import type { V1MutatingWebhookConfiguration as Configuration } from '@kubernetes/client-node';

@@ -1,6 +1,7 @@
 /**
- * Imitates OpenShift's default constraint. A container without a user gets the first one of its namespace's range, and a
- * user outside that range is refused. As there, this runs before our webhook, and again after it has changed the pod.
+ * Imitates OpenShift's default constraint. A container without a user gets the first one of its
+ * namespace's range, and a user outside that range is refused. As there, this runs before our
+ * webhook, and again after it has changed the pod.
  */
 
 import { once } from 'node:events';

@@ -1,4 +1,6 @@
-/** A tenant points metrics gates at the node, and at the operator's own pod in another namespace. */
+/**
+ * A tenant points metrics gates at the node, and at the operator's own pod in another namespace.
+ */
 
 import assert from 'node:assert/strict';
 import { appConfig } from '../../support/app-fleet.ts';

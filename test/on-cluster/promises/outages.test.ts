@@ -1,4 +1,7 @@
-/** Outages that only one namespace sees, so that other stories can run beside them. test/on-cluster/disruptive kills the real programs. */
+/**
+ * Outages that only one namespace sees, so that other stories can run beside them.
+ * test/on-cluster/disruptive kills the real programs.
+ */
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

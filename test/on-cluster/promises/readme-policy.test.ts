@@ -1,4 +1,6 @@
-/** Applies the README's ReloadPolicy and its `pin` command word for word, to pods that already run. */
+/**
+ * Applies the README's ReloadPolicy and its `pin` command word for word, to pods that already run.
+ */
 
 import assert from 'node:assert/strict';
 import { parse } from 'yaml';

@@ -1,4 +1,7 @@
-/** The operator's right to Secrets and logs begins and ends with the label. No pod suffers while that right is missing. */
+/**
+ * The operator's right to Secrets and logs begins and ends with the label. No pod suffers while
+ * that right is missing.
+ */
 
 import assert from 'node:assert/strict';
 import { isKube } from '../../../lib/kube/errors.ts';

@@ -62,7 +62,8 @@ story(
       'reloadpolicy/web',
       `--timeout=${HANG_TIMEOUT}`,
     ]);
-    // At most one Event for each of the three waves, and two more. The policy may be seen before its source.
+    // At most one Event for each of the three waves, and two more. The policy may be seen before
+    // its source.
     const events = (await fleet.events()).filter(({ reason }) => reason !== 'SourceMissing');
     assert.ok(events.length <= 3 + 2, events.map(({ reason }) => reason).join(' '));
   },

@@ -14,7 +14,8 @@ type Service = KubeObject & { readonly spec: { readonly clusterIP: string } };
 
 const CHART = `${import.meta.dirname}/chart`;
 /**
- * 20 orders a second over five pods is 4 per pod, the rate at which `make suite NAME=simulate ONLY=judge` tests the gate.
+ * 20 orders a second over five pods is 4 per pod, the rate at which
+ * `make suite NAME=simulate ONLY=judge` tests the gate.
  */
 const ORDER_INTERVAL_MS = 50;
 

@@ -61,8 +61,8 @@ suite('harmless edits', { concurrency: FLEETS }, () => {
 });
 
 /**
- * Each pod gets 2 to 8 requests a second. 1 % of them fail, and 3 % on one pod. For 20 s of every three minutes half of all requests fail, as in an
- * outage of a shared database.
+ * Each pod gets 2 to 8 requests a second. 1 % of them fail, and 3 % on one pod. For 20 s of every
+ * three minutes half of all requests fail, as in an outage of a shared database.
  */
 function sendRequests(fleet: Fleet, seed: number): Disposable {
   const random = seeded(seed);

@@ -34,7 +34,9 @@ const SAME_MOMENT_MS = 2_000;
 
 /** The Ready pods after one change. The watch delivers changes in the order of their writes. */
 type ReadySnapshot = { readonly at: number; readonly ready: ReadonlySet<string> };
-/** The deletion of a Ready pod. `others` is the number of the app's other Ready pods at that time. */
+/**
+ * The deletion of a Ready pod. `others` is the number of the app's other Ready pods at that time.
+ */
 type Termination = { readonly at: number; readonly pod: string; readonly others: number };
 type PodWithVolumes = Pod & {
   readonly spec: {

@@ -1,4 +1,7 @@
-/** The stories of `make suite NAME=twin` share a cluster, so they wait for each other before an outage. */
+/**
+ * The stories of `make suite NAME=twin` share a cluster, so they wait for each other before an
+ * outage.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,7 +1,7 @@
 /**
- * Synchronizes the stories (test cases) of `make suite NAME=twin` that play at the same time. An outage, such
- * as stopping the operator, affects the whole cluster. So the stories wait for each other, and the
- * outage happens once for all of them.
+ * Synchronizes the stories (test cases) of `make suite NAME=twin` that play at the same time. An
+ * outage, such as stopping the operator, affects the whole cluster. So the stories wait for each
+ * other, and the outage happens once for all of them.
  */
 
 export type Barrier = {

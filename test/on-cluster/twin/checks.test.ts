@@ -1,6 +1,7 @@
 /**
- * `make suite NAME=twin` plays a story (a test case) on a protected workload and on an unprotected twin. These
- * tests cover how stories are selected, and how their results are compared with the known failures.
+ * `make suite NAME=twin` plays a story (a test case) on a protected workload and on an unprotected
+ * twin. These tests cover how stories are selected, and how their results are compared with the
+ * known failures.
  *
  * A story is written as `shape : steps`, so `:` is the empty story: see README.md. `copies` is how
  * often it is played. `wedge` and `blast` are rules that it can break.

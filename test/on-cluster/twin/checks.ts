@@ -1,6 +1,6 @@
 /**
- * Selects what `make suite NAME=twin` plays. A check is one story (test case), and one row in the results. It
- * comes from regressions.ts, from a random seed, or from the command line.
+ * Selects what `make suite NAME=twin` plays. A check is one story (test case), and one row in the
+ * results. It comes from regressions.ts, from a random seed, or from the command line.
  */
 
 import { REGRESSIONS } from './regressions.ts';

@@ -1,4 +1,7 @@
-/** `make suite NAME=twin`: is a protected workload ever worse off than its plain twin? See README.md. */
+/**
+ * `make suite NAME=twin`: is a protected workload ever worse off than its plain twin? See
+ * README.md.
+ */
 
 import { randomInt } from 'node:crypto';
 import { setMaxListeners } from 'node:events';

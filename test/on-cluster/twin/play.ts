@@ -1,6 +1,6 @@
 /**
- * Plays one story (test case) of `make suite NAME=twin`. It applies each step to the same workload in a
- * protected namespace (`ours`) and in an unprotected one (`plain`), and judges the recorded
+ * Plays one story (test case) of `make suite NAME=twin`. It applies each step to the same workload
+ * in a protected namespace (`ours`) and in an unprotected one (`plain`), and judges the recorded
  * samples. README.md explains the steps, and the "sham" pods that run without a kubelet.
  */
 

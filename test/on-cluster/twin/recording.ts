@@ -1,6 +1,7 @@
 /**
- * Samples the protected workload and its unprotected twin while a `make suite NAME=twin` story plays. The
- * samples are judged afterwards, and each change is also written to the story's trace file.
+ * Samples the protected workload and its unprotected twin while a `make suite NAME=twin` story
+ * plays. The samples are judged afterwards, and each change is also written to the story's trace
+ * file.
  */
 
 import { appendFileSync } from 'node:fs';
@@ -13,7 +14,10 @@ export const SAMPLE_MS = 250;
 
 export type Recording = ReturnType<typeof startRecording>;
 
-/** Records one workload. The caller, play.ts, updates the returned `state` at each step of the story. */
+/**
+ * Records one workload. The caller, play.ts, updates the returned `state` at each step of the
+ * story.
+ */
 export function startRecording(
   clock: Clock,
   history: History,

@@ -1,4 +1,6 @@
-/** Compares the outcomes of `make suite NAME=twin` with the known failures, and formats the report. */
+/**
+ * Compares the outcomes of `make suite NAME=twin` with the known failures, and formats the report.
+ */
 
 import type { KnownFailure } from '../../known-failures.ts';
 import { compareWithKnown, type Verdict } from '../../support/expected-failures.ts';

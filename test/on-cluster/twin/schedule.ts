@@ -1,6 +1,7 @@
 /**
- * Decides which stories (test cases) of `make suite NAME=twin` play at the same time. They share one cluster,
- * so a story that stops the operator or the webhook can run only beside stories that do the same.
+ * Decides which stories (test cases) of `make suite NAME=twin` play at the same time. They share
+ * one cluster, so a story that stops the operator or the webhook can run only beside stories that
+ * do the same.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

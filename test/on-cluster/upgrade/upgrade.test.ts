@@ -19,7 +19,10 @@ import { until } from '../../support/until.ts';
 
 const WAIT = ['--wait', `--timeout=${HANG_TIMEOUT}`];
 const WAYS = ['restart', 'hot'] as const;
-/** The second wave opens as Helm starts. The third waits, so the other version must finish the rollout. */
+/**
+ * The second wave opens as Helm starts. The third waits, so the other version must finish the
+ * rollout.
+ */
 const WAVES = [
   { upTo: 1, bake: '1s' },
   { upTo: 2, bake: '10s', approval: 'Required' },

@@ -18,7 +18,10 @@ export type AppPort = {
   readonly scheme: string | undefined;
 };
 
-/** The TCP ports that the app declares or probes. On the node's network, they may be another program's. */
+/**
+ * The TCP ports that the app declares or probes. On the node's network, they may be another
+ * program's.
+ */
 export function listAppPorts(manifest: PodManifest): readonly AppPort[] {
   if (manifest.spec.hostNetwork || optsOutOfScrapes(manifest)) return [];
   return appContainers(manifest).flatMap(listContainerPorts);

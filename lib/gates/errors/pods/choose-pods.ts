@@ -24,8 +24,9 @@ export type Group = {
 export type Workload = { readonly canary: Group; readonly stable: readonly ChosenPod[] };
 
 /**
- * Pairs `canary` pods, which run the candidate revision, with `control` pods, which run the stable one.
- * Only Ready pods of one workload are compared: they run the same app, and get the same traffic.
+ * Pairs `canary` pods, which run the candidate revision, with `control` pods, which run the stable
+ * one. Only Ready pods of one workload are compared: they run the same app, and get the same
+ * traffic.
  *
  * The second try of an edit must tell the edit's errors from those of an app that is warming up:
  * - In the first wave, `fresh` has the control pods that have just started or reloaded. They are

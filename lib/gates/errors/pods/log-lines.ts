@@ -22,7 +22,9 @@ export function parseLog(log: string, limitBytes: number, askedSeconds: number):
   return withoutStamps(stamped, seconds);
 }
 
-/** The first minute after `readyAt`, from the beginning of a log. Null if the log lacks that time. */
+/**
+ * The first minute after `readyAt`, from the beginning of a log. Null if the log lacks that time.
+ */
 export function parseStart(log: string, limitBytes: number, readyAt: number): LogLines | null {
   const stamped = log.split('\n').slice(0, -1);
   const mayBeRotated = timeOf(stamped[0]) > readyAt + STARTUP_PERIOD_MS;

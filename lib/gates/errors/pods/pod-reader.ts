@@ -30,7 +30,10 @@ const TIMEOUT_MS = 3_000;
  * Give up on a page after this many failures in a row: a blocked port costs a timeout each round.
  */
 const MAX_PAGE_FAILURES = 2;
-/** RE2's time is the size of the pattern times the length of the text. This many steps take about 0.1 s. */
+/**
+ * RE2's time is the size of the pattern times the length of the text. This many steps take about
+ * 0.1 s.
+ */
 const MAX_PATTERN_STEPS = 2_000_000;
 
 export type ReaderContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'countersOf' | 'pages'>;
@@ -61,7 +64,9 @@ export function createPodReader(
   return {
     isLogForbidden: logReader.isForbidden,
 
-    /** Looks new pods up, and forgets all others. The operator's cache has no annotations or ports. */
+    /**
+     * Looks new pods up, and forgets all others. The operator's cache has no annotations or ports.
+     */
     select: async (policy: ReloadPolicy, pods: readonly ChosenPod[]): Promise<void> => {
       const { namespace } = policy.metadata;
       for (const uid of knownPods.keys())
@@ -105,7 +110,9 @@ export function createPodReader(
       return sumSamples([increase(before.totals, after.totals, INTERVAL_SECONDS), logs]);
     },
 
-    /** The last minute. Counters that were not read before give their totals since the pod's start. */
+    /**
+     * The last minute. Counters that were not read before give their totals since the pod's start.
+     */
     readRecentPast: async (pod: ChosenPod, scope: Scope): Promise<Sample> => {
       const [pages, logs] = await Promise.all([
         readPages(pod, scope),

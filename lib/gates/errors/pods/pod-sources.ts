@@ -7,7 +7,10 @@ import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
 import { originAt } from '../../../kube/transport.ts';
 
 const MAX_CONTAINERS = 3;
-/** A proxy may also be written into the template. Its counters of requests are about the app, and its log is not. */
+/**
+ * A proxy may also be written into the template. Its counters of requests are about the app, and
+ * its log is not.
+ */
 const MESH_CONTAINERS = ['istio-proxy', 'linkerd-proxy'];
 const METRICS_PORT = /(^|-)metrics$|^prometheus$|^linkerd-admin$/;
 const NO_PORT = 0;

@@ -13,7 +13,9 @@ const GAUGE_TYPE = /^# TYPE ([\w:]{1,200}) gauge/gm;
 const AMOUNT = /(?:seconds|_ms|bytes|_time)(?:_total)?$/;
 /** An edit may add a filter, which drops data on purpose. */
 const ON_PURPOSE = /filter|relabel|sampl(?:ing|er)/;
-/** These labels name the step of a pipeline. Others may name an app that is called `spam-filter`. */
+/**
+ * These labels name the step of a pipeline. Others may name an app that is called `spam-filter`.
+ */
 const STEP_LABEL = /processor|plugin|stage|transform|component_/;
 const LABEL = /[{,](\w{1,40})="([^"]{1,80})"/g;
 /** Other labels name a handler, a queue or a table, which may well be called `errors`. */

@@ -1,8 +1,13 @@
-/** Finds the level of a log line. Logs are untrusted, so each expression must run in linear time. */
+/**
+ * Finds the level of a log line. Logs are untrusted, so each expression must run in linear time.
+ */
 
 export type LineLevel = 'error' | 'warning' | 'info' | 'debug';
 
-/** Formats of log levels. The group is the level. The first row that matches counts, so `INFO retry after ERROR` is not an error. */
+/**
+ * Formats of log levels. The group is the level. The first row that matches counts, so
+ * `INFO retry after ERROR` is not an error.
+ */
 const LEVEL_IN_LINE: readonly RegExp[] = [
   /"(?:level|lvl|severity|severity_?text|level_?name|log[._]?level|@l|@level)": ?"?([a-z]+|[1-6]0\b)/i, // zap, slog, pino, bunyan, Logstash
   /(?:^| )(?:level|lvl|severity)="?([a-z]+)/i, // logfmt: logrus, slog, go-kit
@@ -17,7 +22,10 @@ const LEVEL_IN_LINE: readonly RegExp[] = [
 const ERROR_LEVEL =
   /^(e|f|[56]0|err|erro|error|eror|fail|severe|crit|critical|alert|emerg|emergency|fatal|ftl|d?panic)$/i;
 const WARNING_LEVEL = /^(w|40|wrn|warn|warning)$/i;
-/** An edit often switches these levels on. Their lines quote other servers' answers, and errors that the app has handled. */
+/**
+ * An edit often switches these levels on. Their lines quote other servers' answers, and errors that
+ * the app has handled.
+ */
 const DEBUG_LEVEL = /^(d|[12]0|dbg|dbug|debug|trc|trce|trace|verbose)$/i;
 
 /** Null if the line has no level in a known format. */

@@ -26,7 +26,9 @@ const STATUS_IN_LINE: readonly RegExp[] = [
 /** HAProxy answers 503 where others answer 404. It then logs its frontend in place of a backend. */
 const NO_ROUTE = /\] ([\w.-]{1,60})~? \1\/<NOSRV> -1\/-1\/-1\/-1\/\d{1,9} 503 /;
 
-/** Where an access log has the time of an answer, and its unit. A second group overrides the unit. */
+/**
+ * Where an access log has the time of an answer, and its unit. A second group overrides the unit.
+ */
 const DURATION_IN_LINE: readonly (readonly [format: RegExp, unit: string])[] = [
   [/\d\/-?\d{1,9}\/-?\d{1,9}\/-?\d{1,9}\/\+?(\d{1,9}) \d{3} /, 'ms'], // HAProxy
   [/" \d{3} [A-Z,-]{1,20} \d{1,12} \d{1,12} (\d{1,9}) /, 'ms'], // Envoy

@@ -25,7 +25,9 @@ export type Failures = {
   readonly seconds: number;
 };
 
-/** The answers that one source has counted. A source is a counter, a histogram or the access log. */
+/**
+ * The answers that one source has counted. A source is a counter, a histogram or the access log.
+ */
 export type Tally = {
   readonly source: string;
   /** A lower rank is a better source. */
@@ -36,7 +38,9 @@ export type Tally = {
   readonly seconds: number;
   /** The number of answers for each status, as statuses.ts groups them. */
   readonly answers: ReadonlyMap<string, number>;
-  /** For each bound in seconds, the answers that took at most that long. The last bound is Infinity. */
+  /**
+   * For each bound in seconds, the answers that took at most that long. The last bound is Infinity.
+   */
   readonly durations: ReadonlyMap<number, number>;
 };
 

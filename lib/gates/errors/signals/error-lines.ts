@@ -74,7 +74,9 @@ function areRevealedByEdit(canary: Side, stable: Side): boolean {
   return hasFewErrors(canary) && linesPerError >= VERBOSE_LINES_PER_ERROR;
 }
 
-/** An edit may change the format to one whose levels we know. Stable's errors then have no level. */
+/**
+ * An edit may change the format to one whose levels we know. Stable's errors then have no level.
+ */
 function countAcrossFormats(side: Side, _stable: Side, canary: Side): Count {
   const count = countLines(side);
   if (count.requests > 0 || !hasFewErrors(canary)) return count;

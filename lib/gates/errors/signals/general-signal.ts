@@ -20,7 +20,8 @@ const MIN_FAILURES_PER_GOOD_ANSWER = { usually: 0.5, inNewLog: 3 };
 
 /**
  * Known statuses are better evidence: failing-status.ts can tell a scanner from a fault. Beside
- * them, a general signal counts only failures that they do not show, and that concern most requests.
+ * them, a general signal counts only failures that they do not show, and that concern most
+ * requests.
  */
 export function addsToStatuses(failuresPerSecond: number, canary: Side, stable: Side): boolean {
   if (!isBusy(canary)) return true;
@@ -31,7 +32,10 @@ export function addsToStatuses(failuresPerSecond: number, canary: Side, stable: 
   return !isExplained && failuresPerSecond >= needed / statuses.seconds;
 }
 
-/** The canary's log entries that say no failure, beyond twice those of stable. A new level adds many. */
+/**
+ * The canary's log entries that say no failure, beyond twice those of stable. A new level adds
+ * many.
+ */
 export function countExtraLines({ shapes }: Side, stable: Side): number {
   return shapes.others - (2 * stable.shapes.others * shapes.seconds) / stable.shapes.seconds;
 }

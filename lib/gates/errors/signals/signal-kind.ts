@@ -38,14 +38,19 @@ export type Signal = {
   readonly count: (side: Side, stable: Side, canary: Side) => Count;
 };
 
-/** What the pods of one side showed, by the best source for statuses, for durations and for work. */
+/**
+ * What the pods of one side showed, by the best source for statuses, for durations and for work.
+ */
 export type Side = Omit<Sample, 'tallies'> & {
   readonly statuses: Tally;
   readonly timed: Tally;
   readonly work: Tally;
 };
 
-/** `errors` of `requests` were bad, in the sense of one signal. For log lines, `requests` counts all entries. */
+/**
+ * `errors` of `requests` were bad, in the sense of one signal. For log lines, `requests` counts all
+ * entries.
+ */
 export type Count = Pick<Tally, 'source' | 'isLog' | 'seconds'> & {
   readonly errors: number;
   readonly requests: number;

@@ -7,7 +7,10 @@
 import { countTimed, type Tally } from '../samples/sample.ts';
 import { countIn, type Signal } from './signal-kind.ts';
 
-/** An answer is slow if it exceeds all three limits. The median and the quantile are those of stable. */
+/**
+ * An answer is slow if it exceeds all three limits. The median and the quantile are those of
+ * stable.
+ */
 const SLOW = { timesMedian: 3, quantile: 0.9, minSeconds: 0.5 };
 
 export const slowAnswers: Signal = {

@@ -159,7 +159,10 @@ export function aReload(
   };
 }
 
-/** An open request for the policy `web`. Its uid is its name. Every action except Undo is for rollout 3. */
+/**
+ * An open request for the policy `web`. Its uid is its name. Every action except Undo is for
+ * rollout 3.
+ */
 export function aRequest(
   name: string,
   action: RequestAction,

@@ -1,6 +1,7 @@
 /**
- * The requests for each kind of ML model server: how to list, load, swap and unload the versions of a model.
- * An `id` names one version on the server, such as `fraud-2`. To swap is to send the clients to that version.
+ * The requests for each kind of ML model server: how to list, load, swap and unload the versions of
+ * a model. An `id` names one version on the server, such as `fraud-2`. To swap is to send the
+ * clients to that version.
  */
 
 import type { ServerName } from '../../../../crds/access.ts';
@@ -18,7 +19,9 @@ import {
 } from './server.ts';
 import { TensorFlow } from './tensorflow.ts';
 
-/** The repository API of the Open Inference Protocol, V2: MLServer, KServe's runtimes, and Triton. */
+/**
+ * The repository API of the Open Inference Protocol, V2: MLServer, KServe's runtimes, and Triton.
+ */
 const V2: ModelServer = {
   state: async ({ name }, { send }) => {
     const index = await send({
@@ -61,7 +64,8 @@ const Triton: ModelServer = {
   swap: async (id, { name }, { send }) => {
     const config = record(await send({ method: 'GET', path: `/v2/models/${id}/config` }));
     const alias = buildEnsemble(id, name, config);
-    // With a file in the request, Triton uses only this config, and does not search for a folder of that name.
+    // With a file in the request, Triton uses only this config, and does not search for a folder of
+    // that name.
     const parameters = { config: JSON.stringify(alias), 'file:1/alias': '' };
     return send({
       method: 'POST',
@@ -100,8 +104,9 @@ function buildEnsemble(id: string, name: string, config: Readonly<Record<string,
 }
 
 /**
- * Adapters of vLLM: the base model stays, and a version is a LoRA adapter that is loaded beside others. Clients name the adapter in each request.
- * Needs `--enable-lora` and `VLLM_ALLOW_RUNTIME_LORA_UPDATING=True`.
+ * Adapters of vLLM: the base model stays, and a version is a LoRA adapter that is loaded beside
+ * others. Clients name the adapter in each request. Needs `--enable-lora` and
+ * `VLLM_ALLOW_RUNTIME_LORA_UPDATING=True`.
  */
 const Vllm: ModelServer = {
   state: async ({ name }, { send }) => {
@@ -133,7 +138,10 @@ const Vllm: ModelServer = {
     send({ method: 'POST', path: '/v1/unload_lora_adapter', body: { lora_name: id } }),
 };
 
-/** A custom server. The policy defines a request for each step, with the placeholders `{{name}}`, `{{version}}` and `{{uri}}`. */
+/**
+ * A custom server. The policy defines a request for each step, with the placeholders `{{name}}`,
+ * `{{version}}` and `{{uri}}`.
+ */
 const CustomHttp: ModelServer = {
   state: async (model, connection) => {
     const versions = [model, ...connection.known.filter(({ name }) => name === model.name)];
@@ -171,7 +179,10 @@ async function isReady(model: Model, connection: Connection): Promise<boolean> {
   );
 }
 
-/** Finds the model for an id such as `fraud-2`. For an unknown id, it takes the name and the version from the id. */
+/**
+ * Finds the model for an id such as `fraud-2`. For an unknown id, it takes the name and the version
+ * from the id.
+ */
 function modelIn(id: string, { known }: Pick<Connection, 'known'>): Model {
   const found = known.find((model) => idOf(model) === id);
   if (found !== undefined) return found;
@@ -214,9 +225,9 @@ export function fillPlaceholders(
 const RAY_APPLICATIONS = '/api/serve/applications/';
 
 /**
- * Ray Serve. The deployment with the model's name gets `version` and `uri` in its `user_config`, and its replicas `reconfigure` one after
- * the other. So only one version is loaded at a time.
- * All applications must have been deployed from a config.
+ * Ray Serve. The deployment with the model's name gets `version` and `uri` in its `user_config`,
+ * and its replicas `reconfigure` one after the other. So only one version is loaded at a time. All
+ * applications must have been deployed from a config.
  */
 const RayServe: ModelServer = {
   state: async (model, connection) => {
@@ -303,7 +314,9 @@ function withVersion(details: Fields, { name, version, uri }: Model): Fields {
   return { proxy_location, http_options, grpc_options, applications };
 }
 
-/** The protocols of model servers. A new one needs an entry here, and its name in crds/access.ts. */
+/**
+ * The protocols of model servers. A new one needs an entry here, and its name in crds/access.ts.
+ */
 export const SERVERS = {
   Triton,
   V2,

@@ -1,4 +1,7 @@
-/** vLLM has no build for this project's tests: this is a stand-in of its documented requests for LoRA adapters. */
+/**
+ * vLLM has no build for this project's tests: this is a stand-in of its documented requests for
+ * LoRA adapters.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

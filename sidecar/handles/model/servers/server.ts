@@ -1,6 +1,7 @@
 /**
- * The interface that each kind of ML model server implements, and the steps that remain for a server in a given state.
- * The steps are computed purely, so interrupted work resumes from the server's state. An `id` names one version, such as `fraud-2`.
+ * The interface that each kind of ML model server implements, and the steps that remain for a
+ * server in a given state. The steps are computed purely, so interrupted work resumes from the
+ * server's state. An `id` names one version, such as `fraud-2`.
  */
 
 import { isObject } from '../../../../lib/text/json.ts';
@@ -50,7 +51,10 @@ export type HttpSteps = { readonly [Name in (typeof STEP_NAMES)[number]]: HttpSt
 export type ModelServer = {
   readonly state: (model: Model, connection: Connection) => Promise<ServerState>;
   readonly load: (id: string, model: Model, connection: Connection) => Promise<unknown>;
-  /** Points the model's name at this version, without downtime. It is absent if clients name a version in each request. */
+  /**
+   * Points the model's name at this version, without downtime. It is absent if clients name a
+   * version in each request.
+   */
   readonly swap?: (id: string, model: Model, connection: Connection) => Promise<unknown>;
   /** Builds the inference request that sends one of the policy's samples to this version. */
   readonly infer: (
@@ -80,7 +84,10 @@ export function textIn(value: unknown): string {
 /** The versions of one model on a server. Each has its name on the server, such as `fraud-2`. */
 export type ServerState = {
   readonly loaded: readonly string[];
-  /** The version that the model's name points at, or null. Undefined if the server has no aliases, and clients name a version. */
+  /**
+   * The version that the model's name points at, or null. Undefined if the server has no aliases,
+   * and clients name a version.
+   */
   readonly serving: string | null | undefined;
   /** True if the server cannot report which version is serving. Then each reload sends the swap. */
   readonly isSwapSilent?: boolean;
@@ -88,7 +95,10 @@ export type ServerState = {
   readonly isOneAtATime?: boolean;
 };
 
-/** `measure` checks the free memory. `warm up` sends the sample requests. `swap` sends the clients to the version. */
+/**
+ * `measure` checks the free memory. `warm up` sends the sample requests. `swap` sends the clients
+ * to the version.
+ */
 export type ModelStep =
   | {
       readonly do: 'fetch' | 'measure' | 'load' | 'warm up' | 'swap' | 'unload';
@@ -104,7 +114,9 @@ type LoadOptions = {
   readonly hasFiles: boolean;
 };
 
-/** The steps that load and test a version. Other versions keep serving, unless `unloadFirst` is set. */
+/**
+ * The steps that load and test a version. Other versions keep serving, unless `unloadFirst` is set.
+ */
 export function stepsToLoad(
   id: string,
   state: ServerState,

@@ -31,7 +31,10 @@ const VERSION_POLICY_TAG = 0x3a;
 /** From that tag to the first version, past the tags and lengths of three nested fields. */
 const VERSIONS_OFFSET = 7;
 
-/** Decodes a config request. Assumes that versions are below 128 and that the labelled version comes last. */
+/**
+ * Decodes a config request. Assumes that versions are below 128 and that the labelled version comes
+ * last.
+ */
 function decodeConfig(message: Buffer): {
   readonly versions: readonly number[];
   readonly stable: number | null;

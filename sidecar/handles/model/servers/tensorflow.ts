@@ -1,6 +1,6 @@
 /**
- * The requests for TensorFlow Serving. Its config can be changed only by gRPC, so this file has a minimal gRPC client.
- * An `id` names one version of a model, such as `fraud-2`.
+ * The requests for TensorFlow Serving. Its config can be changed only by gRPC, so this file has a
+ * minimal gRPC client. An `id` names one version of a model, such as `fraud-2`.
  */
 
 import { once } from 'node:events';
@@ -13,8 +13,9 @@ const LABEL = 'stable';
 const RELOAD_METHOD = '/tensorflow.serving.ModelService/HandleReloadConfigRequest';
 
 /**
- * TensorFlow Serving. It gets its complete config by gRPC: the versions to load, and the label that clients use.
- * The label moves to a version only after that version is available. `uri` is the parent of the versions' folders.
+ * TensorFlow Serving. It gets its complete config by gRPC: the versions to load, and the label that
+ * clients use. The label moves to a version only after that version is available. `uri` is the
+ * parent of the versions' folders.
  */
 export const TensorFlow: ModelServer = {
   state: async ({ name }, { send }) => {
@@ -157,8 +158,8 @@ function varint(value: bigint): Buffer {
 }
 
 /**
- * Makes a unary gRPC call to the pod's loopback. It ignores the response body, and throws unless the status is OK.
- * HTTP/2 needs much memory, so it is loaded on first use.
+ * Makes a unary gRPC call to the pod's loopback. It ignores the response body, and throws unless
+ * the status is OK. HTTP/2 needs much memory, so it is loaded on first use.
  */
 export async function callGrpc(
   port: number,

@@ -99,8 +99,8 @@ function isForward(
 }
 
 /**
- * Whether the pod is still failing, or is crashing on an edit that never became stable. Assigning stable
- * to such a pod counts as a rollback, and not as a move forward.
+ * Whether the pod is still failing, or is crashing on an edit that never became stable. Assigning
+ * stable to such a pod counts as a rollback, and not as a move forward.
  */
 function hasFailedOnEdit(
   pod: KubePod | undefined,

@@ -55,7 +55,8 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     const since = Math.max(operator.since, Date.parse(policy.metadata.creationTimestamp ?? ''));
     // Until sidecars have had time to report, a pod without a report may hold a slot.
     const mayHold = at < since + Math.max(timeoutOf(policy), REPORT_MS);
-    // A pod that was in a crash loop gets the candidate first, and gives its slot up if it fails on that, too.
+    // A pod that was in a crash loop gets the candidate first, and gives its slot up if it fails on
+    // that, too.
     const { unhealthy } = rememberedIn(status);
     const slotHolders = live.filter(({ uid, name }) => {
       if (uid !== pod.uid && unhealthy.includes(name)) return false;

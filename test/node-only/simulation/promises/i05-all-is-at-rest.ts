@@ -66,7 +66,9 @@ export function allIsAtRest({
     },
   };
 
-  /** A pod does not catch up during a hold, or without budget. Otherwise the status must name it. */
+  /**
+   * A pod does not catch up during a hold, or without budget. Otherwise the status must name it.
+   */
   function mayLagBehind({ name }: Pod, status: ReloadPolicyStatus): boolean {
     const { leader, api, pods } = contextOf();
     const hasCandidate = status.candidateRevision !== undefined;

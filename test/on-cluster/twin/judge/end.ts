@@ -1,7 +1,7 @@
 /**
- * Judges the final state of a `make suite NAME=twin` story, when the user's last commit (`git`) is good. The
- * protected workload (`ours`) must run that commit, unless one of the exceptions below applies.
- * `plain` is its twin: the same workload in an unprotected namespace.
+ * Judges the final state of a `make suite NAME=twin` story, when the user's last commit (`git`) is
+ * good. The protected workload (`ours`) must run that commit, unless one of the exceptions below
+ * applies. `plain` is its twin: the same workload in an unprotected namespace.
  *
  * The faults are `wedge` (the rollout is stuck), `churn` (too many ReplicaSet writes) and `status`
  * (the policy's status is wrong).
@@ -126,7 +126,10 @@ function isPinnedToOld(pod: PodView, sample: Sample): boolean {
   return pod.isManaged && pod.value !== sample.git.value && !wasPinnedEarly(pod, sample);
 }
 
-/** A limit in docs/concepts/known-limits.md: a pod that must not be replaced keeps the config of its creation. */
+/**
+ * A limit in docs/concepts/known-limits.md: a pod that must not be replaced keeps the config of its
+ * creation.
+ */
 function wasPinnedEarly({ uid }: PodView, { git, podsPinnedEarly }: Sample): boolean {
   return mustKeepItsPods(git) && podsPinnedEarly.includes(uid);
 }

@@ -1,8 +1,8 @@
 /**
- * Tracks what has happened so far in a `make suite NAME=twin` story, which applies the same steps to a
- * protected workload (`ours`) and to an unprotected twin (`plain`). rules.ts and end.ts use these
- * facts to decide which guarantees apply. For example, removing the label ends the promise that bad
- * config reaches only one pod, until the workload has recovered.
+ * Tracks what has happened so far in a `make suite NAME=twin` story, which applies the same steps
+ * to a protected workload (`ours`) and to an unprotected twin (`plain`). rules.ts and end.ts use
+ * these facts to decide which guarantees apply. For example, removing the label ends the promise
+ * that bad config reaches only one pod, until the workload has recovered.
  *
  * A "bare edit" changes the ConfigMap, but not the pod template.
  */
@@ -302,7 +302,10 @@ function listPausedPods(facts: Facts, action: Action, uids: readonly string[]): 
   return action.verb === 'apply' && !hasChange(action, 'revert') ? facts.pausedPods : [];
 }
 
-/** For a new template, a Parallel StatefulSet deletes its highest pod even while a lower one is down. */
+/**
+ * For a new template, a Parallel StatefulSet deletes its highest pod even while a lower one is
+ * down.
+ */
 function takesExtraPod({ verb, changes }: Action, { git, ours, plain }: Moment): boolean {
   const isTemplate =
     verb === 'undo' || verb === 'restart' || changes.some(({ kind }) => kind !== 'edit');

@@ -1,7 +1,7 @@
 /**
- * `make suite NAME=twin` plays a story (a test case) on a protected workload and on an unprotected twin. These
- * tests give its rules handwritten samples. rules.ts has the rules that must always hold, each with
- * a tolerance in seconds, and end.ts has those for the final state.
+ * `make suite NAME=twin` plays a story (a test case) on a protected workload and on an unprotected
+ * twin. These tests give its rules handwritten samples. rules.ts has the rules that must always
+ * hold, each with a tolerance in seconds, and end.ts has those for the final state.
  *
  * - A story is `shape : steps`, such as `replicas=1 : edit`. ../README.md lists the words.
  * - The pods are written as `ours | plain`: the protected workload, and then its twin.

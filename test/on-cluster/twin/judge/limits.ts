@@ -50,7 +50,9 @@ export function findLimit(action: Action, sample: Sample): OnePodLimit | null {
   return lacksOldTemplate(action, sample, makesPods) ? 'no old template' : null;
 }
 
-/** Without the webhook, new pods get no pin. Without the operator, only templates lose their waves. */
+/**
+ * Without the webhook, new pods get no pin. Without the operator, only templates lose their waves.
+ */
 export function findOutageLimit(sample: Sample): OnePodLimit | null {
   const { at, git, hasNewTemplate, operatorAwayAt, webhookAwayAt } = sample;
   if (!isBad(git.value) && !mayNameBadConfig(sample)) return null;

@@ -1,7 +1,7 @@
 /**
- * The rules that must hold throughout a `make suite NAME=twin` story. Each sample has the protected workload
- * (`ours`), its unprotected twin (`plain`), the user's latest commit (`git`), and the history from
- * facts.ts. A rule fails if it is broken continuously for longer than its tolerance.
+ * The rules that must hold throughout a `make suite NAME=twin` story. Each sample has the protected
+ * workload (`ours`), its unprotected twin (`plain`), the user's latest commit (`git`), and the
+ * history from facts.ts. A rule fails if it is broken continuously for longer than its tolerance.
  */
 
 import { isBad, isGood, isMismatch } from '../story/commits.ts';

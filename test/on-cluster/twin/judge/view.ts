@@ -1,6 +1,6 @@
 /**
- * A snapshot of one workload in `make suite NAME=twin`, as rules.ts and end.ts see it. The twins are the same
- * workload in a protected namespace (`ours`) and in an unprotected one (`plain`).
+ * A snapshot of one workload in `make suite NAME=twin`, as rules.ts and end.ts see it. The twins
+ * are the same workload in a protected namespace (`ours`) and in an unprotected one (`plain`).
  */
 
 import type { Content } from '../story/commits.ts';

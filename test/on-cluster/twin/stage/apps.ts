@@ -1,6 +1,7 @@
 /**
- * Watches the pods of a `make suite NAME=twin` run, and finds out which config each one is running. A real pod
- * is asked over HTTP. A "sham" pod has no container, so sham-kubelet.ts simulates its start.
+ * Watches the pods of a `make suite NAME=twin` run, and finds out which config each one is running.
+ * A real pod is asked over HTTP. A "sham" pod has no container, so sham-kubelet.ts simulates its
+ * start.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,6 +1,6 @@
 /**
- * Builds the Kubernetes objects that `make suite NAME=twin` deploys for one simulated Git commit. ../README.md
- * explains the settings, and the "sham" pods that run without a kubelet.
+ * Builds the Kubernetes objects that `make suite NAME=twin` deploys for one simulated Git commit.
+ * ../README.md explains the settings, and the "sham" pods that run without a kubelet.
  */
 
 import { API_VERSION } from '../../../../crds/kind.ts';

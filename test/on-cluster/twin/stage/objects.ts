@@ -1,4 +1,7 @@
-/** Converts Kubernetes objects into the snapshots that `make suite NAME=twin` judges: see ../judge/view.ts. */
+/**
+ * Converts Kubernetes objects into the snapshots that `make suite NAME=twin` judges: see
+ * ../judge/view.ts.
+ */
 
 import { type Condition, findTrueCondition, type KubeObject } from '../../../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../../../lib/kube/pod-marks.ts';

@@ -1,6 +1,6 @@
 /**
- * The steps of `make suite NAME=twin` that affect the whole cluster: scaling the operator or the webhook, and
- * upgrading or uninstalling the chart.
+ * The steps of `make suite NAME=twin` that affect the whole cluster: scaling the operator or the
+ * webhook, and upgrading or uninstalling the chart.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

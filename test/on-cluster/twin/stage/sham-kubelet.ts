@@ -1,7 +1,8 @@
 /**
- * Most pods in `make suite NAME=twin` are "sham" pods, which save CPU by running no container. This file
- * simulates the kubelet and the app (app.sh) for them: it reads the ConfigMap that the admitted pod
- * refers to, and writes the pod's status. The controllers, the webhook and the operator are real.
+ * Most pods in `make suite NAME=twin` are "sham" pods, which save CPU by running no container. This
+ * file simulates the kubelet and the app (app.sh) for them: it reads the ConfigMap that the
+ * admitted pod refers to, and writes the pod's status. The controllers, the webhook and the
+ * operator are real.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

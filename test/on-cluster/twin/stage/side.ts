@@ -1,8 +1,10 @@
 /**
- * Sets up one side of a `make suite NAME=twin` story, and performs the user's actions there. A side is either
- * the protected namespace or its unprotected twin. `git` is the simulated commit to deploy.
+ * Sets up one side of a `make suite NAME=twin` story, and performs the user's actions there. A side
+ * is either the protected namespace or its unprotected twin. `git` is the simulated commit to
+ * deploy.
  *
- * A deploy, a scale and a pause reach all workloads of the story. Other actions reach the first one.
+ * A deploy, a scale and a pause reach all workloads of the story. Other actions reach the first
+ * one.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,6 +1,6 @@
 /**
- * The "stage" is what all stories (test cases) of a `make suite NAME=twin` run share: one client, one watch
- * for each kind, the clock, the images and the fake nodes.
+ * The "stage" is what all stories (test cases) of a `make suite NAME=twin` run share: one client,
+ * one watch for each kind, the clock, the images and the fake nodes.
  */
 
 import { randomBytes } from 'node:crypto';

@@ -1,6 +1,7 @@
 /**
- * Models the user's Git history in a `make suite NAME=twin` story. There is no real repository: a commit is
- * the desired config, image and workload settings, from which both namespaces are deployed.
+ * Models the user's Git history in a `make suite NAME=twin` story. There is no real repository: a
+ * commit is the desired config, image and workload settings, from which both namespaces are
+ * deployed.
  */
 
 import { hash } from 'node:crypto';

@@ -1,6 +1,6 @@
 /**
- * `make suite NAME=twin` plays a story (a test case) on a protected workload and on an unprotected twin.
- * `drawStory` generates a random story from a seed. ../README.md explains its notation. For
+ * `make suite NAME=twin` plays a story (a test case) on a protected workload and on an unprotected
+ * twin. `drawStory` generates a random story from a seed. ../README.md explains its notation. For
  * example, `operator=0 operator=2` is an outage: the operator is scaled to zero and back.
  */
 

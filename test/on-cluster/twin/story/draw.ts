@@ -37,7 +37,9 @@ export function drawStory(seed: number): Story {
   return seed % 2 === 0 ? drawCanaryStory(seeded(seed)) : drawFreeStory(seeded(seed));
 }
 
-/** Two bad commits to a workload with waves. Each is disturbed, and stays until its rollout ends. */
+/**
+ * Two bad commits to a workload with waves. Each is disturbed, and stays until its rollout ends.
+ */
 function drawCanaryStory(random: Random): Story {
   const { pick } = random;
   let story: Story = { shape: drawShapeWithWaves(random), steps: [] };

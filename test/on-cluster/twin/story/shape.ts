@@ -1,6 +1,7 @@
 /**
- * The "shape" of a `make suite NAME=twin` story is its initial setup: the workload, its policy, and objects
- * such as a quota. In `replicas=2 pdb=min1 : edit 5 revert`, it is the part before the colon.
+ * The "shape" of a `make suite NAME=twin` story is its initial setup: the workload, its policy, and
+ * objects such as a quota. In `replicas=2 pdb=min1 : edit 5 revert`, it is the part before the
+ * colon.
  */
 
 import { z } from 'zod';
@@ -16,7 +17,10 @@ export const STRATEGIES = {
   DaemonSet: ['default', 'surge1', 'OnDelete'],
 } as const;
 
-/** ../README.md explains each word. `minReady`, `slow` and `bake` are seconds, and `quota` counts pods. */
+/**
+ * ../README.md explains each word. `minReady`, `slow` and `bake` are seconds, and `quota` counts
+ * pods.
+ */
 export type Shape = Readonly<z.output<typeof Shape>>;
 const Shape = z.strictObject({
   kind: oneOf('Deployment', 'StatefulSet', 'DaemonSet'),

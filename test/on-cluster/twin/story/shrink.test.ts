@@ -1,7 +1,7 @@
 /**
- * When a story of `make suite NAME=twin` fails, shrinking searches for a shorter one that still fails. Each
- * round tries several shorter stories. A story is written as `settings : steps`, and a step that is
- * a number waits that many seconds: see ../README.md.
+ * When a story of `make suite NAME=twin` fails, shrinking searches for a shorter one that still
+ * fails. Each round tries several shorter stories. A story is written as `settings : steps`, and a
+ * step that is a number waits that many seconds: see ../README.md.
  */
 
 import assert from 'node:assert/strict';

@@ -1,7 +1,7 @@
 /**
- * Shortens a failing story of `make suite NAME=twin`. A "cut" is one simplification, such as dropping a step
- * or resetting a setting. A story takes minutes, but many can run at once. So one round tries each
- * cut by itself, and the next round combines the cuts that kept the failure.
+ * Shortens a failing story of `make suite NAME=twin`. A "cut" is one simplification, such as
+ * dropping a step or resetting a setting. A story takes minutes, but many can run at once. So one
+ * round tries each cut by itself, and the next round combines the cuts that kept the failure.
  */
 
 import { endsWell } from './commits.ts';

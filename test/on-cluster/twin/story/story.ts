@@ -1,7 +1,7 @@
 /**
- * Parses and formats the test cases of `make suite NAME=twin`, which are called stories. An example is
- * `replicas=2 pdb=min1 : bad-edit 5 scale=0 rest revert`. The setup comes before the colon, and the
- * steps after it. ../README.md explains each word.
+ * Parses and formats the test cases of `make suite NAME=twin`, which are called stories. An example
+ * is `replicas=2 pdb=min1 : bad-edit 5 scale=0 rest revert`. The setup comes before the colon, and
+ * the steps after it. ../README.md explains each word.
  */
 
 import { findConflict, formatShape, parseSetting, type Shape, USUAL_SHAPE } from './shape.ts';
@@ -138,7 +138,9 @@ export function takesPods({ verb }: Action): boolean {
   return [...RECREATING, 'scale', 'delete', 'evict', 'delete-old-sets'].includes(verb);
 }
 
-/** The steps that hit the whole cluster, such as `operator=0 operator=2`. Empty for most stories. */
+/**
+ * The steps that hit the whole cluster, such as `operator=0 operator=2`. Empty for most stories.
+ */
 export function formatOutages({ steps }: Story): string {
   return steps.flatMap(({ kind, text }) => (kind === 'outage' ? text : [])).join(' ');
 }
