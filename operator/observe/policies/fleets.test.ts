@@ -37,8 +37,8 @@ function setUp(fleet: object, records: Record<string, Partial<FleetRecord>>) {
     leaderSince: 0,
     now: () => 10,
   });
-  const ask = (key: string) => {
-    const situation = { fleet: { record: recordOf(key), live: 'r2' } } as Situation;
+  const ask = (key: string, progress = {}) => {
+    const situation = { fleet: { record: recordOf(key), live: 'r2' }, progress } as Situation;
     return fleets.withAnswers(policyOf(key), situation).fleet;
   };
   const claim = (key: string) => {
@@ -104,3 +104,13 @@ for (const [name, stage, expected] of [
       expected,
     );
   });
+
+test('a rollout that needs room is woken, even if a stopped change waits behind it', () => {
+  const waiting = { ...changesIn('Waiting'), ...queuedAt(1) };
+  const records = { 'a/web': changesIn('Failed'), 'b/web': waiting };
+  const { fleets, ask, claim } = setUp({ maxConcurrent: 1 }, records);
+  claim('a/web');
+  ask('b/web', { candidate: 'own edit' });
+  fleets.release('a/web');
+  assert.deepEqual(fleets.takeOutdated(), ['b/web']);
+});

@@ -31,13 +31,14 @@ type FleetsContext = {
   readonly now: () => Millis;
 };
 
+type Question = { readonly member: FleetMember; readonly hasCandidate: boolean };
 type Judge = NonNullable<ReturnType<typeof createJudge>>;
 
 export function createFleets(context: FleetsContext) {
   /** By policy uid: a record that is planned, and not written yet. */
   const claims = new Map<string, FleetRecord>();
   /** By policy key: the last question of a policy that depends on others, and the answer to it. */
-  const questions = new Map<string, { member: FleetMember; summary: string }>();
+  const questions = new Map<string, Question & { readonly summary: string }>();
 
   return {
     /** Adds what the other policies say to the planner's input. */
@@ -49,7 +50,8 @@ export function createFleets(context: FleetsContext) {
       const member = toMember(policy, fleet.record);
       const answer = createJudge(fleet.record.name, claims, context)?.(member);
       if (answer === undefined) return situation;
-      questions.set(keyOf(policy), { member, summary: summarizeAnswer(member, answer) });
+      const question = { member, hasCandidate: progress?.candidate != null };
+      questions.set(keyOf(policy), { ...question, summary: summarizeAnswer(question, answer) });
       return { ...situation, fleet: { ...fleet, ...answer } };
     },
     /** Shows the plan to other reconciles, until `release` is called. */
@@ -66,8 +68,7 @@ export function createFleets(context: FleetsContext) {
       const outdated = [...byFleet].flatMap(([name, asked]) => {
         const judge = createJudge(name, claims, context);
         return asked.filter(
-          ([, { member, summary }]) =>
-            judge === null || summarizeAnswer(member, judge(member)) !== summary,
+          ([, it]) => judge === null || summarizeAnswer(it, judge(it.member)) !== it.summary,
         );
       });
       for (const [key] of outdated) questions.delete(key);
@@ -108,7 +109,10 @@ function createJudge(
 }
 
 /** The summary stays the same while the member only moves through the queue. */
-function summarizeAnswer({ record }: FleetMember, { answers, hasRoom }: ReturnType<Judge>): string {
+function summarizeAnswer(
+  { member: { record }, hasCandidate }: Question,
+  { answers, hasRoom }: ReturnType<Judge>,
+): string {
   const byLimit = record.waits?.needsRoom === true && !hasRoom ? 'queued' : 'go';
   const byChange = record.changes.map((change, i) => {
     const answer = answers[i];
@@ -116,8 +120,9 @@ function summarizeAnswer({ record }: FleetMember, { answers, hasRoom }: ReturnTy
     if (answer?.kind === 'stageBusy' || answer?.kind === 'turn') return 'queued';
     return answer?.kind === 'go' ? byLimit : JSON.stringify(answer);
   });
-  const isSharedChangeWaiting = record.changes.some(({ state }) => state === 'Waiting');
-  return [isSharedChangeWaiting ? '' : byLimit, ...byChange].join();
+  const isSharedChangeNext =
+    !hasCandidate && record.changes.some(({ state }) => state === 'Waiting');
+  return [isSharedChangeNext ? '' : byLimit, ...byChange].join();
 }
 
 function toMember({ metadata, status }: ReloadPolicy, record: FleetRecord): FleetMember {

@@ -11,7 +11,7 @@ import {
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import { type Rights, watchedNamespaces } from '../../observe/installation/rights.ts';
-import { createAnalysisScope } from './analysis-scope.ts';
+import type { createAnalysisScope } from './analysis-scope.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */
