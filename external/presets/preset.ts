@@ -181,7 +181,7 @@ export const REASONS = {
   Unreachable: 'The server does not answer, is too slow, or answers 429 or 5xx.',
   AddressRefused: 'The address is not allowed.',
   LoginMissing:
-    'The Secret or ConfigMap with the login or the CA does not exist, or does not allow this server.',
+    'The Secret or ConfigMap with the login or the CA does not exist, or does not allow this server. Or the token server gave no token.',
   LoginRefused: 'The server answers 401 or 403.',
   NotFound: 'The server answers 404.',
   Redirected: 'The server answers with a redirect, which is not followed.',
