@@ -5,6 +5,7 @@
 
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import { FLEET_LABEL, STAGE_LABEL } from '../../crds/fleet.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { POLICIES } from '../../lib/kube/client.ts';
@@ -21,6 +22,8 @@ import type { ApiRequest } from './operator.ts';
 const STAGES = (process.env.FLEET_STAGES ?? '25 175').split(' ').map(Number);
 const LIMIT = Number(process.env.FLEET_LIMIT ?? 25);
 const BAKE_SECONDS = Number(process.env.FLEET_BAKE ?? 8);
+/** Without the fleet, the edit is written to LIMIT namespaces at a time, as a script would do. */
+const IS_PACED = process.env.FLEET_PACED === '1';
 /** A write this close to a change of the policy's reasons belongs to that change. */
 const STEP_MS = 3_000;
 
@@ -96,7 +99,13 @@ async function measure(cluster: FleetCluster, hasFleet: boolean, windowSeconds: 
     const before = { at: Date.now(), cpuMs: cpuMsOf(operatorPid) };
     const loads: number[] = [];
     const timer = setInterval(() => loads.push(loadavg()[0] ?? 0), 1000).unref();
-    await mapConcurrently(names, (name) => cluster.writeConfig(name, value));
+    const editOne = async (name: string) => {
+      await cluster.writeConfig(name, value);
+      const hasEnded = () => timeRollout(policies.listSteps(name), before.at).whole > 0;
+      await waitUntil(`the rollout in ${name} has ended`, hasEnded);
+    };
+    if (IS_PACED && !hasFleet) await pLimit(LIMIT).map(names, editOne);
+    else await mapConcurrently(names, (name) => cluster.writeConfig(name, value));
     await untilStable(value, names.length);
     clearInterval(timer);
     const seconds = (Date.now() - before.at) / 1000;
