@@ -6,7 +6,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import type { ComparisonVerdict } from '../../lib/model/situation.ts';
-import { sayVerdict } from '../../lib/model/words.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { toFailureProse } from '../../lib/policy/prose.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -55,16 +54,13 @@ function gateView(name: string, result: GateResult | null, line: GateLine | null
   };
 }
 
-/**
- * The status has results only during a bake. After a rollback, the failure's message names the gate
- * that failed.
- */
+/** The status has results only during a bake. Afterwards it remembers the gates that failed. */
 function findLastResult(gate: string, status: Status): GateResult | null {
   const current = status.gates?.find(({ name }) => name === gate);
   if (current !== undefined) return current;
-  const prefix = sayVerdict({ gate, kind: 'fail', message: '' });
-  const afterPrefix = lastFailure(status)?.message.split(prefix)[1];
-  return afterPrefix ? { verdict: 'Fail', message: afterPrefix } : null;
+  if (lastFailure(status) === undefined) return null;
+  const failure = rememberedIn(status).gateFailures.find((it) => it.gate === gate);
+  return failure ? { verdict: 'Fail', message: failure.message } : null;
 }
 
 /**

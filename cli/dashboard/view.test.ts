@@ -136,6 +136,23 @@ for (const [status, verdict, message] of [
     assert.equal(gates.find(({ name }) => name === 'readiness')?.verdict, verdict);
   });
 
+test('after a rollback, each failed gate has its own message, until the next rollout', () => {
+  const gateFailures = [
+    { gate: 'health', message: 'it answered 500' },
+    { gate: 'orders', message: 'it timed out' },
+  ];
+  const http = ['health', 'orders', 'cart'].map((name) => ({ name, port: 8080, path: '/' }));
+  const failedGatesAt = (rollout: number) => {
+    const status = { ...failedFor('GateFailed'), ...remembering({ gateFailures }), rollout };
+    const policy = aPolicy(status, 'web', { gates: { http } });
+    return policyView({ policy, reloads: [], pods: [] })
+      .gates.filter(({ verdict }) => verdict === 'Fail')
+      .map(({ name, message }) => ({ gate: name, message }));
+  };
+  assert.deepEqual(failedGatesAt(7), gateFailures);
+  assert.deepEqual(failedGatesAt(8), []);
+});
+
 test('the gate readiness names the probe that failed, and its answer', () => {
   const podFailures = [{ pod: 'web-a', message: 'web-a failed' }];
   const failedProbe = { pod: 'web-a', kind: 'startup', answer: 'GET / answered 503' };

@@ -214,6 +214,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     podFailures: fc.array(
       fc.record({ pod: textUpTo(60), message: textUpTo(60) }, { noNullPrototype: true }),
     ),
+    gateFailures: fc.array(plainRecord({ gate: textUpTo(60), message: textUpTo(60) })),
     stillFailing: fc.array(textUpTo(60)),
     canaries: fc.array(textUpTo(60)),
     releases: fc.array(

@@ -4,8 +4,9 @@
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
+import type { Failure, GateVerdict, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
+import { cut } from '../../../lib/text/cut.ts';
 import { findObstacles, sayLostPods } from '../move/index.ts';
 import {
   allowedFailures,
@@ -15,7 +16,12 @@ import {
   startedPods,
   unreportedPods,
 } from '../pods/index.ts';
-import { type ActiveView, areAllUnmanaged, isPromoted } from '../state/index.ts';
+import {
+  type ActiveView,
+  areAllUnmanaged,
+  isPromoted,
+  LISTED_MESSAGE_MAX,
+} from '../state/index.ts';
 import { countUnreleased } from '../waves/index.ts';
 import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
 import { judgeEvictions } from './evicted.ts';
@@ -53,10 +59,7 @@ export function judgeWave(view: ActiveView): WaveVerdict {
   const isBaking = rollout.kind === 'Baking';
   const gates = isBaking && !isPromoted(rollout) ? judgeGates(view) : [];
   const failedGates = gates.filter(({ kind }) => kind === 'fail');
-  if (failedGates.length > 0) {
-    const message = sentence(failedGates.map(sayVerdict));
-    return { kind: 'fail', failure: { reason: reasonOfFailedGates(view, failedGates), message } };
-  }
+  if (failedGates.length > 0) return { kind: 'fail', failure: failureOfGates(view, failedGates) };
 
   // The last bake begins only when the workloads have created all their pods. Pods that go missing
   // later do not stop it.
@@ -64,6 +67,14 @@ export function judgeWave(view: ActiveView): WaveVerdict {
   const isAnyAwaited = answers.some(({ answer }) => answer.kind === 'awaited');
   if (arePodsMissing || lacksReleasePods || isAnyAwaited) return waitForAnswers(view);
   return judgeBake(view, gates);
+}
+
+function failureOfGates(view: ActiveView, failed: readonly GateVerdict[]): Failure {
+  return {
+    reason: reasonOfFailedGates(view, failed),
+    message: sentence(failed.map(sayVerdict)),
+    gates: failed.map(({ gate, message }) => ({ gate, message: cut(message, LISTED_MESSAGE_MAX) })),
+  };
 }
 
 /** `rollout.forgiven` counts the failures that a person accepted by a promotion. */

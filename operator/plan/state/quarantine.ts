@@ -65,11 +65,12 @@ export function recallFailure(
   return recorded ?? reasonOfFailure(failed.revision, failed);
 }
 
-export function cutFailure({ reason, message, handle, pods }: Failure): Failure {
+export function cutFailure({ reason, message, handle, pods, gates }: Failure): Failure {
   return {
     reason,
     message: cut(message, MESSAGE_MAX),
     ...(handle && { handle }),
     ...(pods && { pods }),
+    ...(gates && { gates }),
   };
 }

@@ -30,6 +30,7 @@ export function loadState(progress: Progress): State {
     takenBack,
     backlog: progress.backlog,
     podFailures: progress.podFailures,
+    gateFailures: progress.gateFailures,
     signals: progress.signals,
     renewedAt,
     usedMarks,

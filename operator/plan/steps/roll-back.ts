@@ -25,7 +25,8 @@ import {
 export function failCandidate(view: ActiveView, before: State, fullFailure: Failure): State {
   const { rollout, candidate, stable } = view;
   const failure = cutFailure(warnOfHalfRollback(view, fullFailure));
-  let state: State = { ...before, podFailures: failure.pods ?? [] };
+  const { pods = [], gates = [] } = failure;
+  let state: State = { ...before, podFailures: pods, gateFailures: gates };
 
   // If the candidate is an undo, the revision that it was undoing goes into quarantine, too. The
   // exception is stable, to which the pods are about to return.
