@@ -112,9 +112,9 @@ async function findMountError(
   pods: readonly Pod[],
 ): Promise<string | null> {
   const waiting = pods.filter(({ begunAt }) => begunAt === undefined).map(({ name }) => name);
-  // The failed pod may be gone, so each word of the status message counts as a possible pod name.
-  const wordsOfFailure = status.phase === 'Degraded' ? status.message?.split(/[ ():;,]/) : [];
-  const names = new Set([...waiting, ...(wordsOfFailure ?? [])]);
+  // The pods that failed may be gone.
+  const failures = status.phase === 'Degraded' ? rememberedIn(status).podFailures : [];
+  const names = new Set([...waiting, ...failures.map(({ pod }) => pod)]);
   if (names.size === 0) return null;
   const path = pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace });
   const { items } = await kube.list<PodEvent>(path, {
