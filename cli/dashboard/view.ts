@@ -28,6 +28,7 @@ export type PodView = {
   readonly revision: string;
   readonly mark: string;
   readonly state: string;
+  readonly isUnprotected?: true;
   readonly message?: string | undefined;
 };
 
@@ -159,6 +160,7 @@ function podView(pod: ObservedPod, status: Status): PodView {
     // A coloured mark is [colour, symbol].
     mark: typeof mark === 'string' ? mark : mark[1],
     state,
+    ...(!pod.managed && { isUnprotected: true }),
     ...(message && { message: oneLine(message) }),
   };
 }

@@ -68,8 +68,8 @@ const ROLES = {
  * @param {PodView} pod
  * @param {PolicyView} policy
  */
-function roleOf({ revision, state }, { candidate, failed, stable }) {
-  if (state.startsWith('not protected')) return 'unprotected';
+function roleOf({ revision, isUnprotected }, { candidate, failed, stable }) {
+  if (isUnprotected) return 'unprotected';
   if (revision === '') return 'unknown';
   if (revision === candidate) return 'candidate';
   if (revision === stable) return 'stable';
