@@ -244,7 +244,7 @@ export const ReloadPolicyStatus = z.object({
     .max(GATES_MAX)
     .optional()
     .describe(
-      'The results of the measured gates in this bake. A change of their figures alone may not be written.',
+      'The results of the measured gates in this bake. They may be up to 10 seconds old.',
     ),
   revisions: z
     .array(Revision)

@@ -339,10 +339,8 @@ function findCommandArguments(
 
 /** The fields whose changes are written at most once in COUNTS_INTERVAL_MS. */
 function throttledFields(status: ReloadPolicyStatus = {}) {
-  const { pods, failedPods, conditions, memory, gates = [] } = status;
-  // New figures alone cause no write, because a bake may last for days.
-  const gateResults = gates.map((it) => [it.verdict, it.message.replaceAll(/[\d.]+/g, '')]);
-  return [pods, failedPods, conditions, gateResults, memory?.progress?.['edits']];
+  const { pods, failedPods, conditions, gates, memory } = status;
+  return [pods, failedPods, conditions, gates, memory?.progress?.['edits']];
 }
 
 /**
@@ -368,7 +366,7 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
     reasons.map((it) => FINDINGS.find((code) => code === it.reason) ?? it),
     conditions.map(({ message: _text, ...condition }) => condition),
     otherProgress,
-    // Only gates that compare error rates cause a write. Their rates change every 10 s.
+    // Only gates that compare error rates are written at once. Their rates change every 10 s.
     gates.filter(({ rates }) => rates !== undefined),
     waves.map(({ pods: _reached, ...wave }) => wave),
     edits.map(({ pods: _started, ready: _ready, ...edit }) => edit),

@@ -2896,7 +2896,7 @@ spec:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: undone must be a revision name of 16 hex digits
                 gates:
-                  description: The results of the measured gates in this bake. A change of their figures alone may not be written.
+                  description: The results of the measured gates in this bake. They may be up to 10 seconds old.
                   type: array
                   maxItems: 19
                   items:
