@@ -21,7 +21,7 @@ import {
 import { sourceOf } from '../../lib/sources/testing/a-store.ts';
 import { SEES_ALL } from '../observe/installation/rights.ts';
 import { createDiscovery } from '../observe/sources/discover.ts';
-import type { Offer } from '../webhook/slots/slots.ts';
+import type { Offer } from '../webhook/slots/offer.ts';
 import { createLeaderCache } from './context.ts';
 import { NOW, REVERTED, setUp, statusEntryOf } from './testing/a-leader.ts';
 

@@ -14,7 +14,7 @@ import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { StableOwner } from '../../lib/sources/stable.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { SEES_ALL, SecretsUnknownError } from '../observe/installation/rights.ts';
-import type { Offer } from '../webhook/slots/slots.ts';
+import type { Offer } from '../webhook/slots/offer.ts';
 import { createSlots } from '../webhook/slots/slots.ts';
 import { createLoop } from './leader/loop.ts';
 import { NOW, REVERTED, r1, r2, setUp, statusEntryOf } from './testing/a-leader.ts';

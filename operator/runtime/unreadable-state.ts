@@ -20,7 +20,7 @@ import { cut } from '../../lib/text/cut.ts';
 import type { SecretsUnknownError } from '../observe/installation/rights.ts';
 import { selectedPods, sidecarsIn } from '../observe/pods/selected-pods.ts';
 import { SWITCHED_OFF } from '../report/metrics/policy-metrics.ts';
-import type { Offer } from '../webhook/slots/slots.ts';
+import type { Offer } from '../webhook/slots/offer.ts';
 import type { Context } from './context.ts';
 
 type Fault =

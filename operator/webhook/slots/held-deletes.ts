@@ -1,0 +1,99 @@
+/**
+ * Answers whether a StatefulSet or DaemonSet must keep a pod that it wants to delete.
+ *
+ * Each reconcile calls `hold` with its decisions, and the webhook calls `keeps` for each delete. A
+ * controller backs off for minutes after refusals, so `keeps` asks for a fresh decision first.
+ */
+
+import type { Deletion } from '../../../lib/model/situation.ts';
+import { awaitWatches, Waiters } from './waiters.ts';
+
+class PolicyDeletes {
+  /** The decisions of the last reconcile, by pod name. */
+  decisions: ReadonlyMap<string, Deletion> = new Map();
+  /** Since when a question has been waiting for a reconcile. Null if one has run since. */
+  askedAt: number | null = null;
+  /** The pods whose delete was refused since a reconcile last acted. */
+  refused = new Set<string>();
+  readonly waiters = new Waiters();
+}
+
+/** How long a question waits for the reconcile's decision. */
+const DECISION_MS = 2_250;
+/** The limit for each policy, because reviews can be forged. */
+const MAX_REFUSED = 100;
+
+type HeldDeletesOptions = {
+  readonly now: () => number;
+  readonly requestReconcile: (policyUid: string) => boolean;
+  /** By policy uid: since when no reconcile has carried out its plan. */
+  readonly unfinishedSince: ReadonlyMap<string, number>;
+  /** Whether a wait that began at this time is so long that the leader counts as absent. */
+  readonly isOutage: (since: number | null | undefined) => boolean;
+};
+
+export function createHeldDeletes(options: HeldDeletesOptions) {
+  const { now, requestReconcile, unfinishedSince, isOutage } = options;
+  const stateByPolicy = new Map<string, PolicyDeletes>();
+  const stateOf = (uid: string): PolicyDeletes => {
+    const state = stateByPolicy.get(uid) ?? new PolicyDeletes();
+    stateByPolicy.set(uid, state);
+    return state;
+  };
+  const cannotDecide = (uid: string, { askedAt }: PolicyDeletes) =>
+    isOutage(unfinishedSince.get(uid)) || isOutage(askedAt);
+  return {
+    hold: (uid: string, decisions: ReadonlyMap<string, Deletion>): void => {
+      const state = stateOf(uid);
+      state.decisions = decisions;
+      state.askedAt = null;
+      state.waiters.wake();
+    },
+    /**
+     * Waits up to 2.5 s for a decision, unless `isHurried`. `undecided`: the policy's reconciles
+     * have been failing for a while.
+     */
+    keeps: async (uid: string, pod: string, isHurried = false): Promise<boolean | 'undecided'> => {
+      if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return false;
+      const state = stateOf(uid);
+      if (state.decisions.get(pod) !== 'allowed' && !isHurried)
+        await awaitDecision(uid, state, pod);
+      if (cannotDecide(uid, state)) return 'undecided';
+      const isKept = isRefused(state, pod);
+      if (isKept && state.refused.size < MAX_REFUSED) state.refused.add(pod);
+      return isKept;
+    },
+    /**
+     * By policy uid: the pods whose delete was refused just before an outage. Each is returned
+     * once.
+     */
+    takeStalled: (): ReadonlyMap<string, ReadonlySet<string>> => {
+      const stalled = new Map<string, ReadonlySet<string>>();
+      for (const [uid, state] of stateByPolicy) {
+        if (state.refused.size === 0) continue;
+        if (cannotDecide(uid, state)) stalled.set(uid, state.refused);
+        const hasActed = !unfinishedSince.has(uid) && state.askedAt === null;
+        if (hasActed || stalled.has(uid)) state.refused = new Set();
+      }
+      return stalled;
+    },
+    /** A question that is waiting is still refused. The controller's next try is allowed. */
+    forget: (uid: string): void => void stateByPolicy.delete(uid),
+  };
+
+  async function awaitDecision(uid: string, state: PolicyDeletes, pod: string): Promise<void> {
+    await awaitWatches();
+    state.askedAt ??= now();
+    requestReconcile(uid);
+    const isDecided = () => (state.decisions.get(pod) ?? 'deciding') !== 'deciding';
+    await state.waiters.until(() => state.askedAt === null && isDecided(), DECISION_MS);
+  }
+}
+
+function isRefused({ decisions, askedAt }: PolicyDeletes, pod: string): boolean {
+  const decision = decisions.get(pod);
+  if (decision === 'allowed') return false;
+  // While the reconcile is late or being retried, the controller has to try again.
+  const awaitsReconcile = askedAt !== null;
+  return awaitsReconcile || decision === 'refused' || decision === 'deciding';
+}
