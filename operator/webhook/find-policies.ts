@@ -32,6 +32,11 @@ export type PolicyFinderOptions = {
   readonly clock: Pick<Clock, 'now' | 'after'>;
 };
 
+type Policies = readonly ReloadPolicy[];
+
+/** `deadline` is in ms since 1970. */
+type Search = { readonly namespace: string; readonly pod: PodManifest; readonly deadline: number };
+
 /** One rate limit covers the lists of all namespaces, because any client can send reviews. */
 const LIST_RATE = { perSecond: 10, burst: 50 };
 /** The watch almost always brings a new policy within this time. */
@@ -71,63 +76,58 @@ export function createPolicyFinder({
     clock.now() - Date.parse(metadata.creationTimestamp ?? '') < NEW_POLICY_MS;
   return async (namespace, pod, isHurried = false) => {
     if (isHurried) return watchedPolicies(namespace);
-    const deadline = clock.now() + TIMEOUT_MS;
-    const selecting = (policies: readonly ReloadPolicy[]) =>
-      policiesSelecting(identify(pod.metadata), policies);
-    let policies = watchedPolicies(namespace);
-    if (selecting(policies).length === 0) policies = await listFromApiServer(namespace);
-    // The policy may be created in a moment. A pod of a Job, or one without config, needs no
-    // reload, so it does not wait.
-    if (
-      selecting(policies).length === 0 &&
-      !isJob(pod.spec) &&
-      configIn(withoutAdditions(pod)).length > 0
-    ) {
-      await wait(
-        namespace,
-        namePrefixOf(pod),
-        deadline,
-        () => selecting(watchedPolicies(namespace)).length > 0,
-      );
-      policies = watchedPolicies(namespace);
-    }
-    // A new policy may be the first of several that are created together.
-    while (selecting(policies).some(isNew) && clock.now() + WATCH_LAG_MS < deadline) {
-      await waitForWatch();
-      if (selecting(watchedPolicies(namespace)).length <= selecting(policies).length) break;
-      policies = watchedPolicies(namespace);
-    }
-    // A policy that replaces pods adds no sidecar, so it needs no CA. For the other policies, wait
-    // for their first reconcile.
-    if (selecting(policies).every(alwaysReplacesPods)) return policies;
-    const unreconciled = selecting(policies).filter(
+    const search = { namespace, pod, deadline: clock.now() + TIMEOUT_MS };
+    const first = await awaitFirstPolicy(search);
+    const all = await awaitFurtherPolicies(search, first);
+    return await awaitReconciles(search, all);
+  };
+
+  async function awaitFirstPolicy({ namespace, pod, deadline }: Search): Promise<Policies> {
+    const isWatched = () => selecting(pod, watchedPolicies(namespace)).length > 0;
+    if (isWatched()) return watchedPolicies(namespace);
+    const listed = await listFromApiServer(namespace);
+    if (selecting(pod, listed).length > 0) return listed;
+    // A pod of a Job, or one without config, needs no reload, so it does not wait.
+    if (isJob(pod.spec) || configIn(withoutAdditions(pod)).length === 0) return listed;
+    await wait(namespace, namePrefixOf(pod), deadline, isWatched);
+    return watchedPolicies(namespace);
+  }
+
+  /** A new policy may be the first of several that are created together. */
+  async function awaitFurtherPolicies(search: Search, known: Policies): Promise<Policies> {
+    const { namespace, pod, deadline } = search;
+    const hasTime = clock.now() + WATCH_LAG_MS < deadline;
+    if (!hasTime || !selecting(pod, known).some(isNew)) return known;
+    await waitForWatch();
+    const watched = watchedPolicies(namespace);
+    const hasMore = selecting(pod, watched).length > selecting(pod, known).length;
+    return hasMore ? await awaitFurtherPolicies(search, watched) : known;
+  }
+
+  /** A policy that replaces pods adds no sidecar, so it needs no CA and is not awaited. */
+  async function awaitReconciles(search: Search, known: Policies): Promise<Policies> {
+    const { namespace, pod, deadline } = search;
+    const unreconciled = selecting(pod, known).filter(
       (policy) => !alwaysReplacesPods(policy) && awaitsFirstReconcile(policy),
     );
-    for (const { metadata } of unreconciled)
-      await wait(namespace, metadata.uid, deadline, () =>
-        watchedPolicies(namespace).some(
-          (policy) => policy.metadata.uid === metadata.uid && !awaitsFirstReconcile(policy),
-        ),
-      );
-    return unreconciled.length === 0
-      ? policies
-      : withLatestVersions(policies, watchedPolicies(namespace));
-  };
+    if (unreconciled.length === 0) return known;
+    const findWatched = ({ metadata }: ReloadPolicy) =>
+      watchedPolicies(namespace).find((it) => it.metadata.uid === metadata.uid);
+    for (const policy of unreconciled) {
+      const isReconciled = () => !awaitsFirstReconcile(findWatched(policy) ?? policy);
+      await wait(namespace, policy.metadata.uid, deadline, isReconciled);
+    }
+    return known.map((policy) => findWatched(policy) ?? policy);
+  }
+}
+
+function selecting(pod: PodManifest, policies: Policies): Policies {
+  return policiesSelecting(identify(pod.metadata), policies);
 }
 
 /** Whether the policy still has the CRD's default status, `observedGeneration: 0`. */
 export function awaitsFirstReconcile({ status }: ReloadPolicy): boolean {
   return status?.observedGeneration === 0 && status.reasons === undefined;
-}
-
-function withLatestVersions(
-  policies: readonly ReloadPolicy[],
-  watchedPolicies: readonly ReloadPolicy[],
-): readonly ReloadPolicy[] {
-  return policies.map(
-    (policy) =>
-      watchedPolicies.find(({ metadata }) => metadata.uid === policy.metadata.uid) ?? policy,
-  );
 }
 
 /**
