@@ -81,6 +81,8 @@ export type ReviewResult =
  */
 export const REVIEW_MS = { first: 2_800, repeated: 800 };
 
+const LEFT_AS_IT_IS = 'fleet-reload leaves this pod as it is';
+
 type ReviewTiming = Required<Pick<PinRequest, 'isHurried' | 'isRepeat' | 'timeLeftMs'>>;
 
 /**
@@ -190,57 +192,63 @@ async function reviewPod(
       options,
     ));
 
-  // Collect the result of each policy, for the pod's annotations, the warning and the log.
-  const results = [
-    ...(pinningPolicy && pinning
-      ? [toResult(pinningPolicy.metadata.name, pinning, { reloads: false })]
-      : []),
-    ...injections.flatMap((it) =>
-      it.kind === 'none' ? [] : toResult(it.policy, it, { reloads: true }),
-    ),
-  ];
-  const refusals = results.filter(({ result }) => result === 'refused');
-  const firstSuccess = results.find(({ result }) => result === 'pinned' || result === 'injected');
-  const noPolicyMessages =
-    results.length > 0
-      ? []
-      : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
-  const messages = [...noPolicyMessages, ...results.flatMap(({ message }) => message ?? [])];
+  const pinResults =
+    pinningPolicy && pinning ? [toResult(pinningPolicy.metadata.name, pinning, 'pin')] : [];
+  const sidecarResults = injections.flatMap((it) =>
+    it.kind === 'none' ? [] : toResult(it.policy, it, 'sidecar'),
+  );
+  const results = [...pinResults, ...sidecarResults];
+  if (results.length === 0) return answerWithoutPolicy(review, injections);
   const admitted = pinning?.kind === 'pinned' ? pinning.pod : withSidecars;
-  const pod = results.length === 0 ? admitted : annotateRefusals(admitted, refusals, policies);
-  const patch = patchOf(review.pod, pod);
+  const pod = annotateRefusals(admitted, results.filter(isRefusal), policies);
+  return answerWithResults(review, pod, results, pinning);
+}
+
+function answerWithoutPolicy(review: PodReview, injections: readonly Injection[]): ReviewOutcome {
+  const messages = injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
   return {
-    answer: {
-      status: 200,
-      body: buildResponse(
-        review,
-        patch,
-        firstSuccess ? warningsFor(refusals, newPod, pod) : unchangedWarning(),
-      ),
-    },
-    result: overallResult(),
-    isUnchanged: patch.length === 0,
-    fields: logFieldsOf(results, pinning, messages),
+    answer: { status: 200, body: buildResponse(review, [], null) },
+    result: 'none',
+    isUnchanged: true,
+    fields: messages.length > 0 ? { message: messages.join('; ') } : {},
   };
+}
 
-  function overallResult(): ReviewResult {
-    if (refusals.length > 0) return 'refused';
-    if (firstSuccess === undefined) return 'none';
-    return patch.length > 0 ? firstSuccess.result : 'unchanged';
-  }
+/** `pod` is the pod as it is admitted. */
+function answerWithResults(
+  review: PodReview,
+  pod: PodManifest,
+  results: readonly PolicyResult[],
+  pinning: Pinning | null,
+): ReviewOutcome {
+  const patch = patchOf(review.pod, pod);
+  const isUnchanged = patch.length === 0;
+  const warning = warningFor(results, review.pod as PodManifest, pod);
+  const message = joinMessages(results);
+  const revision = pod.metadata?.annotations?.[REVISION_ANNOTATION];
+  return {
+    answer: { status: 200, body: buildResponse(review, patch, warning) },
+    result: overallResult(results, isUnchanged),
+    isUnchanged,
+    fields: {
+      policy: results.map(({ policy }) => policy).join(', '),
+      ...(pinning?.kind === 'pinned' && { revision }),
+      ...(message !== '' && { message }),
+    },
+  };
+}
 
-  /** Only a pod that a policy had to leave out gets a warning. */
-  function unchangedWarning(): string | null {
-    return refusals.length > 0
-      ? `fleet-reload leaves this pod as it is: ${messages.join('; ')}`
-      : null;
-  }
+function overallResult(results: readonly PolicyResult[], isUnchanged: boolean): ReviewResult {
+  if (results.some(isRefusal)) return 'refused';
+  const firstSuccess = results.find(isSuccess);
+  if (firstSuccess === undefined) return 'none';
+  return isUnchanged ? 'unchanged' : firstSuccess.result;
 }
 
 /** The pod needs no annotation, because the operator applies the same limit. */
 function answerTooLarge(review: PodReview, { isRepeat }: ReviewTiming): ReviewOutcome {
   // An earlier review has given the warning, or has protected the pod while it was smaller.
-  const warning = isRepeat ? null : `fleet-reload leaves this pod as it is: ${TOO_LARGE_MESSAGE}`;
+  const warning = isRepeat ? null : `${LEFT_AS_IT_IS}: ${TOO_LARGE_MESSAGE}`;
   return {
     answer: { status: 200, body: buildResponse(review, [], warning) },
     isUnchanged: true,
@@ -291,50 +299,43 @@ function findPinningPolicy(
   return alwaysReplacesPods(policy) || hasSidecarOf(policy, withSidecars) ? policy : null;
 }
 
-function logFieldsOf(
-  results: readonly PolicyResult[],
-  pinning: Pinning | null,
-  messages: readonly string[],
-): object {
-  return {
-    ...(results.length > 0 && { policy: results.map(({ policy }) => policy).join(', ') }),
-    ...(pinning?.kind === 'pinned' && {
-      revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION],
-    }),
-    ...(messages.length > 0 && { message: messages.join('; ') }),
-  };
-}
-
+/** What one policy wanted to give the pod, and what came of it. */
 type PolicyResult = ReturnType<typeof toResult>;
 
-/**
- * The result of one policy for the pod. `reloads` is true if the policy reloads the pod through a
- * sidecar, and false if it pins the pod.
- */
-function toResult(
-  policy: string,
-  outcome: Pinning | Injection,
-  { reloads }: { readonly reloads: boolean },
-) {
+function toResult(policy: string, outcome: Pinning | Injection, gives: 'pin' | 'sidecar') {
   const message =
     'message' in outcome ? cut(escaped(outcome.message), MAX_REASON_LENGTH) : undefined;
-  return { policy, reloads, result: outcome.kind, message };
+  return { policy, gives, result: outcome.kind, message };
 }
 
-/** Warnings about a pod that gets a sidecar or a pin. */
-function warningsFor(
-  refusals: readonly PolicyResult[],
+function isRefusal({ result }: PolicyResult): boolean {
+  return result === 'refused';
+}
+
+function isSuccess({ result }: PolicyResult): boolean {
+  return result === 'pinned' || result === 'injected';
+}
+
+function joinMessages(results: readonly PolicyResult[]): string {
+  return results.flatMap(({ message }) => message ?? []).join('; ');
+}
+
+/** Warns if a policy had to leave the pod out, or if its containers now share their processes. */
+function warningFor(
+  results: readonly PolicyResult[],
   originalPod: PodManifest,
   pod: PodManifest,
 ): string | null {
+  const refusals = results.filter(isRefusal);
+  if (!results.some(isSuccess))
+    return refusals.length > 0 ? `${LEFT_AS_IT_IS}: ${joinMessages(results)}` : null;
   const enablesSharedProcesses =
     originalPod.spec.shareProcessNamespace !== true && pod.spec.shareProcessNamespace === true;
-  const refusalWarnings = refusals.map(
+  const warnings = refusals.map(
     ({ policy, message }) => `fleet-reload leaves policy ${policy} out of this pod: ${message}`,
   );
-  return (
-    [...refusalWarnings, ...(enablesSharedProcesses ? [SHARED_PROCESSES] : [])].join('; ') || null
-  );
+  if (enablesSharedProcesses) warnings.push(SHARED_PROCESSES);
+  return warnings.join('; ') || null;
 }
 
 /**
@@ -351,10 +352,10 @@ function annotateRefusals(
   if (refusals.length === 0 && earlier === undefined) return pod;
   const lacksSidecar = ({ policy }: PolicyResult) =>
     !policies.some((it) => it.metadata.name === policy && hasInjectedSidecar(it, pod));
-  const unpinnable = refusals.find(({ reloads }) => !reloads)?.message;
+  const unpinnable = refusals.find(({ gives }) => gives === 'pin')?.message;
   const leftOut = refusals
-    .filter(lacksSidecar)
-    .flatMap(({ policy, reloads, message }) => (reloads ? `${policy}: ${message}` : []))
+    .filter((it) => it.gives === 'sidecar' && lacksSidecar(it))
+    .map(({ policy, message }) => `${policy}: ${message}`)
     .join('\n');
   const annotations = {
     ...others,
