@@ -76,13 +76,13 @@ function countPassedRollout(before: Snapshot, { sources }: Backlog): Backlog['so
 
 /** Edits have superseded each other for too long, so the next one waits for the rollout's end. */
 export function mustCatchUp(snapshot: Snapshot): boolean {
-  const { state, rollout, pods, driver, now, isGenerated } = snapshot;
+  const { state, rollout, pods, replacesPods, now, isGenerated } = snapshot;
   const { backlog } = state;
   if (!isGenerated || backlog === null) return false;
   const isOverdue =
     rollout.number > backlog.firstRollout && now >= backlog.since + MAX_SUPERSEDING_MS;
   // An only pod that reloads gets each edit at once, and is never restarted.
-  const isHarmless = pods.length === 1 && !driver.replacesPods;
+  const isHarmless = pods.length === 1 && !replacesPods;
   return isOverdue && !isHarmless && !isNextEditPressing(snapshot);
 }
 

@@ -59,9 +59,9 @@ export function holdByNoRoom(snapshot: Snapshot): Hold | null {
  * refused edit, and could not be rolled back.
  */
 export function holdByBlockedWebhook(snapshot: Snapshot): Hold | null {
-  const { blockedWebhookPort, candidate, driver, pods, isLeaving } = snapshot;
+  const { blockedWebhookPort, candidate, replacesPods, pods, isLeaving } = snapshot;
   if (blockedWebhookPort === undefined || candidate === null) return null;
-  if (!driver.replacesPods || isLeaving || isNextStart(snapshot)) return null;
+  if (!replacesPods || isLeaving || isNextStart(snapshot)) return null;
   const needsPin = (pod: TargetPod) =>
     pod.managed && !pod.pin?.needsUnpin && !runsCandidate(pod, snapshot);
   if (!pods.some(needsPin)) return null;

@@ -131,11 +131,11 @@ export function awaitsPerson({ state, rollout }: Snapshot): boolean {
 
 /** Whether a rollout of the revision counts against the limit. A hot reload does not. */
 export function replacesPodsFor(snapshot: Snapshot, revision: Revision): boolean {
-  const { driver, harm, source, isReplacingNext = false } = snapshot;
+  const { replacesPods, harm, source, isReplacingNext = false } = snapshot;
   if (isScaledToZero(snapshot)) return false;
   if (hasNewTemplate(snapshot)) return true;
   const replacesNext = isReplacingNext && liveRevision(source) === revision;
-  return harm === undefined && (driver.replacesPods || replacesNext);
+  return harm === undefined && (replacesPods || replacesNext);
 }
 
 /** The answers for the shared changes that the revision adds to stable. */

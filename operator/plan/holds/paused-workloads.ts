@@ -18,15 +18,15 @@ import {
 
 /** Holds a rollout that has yet to replace a pod of a paused Deployment. */
 export function holdByPausedWorkload(snapshot: Snapshot): Hold | null {
-  const { driver, rollout } = snapshot;
-  if (!hasCandidate(snapshot) || !driver.replacesPods) return null;
+  const { replacesPods, rollout } = snapshot;
+  if (!hasCandidate(snapshot) || !replacesPods) return null;
   return holdForPods(snapshot, currentCause(rollout), (pod) => !runsCandidate(pod, snapshot));
 }
 
 /** Keeps such a rollout from beginning. */
 export function holdStartByPausedWorkload(snapshot: Snapshot, cause: Cause): Hold | null {
-  const { driver, isReplacingNext, source } = snapshot;
-  if (!driver.replacesPods && !isReplacingNext) return null;
+  const { replacesPods, isReplacingNext, source } = snapshot;
+  if (!replacesPods && !isReplacingNext) return null;
   return holdForPods(snapshot, cause, (pod) => !isPinnedTo(pod, liveRevision(source)));
 }
 

@@ -2,8 +2,7 @@
  * Looks up what the gates have measured in this bake, and the two groups of pods that they compare.
  */
 
-import type { Uid } from '../../../lib/model/policy.ts';
-import type { Measurement, Millis, TargetPod } from '../../../lib/model/situation.ts';
+import type { Measurement, Millis, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import {
   listSpares,
   runsCandidate,

@@ -65,9 +65,9 @@ export function nextRecoveryDeadline(snapshot: Snapshot): Millis | null {
  * try, whose failure is final. Null also for pods that are replaced: evidence.ts compares those.
  */
 function recentHealthFailure(snapshot: Snapshot): Failure | null {
-  const { rollout, driver, now } = snapshot;
+  const { rollout, replacesPods, now } = snapshot;
   const last = lastFailure(snapshot);
-  if (last === undefined || driver.replacesPods || causeOf(rollout).isLastTry) return null;
+  if (last === undefined || replacesPods || causeOf(rollout).isLastTry) return null;
   return isHealthFailure(last.reason) && now < last.at + UNREADY_MS ? last : null;
 }
 

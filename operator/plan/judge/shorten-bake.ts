@@ -55,7 +55,8 @@ function needsWholeBake(view: ActiveView): boolean {
 /** A StatefulSet or DaemonSet cannot create pods of its old spec, once the last one is gone. */
 function wouldLateFaultStay({ policy, releases }: ActiveView): boolean {
   const losesOldSpec = releases.some(
-    ({ stage, driver, isSameSpec }) => stage === 'open' && !driver.keepsOldTemplate && !isSameSpec,
+    ({ stage, keepsOldTemplate, isSameSpec }) =>
+      stage === 'open' && !keepsOldTemplate && !isSameSpec,
   );
   return losesOldSpec || policy.onFailure === 'Pause';
 }

@@ -47,8 +47,8 @@ export function findSkippedGates(view: ActiveView): readonly string[] {
 
 /** No pod was Ready before the edit. If pods are replaced, each new one must still get Ready. */
 function failsReadinessAnyway(view: ActiveView): boolean {
-  const { driver, pods, rollout } = view;
-  if (driver.replacesPods || !areAllPodsDown(view)) return false;
+  const { replacesPods, pods, rollout } = view;
+  if (replacesPods || !areAllPodsDown(view)) return false;
   return startedPods(pods).every((pod) => wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
 }
 

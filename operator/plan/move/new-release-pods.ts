@@ -36,7 +36,7 @@ export function startsOnByTemplate(view: View): Restarts['startsOn'] {
 function shouldPinToCandidate(view: View, release: Release): boolean {
   if (view.rollout.kind === 'Pending') return false;
   // A Deployment's bounds let it create only pods for which the wave has room.
-  if (release.driver.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
+  if (release.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
   // With `harm` we replace no serving pod. An only pod that started on stable would stay there.
   const isOnlyChance = view.harm !== undefined && release.owner.wanted <= 1;
   if (isOnlyChance && currentHold(view) === null) return true;
@@ -58,7 +58,7 @@ export function bootsOnCandidate(view: View, release: Release): boolean {
   if (release.stage !== 'open' || view.rollout.kind === 'Pending') return false;
   if (mustHaveCandidate(view, release)) return true;
   // During a hold, no further pod may get the candidate. A Deployment's bounds already ensure that.
-  if (!release.driver.keepsOldTemplate && currentHold(view) !== null) return false;
+  if (!release.keepsOldTemplate && currentHold(view) !== null) return false;
   // `releasedPods` counts this pod already, so nothing is added for it.
   return releasedPods(view, release).length <= allowedInRelease(view, release);
 }
@@ -66,6 +66,6 @@ export function bootsOnCandidate(view: View, release: Release): boolean {
 /** Whether each pod of the new template gets the candidate, even if the wave is full. */
 function mustHaveCandidate({ rollout }: View, release: Release): boolean {
   // A StatefulSet or DaemonSet gives each new pod the new spec, which must not get older content.
-  const isForcedOnNewSpec = !release.driver.keepsOldTemplate && !release.isSameSpec;
+  const isForcedOnNewSpec = !release.keepsOldTemplate && !release.isSameSpec;
   return isForcedOnNewSpec || isUnbounded(release, rollout);
 }

@@ -52,7 +52,7 @@ function nextInRelease(
   release: Release,
   pods: readonly TargetPod[],
 ): readonly TargetPod[] {
-  const { driver, template } = release;
+  const { keepsOldTemplate, template } = release;
   const hasNewTemplate = (pod: TargetPod) => pod.template === template.name;
   // A successor that missed the candidate waits a minute, or pods would be replaced in a loop.
   const wasJustReplaced = (pod: TargetPod) =>
@@ -62,7 +62,7 @@ function nextInRelease(
     (pod) => pod.isBehind && !wasJustReplaced(pod) && gainsByReplacement(view, pod, release),
   );
 
-  const isMovedByController = driver.keepsOldTemplate || isUnbounded(release, view.rollout);
+  const isMovedByController = keepsOldTemplate || isUnbounded(release, view.rollout);
   if (!isMovedByController) return fillWave(view, release, behind);
   // Each early pod's successor gets the candidate. So early pods wait until their ReplicaSet is no
   // larger than the wave allows.

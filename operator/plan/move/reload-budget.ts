@@ -40,9 +40,9 @@ export function createBudget(
   snapshot: Snapshot,
   { isHeld, returning }: BudgetOptions,
 ): ReloadBudget {
-  const { policy, pods, driver } = snapshot;
+  const { policy, pods, replacesPods } = snapshot;
   // `limitReplacements` applies the limit for pods that are replaced.
-  if (driver.replacesPods) return { take: () => !isHeld, isFreedSoon: () => false };
+  if (replacesPods) return { take: () => !isHeld, isFreedSoon: () => false };
   const started = startedPods(pods);
   const max = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
   const reloading = new Set<Uid>(

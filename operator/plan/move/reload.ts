@@ -14,25 +14,23 @@ import {
   retryWaitsUntil,
   timeoutMs,
 } from '../pods/index.ts';
-import { type Driver, hasRevokedSecret, type View } from '../state/index.ts';
+import { hasRevokedSecret, type View } from '../state/index.ts';
 import { assignFirstFiles } from './first-files.ts';
 import { replaceForReleases } from './release.ts';
 
-export const reloadDriver: Driver = {
-  replacesPods: false,
-  // Unused here: the field matters only for the driver of a release, which this one never is.
-  keepsOldTemplate: true,
-  move: (view, assignments) => ({
-    forSidecars: withoutRevoked(view, sidecarAssignments(view, assignments)),
-  }),
-  wakeTimes: sidecarTimes,
-};
+/** The assignments that sidecars get. */
+export function assignToSidecars(
+  view: View,
+  assignments: readonly Assignment[],
+): readonly Assignment[] {
+  return withoutRevoked(view, withoutReplaced(view, assignments));
+}
 
 /**
  * A pod that gets its revision by being replaced must not also reload it. Its sidecar gets just
  * one assignment, for the files that its app starts with.
  */
-function sidecarAssignments(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
+function withoutReplaced(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
   const replacedForContent = view.situation.pods.filter((pod) => !reloadsInPlace(pod));
   const replacedForTemplate = replaceForReleases(view);
   const replaced = new Set([...replacedForContent, ...replacedForTemplate].map(({ uid }) => uid));
@@ -52,7 +50,10 @@ function withoutRevoked(view: View, assignments: readonly Assignment[]): readonl
 }
 
 /** When a retry is due, a silent sidecar is cut off, a reload ends, or an answer is overdue. */
-function sidecarTimes(view: View, assignments: readonly Assignment[]): readonly (Millis | null)[] {
+export function sidecarTimes(
+  view: View,
+  assignments: readonly Assignment[],
+): readonly (Millis | null)[] {
   const nextOf = (times: readonly (Millis | null)[]) =>
     earliest(times.filter((at) => at !== null && at > view.now));
   return [

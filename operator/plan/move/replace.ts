@@ -24,13 +24,12 @@ import {
   reportsDeadline,
   runsCandidate,
 } from '../pods/index.ts';
-import type { Driver, Snapshot, View } from '../state/index.ts';
+import type { Snapshot, View } from '../state/index.ts';
 import { MIN_POD_AGE_MS, wasJustCreatedInWave } from '../waves/index.ts';
 import { countBlockedBy } from './blocking-pods.ts';
 import { surelyLateAt } from './broken-pods.ts';
 import { findRollingUpdates, withoutBusyWorkloads } from './busy-workloads.ts';
 import { endDetachedPods } from './detached.ts';
-import { findShielded, judgeDeletions } from './judge-deletions.ts';
 import { limitReplacements } from './limits.ts';
 import { deleteLostPods } from './lost.ts';
 import { doAllStartOnCandidate, slotsLeft } from './new-pods.ts';
@@ -53,25 +52,13 @@ const WEBHOOK_LAG_MS: Millis = 2_000;
 /** Enough slots for every new pod: the planner never counts more missing pods than this. */
 const SLOTS_FOR_ALL = MAX_MISSING;
 
-/** The controller of a StatefulSet or DaemonSet creates each successor from the newest template. */
-export const replaceDriver: Driver = {
-  replacesPods: true,
-  keepsOldTemplate: false,
-  move: (view, assignments) => ({
-    restarts: replacePods(view, assignments),
-    deletions: judgeDeletions(view),
-    shielded: findShielded(view),
-  }),
-  wakeTimes: replacementTimes,
-};
-
 /**
  * Plans the replacements that bring every pod to its assigned revision, and to its new template.
  */
-function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
+export function planRestarts(view: View, assignments: readonly Assignment[]): Restarts {
   const hasBegun = view.now >= replacementsBeginAt(view);
-  // `view.driver` is the driver for content. If pods reload it, only a new template replaces them.
-  const slots = hasBegun && view.driver.replacesPods ? slotsLeft(view) : 0;
+  // If pods reload their content, only a new template replaces them.
+  const slots = hasBegun && view.replacesPods ? slotsLeft(view) : 0;
   return {
     slots: slotsToOffer(view, slots),
     startsOn: startsOnByTemplate(view),
@@ -87,7 +74,7 @@ function isSecretDeleted({ source, revoked }: View): boolean {
 
 /** The slots that the webhook may hand out. A new pod that gets none starts on stable. */
 function slotsToOffer(view: View, slots: number): number {
-  if (view.driver.replacesPods && doAllStartOnCandidate(view)) return SLOTS_FOR_ALL;
+  if (view.replacesPods && doAllStartOnCandidate(view)) return SLOTS_FOR_ALL;
   // Each missing pod may still have a slot from the previous leader. With 3 missing pods and 2
   // slots, the wave may be full already, so a new leader offers none.
   const isLeaderNew = view.now < view.leaderSince + SETTLE_MS;
@@ -101,7 +88,7 @@ function chooseReplacements(
 ): readonly Replacement[] {
   const forReleases = replaceForReleases(view);
   const lost = currentHold(view) === null ? deleteLostPods(view) : [];
-  if (!view.driver.replacesPods) return [...lost, ...forReleases];
+  if (!view.replacesPods) return [...lost, ...forReleases];
 
   // Pods that are coming anyway take slots, too. With 3 slots and 1 missing pod, 2 pods are due.
   // But a StatefulSet that is waiting at a failing pod creates none, and that pod needs a slot.
@@ -167,9 +154,9 @@ function replacementsBeginAt(snapshot: Snapshot): Millis {
 }
 
 /** The times at which a pod may become replaceable without an event. */
-function replacementTimes(snapshot: Snapshot): readonly (Millis | null)[] {
-  const { driver, owners, pods, leaderSince, policy } = snapshot;
-  if (!driver.replacesPods && owners.length === 0) return [];
+export function replacementTimes(snapshot: Snapshot): readonly (Millis | null)[] {
+  const { replacesPods, owners, pods, leaderSince, policy } = snapshot;
+  if (!replacesPods && owners.length === 0) return [];
   const timesOf = (pod: TargetPod) => [
     pod.pin?.readyAt ?? null,
     pod.bornAt + MIN_POD_AGE_MS,

@@ -95,7 +95,7 @@ function countAboutToGo(snapshot: Snapshot, { name }: Owner): number {
   const { releases, rollout, pods } = snapshot;
   const release = releases.find(({ owner }) => owner.name === name);
   // Only a Deployment has ReplicaSets, and we size them only in a bounded release.
-  if (!release?.driver.keepsOldTemplate || isUnbounded(release, rollout)) return 0;
+  if (!release?.keepsOldTemplate || isUnbounded(release, rollout)) return 0;
   const { from, template, stage } = release;
   const offStableTemplate = pods.filter(
     (pod) => pod.owner === name && pod.ready && pod.template !== from.name,

@@ -9,31 +9,20 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Millis, Owner, SetChange, TargetPod } from '../../../lib/model/situation.ts';
 import { byOwner, isServing, unpinnedSince } from '../pods/index.ts';
 import { hasTwoTemplates, isEmptyDeployment, isUnbounded } from '../releases/index.ts';
-import type { Driver, Release, View } from '../state/index.ts';
+import { hasReplicaSets, type Release, type View } from '../state/index.ts';
 import { sizeSetsInWave } from './set-sizes.ts';
 import { type Sized, sizeOf } from './stable-set.ts';
 
 /** Unless there is a hold, we let a new template pass or start its rollout within this time. */
 const DECISION_MS: Millis = 10_000;
 
-/** The Deployment's own controller replaces the pods. */
-export const scaleDriver: Driver = {
-  replacesPods: true,
-  keepsOldTemplate: true,
-  move: (view) => ({ sets: sizeSets(view) }),
-  wakeTimes: (view) => {
-    const podsOf = byOwner(view.pods);
-    return view.releases.map((release) => leftAloneUntil(view, release, podsOf(release.owner)));
-  },
-};
-
 /** The ReplicaSets whose bound or size has to change, in the order in which they are written. */
-function sizeSets(view: View): readonly SetChange[] {
+export function sizeSets(view: View): readonly SetChange[] {
   // Without the webhook no bound holds, and the controller would undo each write.
   if (view.isWebhookAway === true) return [];
   // `ownPace: 'Unbounded'`: another policy may have put bounds on the sets. We must not clear them.
   const deployments = view.workloads.filter(
-    (owner) => view.driverOfRelease(owner) === scaleDriver && owner.ownPace !== 'Unbounded',
+    (owner) => hasReplicaSets(owner) && owner.ownPace !== 'Unbounded',
   );
   return deployments.flatMap((owner) =>
     wantedSets(view, owner)
@@ -41,6 +30,12 @@ function sizeSets(view: View): readonly SetChange[] {
       .toSorted((a, b) => writeOrder(a) - writeOrder(b))
       .map(({ set, bound, size }) => ({ owner: owner.name, template: set.name, bound, size })),
   );
+}
+
+/** The times at which a ReplicaSet may have to change without an event. */
+export function scalingTimes(view: View): readonly (Millis | null)[] {
+  const podsOf = byOwner(view.pods);
+  return view.releases.map((release) => leftAloneUntil(view, release, podsOf(release.owner)));
 }
 
 function needsWrite({ set, bound, size }: Sized): boolean {

@@ -16,7 +16,7 @@ import { hasCandidate, hasRevokedSecret, type Release, type View } from '../stat
 export function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (hasRevokedSecret(view, view.stable))
     return view.pods.filter(({ running }) => running?.revision !== view.stable);
-  if (view.driver.replacesPods) return [];
+  if (view.replacesPods) return [];
   // The Ready pods that would otherwise reload stable. A "superseded" revision is neither stable
   // nor the candidate, like r2 above.
   const serving = view.pods.filter(

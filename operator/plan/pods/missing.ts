@@ -7,8 +7,8 @@ import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../state/index.ts';
 
 /** Counts the placeholders. Where pods are replaced, only a placeholder has no `pin`. */
-export function countMissing({ driver, pods }: Snapshot): number {
-  return driver.replacesPods ? pods.filter(({ pin }) => pin === undefined).length : 0;
+export function countMissing({ replacesPods, pods }: Snapshot): number {
+  return replacesPods ? pods.filter(({ pin }) => pin === undefined).length : 0;
 }
 
 /**

@@ -17,8 +17,8 @@ import { runsCandidate } from './pod-revision.ts';
 import { reloadsInPlace } from './state.ts';
 
 /** Edits reach only new pods. */
-export function isNextStart({ harm, driver, isLeaving }: Facts): boolean {
-  return harm !== undefined && driver.replacesPods && !isLeaving;
+export function isNextStart({ harm, replacesPods, isLeaving }: Facts): boolean {
+  return harm !== undefined && replacesPods && !isLeaving;
 }
 
 /** The reason for a wave whose `waiting` pods all need a person to delete them. Otherwise null. */

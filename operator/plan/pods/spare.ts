@@ -4,9 +4,7 @@
  * compare the canary with this "spare", and it serves during a rollback.
  */
 
-import type { TargetPod } from '../../../lib/model/pod.ts';
-import type { Uid } from '../../../lib/model/policy.ts';
-import type { Owner } from '../../../lib/model/situation.ts';
+import type { Owner, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../state/index.ts';
 import { servingDetached } from './state.ts';
 

@@ -11,7 +11,14 @@
 
 import type { Owner, ReleaseRecord, TargetPod } from '../../../lib/model/situation.ts';
 import { isFailing, isPinnedTo, isSince } from '../pods/index.ts';
-import { type Facts, isActive, liveRevision, type Release, type Snapshot } from '../state/index.ts';
+import {
+  type Facts,
+  hasReplicaSets,
+  isActive,
+  liveRevision,
+  type Release,
+  type Snapshot,
+} from '../state/index.ts';
 import { type NewRelease, needsRollout } from './needs-rollout.ts';
 import { cameWithEdit } from './pairing.ts';
 
@@ -30,7 +37,7 @@ export function findArgoRelease(
   const from = older.find(({ name }) => name === blue) ?? template;
   const release: NewRelease = {
     owner,
-    driver: facts.driverOfRelease(owner),
+    keepsOldTemplate: hasReplicaSets(owner),
     template,
     from,
     isSameSpec: from.spec === template.spec,

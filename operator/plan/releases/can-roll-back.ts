@@ -70,7 +70,7 @@ export function isOldSpecLost({
   const changesBoth = revision !== stable.revision && specs !== stable.specs;
   // `from` is the new template itself if Kubernetes has deleted the old one.
   const hasOldTemplate = releases.some(
-    ({ driver, from, template }) => driver.keepsOldTemplate && from !== template,
+    ({ keepsOldTemplate, from, template }) => keepsOldTemplate && from !== template,
   );
   const hasStableSpecAgain = digestSpecs(workloads) === stable.specs;
   return changesBoth && !hasOldTemplate && !hasStableSpecAgain;
@@ -88,8 +88,11 @@ function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
  * on that template with the old config, and Helm would report success for a failed release. A
  * generated policy must not cause that.
  */
-function wouldMisleadHelm({ isGenerated }: Snapshot, { driver, owner }: Release): boolean {
-  return isGenerated === true && !driver.keepsOldTemplate && owner.wanted === 1;
+function wouldMisleadHelm(
+  { isGenerated }: Snapshot,
+  { keepsOldTemplate, owner }: Release,
+): boolean {
+  return isGenerated === true && !keepsOldTemplate && owner.wanted === 1;
 }
 
 /**
@@ -97,8 +100,8 @@ function wouldMisleadHelm({ isGenerated }: Snapshot, { driver, owner }: Release)
  * crashing before the rollout and still is. A pod that is replaced waits for its budget instead.
  */
 function wouldCrashAllPods(snapshot: Snapshot): boolean {
-  const { driver, pods, rollout } = snapshot;
-  if (driver.replacesPods || !pods.some(isServing)) return false;
+  const { replacesPods, pods, rollout } = snapshot;
+  if (replacesPods || !pods.some(isServing)) return false;
   const isOnStable = (pod: TargetPod) => isStarted(pod) && runsStable(pod, snapshot);
   if (pods.some((pod) => isOnStable(pod) && isServing(pod))) return false;
   // A disconnected or still failing pod may have a problem of its own, so it is no evidence.
@@ -109,9 +112,9 @@ function wouldCrashAllPods(snapshot: Snapshot): boolean {
 }
 
 /** A rollback would do a harmful restart, stop an only pod, or start an old image. */
-function isRollbackRisky({ driver, releases, workloads, harm }: Snapshot): boolean {
+function isRollbackRisky({ replacesPods, releases, workloads, harm }: Snapshot): boolean {
   const open = releases.filter(({ stage }) => stage === 'open');
-  const replacesPods = driver.replacesPods || open.length > 0;
+  const needsNewPods = replacesPods || open.length > 0;
   // Without a surge, the only pod stops before its successor starts. In a release, the controller
   // may also stop it first if `maxUnavailable` allows that.
   const stopsOnlyPod =
@@ -120,5 +123,5 @@ function isRollbackRisky({ driver, releases, workloads, harm }: Snapshot): boole
   // The new image may have migrated the data.
   const startsOldImage = open.some(({ template, from }) => template.images !== from.images);
   const isRestartHarmful = harm !== undefined;
-  return replacesPods && (isRestartHarmful || stopsOnlyPod || startsOldImage);
+  return needsNewPods && (isRestartHarmful || stopsOnlyPod || startsOldImage);
 }

@@ -61,7 +61,7 @@ export function withReleaseRole(facts: Facts, pod: TargetPod, release: Release):
 function withWaitingRole(facts: Facts, pod: TargetPod, release: Release): TargetPod {
   // The controller moves these pods at its own pace, so we do not hold the template back.
   if (isUnbounded(release, facts.rollout)) return pod;
-  if (!release.driver.keepsOldTemplate) return blockIfSpecWouldChange(facts, pod, release);
+  if (!release.keepsOldTemplate) return blockIfSpecWouldChange(facts, pod, release);
   if (pod.template === release.from.name) return pod;
   // All other ReplicaSets are being scaled down. Their pods are not on the stable target.
   return { ...countAs(pod, OTHER_REVISION), role: 'ignored' };
@@ -119,7 +119,7 @@ function withNewPodRole(facts: Facts, pod: TargetPod): TargetPod {
  * successor would have another template.
  */
 function withOldPodRole(facts: Facts, pod: TargetPod, release: Release): TargetPod {
-  const { driver, from, owner } = release;
+  const { keepsOldTemplate, from, owner } = release;
   // The pod is a canary of the content, until its StatefulSet can give it the new template.
   if (getsContentFirst(facts, pod, release))
     return returnsOnOldTemplate(pod, owner)
@@ -128,7 +128,7 @@ function withOldPodRole(facts: Facts, pod: TargetPod, release: Release): TargetP
   if (mustRunAlone(owner) && mayAwaitItsSuccessor(facts, pod))
     return markBehind(facts, pod, 'ignored');
 
-  const canGetStable = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
+  const canGetStable = keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
   return markBehind(facts, pod, canGetStable ? 'stable' : 'ignored');
 }
 

@@ -44,18 +44,18 @@ export function doRenewalsNeedApproval({ waves, renewalsSkipApproval }: Facts['p
  * and forth. A rollout that stands still is superseded, and begins again afterwards.
  */
 export function waitsForEdit(snapshot: Snapshot): boolean {
-  const { rollout, driver } = snapshot;
+  const { rollout, replacesPods } = snapshot;
   const { renews, restart } = currentCause(rollout);
   const isRolloutOfEdit = !renews && restart === null;
   const isEditMoving = isActive(rollout) && rollout.pace === 'Moving' && isRolloutOfEdit;
-  return driver.replacesPods && isEditMoving && isEditHidden(snapshot) && !isNeededNow(snapshot);
+  return replacesPods && isEditMoving && isEditHidden(snapshot) && !isNeededNow(snapshot);
 }
 
 /** The time from which `trigger.renewalInterval` lets a renewal begin. Null if it need not wait. */
 export function nextRenewalAt(snapshot: Snapshot): Millis | null {
-  const { state, rollout, driver, policy } = snapshot;
+  const { state, rollout, replacesPods, policy } = snapshot;
   const { renewedAt } = state;
-  if (renewedAt === null || !driver.replacesPods) return null;
+  if (renewedAt === null || !replacesPods) return null;
   // An edit is rolling out, a Secret is renewed, and then the edit is reverted. The sources now
   // look like a mere renewal. If that waited, the reverted edit would go on to all pods.
   const endsOtherRollout = isActive(rollout) && !currentCause(rollout).renews;

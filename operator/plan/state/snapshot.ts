@@ -2,12 +2,10 @@
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type {
-  Assignment,
   Failure,
   Millis,
   NoWaves,
   Owner,
-  Plan,
   Reason,
   Revision,
   Situation,
@@ -18,20 +16,14 @@ import type {
 import { firstNames } from '../../../lib/model/words.ts';
 import { type ActiveRollout, isActive, type State } from './rollout.ts';
 
-/** The situation, with the drivers that plan.ts has chosen for it. */
-export type PlanInput = Omit<Situation, 'driver'> & {
-  /** The driver that delivers content. */
-  readonly driver: Driver;
-  /** The driver that delivers the workload's new template. */
-  readonly driverOfRelease: (owner: Owner) => Driver;
-};
-
-/** The input with a state: the recorded one, or the result of earlier steps in this reconcile. */
-export type Facts = Omit<PlanInput, 'progress' | 'pods'> &
+/** The situation with a state: the recorded one, or the result of a step in this reconcile. */
+export type Facts = Omit<Situation, 'progress' | 'pods' | 'driver'> &
   Pick<State, 'rollout' | 'quarantined'> & {
     /** The planner's input as it was observed, with all pods and the written policy. */
-    readonly situation: PlanInput;
+    readonly situation: Situation;
     readonly state: State;
+    /** Pods get new content by being replaced. If false, they reload it. */
+    readonly replacesPods: boolean;
     /** The content of the stable target. */
     readonly stable: Revision | null;
     /** The content of the candidate. It equals `stable` if only templates or pins change. */
@@ -70,30 +62,6 @@ export function hasCandidate<T extends Facts>(facts: T): facts is T & WithCandid
 /** The result of a step: the next state, and the time when it could change without an event. */
 export type StepResult = { readonly state: State; readonly wakeAt: Millis | null };
 
-/** A way to move pods to a target. move/ has three: reload, replace and scale. */
-export type Driver = {
-  /** A pod gets the target by being replaced, so each move is a disruption. */
-  readonly replacesPods: boolean;
-  /** During a release, the workload can still create pods of its old template. */
-  readonly keepsOldTemplate: boolean;
-  /** The driver's part of the plan, for the pods and workloads that it drives. */
-  readonly move: (view: View, assignments: readonly Assignment[]) => Partial<Moves>;
-  /** The times at which that part may change without an event. Past times are ignored. */
-  readonly wakeTimes: (
-    view: View,
-    assignments: readonly Assignment[],
-  ) => readonly (Millis | null)[];
-};
-
-export type Moves = Pick<Plan, 'forSidecars' | 'restarts' | 'sets' | 'deletions' | 'shielded'>;
-export const NO_MOVES: Moves = {
-  forSidecars: [],
-  restarts: null,
-  sets: [],
-  deletions: new Map(),
-  shielded: new Set(),
-};
-
 /** A workload's new pod template. */
 export type Release = {
   /**
@@ -103,7 +71,8 @@ export type Release = {
    */
   readonly stage: 'waiting' | 'open' | 'passed';
   readonly owner: Owner;
-  readonly driver: Driver;
+  /** The workload can still create pods of its old template. */
+  readonly keepsOldTemplate: boolean;
   readonly template: Template;
   /** The template that serves on stable. It is `template` itself if there is no other. */
   readonly from: Template;
@@ -113,6 +82,14 @@ export type Release = {
   /** The revision with which a rollout has tried this template, or null. */
   readonly triedWith: Revision | null;
 };
+
+/**
+ * A Deployment or an Argo Rollout keeps a ReplicaSet for each template. A StatefulSet or DaemonSet
+ * creates each pod from its newest template.
+ */
+export function hasReplicaSets({ kind, promotion }: Owner): boolean {
+  return kind === 'Deployment' || promotion !== undefined;
+}
 
 /** How a pod is doing with a revision: it runs it, we are still waiting, or it has failed. */
 export type PodAnswer =

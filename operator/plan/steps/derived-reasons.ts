@@ -96,9 +96,9 @@ function sayRefusedTemplates(view: View): readonly Reason[] {
   const refused = findRefusedRelease(view);
   if (refused === undefined) return [];
 
-  const { owner, driver, template, isSameSpec } = refused;
+  const { owner, keepsOldTemplate, template, isSameSpec } = refused;
   // A StatefulSet or DaemonSet cannot create pods of its old spec, so its new pods cannot go back.
-  const canGoBack = driver.keepsOldTemplate || isSameSpec;
+  const canGoBack = keepsOldTemplate || isSameSpec;
   const stuckPods = canGoBack ? [] : pods.filter((pod) => pod.template === template.name);
   return [
     {

@@ -7,9 +7,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS, type Progress } from '../../../lib/model/progress.ts';
-import type { Pin, TargetPod } from '../../../lib/model/situation.ts';
+import type { Pin, Situation, TargetPod } from '../../../lib/model/situation.ts';
 import { aPolicy } from '../../../test/node-only/fleet/index.ts';
-import type { PlanInput } from '../state/index.ts';
+
 import { observeEdits } from './observe-edits.ts';
 
 const MINUTE = 60_000;
@@ -103,7 +103,7 @@ function observeAt(
     newest: [],
     leaderSince: 0,
   };
-  const plan = observeEdits(situation as unknown as PlanInput, before);
+  const plan = observeEdits(situation as unknown as Situation, before);
   assert.deepEqual(
     [plan.assignments, plan.restarts, plan.measure],
     [[], null, null],

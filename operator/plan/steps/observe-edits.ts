@@ -13,19 +13,14 @@ import type {
   Plan,
   Policy,
   Progress,
+  Situation,
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { earliest, formatDuration } from '../../../lib/model/words.ts';
 import { weighFailures, withShortestBakes } from '../judge/index.ts';
 import { NO_EXEMPTIONS } from '../move/index.ts';
 import { countReached, isSince } from '../pods/index.ts';
-import {
-  type AnsweredPod,
-  loadState,
-  NO_MOVES,
-  type PlanInput,
-  type Snapshot,
-} from '../state/index.ts';
+import { type AnsweredPod, loadState, type Snapshot } from '../state/index.ts';
 import { createFacts, readAnswer } from '../waves/index.ts';
 
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
@@ -35,7 +30,7 @@ const MAX_EDITS = 30;
 const REVISION_BEFORE_EDIT = 'before';
 
 /** The whole plan in `mode: Observe`. plan.ts calls this instead of taking a step. */
-export function observeEdits(situation: PlanInput, before: Progress): Plan {
+export function observeEdits(situation: Situation, before: Progress): Plan {
   const { edits, wakeAt } = judgeLastEdit(situation, withNewEdit(situation, before.edits));
   const [request] = situation.requests;
   const refused = 'the policy only observes (mode)';
@@ -51,7 +46,11 @@ export function observeEdits(situation: PlanInput, before: Progress): Plan {
       reasons: [{ reason: 'Observing' }, ...faults],
     },
     assignments: [],
-    ...NO_MOVES,
+    forSidecars: [],
+    restarts: null,
+    sets: [],
+    deletions: new Map(),
+    shielded: new Set(),
     exempted: NO_EXEMPTIONS,
     answer: request === undefined ? null : { reload: request.reload, refused },
     measure: null,
@@ -62,7 +61,7 @@ export function observeEdits(situation: PlanInput, before: Progress): Plan {
 }
 
 /** Appends an empty entry if the sources have changed. `judgeLastEdit` fills it in. */
-function withNewEdit({ source, now }: PlanInput, edits: Progress['edits']): Progress['edits'] {
+function withNewEdit({ source, now }: Situation, edits: Progress['edits']): Progress['edits'] {
   if (source.kind !== 'present' || source.revision === edits.at(-1)?.revision) return edits;
   const { revision } = source;
   const isFirst = edits.length === 0;
@@ -70,7 +69,7 @@ function withNewEdit({ source, now }: PlanInput, edits: Progress['edits']): Prog
 }
 
 /** Treats the pods that started after the last edit as its canaries. Old edits are dropped. */
-function judgeLastEdit(situation: PlanInput, edits: Progress['edits']) {
+function judgeLastEdit(situation: Situation, edits: Progress['edits']) {
   const edit = edits.at(-1);
   if (edit === undefined) return { edits, wakeAt: null };
   const snapshot = snapshotAsRollout(situation, edit);
@@ -96,7 +95,7 @@ function judgeLastEdit(situation: PlanInput, edits: Progress['edits']) {
  * snapshot presents the edit as the candidate. Pods that started after the edit run it, and all
  * others run stable. The snapshot is only read: it is not stored, and no move is planned from it.
  */
-function snapshotAsRollout(situation: PlanInput, edit: ObservedEdit): Snapshot {
+function snapshotAsRollout(situation: Situation, edit: ObservedEdit): Snapshot {
   const pods = situation.pods.map((pod): TargetPod => {
     const revision = startedAfter(edit, pod) ? edit.revision : REVISION_BEFORE_EDIT;
     return { ...pod, managed: true, running: { revision, at: pod.bornAt, proof: 'Booted' } };

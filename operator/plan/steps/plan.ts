@@ -19,11 +19,16 @@ import {
 } from '../judge/index.ts';
 import {
   assignRevisions,
+  assignToSidecars,
   findOnRefusedContent,
+  findShielded,
+  judgeDeletions,
   planExemptions,
-  reloadDriver,
-  replaceDriver,
-  scaleDriver,
+  planRestarts,
+  replacementTimes,
+  scalingTimes,
+  sidecarTimes,
+  sizeSets,
 } from '../move/index.ts';
 import { cureProvedAt } from '../pods/index.ts';
 import {
@@ -42,8 +47,6 @@ import {
   CAUSES,
   hasCandidate,
   loadState,
-  NO_MOVES,
-  type PlanInput,
   type Snapshot,
   type StepResult,
   storeState,
@@ -65,8 +68,6 @@ import { resumeAfterOff } from './resume-after-off.ts';
 import { succeed } from './succeed.ts';
 import { rollForward } from './wave.ts';
 
-const DRIVERS = { reload: reloadDriver, replace: replaceDriver, scale: scaleDriver };
-
 const READ_AGAIN_MS: Millis = 5_000;
 /** Unusable sources are polled, because no watch reports a raised quota or a restored object. */
 const HELD_POLL_MS: Millis = 30_000;
@@ -76,23 +77,16 @@ const HELD_POLL_MS: Millis = 30_000;
  * The same situation always gives the same plan. A reconcile opens at most one wave.
  */
 export function plan(situation: Situation): Plan {
-  const input = withDrivers(situation);
   const recorded = withoutDerived(situation.progress ?? INITIAL_PROGRESS);
-  if (situation.isObserving) return observeEdits(input, recorded);
+  if (situation.isObserving) return observeEdits(situation, recorded);
 
   // The step changes the state. All that follows reads `view`, which has the state after the step.
-  const before = createView(input, loadState(recorded));
+  const before = createView(situation, loadState(recorded));
   const { state: advanced, wakeAt, answer } = advance(before);
   const state = trackBacklog(before, markWithdrawn(before, recordSignals(before, advanced)));
   const view = withState(before, state);
 
   const assignments = assignRevisions(view);
-  // Every driver is asked, because a release may have another driver than the policy's content.
-  const drivers = Object.values(DRIVERS);
-  const moves = drivers.reduce(
-    (all, { move }) => ({ ...all, ...move(view, assignments) }),
-    NO_MOVES,
-  );
   const gates = view.rollout.kind === 'Baking' ? judgeGates(view) : [];
   const refusal = recordRefusal(state.refusal, answer);
   const progress = storeState({ ...state, refusal, reasons: deriveReasons(view) });
@@ -100,7 +94,9 @@ export function plan(situation: Situation): Plan {
   const timers = [
     exemptionsAt,
     ...timersOfSteps(view, gates),
-    ...drivers.flatMap(({ wakeTimes }) => wakeTimes(view, assignments)),
+    ...sidecarTimes(view, assignments),
+    ...replacementTimes(view),
+    ...scalingTimes(view),
   ];
   return {
     progress,
@@ -108,7 +104,12 @@ export function plan(situation: Situation): Plan {
     exempted,
     answer,
     assignments,
-    ...moves,
+    // Every driver is asked, because a release may have another driver than the policy's content.
+    forSidecars: assignToSidecars(view, assignments),
+    restarts: planRestarts(view, assignments),
+    deletions: judgeDeletions(view),
+    shielded: findShielded(view),
+    sets: sizeSets(view),
     measure: planMeasurement(view, assignments),
     baseline: planBaseline(view),
     gates,
@@ -122,21 +123,12 @@ export function plan(situation: Situation): Plan {
 
 /** The planner's view of a recorded progress, for reports. */
 export function viewOf(situation: Situation, progress: Progress): View {
-  return createView(withDrivers(situation), loadState(progress));
+  return createView(situation, loadState(progress));
 }
 
 /** Like `viewOf`, but it does not order the pods, which is costly. */
 export function snapshotOf(situation: Situation, progress: Progress): Snapshot {
-  return createSnapshot(withDrivers(situation), loadState(progress));
-}
-
-function withDrivers(situation: Situation): PlanInput {
-  return {
-    ...situation,
-    driver: DRIVERS[situation.driver],
-    driverOfRelease: ({ kind, promotion }) =>
-      kind === 'Deployment' || promotion ? DRIVERS.scale : DRIVERS.replace,
-  };
+  return createSnapshot(situation, loadState(progress));
 }
 
 /**

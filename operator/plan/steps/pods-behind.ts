@@ -78,8 +78,8 @@ export function describeRemovedOffStable(
   { removed, releases }: View,
   stable: Revision,
 ): readonly string[] {
-  const unpassedTemplates = releases.flatMap(({ stage, driver, template }) =>
-    stage === 'waiting' && driver.keepsOldTemplate ? template.name : [],
+  const unpassedTemplates = releases.flatMap(({ stage, keepsOldTemplate, template }) =>
+    stage === 'waiting' && keepsOldTemplate ? template.name : [],
   );
   const isOffStable = ({ on: possibleRevisions, template = '' }: RemovedPod) =>
     !possibleRevisions.includes(stable) || unpassedTemplates.includes(template);

@@ -77,7 +77,7 @@ export function sayRefusedInlineConfig(view: View): readonly string[] {
   const hasOnlyTemplateFailed = lastFailure(view)?.revision === view.stable;
   if (!hasOnlyTemplateFailed) return [];
   const refused = view.releases
-    .filter(({ stage, driver }) => stage === 'waiting' && !driver.keepsOldTemplate)
+    .filter(({ stage, keepsOldTemplate }) => stage === 'waiting' && !keepsOldTemplate)
     .filter(({ template, from }) => template.inlineConfig !== from.inlineConfig)
     .map(({ template }) => template.name);
   return view.pods

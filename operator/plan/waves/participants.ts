@@ -19,7 +19,7 @@ type Participants = Pick<Snapshot, 'pods' | 'owners'>;
 
 /** Selects the workloads and pods that take part, and gives each pod its role. */
 export function selectParticipants(facts: Facts, releases: readonly Release[]): Participants {
-  return facts.driver.replacesPods
+  return facts.replacesPods
     ? selectForReplacement(facts, releases)
     : selectForReload(facts, releases);
 }

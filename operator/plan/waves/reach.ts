@@ -69,10 +69,13 @@ function hasProvedWave(rollout: Rollout): boolean {
  * The release has emptied a Deployment's old ReplicaSet, so a hold has no pod left to keep there.
  * It would only make a drain or a scale-up start old code, maybe after a migration.
  */
-function hasLeftOldTemplate({ rollout }: Snapshot, { driver, owner, from }: Release): boolean {
+function hasLeftOldTemplate(
+  { rollout }: Snapshot,
+  { keepsOldTemplate, owner, from }: Release,
+): boolean {
   if (!isActive(rollout) || rollout.failed !== null) return false;
   const reachesAllPods = isInProvedLastWave(rollout) || owner.wanted === 1;
-  return driver.keepsOldTemplate && from.size === 0 && reachesAllPods;
+  return keepsOldTemplate && from.size === 0 && reachesAllPods;
 }
 
 /**
@@ -82,12 +85,12 @@ function hasLeftOldTemplate({ rollout }: Snapshot, { driver, owner, from }: Rele
  */
 export function countOldCanaries(
   snapshot: Snapshot,
-  { owner, driver, template }: Release,
+  { owner, keepsOldTemplate, template }: Release,
   pods: readonly TargetPod[] = snapshot.pods,
 ): number {
   const { candidate, stable } = snapshot;
   if (candidate === null || candidate === stable) return 0;
-  const isOfOldSet = (pod: TargetPod) => driver.keepsOldTemplate && pod.template !== template.name;
+  const isOfOldSet = (pod: TargetPod) => keepsOldTemplate && pod.template !== template.name;
   const belongsOnStable = (pod: TargetPod) => pod.role === 'stable' || isOfOldSet(pod);
   const gotCandidate = ({ running, asked }: TargetPod) =>
     running?.revision === candidate || asked?.revision === candidate;

@@ -43,11 +43,11 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
 
 /** A wave skips disconnected pods, and usually those that are merely unready. */
 function eligiblePods(snapshot: Snapshot, pods: readonly TargetPod[]): readonly TargetPod[] {
-  const { rollout, driver } = snapshot;
+  const { rollout, replacesPods } = snapshot;
   const connected = pods.filter(({ link }) => link.kind === 'connected');
   // If all pods are down, a fix can only be tried on an unready pod.
   if (areAllPodsDown(snapshot)) return connected;
-  const replacesWithoutWaves = driver.replacesPods && rollout.noWaves !== null;
+  const replacesWithoutWaves = replacesPods && rollout.noWaves !== null;
   if (replacesWithoutWaves) return connected;
 
   // A skipped pod gets new content later, but a restart does not come back to it. So the last wave

@@ -8,9 +8,8 @@
  * which is 120 s. So the canary bakes for 90 s.
  */
 
-import type { Millis } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type { Owner } from '../../../lib/model/situation.ts';
+import type { Millis, Owner } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
 import { countReached, mustRunAlone } from '../pods/index.ts';
 import { bakingSince, type Release, type Snapshot } from '../state/index.ts';

@@ -11,14 +11,13 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Policy } from '../../../lib/model/situation.ts';
+import type { Policy, Situation } from '../../../lib/model/situation.ts';
 import { findReleases } from '../releases/index.ts';
 import {
   type ActiveRollout,
   type ActiveView,
   type Facts,
   isActive,
-  type PlanInput,
   type Rollout,
   type Snapshot,
   type State,
@@ -30,7 +29,7 @@ import { selectParticipants } from './participants.ts';
 import { reachedPods } from './reached-pods.ts';
 import { ALL_AT_ONCE } from './waves.ts';
 
-export function createFacts(situation: PlanInput, state: State): Facts {
+export function createFacts(situation: Situation, state: State): Facts {
   const { stable, rollout, quarantined } = state;
   return {
     ...situation,
@@ -38,13 +37,14 @@ export function createFacts(situation: PlanInput, state: State): Facts {
     state,
     rollout,
     quarantined,
+    replacesPods: situation.driver === 'replace',
     stable: stable?.revision ?? null,
     candidate: isActive(rollout) ? rollout.candidate.revision : null,
     policy: policyForRollout(situation.policy, rollout),
   };
 }
 
-export function createSnapshot(situation: PlanInput, state: State): Snapshot {
+export function createSnapshot(situation: Situation, state: State): Snapshot {
   const facts = createFacts(situation, state);
   const releases = findReleases(facts);
   const { pods, owners } = selectParticipants(facts, releases);
@@ -52,7 +52,7 @@ export function createSnapshot(situation: PlanInput, state: State): Snapshot {
 }
 
 /** `earlier` only saves time: the result is the same without it. */
-export function createView(situation: PlanInput, state: State, earlier?: View): View {
+export function createView(situation: Situation, state: State, earlier?: View): View {
   const snapshot = createSnapshot(situation, state);
   const { candidate } = snapshot;
   if (candidate === null) return { ...snapshot, order: [], reached: [], answers: [] };
