@@ -6,7 +6,7 @@
 import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
 import { awaitsLogin, isNextStart, isSince, runsCandidate, unpinnedSince } from '../pods/index.ts';
-import { waitingReleases } from '../releases/index.ts';
+import { hasUntriedTemplate } from '../releases/index.ts';
 import {
   type Cause,
   type Hold,
@@ -109,8 +109,7 @@ function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): Tar
  * - Where we may replace no pod (`harm`), no test would ever end the hold.
  */
 export function holdStartByUnpinnedPods(snapshot: Snapshot): Hold | null {
-  const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
-  if (hasNewTemplate || snapshot.harm !== undefined) return null;
+  if (hasUntriedTemplate(snapshot) || snapshot.harm !== undefined) return null;
   return holdByUnpinnedPods(snapshot);
 }
 

@@ -15,10 +15,11 @@ import type { Reason, Revision } from '../../../lib/model/situation.ts';
 import { isFailing, runsCandidate } from '../pods/index.ts';
 import {
   hasRenewedSource,
+  hasUnpassedRelease,
+  hasUntriedTemplate,
   isNeededNow,
   isScaledToZero,
   isTriedOnFirstPods,
-  waitingReleases,
 } from '../releases/index.ts';
 import {
   currentCause,
@@ -40,9 +41,8 @@ import { hasPodToProtect } from './pacing.ts';
 export function holdStartByFleet(snapshot: Snapshot): Hold | null {
   const { fleet, source, stable, state, quarantined } = snapshot;
   if (fleet === undefined || source.kind !== 'present' || stable === null) return null;
-  const isAnotherTry =
-    quarantined.some(({ revision }) => revision === source.revision) &&
-    waitingReleases(snapshot).every(({ triedWith }) => triedWith !== null);
+  const hasFailedBefore = quarantined.some(({ revision }) => revision === source.revision);
+  const isAnotherTry = hasFailedBefore && !hasUntriedTemplate(snapshot);
   if (isAnotherTry || isRevert(snapshot, source.revision)) return null;
   const isUrgent = (source.urgentMarks ?? []).some((mark) => !state.usedMarks.includes(mark));
   return holdRevision(snapshot, fleet, source.revision, isUrgent);
@@ -114,11 +114,7 @@ function isSecretNeededNow(snapshot: Snapshot): boolean {
 function cannotQueue(snapshot: Snapshot): boolean {
   const { harm, pods } = snapshot;
   const isDown = pods.length > 0 && pods.every((pod) => isFailing(pod, snapshot));
-  return harm !== undefined || isDown || hasNewTemplate(snapshot);
-}
-
-function hasNewTemplate({ releases }: Snapshot): boolean {
-  return releases.some(({ stage }) => stage !== 'passed');
+  return harm !== undefined || isDown || hasUnpassedRelease(snapshot);
 }
 
 /** The open wave is complete, and only a person can open the next one. */
@@ -133,7 +129,7 @@ export function awaitsPerson({ state, rollout }: Snapshot): boolean {
 export function replacesPodsFor(snapshot: Snapshot, revision: Revision): boolean {
   const { replacesPods, harm, source, isReplacingNext = false } = snapshot;
   if (isScaledToZero(snapshot)) return false;
-  if (hasNewTemplate(snapshot)) return true;
+  if (hasUnpassedRelease(snapshot)) return true;
   const replacesNext = isReplacingNext && liveRevision(source) === revision;
   return harm === undefined && (replacesPods || replacesNext);
 }

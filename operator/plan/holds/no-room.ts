@@ -8,6 +8,7 @@
 
 import type { Millis, Owner } from '../../../lib/model/situation.ts';
 import { findAwaitedSuccessors, maxUnavailablePods } from '../pods/index.ts';
+import { hasOlderPods } from '../releases/index.ts';
 import {
   type ActiveRollout,
   type ActiveSnapshot,
@@ -105,7 +106,7 @@ function findOverQuota({ rollout, pods, removed }: Snapshot, owner: Owner): read
  */
 function shouldReattach(snapshot: Snapshot, owner: Owner): boolean {
   const needsAllPods = maxUnavailablePods(snapshot, owner) === 0 || keepsOnlyPod(snapshot, owner);
-  return needsAllPods && !hasPodsOfOldTemplate(owner);
+  return needsAllPods && !hasOlderPods(owner);
 }
 
 /**
@@ -113,10 +114,5 @@ function shouldReattach(snapshot: Snapshot, owner: Owner): boolean {
  * user has asked for that pod to be replaced.
  */
 export function keepsOnlyPod({ isGenerated }: Snapshot, owner: Owner): boolean {
-  return isGenerated === true && owner.wanted === 1 && !hasPodsOfOldTemplate(owner);
-}
-
-/** `templates[0]` is the newest template. */
-function hasPodsOfOldTemplate({ templates }: Owner): boolean {
-  return templates.slice(1).some(({ hasPods }) => hasPods);
+  return isGenerated === true && owner.wanted === 1 && !hasOlderPods(owner);
 }

@@ -10,6 +10,7 @@ import { isFailing, isNextStart, isPinnedTo, runsOrIsAskedFor } from '../pods/in
 import {
   awaitsEditUntil,
   awaitsTemplateUntil,
+  hasUnpassedRelease,
   isEditOfArgoRelease,
   isScaledToZero,
   nextRenewalAt,
@@ -109,7 +110,7 @@ export function holdOfRenewal(snapshot: Snapshot): Hold | null {
 
 /** Waits while another policy tries the same edit first, or has refused it. */
 export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
-  const { turn, harm, releases, now } = snapshot;
+  const { turn, harm, now } = snapshot;
   if (turn === null) return null;
   const names = [turn.policy];
   const pollAt = now + (turn.kind === 'claimed' ? CLAIM_POLL_MS : TURN_POLL_MS);
@@ -120,7 +121,7 @@ export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
   // restarts meanwhile would miss the edit, and may never reread its files.
   if (harm !== undefined) return null;
   // A new template does not wait either. Its pipeline has one timeout for all its workloads.
-  if (releases.some(({ stage }) => stage !== 'passed')) return null;
+  if (hasUnpassedRelease(snapshot)) return null;
   return holdUntil({ reason: 'AwaitingTurn', names }, pollAt);
 }
 

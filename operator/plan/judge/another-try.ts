@@ -18,7 +18,7 @@ import {
   targetOf,
   type View,
 } from '../state/index.ts';
-import { planSecondTry, secondTryAt } from './second-try.ts';
+import { describeSecondTry, secondTryAt } from './second-try.ts';
 
 /** A refused renewal is tried this often while stable does not work. */
 const RENEWAL_RETRY_MS: Millis = 120_000;
@@ -32,7 +32,7 @@ export function findAnotherTry(view: View, failure: Quarantined): StartCause | n
   if (mayRescue(view, failure)) return { kind: 'Rescue' };
   // A failure is "unproved" if pods on stable failed too, or the gate `errors` only suspected it.
   const secondAt = isUnproved(failure.reason) ? secondTryAt(view) : null;
-  return secondAt !== null && secondAt <= now ? planSecondTry(view, failure) : null;
+  return secondAt !== null && secondAt <= now ? describeSecondTry(view, failure) : null;
 }
 
 /**

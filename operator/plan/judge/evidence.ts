@@ -23,6 +23,7 @@ import {
   wasEverReady,
   wasUnhealthyBefore,
 } from '../pods/index.ts';
+import { openReleases } from '../releases/index.ts';
 import { type AnsweredPod, causeOf, isActive, type Snapshot } from '../state/index.ts';
 import { mayAwaitNeighbour } from '../waves/index.ts';
 
@@ -118,9 +119,9 @@ function findOwners({ owners }: Snapshot, pods: readonly TargetPod[]): readonly 
   return owners.filter(({ name }) => names.has(name));
 }
 
-function goesInWaves({ rollout, releases }: Snapshot): boolean {
-  const open = releases.filter(({ stage }) => stage === 'open');
-  return rollout.noWaves === null && open.every(({ noWaves }) => noWaves === null);
+function goesInWaves(snapshot: Snapshot): boolean {
+  const open = openReleases(snapshot);
+  return snapshot.rollout.noWaves === null && open.every(({ noWaves }) => noWaves === null);
 }
 
 /**

@@ -58,7 +58,7 @@ export function reconsiderFailure(snapshot: Snapshot): State | null {
  * the whole first try took: 255 s after a failure at 170 s. There is a limit, because the first try
  * may have waited a day for an approval.
  */
-export function planSecondTry({ rollout, policy }: Snapshot, failure: Quarantined): StartCause {
+export function describeSecondTry({ rollout, policy }: Snapshot, failure: Quarantined): StartCause {
   // The gate `errors` has its own way to judge a second try: see suspected-edits.ts.
   if (failure.reason === 'Suspected') return { kind: 'SecondTry' };
   const limitMs = MAX_BAKES_FACTOR * policy.waves.reduce((sum, { bakeMs }) => sum + bakeMs, 0);

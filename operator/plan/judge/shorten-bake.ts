@@ -9,6 +9,7 @@ import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Gate, Millis, Policy, TargetPod, WaveRecord } from '../../../lib/model/situation.ts';
 import { startedPods } from '../pods/index.ts';
+import { openReleases } from '../releases/index.ts';
 import { type ActiveView, bakingSince, causeOf } from '../state/index.ts';
 import { ALL_AT_ONCE, findOpenWave, openBakeMs, reachesFurther } from '../waves/index.ts';
 import { faultIn } from './gate-faults.ts';
@@ -53,12 +54,9 @@ function needsWholeBake(view: ActiveView): boolean {
 }
 
 /** A StatefulSet or DaemonSet cannot create pods of its old spec, once the last one is gone. */
-function wouldLateFaultStay({ policy, releases }: ActiveView): boolean {
-  const losesOldSpec = releases.some(
-    ({ stage, keepsOldTemplate, isSameSpec }) =>
-      stage === 'open' && !keepsOldTemplate && !isSameSpec,
-  );
-  return losesOldSpec || policy.onFailure === 'Pause';
+function wouldLateFaultStay(view: ActiveView): boolean {
+  const losesOldSpec = openReleases(view).some((it) => !it.keepsOldTemplate && !it.isSameSpec);
+  return losesOldSpec || view.policy.onFailure === 'Pause';
 }
 
 /** The replicas, without the extra pods of a rolling update. */
@@ -81,7 +79,7 @@ function hasFailedBefore({ rollout, state, candidate, stable }: ActiveView): boo
 function keepsPodsWaiting(view: ActiveView): boolean {
   if (isLastWave(view.rollout)) return false;
   if (reachesFurther(view, ALL_AT_ONCE)) return true;
-  return view.releases.some(({ stage }) => stage === 'open') && controlPods(view).length > 0;
+  return openReleases(view).length > 0 && controlPods(view).length > 0;
 }
 
 function hasSeenEnough(view: ActiveView, gate: Gate): boolean {

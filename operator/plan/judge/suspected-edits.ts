@@ -7,7 +7,7 @@
  */
 
 import type { GateVerdict, Measure } from '../../../lib/model/situation.ts';
-import { canRollBack } from '../releases/index.ts';
+import { canRollBack, openReleases } from '../releases/index.ts';
 import { causeOf, type View } from '../state/index.ts';
 import { freshPods } from '../waves/index.ts';
 import { canaryPods } from './measurements.ts';
@@ -19,7 +19,8 @@ export function reasonOfFailedGates(
 ): 'WorseThanBefore' | 'Suspected' | 'Undecided' | 'GateFailed' {
   // One log line may be chance. `Undecided` waits before its second try, so that the app has
   // reloaded stable by then. Otherwise an only pod might see no change, and log nothing.
-  const mayTryAgain = wouldGetSecondTry(view) || isRenewalRolledBack(view);
+  const isRenewalRolledBack = causeOf(view.rollout).renews && wouldRollBack(view);
+  const mayTryAgain = wouldGetSecondTry(view) || isRenewalRolledBack;
   if (mayTryAgain && failed.every(({ isRejection }) => isRejection)) return 'Undecided';
   if (failed.every(({ isAgainstBefore }) => isAgainstBefore)) return 'WorseThanBefore';
   // However clear the errors are, a warm-up may be their cause.
@@ -29,8 +30,8 @@ export function reasonOfFailedGates(
   return hasOnlyErrorsGateFailed && wouldGetSecondTry(view) ? 'Suspected' : 'GateFailed';
 }
 
-function isRenewalRolledBack(view: View): boolean {
-  return causeOf(view.rollout).renews && view.policy.onFailure === 'Rollback' && canRollBack(view);
+function wouldRollBack(view: View): boolean {
+  return view.policy.onFailure === 'Rollback' && canRollBack(view);
 }
 
 /**
@@ -38,14 +39,8 @@ function isRenewalRolledBack(view: View): boolean {
  * pod: a ReplicaSet deletes its newest pod first, and a StatefulSet cannot create one.
  */
 export function wouldGetSecondTry(view: View): boolean {
-  const { policy, releases, rollout } = view;
-
-  return (
-    causeOf(rollout).getsSecondTry &&
-    policy.onFailure === 'Rollback' &&
-    canRollBack(view) &&
-    releases.every(({ stage }) => stage !== 'open')
-  );
+  const { getsSecondTry } = causeOf(view.rollout);
+  return getsSecondTry && wouldRollBack(view) && openReleases(view).length === 0;
 }
 
 /**

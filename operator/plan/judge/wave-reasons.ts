@@ -21,6 +21,7 @@ import {
   whyReplacementsWait,
 } from '../move/index.ts';
 import { isUnconfirmed, isYetToServe, runsCandidate, sayNextStart } from '../pods/index.ts';
+import { openReleases } from '../releases/index.ts';
 import {
   type ActiveView,
   bakingSince,
@@ -40,7 +41,7 @@ export type AwaitedPod = { readonly pod: TargetPod } & Extract<PodAnswer, { kind
 export function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
   const pods = awaited.map(({ pod }) => pod);
   const outside = sayOutsideCauses(view, awaited);
-  const releasing = view.releases.filter(({ stage }) => stage === 'open').map(({ owner }) => owner);
+  const releasing = openReleases(view).map(({ owner }) => owner);
   return (
     // Kubernetes creates no pods of the new template.
     sayPaused(releasing.filter(({ isPaused }) => isPaused)) ??

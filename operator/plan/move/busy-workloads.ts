@@ -6,7 +6,7 @@
 
 import type { Millis, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import { byOwner, isServing } from '../pods/index.ts';
-import { isUnbounded } from '../releases/index.ts';
+import { hasOlderPods, isUnbounded } from '../releases/index.ts';
 import type { Snapshot, View } from '../state/index.ts';
 
 /** A rolling update counts as running for this long after its controller created the last pod. */
@@ -45,20 +45,15 @@ export function rollingOwners(snapshot: Snapshot): readonly Owner[] {
 type RollingUpdate = { readonly owner: Owner; readonly until: Millis };
 
 /** The workloads that have pods of an older template, and that we do not hold to waves. */
-export function findRollingUpdates({
-  owners,
-  pods,
-  releases,
-  rollout,
-}: Snapshot): readonly RollingUpdate[] {
+export function findRollingUpdates(snapshot: Snapshot): readonly RollingUpdate[] {
+  const { owners, pods, releases, rollout } = snapshot;
   const heldToWaves = new Set(
     releases.filter((it) => !isUnbounded(it, rollout)).map(({ owner }) => owner.name),
   );
   const podsOf = byOwner(pods);
   return owners.flatMap((owner) => {
-    const [newest, ...older] = owner.templates;
-    const hasOldPods = older.some(({ hasPods }) => hasPods);
-    if (newest === undefined || !hasOldPods || heldToWaves.has(owner.name)) return [];
+    const [newest] = owner.templates;
+    if (newest === undefined || !hasOlderPods(owner) || heldToWaves.has(owner.name)) return [];
     const own = podsOf(owner);
     const lastCreatedAt = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
     const lacksPod = owner.missing > 0 || owner.stuck !== null;

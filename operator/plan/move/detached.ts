@@ -23,7 +23,7 @@ import {
   servingDetached,
   wasRemovedWithCandidate,
 } from '../pods/index.ts';
-import { countReady } from '../releases/index.ts';
+import { countReady, openReleases } from '../releases/index.ts';
 import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
 import { rollingOwners } from './busy-workloads.ts';
 import { isFailurePending, keepsStableInRollback, listStableDetached } from './keep-stable.ts';
@@ -155,13 +155,11 @@ function isCanaryAgain(
  * rollout was given up, or a new template now replaces the pods of its ReplicaSet.
  */
 function needsNoSuccessor(snapshot: Snapshot, owner: Owner, uid: Uid): boolean {
-  const { removed, rollout, stable, releases } = snapshot;
+  const { removed, rollout, stable } = snapshot;
   const { templates } = owner;
   const pod = removed.find((it) => it.uid === uid);
   if (pod?.state !== 'serving') return false;
-  const isLeftToRelease = releases.some(
-    ({ stage, from }) => stage === 'open' && from.name === pod.template,
-  );
+  const isLeftToRelease = openReleases(snapshot).some(({ from }) => from.name === pod.template);
   const isReplacementCalledOff = wasGivenUp(rollout) || isLeftToRelease;
   if (!isReplacementCalledOff) return false;
 

@@ -12,7 +12,7 @@
  */
 
 import type { Deletion, Plan, UnwantedPod } from '../../../lib/model/situation.ts';
-import { isAwaitingEdit, isUnbounded } from '../releases/index.ts';
+import { hasTemplateFailed, isAwaitingEdit, isUnbounded } from '../releases/index.ts';
 import type { View } from '../state/index.ts';
 
 /** Says which pods a StatefulSet or DaemonSet may delete. The webhook refuses the other deletes. */
@@ -35,10 +35,7 @@ export function judgeDeletions(view: View): Plan['deletions'] {
  * "shielded": the API server refuses their deletion even while our webhook is down.
  */
 export function findShielded({ unwanted = [], releases, rollout }: View): Plan['shielded'] {
-  // A template has failed if a rollout has tried it, and it is waiting again.
-  const failed = releases
-    .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith !== null)
-    .filter((release) => !isUnbounded(release, rollout));
+  const failed = releases.filter((it) => hasTemplateFailed(it) && !isUnbounded(it, rollout));
   const owners = new Set(failed.map(({ owner }) => owner.name));
   const pods = unwanted.filter(({ owner, why }) => why === 'outdated' && owners.has(owner));
   return new Set(pods.map(({ name }) => name));

@@ -19,7 +19,7 @@ import {
   wasEverReady,
   wasRemovedWithCandidate,
 } from '../pods/index.ts';
-import { isTriedOnFirstPods } from '../releases/index.ts';
+import { hasUnpassedRelease, isTriedOnFirstPods } from '../releases/index.ts';
 import { currentRestart, isActive, type Snapshot, type View } from '../state/index.ts';
 import { hasSlot, waveSize } from '../waves/index.ts';
 
@@ -94,7 +94,7 @@ function countDetachedCanaries(view: View): number {
  * came at zero replicas (see at-zero.ts).
  */
 export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
-  const { harm, rollout, releases, workloads, pods } = snapshot;
+  const { harm, rollout, workloads, pods } = snapshot;
   const isNeverReplaced = harm !== undefined;
   // The pod of a single replica is the canary anyway. It may be unable to start on stable.
   const isOnlyPodStarting =
@@ -103,6 +103,5 @@ export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
 
   const hasOpenWave = isActive(rollout) && rollout.kind !== 'Pending';
   // In a release, a pod's template decides its content: see new-release-pods.ts.
-  const hasUnfinishedRelease = releases.some(({ stage }) => stage !== 'passed');
-  return hasOpenWave && !hasUnfinishedRelease && currentHold(snapshot) === null;
+  return hasOpenWave && !hasUnpassedRelease(snapshot) && currentHold(snapshot) === null;
 }

@@ -14,14 +14,14 @@
 import type { Restarts } from '../../../lib/model/situation.ts';
 import { currentHold } from '../holds/index.ts';
 import { mayGetContentFirst } from '../pods/index.ts';
-import { isUnbounded } from '../releases/index.ts';
+import { isUnbounded, openReleases } from '../releases/index.ts';
 import type { Release, View } from '../state/index.ts';
 import { allowedInRelease, releasedPods } from '../waves/index.ts';
 
 /** Tells the webhook, for each template of an open release, which revision its next pod gets. */
 export function startsOnByTemplate(view: View): Restarts['startsOn'] {
   const startsOn = new Map<string, 'candidate' | 'stable'>();
-  for (const release of view.releases.filter(({ stage }) => stage === 'open'))
+  for (const release of openReleases(view))
     for (const template of release.owner.templates) {
       const getsCandidate =
         template === release.template

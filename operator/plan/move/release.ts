@@ -15,7 +15,7 @@
 import type { Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import { currentHold } from '../holds/index.ts';
 import { byOwner, hasUnknownFiles, reportsDeadline, returnsOnOldTemplate } from '../pods/index.ts';
-import { isUnbounded } from '../releases/index.ts';
+import { isUnbounded, openReleases } from '../releases/index.ts';
 import type { Release, View } from '../state/index.ts';
 import {
   allowedInRelease,
@@ -41,7 +41,7 @@ export function replaceForReleases(view: View): readonly Replacement[] {
  * lets them go now.
  */
 export function nextInReleases(view: View): readonly TargetPod[] {
-  const open = view.releases.filter(({ stage }) => stage === 'open');
+  const open = openReleases(view);
   if (open.length === 0 || currentHold(view) !== null) return [];
   const podsOf = byOwner(view.order);
   return open.flatMap((release) => nextInRelease(view, release, podsOf(release.owner)));

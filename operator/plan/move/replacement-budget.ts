@@ -20,7 +20,7 @@ import {
   maxUnavailablePods,
   returnsOnOldTemplate,
 } from '../pods/index.ts';
-import { isUnbounded } from '../releases/index.ts';
+import { isUnbounded, openReleases } from '../releases/index.ts';
 import type { Snapshot } from '../state/index.ts';
 import { allowedInRelease } from '../waves/index.ts';
 import { countTolerated } from './broken-pods.ts';
@@ -80,9 +80,7 @@ function countAwaitingTemplate(
   owner: Owner,
   unready: readonly TargetPod[],
 ): number {
-  const isReleasing = snapshot.releases.some(
-    (it) => it.owner.name === owner.name && it.stage === 'open',
-  );
+  const isReleasing = openReleases(snapshot).some((it) => it.owner.name === owner.name);
   if (owner.isOrdered || !isReleasing) return 0;
   return unready.filter((pod) => returnsOnOldTemplate(pod, owner) && isDown(pod, snapshot)).length;
 }

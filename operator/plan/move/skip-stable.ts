@@ -9,7 +9,7 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { isFailing, isOnSuperseded, isServing, returnsAtOnce, runsStable } from '../pods/index.ts';
-import { isUnbounded } from '../releases/index.ts';
+import { isUnbounded, openReleases } from '../releases/index.ts';
 import { hasCandidate, hasRevokedSecret, type Release, type View } from '../state/index.ts';
 
 /** The pods that get no assignment for now. */
@@ -73,10 +73,7 @@ function seemsStableBroken(view: View): boolean {
   // record says whether pods were failing when it began.
   if (!hasCandidate(view)) return false;
   const beganWithFailingPods = view.rollout.unhealthy.length > 0;
-  return (
-    beganWithFailingPods ||
-    view.releases.some(({ stage, noWaves }) => stage === 'open' && noWaves === 'Unhealthy')
-  );
+  return beganWithFailingPods || openReleases(view).some(({ noWaves }) => noWaves === 'Unhealthy');
 }
 
 /** The templates that came after the stable one, and have another pod spec. */

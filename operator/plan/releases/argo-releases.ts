@@ -21,6 +21,7 @@ import {
 } from '../state/index.ts';
 import { type NewRelease, needsRollout } from './needs-rollout.ts';
 import { cameWithEdit } from './pairing.ts';
+import { hasOlderPods } from './release-stages.ts';
 
 export function findArgoRelease(
   facts: Facts,
@@ -45,8 +46,7 @@ export function findArgoRelease(
     triedWith: record?.revision ?? null,
   };
   if (isOpen) return { ...release, stage: 'open' };
-  if (from === template)
-    return older.some(({ hasPods }) => hasPods) ? { ...release, stage: 'passed' } : null;
+  if (from === template) return hasOlderPods(owner) ? { ...release, stage: 'passed' } : null;
 
   // Whether an earlier try has failed is Argo's concern.
   const untried = { ...release, triedWith: null };

@@ -18,6 +18,7 @@ import {
   liveRevision,
   type Snapshot,
 } from '../state/index.ts';
+import { hasUnpassedRelease, openReleases } from './release-stages.ts';
 
 /** No pod runs, and none is wanted. The next pods should start on the present config. */
 export function isScaledToZero({ situation }: Facts): boolean {
@@ -64,9 +65,9 @@ export function staysAtZero(view: ActiveView): boolean {
  *   If it began with pods, its canary may have failed.
  */
 export function passesAtZero(view: ActiveView): boolean {
-  const { rollout, releases } = view;
+  const { rollout } = view;
   if (!isScaledToZero(view)) return false;
-  if (releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec)) return true;
+  if (openReleases(view).some(({ isSameSpec }) => !isSameSpec)) return true;
   return rollout.isAtZero && (!isTriedOnFirstPods(view) || findPromoter(rollout) !== null);
 }
 
@@ -74,10 +75,10 @@ export function passesAtZero(view: ActiveView): boolean {
  * Another policy is trying the edit, and no pod has it here. New pods start on stable meanwhile.
  */
 export function awaitsTurn(snapshot: Snapshot): boolean {
-  const { turn, source, candidate, pods, harm, releases } = snapshot;
+  const { turn, source, candidate, pods, harm } = snapshot;
   if (turn?.kind !== 'begun' || liveRevision(source) !== candidate) return false;
   // These never wait with pods: see `holdByOtherPolicy`.
-  if (harm !== undefined || releases.some(({ stage }) => stage !== 'passed')) return false;
+  if (harm !== undefined || hasUnpassedRelease(snapshot)) return false;
   return isTriedOnFirstPods(snapshot) && !pods.some((pod) => runsCandidate(pod, snapshot));
 }
 

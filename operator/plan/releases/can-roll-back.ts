@@ -23,17 +23,18 @@ import {
   type Snapshot,
 } from '../state/index.ts';
 import { isOneWay, isOneWayRelease } from './no-waves.ts';
+import { openReleases } from './release-stages.ts';
 
 /** Whether the pods can get the stable target again, however well it works now. */
 export function canRestoreStable(snapshot: Snapshot): boolean {
-  const { rollout, releases, stable } = snapshot;
+  const { rollout, stable } = snapshot;
   // A restart does not change the target, so there is nothing to restore.
   if (currentRestart(rollout) !== null) return false;
   if (hasExpiredCertificate(snapshot, stable)) return false;
   if (hasRevokedSecret(snapshot, stable)) return false;
   if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   if (isOneWay(rollout.noWaves)) return false;
-  const open = releases.filter(({ stage }) => stage === 'open');
+  const open = openReleases(snapshot);
   return !open.some((it) => isOneWayRelease(snapshot, it) || wouldMisleadHelm(snapshot, it));
 }
 
@@ -59,12 +60,8 @@ export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | nul
  * stable spec. A rollback could only put the old content into the new spec, which nobody has asked
  * for. Always false with several workloads, because they share one digest of their specs.
  */
-export function isOldSpecLost({
-  state: { stable },
-  rollout,
-  workloads,
-  releases,
-}: Snapshot): boolean {
+export function isOldSpecLost({ state, rollout, workloads, releases }: Snapshot): boolean {
+  const { stable } = state;
   if (!isActive(rollout) || stable?.specs === undefined || workloads.length !== 1) return false;
   const { revision, specs = stable.specs } = rollout.candidate;
   const changesBoth = revision !== stable.revision && specs !== stable.specs;
@@ -112,8 +109,9 @@ function wouldCrashAllPods(snapshot: Snapshot): boolean {
 }
 
 /** A rollback would do a harmful restart, stop an only pod, or start an old image. */
-function isRollbackRisky({ replacesPods, releases, workloads, harm }: Snapshot): boolean {
-  const open = releases.filter(({ stage }) => stage === 'open');
+function isRollbackRisky(snapshot: Snapshot): boolean {
+  const { replacesPods, workloads, harm } = snapshot;
+  const open = openReleases(snapshot);
   const needsNewPods = replacesPods || open.length > 0;
   // Without a surge, the only pod stops before its successor starts. In a release, the controller
   // may also stop it first if `maxUnavailable` allows that.

@@ -13,6 +13,7 @@
 import { isByPerson } from '../../../lib/model/reasons.ts';
 import type { Failure, Millis, Owner, Progress, Target } from '../../../lib/model/situation.ts';
 import { digestSpecs } from '../state/index.ts';
+import { hasOlderPods } from './release-stages.ts';
 
 /** A template that is younger than this came together with the live content. */
 const NEW_TEMPLATE_MS: Millis = 300_000;
@@ -126,9 +127,9 @@ function mustRollOutTogether(choice: ContentChoice): boolean {
 }
 
 /** A young template is replacing older pods. */
-function isJustReleased({ templates: [newest, ...older] }: Owner, now: Millis): boolean {
-  if (newest === undefined) return false;
-  return now < newest.since + NEW_TEMPLATE_MS && older.some(({ hasPods }) => hasPods);
+function isJustReleased(owner: Owner, now: Millis): boolean {
+  const [newest] = owner.templates;
+  return newest !== undefined && now < newest.since + NEW_TEMPLATE_MS && hasOlderPods(owner);
 }
 
 /** An older ReplicaSet still wants pods. Only a Deployment's templates have a size. */

@@ -19,18 +19,24 @@ export {
   staysOnCandidateAfter,
 } from './can-roll-back.ts';
 export { type ContentParts, chooseContent, keepsItsTurn } from './choose-content.ts';
-export {
-  blockingReleases,
-  findReleases,
-  hasTwoTemplates,
-  isUnbounded,
-  waitingReleases,
-} from './find-releases.ts';
+export { findReleases } from './find-releases.ts';
 export { isOneWay, NO_WAVES } from './no-waves.ts';
 export { hasNeverServed, isEmptyDeployment } from './nothing-to-protect.ts';
 export { awaitsEditUntil, awaitsTemplateUntil, isAwaitingEdit, pairingTimes } from './pairing.ts';
 export { isReleased, MAX_RELEASES, recordOpened, recordsOfRollout } from './release-records.ts';
 export { OTHER_REVISION, withReleaseRole } from './release-roles.ts';
+export {
+  blockingReleases,
+  hasOlderPods,
+  hasTemplateFailed,
+  hasTwoTemplates,
+  hasUnpassedRelease,
+  hasUntriedTemplate,
+  isUnbounded,
+  openReleases,
+  unpassedReleases,
+  waitingReleases,
+} from './release-stages.ts';
 export {
   doRenewalsNeedApproval,
   hasRenewedSource,

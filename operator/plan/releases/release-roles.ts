@@ -38,7 +38,7 @@ import {
 } from '../pods/index.ts';
 import { type Facts, isActive, pendingEdit, type Release } from '../state/index.ts';
 import { isLeftToArgo } from './argo-releases.ts';
-import { isUnbounded } from './find-releases.ts';
+import { isUnbounded } from './release-stages.ts';
 
 /** Stands for any revision that is neither stable nor the candidate. */
 export const OTHER_REVISION = 'other';

@@ -18,7 +18,7 @@ import {
   type Release,
   type Snapshot,
 } from '../state/index.ts';
-import { waitingReleases } from './find-releases.ts';
+import { hasTemplateFailed, hasUntriedTemplate } from './release-stages.ts';
 
 /** Several objects may be renewed one after another. Within this time they form one renewal. */
 const JOIN_MS: Millis = 60_000;
@@ -80,8 +80,7 @@ function delaysUntriedEdit({ source, rollout }: Snapshot): boolean {
  */
 export function isNeededNow(snapshot: Snapshot): boolean {
   if (hasExpiredCertificate(snapshot, snapshot.stable)) return true;
-  const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
-  return hasNewTemplate || snapshot.pods.some((pod) => isFailing(pod, snapshot));
+  return hasUntriedTemplate(snapshot) || snapshot.pods.some((pod) => isFailing(pod, snapshot));
 }
 
 /** The sources have an edit, too, which the renewal leaves out. */
@@ -93,24 +92,19 @@ export function isEditHidden({ source }: Facts): boolean {
  * Whether the template joins the rollout of `revision`. It always does, unless that revision is a
  * renewal. Then it depends on the edit that the renewal hides.
  */
-export function rollsOutWith(
-  { source }: Facts,
-  revision: Revision,
-  { stage, triedWith, isSameSpec }: Release,
-): boolean {
+export function rollsOutWith({ source }: Facts, revision: Revision, release: Release): boolean {
   const isOfRenewal = source.kind === 'present' && source.isRenewal && source.revision === revision;
   if (!isOfRenewal) return true;
-  const hasTemplateFailed = stage === 'waiting' && triedWith !== null;
   const hiddenEdit = source.hidesEdit ?? 'none';
   switch (hiddenEdit) {
     case 'none':
       // The template joins, unless it has a new pod spec that failed and would fail the renewal.
-      return isSameSpec || !hasTemplateFailed;
+      return release.isSameSpec || !hasTemplateFailed(release);
     case 'untried':
       // The template belongs to the edit, and rolls out with it afterwards.
       return false;
     case 'failed':
       // Only a later `kubectl rollout restart` joins. Other templates may need the failed edit.
-      return isSameSpec && !hasTemplateFailed;
+      return release.isSameSpec && !hasTemplateFailed(release);
   }
 }

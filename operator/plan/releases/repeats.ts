@@ -20,8 +20,8 @@ import {
   targetOf,
 } from '../state/index.ts';
 import { awaitsPromotion } from './argo-releases.ts';
-import { waitingReleases } from './find-releases.ts';
 import { isRestart } from './needs-rollout.ts';
+import { waitingReleases } from './release-stages.ts';
 
 const FIRST_WAIT_MS: Millis = 600_000;
 

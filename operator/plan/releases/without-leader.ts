@@ -6,8 +6,8 @@
 import { phaseOf } from '../../../lib/model/reasons.ts';
 import type { Plan, Progress } from '../../../lib/model/situation.ts';
 import type { Snapshot, View } from '../state/index.ts';
-import { isUnbounded } from './find-releases.ts';
 import { isReleased } from './release-records.ts';
+import { hasTemplateFailed, isUnbounded } from './release-stages.ts';
 
 export type LastKnown = {
   readonly progress: Progress;
@@ -84,8 +84,9 @@ export function findHeldTemplates(
   const isStopped = phase === 'Paused' || phase === 'Degraded' || hasFailedPod;
   return releases
     .filter((release) => !isUnbounded(release, rollout))
-    .map(({ owner, template, stage, triedWith }) => {
-      const hasFailed = stage === 'waiting' && triedWith !== null;
-      return { owner: owner.name, template: template.name, isMoving: !isStopped && !hasFailed };
-    });
+    .map((release) => ({
+      owner: release.owner.name,
+      template: release.template.name,
+      isMoving: !isStopped && !hasTemplateFailed(release),
+    }));
 }

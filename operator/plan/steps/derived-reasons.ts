@@ -9,7 +9,13 @@ import { isUnproved, joinReasons, type ReasonCode } from '../../../lib/model/rea
 import type { NoWaves, Progress, Reason } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
 import { hasOtherTemplate } from '../judge/index.ts';
-import { blockingReleases, isUnbounded, NO_WAVES, waitingReleases } from '../releases/index.ts';
+import {
+  blockingReleases,
+  isUnbounded,
+  NO_WAVES,
+  openReleases,
+  waitingReleases,
+} from '../releases/index.ts';
 import {
   currentRestart,
   hasCandidate,
@@ -76,13 +82,14 @@ function hasJustAdopted({ rollout, stable, situation }: View): boolean {
 }
 
 /** Says why the whole rollout has no waves, or else why some of its releases have none. */
-function sayNoWaves({ rollout, candidate, releases }: View): readonly Reason[] {
+function sayNoWaves(view: View): readonly Reason[] {
+  const { rollout, candidate } = view;
   if (candidate === null) return [];
   const say = (why: NoWaves, names: readonly string[]): readonly Reason[] => [
     { reason: 'NoWaves', names: firstNames(names), text: NO_WAVES[why].words },
   ];
   if (rollout.noWaves !== null) return say(rollout.noWaves, [candidate]);
-  const open = releases.filter(({ stage }) => stage === 'open');
+  const open = openReleases(view);
   // The releases may differ in why they have no waves. Only the first answer is reported.
   const [why] = open.flatMap(({ noWaves }) => noWaves ?? []);
   if (why === undefined) return [];

@@ -15,6 +15,7 @@ import { earliest, firstNames } from '../../../lib/model/words.ts';
 import { currentStop } from '../holds/index.ts';
 import { isMidReload, podsThatSkipStable, settleDeadlines, whyReloadsWait } from '../move/index.ts';
 import { isCutOff, reloadsInPlace, startedPods } from '../pods/index.ts';
+import { waitingReleases } from '../releases/index.ts';
 import { hasRevokedSecret, type StepResult, type View, withReasons } from '../state/index.ts';
 
 /**
@@ -74,16 +75,13 @@ function whyBehind(view: View, pod: TargetPod, mayReload: boolean): string | nul
  * Detached and terminating pods that still serve on another revision than stable, or on a template
  * of a Deployment that has not passed.
  */
-export function describeRemovedOffStable(
-  { removed, releases }: View,
-  stable: Revision,
-): readonly string[] {
-  const unpassedTemplates = releases.flatMap(({ stage, keepsOldTemplate, template }) =>
-    stage === 'waiting' && keepsOldTemplate ? template.name : [],
-  );
+export function describeRemovedOffStable(view: View, stable: Revision): readonly string[] {
+  const unpassedTemplates = waitingReleases(view)
+    .filter(({ keepsOldTemplate }) => keepsOldTemplate)
+    .map(({ template }) => template.name);
   const isOffStable = ({ on: possibleRevisions, template = '' }: RemovedPod) =>
     !possibleRevisions.includes(stable) || unpassedTemplates.includes(template);
-  return removed.flatMap((pod) =>
+  return view.removed.flatMap((pod) =>
     pod.state === 'serving' && isOffStable(pod) ? `${pod.name} still serves` : [],
   );
 }

@@ -11,7 +11,7 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { byOwner, unreportedPods } from '../pods/index.ts';
-import { isEditHidden, recordAsPassed } from '../releases/index.ts';
+import { isEditHidden, openReleases, recordAsPassed, unpassedReleases } from '../releases/index.ts';
 import {
   endAs,
   historyAfterAdvance,
@@ -51,7 +51,7 @@ function adoptReleasedTarget(view: View): State | null {
   const podsOf = byOwner(view.situation.pods);
   const moved = view.workloads.filter((owner) => hasMoved(view, owner, podsOf(owner), live));
   const hasOwnerMoved = (name: string) => moved.some((owner) => owner.name === name);
-  const unpassed = view.releases.filter(({ stage }) => stage !== 'passed');
+  const unpassed = unpassedReleases(view);
   const released = unpassed.filter(({ owner }) => hasOwnerMoved(owner.name));
   const heldBack = unpassed.filter((it) => !released.includes(it));
   const target = targetOf(view, live, heldBack);
@@ -81,8 +81,7 @@ function hasMoved(view: View, owner: Owner, pods: readonly TargetPod[], live: Re
   const stableSince = view.state.stable?.since ?? 0;
   const cameWithoutUs = (pod: TargetPod) => pod.bornAt > stableSince && !hasPinOrSidecar(pod);
   const areOthersCanaries =
-    view.candidate === live &&
-    view.releases.some((it) => it.owner.name === owner.name && it.stage === 'open');
+    view.candidate === live && openReleases(view).some((it) => it.owner.name === owner.name);
   // A pod that started before the last edit proves nothing about it.
   const editedAt = live === view.stable ? 0 : (view.situation.editedAt ?? 0);
   const hasReadLive = (pod: TargetPod) => hasPinOrSidecar(pod) || pod.bornAt >= editedAt;

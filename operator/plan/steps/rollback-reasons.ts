@@ -4,6 +4,7 @@ import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { whyReplacementsWait } from '../move/index.ts';
 import { findAwaitedSuccessors, isFailing, runsStable } from '../pods/index.ts';
+import { waitingReleases } from '../releases/index.ts';
 import { lastFailure, pendingEdit, recallFailure, type State, type View } from '../state/index.ts';
 
 /** These reasons are not carried over. `sayWaiting` adds them again while they apply. */
@@ -76,8 +77,8 @@ export function sayRefusedInlineConfig(view: View): readonly string[] {
   // The failed target had stable's content, so only its template was new.
   const hasOnlyTemplateFailed = lastFailure(view)?.revision === view.stable;
   if (!hasOnlyTemplateFailed) return [];
-  const refused = view.releases
-    .filter(({ stage, keepsOldTemplate }) => stage === 'waiting' && !keepsOldTemplate)
+  const refused = waitingReleases(view)
+    .filter(({ keepsOldTemplate }) => !keepsOldTemplate)
     .filter(({ template, from }) => template.inlineConfig !== from.inlineConfig)
     .map(({ template }) => template.name);
   return view.pods

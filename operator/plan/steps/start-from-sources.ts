@@ -6,7 +6,7 @@
 import type { Revision } from '../../../lib/model/situation.ts';
 import { holdBeforeStart } from '../holds/index.ts';
 import { findAnotherTry, hasOtherTemplate } from '../judge/index.ts';
-import { isRenewal } from '../releases/index.ts';
+import { hasUnpassedRelease, isRenewal } from '../releases/index.ts';
 import { isRevert, type State, type View } from '../state/index.ts';
 import { type Start, startRollout } from './start.ts';
 
@@ -37,6 +37,5 @@ export function describeStart(view: View, revision: Revision): Start {
   if (isRenewal(view)) return { revision, startedBy: { kind: 'Renewal' } };
   if (isRevert(view, revision))
     return { revision, startedBy: { kind: 'Rollback', by: 'the sources', reason: null } };
-  const bringsNewTemplate = view.releases.some(({ stage }) => stage !== 'passed');
-  return { revision, startedBy: { kind: bringsNewTemplate ? 'Release' : 'Edit' } };
+  return { revision, startedBy: { kind: hasUnpassedRelease(view) ? 'Release' : 'Edit' } };
 }

@@ -16,6 +16,7 @@ import {
   joinsRunningRenewal,
   recordOpened,
   rollsOutWith,
+  unpassedReleases,
 } from '../releases/index.ts';
 import {
   type ActiveRollout,
@@ -66,8 +67,8 @@ export function startRollout(view: View, state: State, start: Start): State {
 function divideTemplates(view: View, start: Start) {
   const isTaken = (release: Release) =>
     causeOf(start).takesTemplates && rollsOutWith(view, start.revision, release);
-  const unfinished = view.releases.filter(({ stage }) => stage !== 'passed');
-  return { taken: unfinished.filter(isTaken), heldBack: unfinished.filter((it) => !isTaken(it)) };
+  const unpassed = unpassedReleases(view);
+  return { taken: unpassed.filter(isTaken), heldBack: unpassed.filter((it) => !isTaken(it)) };
 }
 
 /**

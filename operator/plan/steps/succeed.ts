@@ -1,7 +1,7 @@
 /** Active → Idle: the candidate becomes stable. */
 
 import { sayChecked } from '../judge/index.ts';
-import { hasRenewedSource, recordsOfRollout } from '../releases/index.ts';
+import { hasRenewedSource, recordsOfRollout, unpassedReleases } from '../releases/index.ts';
 import {
   type ActiveView,
   causeOf,
@@ -48,7 +48,7 @@ function markReleasesPassed({ state, rollout, candidate }: ActiveView): State['r
 }
 
 function historyAfterSuccess(view: ActiveView): State['earlier'] {
-  const { rollout, candidate, releases } = view;
+  const { rollout, candidate } = view;
   // After a renewal, the credentials of earlier targets may no longer work. The history is cleared,
   // so that going back to one of them needs waves.
   if (causeOf(rollout).renews || hasRenewedSource(view.source)) return [];
@@ -56,6 +56,6 @@ function historyAfterSuccess(view: ActiveView): State['earlier'] {
   // The stage `open` would miss a workload that has its next template already: its release is
   // `waiting`. So the releases of this rollout are found by their workloads.
   const owners = recordsOfRollout(view).map(({ owner }) => owner);
-  const moved = releases.filter((it) => it.stage !== 'passed' && owners.includes(it.owner.name));
+  const moved = unpassedReleases(view).filter(({ owner }) => owners.includes(owner.name));
   return historyAfterAdvance(view, candidate, moved);
 }

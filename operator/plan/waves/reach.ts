@@ -14,7 +14,7 @@ import {
   wasEverReady,
   wasRemovedWithCandidate,
 } from '../pods/index.ts';
-import { isUnbounded } from '../releases/index.ts';
+import { isUnbounded, openReleases } from '../releases/index.ts';
 import {
   isActive,
   isInProvedLastWave,
@@ -38,8 +38,7 @@ export function releasedPods({ pods }: Snapshot, { owner }: Release): readonly T
 
 /** How many pods the open releases still lack in this wave. */
 export function countUnreleased(snapshot: Snapshot): number {
-  return snapshot.releases
-    .filter(({ stage }) => stage === 'open')
+  return openReleases(snapshot)
     .map((it) => reachOfRelease(snapshot, it) - releasedPods(snapshot, it).length)
     .reduce((sum, lacking) => sum + Math.max(0, lacking), 0);
 }

@@ -12,6 +12,7 @@ import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, Owner } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
 import { countReached, mustRunAlone } from '../pods/index.ts';
+import { openReleases } from '../releases/index.ts';
 import { bakingSince, type Release, type Snapshot } from '../state/index.ts';
 import { releasedPods } from './reach.ts';
 import { secondTryBakeMs } from './waves.ts';
@@ -126,10 +127,6 @@ function countAddedPods({ policy }: Snapshot, { wanted }: Owner): readonly numbe
 /** An ordered StatefulSet may stop several pods at once, but starts them one by one. */
 function countRounds(pods: number, { surge, unavailable, isOrdered }: Owner): number {
   return isOrdered ? pods : Math.ceil(pods / Math.max(1, surge + unavailable));
-}
-
-function openReleases({ releases }: Snapshot): readonly Release[] {
-  return releases.filter(({ stage }) => stage === 'open');
 }
 
 function sum(numbers: readonly number[]): number {
