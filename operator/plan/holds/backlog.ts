@@ -11,7 +11,14 @@ import type { ReasonCode } from '../../../lib/model/reasons.ts';
 import type { Backlog, Millis } from '../../../lib/model/situation.ts';
 import { isFailing, isNextStart, isServing, runsCandidate } from '../pods/index.ts';
 import { waitingReleases } from '../releases/index.ts';
-import { isActive, liveRevision, type Snapshot, type State, wasGivenUp } from '../state/index.ts';
+import {
+  hasNewUrgentMark,
+  isActive,
+  liveRevision,
+  type Snapshot,
+  type State,
+  wasGivenUp,
+} from '../state/index.ts';
 
 /** Edits supersede each other for this long. It is less than a default rollout takes (I24). */
 const MAX_SUPERSEDING_MS: Millis = 150_000;
@@ -87,13 +94,11 @@ export function mustCatchUp(snapshot: Snapshot): boolean {
 }
 
 function isNextEditPressing(snapshot: Snapshot): boolean {
-  const { source, state, pods } = snapshot;
-  const marks = source.kind === 'present' ? (source.urgentMarks ?? []) : [];
-  const isUrgent = marks.some((mark) => !state.usedMarks.includes(mark));
+  const { pods } = snapshot;
   const mayBeFix =
     !pods.some(isServing) ||
     pods.some((pod) => runsCandidate(pod, snapshot) && isFailing(pod, snapshot));
-  return isUrgent || mayBeFix || waitingReleases(snapshot).length > 0;
+  return hasNewUrgentMark(snapshot) || mayBeFix || waitingReleases(snapshot).length > 0;
 }
 
 export function isLongBacklog(backlog: Backlog | null): backlog is Backlog {

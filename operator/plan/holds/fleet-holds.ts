@@ -24,8 +24,10 @@ import {
 import {
   currentCause,
   findApprover,
+  findFailure,
   findPromoter,
   type Hold,
+  hasNewUrgentMark,
   hasRevokedSecret,
   holdIndefinitely,
   isActive,
@@ -39,13 +41,12 @@ import { hasPodToProtect } from './pacing.ts';
  * Keeps the sources' revision from starting. The leader wakes the policy when the answer changes.
  */
 export function holdStartByFleet(snapshot: Snapshot): Hold | null {
-  const { fleet, source, stable, state, quarantined } = snapshot;
+  const { fleet, source, stable } = snapshot;
   if (fleet === undefined || source.kind !== 'present' || stable === null) return null;
-  const hasFailedBefore = quarantined.some(({ revision }) => revision === source.revision);
+  const hasFailedBefore = findFailure(snapshot, source.revision) !== undefined;
   const isAnotherTry = hasFailedBefore && !hasUntriedTemplate(snapshot);
   if (isAnotherTry || isRevert(snapshot, source.revision)) return null;
-  const isUrgent = (source.urgentMarks ?? []).some((mark) => !state.usedMarks.includes(mark));
-  return holdRevision(snapshot, fleet, source.revision, isUrgent);
+  return holdRevision(snapshot, fleet, source.revision, hasNewUrgentMark(snapshot));
 }
 
 /** Pauses a rollout whose change has failed elsewhere, or that needs room again after a hold. */

@@ -23,12 +23,13 @@ import {
   CAUSES,
   type Cause,
   currentCause,
-  currentRestart,
+  findAccepted,
   type Hold,
   hasCandidate,
   holdIndefinitely,
   holdUntil,
   isActive,
+  isChangingTarget,
   isRevert,
   recallFailure,
   type Snapshot,
@@ -146,7 +147,7 @@ export function currentStop(snapshot: Snapshot, next?: Cause): Hold | null {
 }
 
 function pauseOfRollout({ rollout }: Snapshot): Hold | null {
-  const pause = rollout.actions.find(({ verb, refused }) => verb === 'pause' && refused === null);
+  const pause = findAccepted(rollout, 'pause');
   if (pause === undefined || !isActive(rollout)) return null;
   return holdIndefinitely({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
 }
@@ -184,7 +185,7 @@ export function queuedRevision(snapshot: ActiveSnapshot, hold: Hold | null): Hol
  * when its fleet allows it. No more pods get this candidate meanwhile.
  */
 function holdByNextRevision(snapshot: Snapshot): Hold | null {
-  if (!hasCandidate(snapshot) || currentRestart(snapshot.rollout) !== null) return null;
+  if (!isChangingTarget(snapshot)) return null;
   const revision = newerRevision(snapshot);
   if (revision === null || revision === snapshot.stable || finishesFirst(snapshot)) return null;
   // In a freeze, nothing supersedes the candidate.

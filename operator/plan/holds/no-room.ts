@@ -7,6 +7,7 @@
  */
 
 import type { Millis, Owner } from '../../../lib/model/situation.ts';
+import { latest } from '../../../lib/model/words.ts';
 import { findAwaitedSuccessors, maxUnavailablePods } from '../pods/index.ts';
 import { hasOlderPods } from '../releases/index.ts';
 import {
@@ -96,7 +97,7 @@ function findOverQuota({ rollout, pods, removed }: Snapshot, owner: Owner): read
     rollout.progressedAt,
     ...pods.filter((pod) => pod.owner === name).map(({ pin }) => pin?.firstReadyAt),
   ];
-  const detachedAt = events.reduce<Millis>((last, at) => Math.max(last, at ?? 0), 0);
+  const detachedAt = latest(events.filter((at) => at != null));
   return [{ owner: name, message: stuck, awaitedUntil: detachedAt + AWAIT_QUOTA_MS }];
 }
 

@@ -11,6 +11,7 @@ import { isStableDown } from '../pods/index.ts';
 import { isRenewal, rollsOutWith, waitingReleases } from '../releases/index.ts';
 import {
   causeOf,
+  findFailure,
   hasExpiredCertificate,
   isSameTarget,
   liveRevision,
@@ -41,8 +42,8 @@ export function findAnotherTry(view: View, failure: Quarantined): StartCause | n
  * database was restarting. Without us, each restart of a failing container would try it, too.
  */
 export function renewalRetryAt(view: View): Millis | null {
-  const { quarantined, source, stable } = view;
-  const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
+  const { source, stable } = view;
+  const failure = findFailure(view, liveRevision(source));
   if (!isRenewal(view) || failure === undefined || isByPerson(failure.reason)) return null;
   const isStableBroken = isStableDown(view) || hasExpiredCertificate(view, stable);
   return isStableBroken ? failure.at + RENEWAL_RETRY_MS : null;

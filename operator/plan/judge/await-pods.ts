@@ -10,7 +10,7 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
-import { earliest } from '../../../lib/model/words.ts';
+import { earliest, earliestAfter } from '../../../lib/model/words.ts';
 import { settleDeadlines } from '../move/index.ts';
 import { isLate, runsCandidate } from '../pods/index.ts';
 import type { ActiveView, Snapshot } from '../state/index.ts';
@@ -49,13 +49,9 @@ export function waitForAnswers(view: ActiveView): Wait {
   const deadlines = awaited.map(({ until }) => until);
   if (rollout.kind === 'Baking' && keepsBaking(view, awaited))
     return waitAndKeepBake(view, sayBaking(view, awaited), earliest(deadlines));
-  const slowAt = findStartingCanary(view, awaited)?.slowAt ?? 0;
+  const slowAt = earliestAfter(view.now, [findStartingCanary(view, awaited)?.slowAt ?? null]);
   // `settleDeadlines`: a pod that is unready right after its reload has a limited time to recover.
-  const until = earliest([
-    ...deadlines,
-    ...settleDeadlines(view),
-    slowAt > view.now ? slowAt : null,
-  ]);
+  const until = earliest([...deadlines, ...settleDeadlines(view), slowAt]);
   return waitAndResetBake(sayRolling(view, awaited), until);
 }
 

@@ -5,17 +5,15 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
-import { formatDuration } from '../../../lib/model/words.ts';
+import { formatDuration, latest } from '../../../lib/model/words.ts';
 import { isLate, isReadyAnew, isUnconfirmed, probeFailsBy, runsCandidate } from '../pods/index.ts';
 import { isOneWay } from '../releases/index.ts';
 import { type ActiveSnapshot, bakingSince } from '../state/index.ts';
 
 /** The earliest time at which the open wave may pass. 0 if no probe is waited for. */
 export function probesAnswerAt(snapshot: ActiveSnapshot): Millis {
-  return findProbedPods(snapshot).reduce(
-    (last, pod) => Math.max(last, (probeFailsBy(pod) ?? 0) + loadingMs(snapshot, pod)),
-    0,
-  );
+  const answerAt = (pod: TargetPod) => (probeFailsBy(pod) ?? 0) + loadingMs(snapshot, pod);
+  return latest(findProbedPods(snapshot).map(answerAt));
 }
 
 export function sayAwaitingProbes(snapshot: ActiveSnapshot): Reason {

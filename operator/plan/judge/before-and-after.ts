@@ -12,6 +12,7 @@
  */
 
 import type { BaselinePlan, Failure, Measure, Millis } from '../../../lib/model/situation.ts';
+import { latest } from '../../../lib/model/words.ts';
 import { isServing, startedPods } from '../pods/index.ts';
 import { causeOf, currentRestart, isActive, lastFailure, type Snapshot } from '../state/index.ts';
 import { ALL_AT_ONCE, openBakeMs, reachesFurther } from '../waves/index.ts';
@@ -100,7 +101,7 @@ function recheckBeginsAt(snapshot: Snapshot): Millis | null {
   const returnTimes = startedPods(pods)
     .filter(isServing)
     .map(({ pin, running }) => Math.max(pin?.readyAt ?? 0, running?.at ?? 0));
-  return returnTimes.reduce((last, at) => Math.max(last, at), failure.at);
+  return latest([failure.at, ...returnTimes]);
 }
 
 /** The last failure, if it is recent and something other than the change may have caused it. */

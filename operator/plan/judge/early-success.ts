@@ -9,7 +9,7 @@
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { hasUnknownFiles, isFailing, isPinnedTo, isServing, isYetToServe } from '../pods/index.ts';
 import { recordsOfRollout } from '../releases/index.ts';
-import { type ActiveView, causeOf, isInProvedLastWave } from '../state/index.ts';
+import { type ActiveView, causeOf, hasPassedWave, isInProvedLastWave } from '../state/index.ts';
 import { makesUpForShortBakes } from '../waves/index.ts';
 import { probesAnswerAt } from './await-probes.ts';
 import { judgeGates } from './measured-gates.ts';
@@ -26,8 +26,7 @@ export function mayEndWatch(view: ActiveView): boolean {
 
 /** These pods have never run stable. All but the next canary would have to go back to it. */
 function isBakingOnFirstPods({ rollout, pods }: ActiveView): boolean {
-  const hasPassedWave = rollout.waves.some(({ passedAt }) => passedAt !== null);
-  return rollout.isAtZero && hasPassedWave && rollout.kind === 'Baking' && pods.length > 1;
+  return rollout.isAtZero && hasPassedWave(rollout) && rollout.kind === 'Baking' && pods.length > 1;
 }
 
 export function maySucceedEarly(view: ActiveView): boolean {

@@ -9,19 +9,19 @@
 
 import { isHealthFailure } from '../../../lib/model/reasons.ts';
 import type { Failure, Millis, Owner, TargetPod } from '../../../lib/model/situation.ts';
-import { appendToMessage, joinFailures } from '../../../lib/model/words.ts';
+import { appendToMessage, joinFailures, latest } from '../../../lib/model/words.ts';
 import {
   graceEndsAt,
   hasLostReadiness,
   isCrashing,
   isServing,
   isSince,
+  lastReadyAt,
+  podsHealthyBefore,
   reloadsInPlace,
   runsStable,
-  startedPods,
   UNREADY_MS,
   wasEverReady,
-  wasUnhealthyBefore,
 } from '../pods/index.ts';
 import { openReleases } from '../releases/index.ts';
 import { type AnsweredPod, causeOf, isActive, type Snapshot } from '../state/index.ts';
@@ -64,9 +64,9 @@ function weighWithoutPeers(
   // Nothing can be compared, so the edit gets a second try if that is safe. It is not safe if it
   // would stop the workload's only pod again, or all pods because there are no waves.
   const isSecondTrySafe = replicas > 1 && goesInWaves(snapshot);
+  const isInDoubt = isSecondTrySafe && !cannotStartFromZero(snapshot, failed);
   return {
-    kind:
-      isSecondTrySafe && !cannotStartFromZero(snapshot, failed) ? kindInDoubt(snapshot) : 'fail',
+    kind: isInDoubt ? kindInDoubt(snapshot) : 'fail',
     failure: appendToMessage(failure, 'there is no other pod to compare it with'),
   };
 }
@@ -90,9 +90,9 @@ function kindInDoubt({ rollout }: Snapshot): Evidence['kind'] {
 function countStablePeers(snapshot: Snapshot, failed: readonly TargetPod[]) {
   const startedAt = snapshot.rollout.startedAt ?? 0;
   const names = new Set(failed.map(({ owner }) => owner));
-  const peers = startedPods(snapshot.pods)
-    .filter((pod) => names.has(pod.owner) && runsStable(pod, snapshot))
-    .filter((pod) => !wasUnhealthyBefore(pod, startedAt));
+  const peers = podsHealthyBefore(snapshot).filter(
+    (pod) => names.has(pod.owner) && runsStable(pod, snapshot),
+  );
   const unhealthy = peers.filter((pod) => isUnhealthySince(snapshot, pod, startedAt));
   const counts = { total: peers.length, unhealthy: unhealthy.length };
   for (const owner of findOwners(snapshot, failed)) {
@@ -130,14 +130,10 @@ function goesInWaves(snapshot: Snapshot): boolean {
  * Pods that were unhealthy before the rollout are left out.
  */
 export function stableRecoveredAt(snapshot: Snapshot): Millis | null {
-  const { pods, owners, rollout } = snapshot;
-  const onStable = startedPods(pods).filter(
-    (pod) => runsStable(pod, snapshot) && !wasUnhealthyBefore(pod, rollout.startedAt ?? 0),
-  );
-  const areDetachedReady = owners.every((it) => it.detachedReady === it.detached.length);
+  const onStable = podsHealthyBefore(snapshot).filter((pod) => runsStable(pod, snapshot));
+  const areDetachedReady = snapshot.owners.every((it) => it.detachedReady === it.detached.length);
   if (!areDetachedReady || !onStable.every(isServing)) return null;
-  const readyTimes = onStable.map(({ pin, readySince = 0 }) => pin?.readyAt ?? readySince);
-  return readyTimes.reduce((last, at) => Math.max(last, at), 0) + UNREADY_MS;
+  return latest(onStable.map(lastReadyAt)) + UNREADY_MS;
 }
 
 function failureOfAnswers(answers: readonly AnsweredPod[]): Failure {

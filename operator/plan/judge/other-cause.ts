@@ -6,9 +6,9 @@
 
 import { isHealthFailure } from '../../../lib/model/reasons.ts';
 import type { Failure, Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { appendToMessage, earliest } from '../../../lib/model/words.ts';
-import { startedPods, UNREADY_MS, wasUnhealthyBefore } from '../pods/index.ts';
-import { causeOf, lastFailure, type Snapshot } from '../state/index.ts';
+import { appendToMessage, earliestAfter } from '../../../lib/model/words.ts';
+import { podsHealthyBefore, startedPods, UNREADY_MS } from '../pods/index.ts';
+import { causeOf, hasPassedWave, lastFailure, type Snapshot } from '../state/index.ts';
 
 /** A pod that is back on stable has this time to recover. Then its probe has to notice that. */
 const RECOVERY_MS: Millis = 10_000;
@@ -30,9 +30,10 @@ export function findOtherCause(snapshot: Snapshot): Failure | null {
 }
 
 /** The pods that never got the edit. If there are none, the rolled-back pods may stand in. */
-function podsToCompare({ pods, now, stable, rollout }: Snapshot): readonly TargetPod[] {
+function podsToCompare(snapshot: Snapshot): readonly TargetPod[] {
+  const { now, stable, rollout } = snapshot;
   const startedAt = rollout.startedAt ?? 0;
-  const healthyBefore = startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, startedAt));
+  const healthyBefore = podsHealthyBefore(snapshot);
   // An only pod cannot show that a failure is shared.
   if (healthyBefore.length < 2) return [];
   const neverEdited = healthyBefore.filter(
@@ -41,11 +42,10 @@ function podsToCompare({ pods, now, stable, rollout }: Snapshot): readonly Targe
   if (neverEdited.length > 0) return neverEdited;
   // All pods had the edit, and it may have damaged them for good. So they count only if the edit
   // has passed a wave, which makes that unlikely, and if they have had time to recover.
-  const hasPassedAWave = rollout.waves.some(({ passedAt }) => passedAt !== null);
   const hadTimeToRecover = healthyBefore
     .map((pod) => recoveryDeadline(pod, stable))
     .every((at) => at !== null && at <= now);
-  return hasPassedAWave && hadTimeToRecover ? healthyBefore : [];
+  return hasPassedWave(rollout) && hadTimeToRecover ? healthyBefore : [];
 }
 
 /**
@@ -54,10 +54,9 @@ function podsToCompare({ pods, now, stable, rollout }: Snapshot): readonly Targe
 export function nextRecoveryDeadline(snapshot: Snapshot): Millis | null {
   const { pods, now, candidate, stable } = snapshot;
   if (candidate !== null || recentHealthFailure(snapshot) === null) return null;
-  const times = startedPods(pods).flatMap((pod) =>
-    pod.ready ? [] : (recoveryDeadline(pod, stable) ?? []),
-  );
-  return earliest(times.filter((time) => time > now));
+  const unready = startedPods(pods).filter(({ ready }) => !ready);
+  const deadlines = unready.map((pod) => recoveryDeadline(pod, stable));
+  return earliestAfter(now, deadlines);
 }
 
 /**

@@ -6,8 +6,9 @@
  */
 
 import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
+import { latest } from '../../../lib/model/words.ts';
 import { findLostNodeFailure } from '../move/index.ts';
-import { isServing, startedPods, UNREADY_MS, wasUnhealthyBefore } from '../pods/index.ts';
+import { isServing, lastReadyAt, podsHealthyBefore, UNREADY_MS } from '../pods/index.ts';
 import {
   addToQuarantine,
   cutFailure,
@@ -85,19 +86,14 @@ export function secondTryAt(snapshot: Snapshot): Millis | null {
  * The time from which all pods count as healthy. Null if at least half of them are not Ready. Pods
  * that were unhealthy before the rollout, such as standbys, do not count.
  */
-function healthySince({ pods: allPods, rollout, quarantined }: Snapshot): Millis | null {
-  const pods = startedPods(allPods).filter(
-    (pod) => !wasUnhealthyBefore(pod, rollout.startedAt ?? 0),
-  );
+function healthySince(snapshot: Snapshot): Millis | null {
+  const pods = podsHealthyBefore(snapshot);
   const unhealthy = pods.filter((pod) => !isServing(pod));
   if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
   // The wait for a pod ends when it is Ready, or has been unready for `MAX_WAIT_FOR_POD_MS`.
-  const waitEnds = pods.map((pod) => {
-    const { pin, readySince = 0, unreadySince, bornAt } = pod;
-    return unhealthy.includes(pod)
-      ? (unreadySince ?? bornAt) + MAX_WAIT_FOR_POD_MS
-      : (pin?.readyAt ?? readySince);
-  });
-  const failedAt = quarantined.at(-1)?.at ?? 0;
-  return waitEnds.reduce((last, at) => Math.max(last, at), failedAt);
+  const waitEnds = pods.map((pod) =>
+    isServing(pod) ? lastReadyAt(pod) : (pod.unreadySince ?? pod.bornAt) + MAX_WAIT_FOR_POD_MS,
+  );
+  const failedAt = snapshot.quarantined.at(-1)?.at ?? 0;
+  return latest([failedAt, ...waitEnds]);
 }

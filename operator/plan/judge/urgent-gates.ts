@@ -11,7 +11,7 @@
 
 import { READINESS_GATE } from '../../../lib/model/progress.ts';
 import type { Gate, GateVerdict } from '../../../lib/model/situation.ts';
-import { areAllPodsDown, startedPods, wasUnhealthyBefore } from '../pods/index.ts';
+import { areAllPodsDown, podsHealthyBefore } from '../pods/index.ts';
 import { type ActiveView, hasCandidate, type View } from '../state/index.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
 import { faultIn } from './gate-faults.ts';
@@ -47,9 +47,7 @@ export function findSkippedGates(view: ActiveView): readonly string[] {
 
 /** No pod was Ready before the edit. If pods are replaced, each new one must still get Ready. */
 function failsReadinessAnyway(view: ActiveView): boolean {
-  const { replacesPods, pods, rollout } = view;
-  if (replacesPods || !areAllPodsDown(view)) return false;
-  return startedPods(pods).every((pod) => wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
+  return !view.replacesPods && areAllPodsDown(view) && podsHealthyBefore(view).length === 0;
 }
 
 function failsOnBothSides(view: View, gate: Gate): boolean {

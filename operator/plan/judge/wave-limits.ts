@@ -8,7 +8,7 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Failure, Millis, Uid } from '../../../lib/model/situation.ts';
-import { earliest } from '../../../lib/model/words.ts';
+import { earliest, latest } from '../../../lib/model/words.ts';
 import { runsCandidate, startedPods } from '../pods/index.ts';
 import { type ActiveSnapshot, type ActiveView, currentRestart } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
@@ -47,12 +47,8 @@ export function recordCanaries(view: ActiveView): readonly Uid[] {
  * The failure of a wave in which too many recorded canaries are gone, or null. The last wave
  * has no such limit, because every pod gets the candidate there anyway.
  */
-export function judgeLostCanaries({
-  rollout,
-  candidate,
-  pods,
-  reached,
-}: ActiveView): Failure | null {
+export function judgeLostCanaries(view: ActiveView): Failure | null {
+  const { rollout, candidate, pods, reached } = view;
   const isThere = (uid: Uid) => pods.some((pod) => pod.uid === uid && !pod.isLost);
   const gone = rollout.canaries.filter((uid) => !isThere(uid)).length;
   const limit = LOSSES_PER_SLOT * Math.max(1, reached.length);
@@ -95,7 +91,6 @@ export function progressDeadline(snapshot: ActiveSnapshot): Millis | null {
     bakeEndsAt,
     ...onCandidate.map(({ running }) => running?.at ?? 0), // When each pod got the candidate.
   ];
-  const latest = progressTimes.reduce((last, at) => Math.max(last, at), 0);
   // Only the end of a bake may lie in the future. A later time came from a clock that was ahead.
-  return Math.min(latest, Math.max(now, bakeEndsAt)) + policy.deadlineMs;
+  return Math.min(latest(progressTimes), Math.max(now, bakeEndsAt)) + policy.deadlineMs;
 }

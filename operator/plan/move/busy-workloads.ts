@@ -5,6 +5,7 @@
  */
 
 import type { Millis, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
+import { latest } from '../../../lib/model/words.ts';
 import { byOwner, isServing } from '../pods/index.ts';
 import { hasOlderPods, isUnbounded } from '../releases/index.ts';
 import type { Snapshot, View } from '../state/index.ts';
@@ -55,7 +56,7 @@ export function findRollingUpdates(snapshot: Snapshot): readonly RollingUpdate[]
     const [newest] = owner.templates;
     if (newest === undefined || !hasOlderPods(owner) || heldToWaves.has(owner.name)) return [];
     const own = podsOf(owner);
-    const lastCreatedAt = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
+    const lastCreatedAt = latest([newest.since, ...own.map(({ bornAt }) => bornAt)]);
     const lacksPod = owner.missing > 0 || owner.stuck !== null;
     const awaitsPod = lacksPod || own.some(({ ready }) => !ready);
     return { owner, until: lastCreatedAt + (awaitsPod ? STUCK_MS : ROLLING_MS) };

@@ -19,7 +19,7 @@ import type {
   StartingWorkload,
   Starts,
 } from '../../../lib/model/starts.ts';
-import { earliest } from '../../../lib/model/words.ts';
+import { earliest, earliestAfter } from '../../../lib/model/words.ts';
 import { currentRestart, liveRevision, loadState } from '../state/index.ts';
 import {
   hasFailedToStart,
@@ -114,7 +114,7 @@ function nextSymptomAt({ refused, pods }: StartingWorkload, now: Millis): Millis
     .filter(({ noImage }) => noImage !== null)
     .map(({ bornAt }) => bornAt + IMAGE_TIMEOUT_MS);
   if (refused !== null) times.push(refused.since + REFUSAL_GRACE_MS);
-  return earliest(times.filter((time) => time > now));
+  return earliestAfter(now, times);
 }
 
 /** A `NoImage` exemption expires, because the registry may be back. */

@@ -13,7 +13,7 @@ import type {
   StartingPod,
   StartingWorkload,
 } from '../../../lib/model/starts.ts';
-import { earliest } from '../../../lib/model/words.ts';
+import { earliestAfter } from '../../../lib/model/words.ts';
 
 /** An app may fail twice while it waits for its proxy or its database. */
 const FAILED_STARTS = 3;
@@ -109,8 +109,7 @@ function awaitUnmanagedPod(
   );
   const hasUnmanagedPod = unmanagedSince(at, pods).length > 0;
   const remove = hasUnmanagedPod ? [] : failedManagedPods(pods).slice(0, 1);
-  const wakeAt = earliest(settleTimes.filter((time) => time > now));
-  return planWith(exemption, { wakeAt, remove });
+  return planWith(exemption, { wakeAt: earliestAfter(now, settleTimes), remove });
 }
 
 /** A plan that records this exemption. `remove` lists the pods to delete. */

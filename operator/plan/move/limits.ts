@@ -25,6 +25,7 @@ import {
   isYetToServe,
   runsStable,
 } from '../pods/index.ts';
+import { hasUnpassedTemplate } from '../releases/index.ts';
 import type { View } from '../state/index.ts';
 import { countStandIns, isFailurePending } from './keep-stable.ts';
 import { nextUnhealthy } from './next-unhealthy.ts';
@@ -96,7 +97,7 @@ function deleteUnready(
 ): readonly Replacement[] {
   const early = due.filter(isEarly);
   const unhealthy = nextUnhealthy(view, owner, due, early);
-  return [...early, ...unhealthy].map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));
+  return [...early, ...unhealthy].map(toDeletion);
 }
 
 function replaceServing(
@@ -106,8 +107,7 @@ function replaceServing(
   budgets: readonly Budget[],
 ): readonly Replacement[] {
   const notMissed = serving.slice(0, countStandIns(view, owner, view.pods));
-  if (notMissed.length > 0)
-    return notMissed.map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));
+  if (notMissed.length > 0) return notMissed.map(toDeletion);
 
   const wayOf = (pod: TargetPod) => wayToReplace(view, owner, pod);
   const isHeldByDisruptionBudget = (pod: TargetPod) =>
@@ -120,16 +120,16 @@ function replaceServing(
 
 /** How a serving pod goes. Only an eviction respects PodDisruptionBudgets. */
 function wayToReplace(view: View, owner: Owner, pod: TargetPod): Replacement['way'] {
-  const { state, candidate } = view;
   // A "spare" is the old pod of a single replica. It is still serving, so this pod is not missed.
   if (findSpare(view, owner) !== undefined) return 'delete';
   if (owner.surge > 0) return 'detach';
   // A release ignores PodDisruptionBudgets, as a controller does. So does its rollback.
-  const hasUnpassedTemplate = state.releases.some(
-    ({ template, isPassed }) => template === pod.template && !isPassed,
-  );
-  const isRollbackOfRelease = candidate === null && hasUnpassedTemplate;
+  const isRollbackOfRelease = view.candidate === null && hasUnpassedTemplate(view, pod);
   return isRollbackOfRelease ? 'delete' : 'evict';
+}
+
+export function toDeletion({ uid, name }: TargetPod): Replacement {
+  return { uid, pod: name, way: 'delete' };
 }
 
 /** The name of a PodDisruptionBudget that does not let the pod go. */

@@ -13,6 +13,7 @@ import type {
 import { appendToMessage } from '../../../lib/model/words.ts';
 import { byOwner, isYetToServe, mustRunAlone, runsCandidate } from '../pods/index.ts';
 import { causeOf, lastFailure, type Snapshot } from '../state/index.ts';
+import { toDeletion } from './limits.ts';
 
 /** By default, Kubernetes notices a dead node after 50 s, and looks every 5 s. */
 const NOTICE_MS: Millis = 60_000;
@@ -32,7 +33,7 @@ export function deleteLostPods(snapshot: Snapshot): readonly Replacement[] {
   return owners
     .filter((owner) => mayDeleteLostPods(owner, podsOf(owner)))
     .flatMap((owner) => nextLostPods(snapshot, owner, podsOf(owner)))
-    .map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));
+    .map(toDeletion);
 }
 
 /**

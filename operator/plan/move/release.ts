@@ -25,14 +25,14 @@ import {
   wasJustCreatedInWave,
 } from '../waves/index.ts';
 import { abandonedPods, gainsByReplacement, isBlockedByOneOf } from './blocking-pods.ts';
-import { limitReleaseReplacements } from './limits.ts';
+import { limitReleaseReplacements, toDeletion } from './limits.ts';
 
 /** The pods that go now: those that the limits allow, and the abandoned ones. */
 export function replaceForReleases(view: View): readonly Replacement[] {
   const replacements = limitReleaseReplacements(view, nextInReleases(view));
   const abandoned = abandonedPods(view)
     .filter((pod) => !replacements.some(({ uid }) => uid === pod.uid))
-    .map(({ uid, name }): Replacement => ({ uid, pod: name, way: 'delete' }));
+    .map(toDeletion);
   return [...abandoned, ...replacements];
 }
 

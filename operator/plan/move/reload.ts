@@ -5,7 +5,7 @@
  */
 
 import type { Assignment, Millis, TargetPod } from '../../../lib/model/situation.ts';
-import { earliest } from '../../../lib/model/words.ts';
+import { earliestAfter } from '../../../lib/model/words.ts';
 import {
   cutOffAt,
   needsSending,
@@ -54,8 +54,7 @@ export function sidecarTimes(
   view: View,
   assignments: readonly Assignment[],
 ): readonly (Millis | null)[] {
-  const nextOf = (times: readonly (Millis | null)[]) =>
-    earliest(times.filter((at) => at !== null && at > view.now));
+  const nextOf = (times: readonly (Millis | null)[]) => earliestAfter(view.now, times);
   return [
     nextOf(retryTimes(view)),
     nextOf(view.pods.map((pod) => cutOffAt(view, pod))),

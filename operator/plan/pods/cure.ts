@@ -5,6 +5,7 @@
  */
 
 import type { GateVerdict, Millis, TargetPod } from '../../../lib/model/situation.ts';
+import { latest } from '../../../lib/model/words.ts';
 import { bakingSince, causeOf, type View } from '../state/index.ts';
 import {
   hasLostReadiness,
@@ -12,6 +13,7 @@ import {
   isFailing,
   isServing,
   isYetToServe,
+  lastReadyAt,
   UNREADY_MS,
 } from './pod-health.ts';
 import { runsStable } from './pod-revision.ts';
@@ -38,13 +40,8 @@ export function hasStableRecovered(view: View): boolean {
   const { pods, rollout, now } = view;
   const onStable = pods.filter((pod) => runsStable(pod, view));
   const hasRecovered = (pod: TargetPod) =>
-    !isLate(pod, rollout) && readyAt(pod) > (rollout.startedAt ?? now);
+    !isLate(pod, rollout) && lastReadyAt(pod) > (rollout.startedAt ?? now);
   return onStable.every(isServing) && onStable.some(hasRecovered);
-}
-
-/** When the pod last became Ready, plus `minReadySeconds` if it has a pin. 0 if it is not Ready. */
-function readyAt({ pin, readySince }: TargetPod): Millis {
-  return pin?.readyAt ?? readySince ?? 0;
 }
 
 /** When the candidate counts as the cure if nothing changes. Null if nothing suggests that. */
@@ -56,10 +53,7 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
   if (!looksLikeCure) return null;
 
   // The proof begins with the bake, or later when the last canary is Ready.
-  const allReadySince = answers.reduce(
-    (last, { pod }) => Math.max(last, readyAt(pod)),
-    bakeStartedAt,
-  );
+  const allReadySince = latest([bakeStartedAt, ...answers.map(({ pod }) => lastReadyAt(pod))]);
   // The proof takes `CURE_MS`. That wait is skipped if every pod on stable is crashing and has
   // never served, because there is no working pod to protect.
   const onStable = view.pods.filter((pod) => runsStable(pod, view));

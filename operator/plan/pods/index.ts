@@ -23,6 +23,8 @@ export {
   isFullyReady,
   isServing,
   isYetToServe,
+  lastReadyAt,
+  podsHealthyBefore,
   UNREADY_MS,
   wasEverReady,
   wasUnhealthyBefore,

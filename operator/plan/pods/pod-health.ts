@@ -18,7 +18,7 @@
 
 import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../state/index.ts';
-import { isSince, reloadsInPlace, timeoutMs } from './state.ts';
+import { isSince, reloadsInPlace, startedPods, timeoutMs } from './state.ts';
 
 /**
  * A pod that was Ready has this time to be Ready again. The failover of a shared dependency makes
@@ -40,6 +40,11 @@ export function isServing({ ready, pin }: TargetPod): boolean {
  */
 export function isFullyReady({ ready, unreadySince }: TargetPod): boolean {
   return ready && unreadySince === null;
+}
+
+/** When the pod last became Ready, plus `minReadySeconds` if it has a pin. 0 if it is not Ready. */
+export function lastReadyAt({ pin, readySince }: TargetPod): Millis {
+  return pin?.readyAt ?? readySince ?? 0;
 }
 
 export function wasEverReady({ ready, pin }: TargetPod): boolean {
@@ -102,4 +107,9 @@ export function countRestarts({ startedAt, firstStarts = 1 }: TargetPod): number
 export function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
   const notServingSince = Math.max(pod.unreadySince ?? 0, pod.bornAt);
   return !isServing(pod) && !isSince(notServingSince, startedAt);
+}
+
+/** The started pods, without those that were unhealthy before the rollout, such as standbys. */
+export function podsHealthyBefore({ pods, rollout }: Snapshot): readonly TargetPod[] {
+  return startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
 }

@@ -6,7 +6,7 @@
  *   the sidecars of a generated policy do that.
  */
 
-import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
 import { isFullyReady } from './pod-health.ts';
 import { type Clock, type PodsAndClock, startedPods, timeoutMs } from './state.ts';
 
@@ -72,23 +72,17 @@ export function awaySince({ link }: TargetPod, leaderSince: Millis): Millis | nu
 }
 
 /** The pod of a generated policy has no sidecar, or one that does not reach the operator. */
-export function followsLiveSources(
-  clock: Clock & Pick<Situation, 'isGenerated'>,
-  pod: TargetPod,
-): boolean {
+export function followsLiveSources(clock: Clock, pod: TargetPod): boolean {
   return pod.readsLive === true || isCutOff(clock, pod);
 }
 
-export function isCutOff(clock: Clock & Pick<Situation, 'isGenerated'>, pod: TargetPod): boolean {
+export function isCutOff(clock: Clock, pod: TargetPod): boolean {
   const at = cutOffAt(clock, pod);
   return at !== null && clock.now >= at;
 }
 
 /** When the pod's sidecar counts as cut off, if it stays silent. Null if that does not apply. */
-export function cutOffAt(
-  clock: Clock & Pick<Situation, 'isGenerated'>,
-  pod: TargetPod,
-): Millis | null {
+export function cutOffAt(clock: Clock, pod: TargetPod): Millis | null {
   const { link, ready, bornAt } = pod;
   if (!clock.isGenerated || !ready || link.kind === 'connected') return null;
   // An unreported sidecar may have been silent long before this leader began. So it only gets the

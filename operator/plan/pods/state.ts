@@ -26,7 +26,7 @@ import type { Facts, Rollout } from '../state/index.ts';
  */
 export const ACK_GRACE_MS: Millis = 5_000;
 
-export type Clock = Pick<Situation, 'policy' | 'leaderSince' | 'now'>;
+export type Clock = Pick<Situation, 'policy' | 'leaderSince' | 'now' | 'isGenerated'>;
 export type PodsAndClock = Pick<Situation, 'pods'> & Clock;
 
 /**

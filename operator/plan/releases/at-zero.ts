@@ -13,8 +13,8 @@ import {
   causeOf,
   digestSpecs,
   type Facts,
-  findPromoter,
   isActive,
+  isPromoted,
   liveRevision,
   type Snapshot,
 } from '../state/index.ts';
@@ -68,7 +68,7 @@ export function passesAtZero(view: ActiveView): boolean {
   const { rollout } = view;
   if (!isScaledToZero(view)) return false;
   if (openReleases(view).some(({ isSameSpec }) => !isSameSpec)) return true;
-  return rollout.isAtZero && (!isTriedOnFirstPods(view) || findPromoter(rollout) !== null);
+  return rollout.isAtZero && (!isTriedOnFirstPods(view) || isPromoted(rollout));
 }
 
 /**

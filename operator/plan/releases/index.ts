@@ -23,7 +23,13 @@ export { findReleases } from './find-releases.ts';
 export { isOneWay, NO_WAVES } from './no-waves.ts';
 export { hasNeverServed, isEmptyDeployment } from './nothing-to-protect.ts';
 export { awaitsEditUntil, awaitsTemplateUntil, isAwaitingEdit, pairingTimes } from './pairing.ts';
-export { isReleased, MAX_RELEASES, recordOpened, recordsOfRollout } from './release-records.ts';
+export {
+  hasUnpassedTemplate,
+  isReleased,
+  MAX_RELEASES,
+  recordOpened,
+  recordsOfRollout,
+} from './release-records.ts';
 export { OTHER_REVISION, withReleaseRole } from './release-roles.ts';
 export {
   blockingReleases,

@@ -11,6 +11,7 @@
 import { isByPerson } from '../../../lib/model/reasons.ts';
 import type { Millis, Quarantined, Source } from '../../../lib/model/situation.ts';
 import {
+  findFailure,
   isActive,
   isSameTarget,
   liveRevision,
@@ -58,8 +59,8 @@ function hasLeftTemplate({ state, releases, workloads }: Snapshot, failure: Quar
 
 /** Null unless the objects ask for a withdrawn target again. */
 export function findRepeat(snapshot: Snapshot): Repeat | null {
-  const { quarantined, source, state, now } = snapshot;
-  const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
+  const { source, state, now } = snapshot;
+  const failure = findFailure(snapshot, liveRevision(source));
   if (failure === undefined || !isAppliedAgain(snapshot, failure)) return null;
   const count = state.repeats.find((it) => isSameTarget(it, failure))?.count ?? 0;
   // Argo Rollouts does not wait for us. It would prove its template on the wrong content.

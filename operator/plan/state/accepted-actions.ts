@@ -33,7 +33,7 @@ export function isAborted(rollout: Rollout): boolean {
   return findAccepted(rollout, 'abort') !== undefined;
 }
 
-function findAccepted(
+export function findAccepted(
   { actions }: Rollout,
   action: Acknowledged['verb'],
 ): Acknowledged | undefined {

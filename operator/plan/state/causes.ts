@@ -5,7 +5,7 @@
 
 import type { Reason, StartCause, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive, type Rollout } from './rollout.ts';
-import { areAllUnmanaged, type Snapshot } from './snapshot.ts';
+import { type ActiveSnapshot, areAllUnmanaged, hasCandidate, type Snapshot } from './snapshot.ts';
 
 export type Cause = {
   readonly waitsForWindow: boolean;
@@ -196,4 +196,9 @@ export function currentCause(rollout: Rollout): Cause {
 /** Null unless the active rollout is a restart. */
 export function currentRestart(rollout: Rollout): Restart | null {
   return currentCause(rollout).restart;
+}
+
+/** A rollout is active, and is not just a restart. */
+export function isChangingTarget<T extends Snapshot>(snapshot: T): snapshot is T & ActiveSnapshot {
+  return hasCandidate(snapshot) && currentRestart(snapshot.rollout) === null;
 }

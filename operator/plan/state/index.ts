@@ -1,12 +1,19 @@
 /** What is known about a rollout, and how is it stored? */
 
-export { findApprover, findPromoter, isAborted, isPromoted } from './accepted-actions.ts';
+export {
+  findAccepted,
+  findApprover,
+  findPromoter,
+  isAborted,
+  isPromoted,
+} from './accepted-actions.ts';
 export {
   CAUSES,
   type Cause,
   causeOf,
   currentCause,
   currentRestart,
+  isChangingTarget,
   type Restart,
 } from './causes.ts';
 export { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
@@ -14,6 +21,7 @@ export { isRevert, revisionsOfPresentSpecs, wasStable } from './earlier-targets.
 export {
   addToQuarantine,
   cutFailure,
+  findFailure,
   LISTED_MESSAGE_MAX,
   MAX_QUARANTINED,
   MESSAGE_MAX,
@@ -25,6 +33,7 @@ export {
   bakingSince,
   endAs,
   enter,
+  hasPassedWave,
   isActive,
   isInProvedLastWave,
   lastFailure,
@@ -42,6 +51,7 @@ export {
   type Facts,
   hasCandidate,
   hasExpiredCertificate,
+  hasNewUrgentMark,
   hasReplicaSets,
   hasRevokedSecret,
   liveRevision,

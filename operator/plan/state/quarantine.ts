@@ -12,7 +12,7 @@ import type {
 import { cut, shortenDigests } from '../../../lib/text/cut.ts';
 import { causeOf } from './causes.ts';
 import type { State } from './rollout.ts';
-import type { Snapshot } from './snapshot.ts';
+import type { Facts, Snapshot } from './snapshot.ts';
 
 /**
  * The maximum length of a failure's message in the status. The planner cuts the message itself, so
@@ -45,6 +45,14 @@ export function addToQuarantine(
   };
   const others = quarantined.filter((it) => it.revision !== revision);
   return { ...state, quarantined: [...others, entry].slice(-MAX_QUARANTINED) };
+}
+
+/** The entry of the quarantine for that revision, if any. */
+export function findFailure(
+  { quarantined }: Facts,
+  revision: Revision | null,
+): Quarantined | undefined {
+  return quarantined.find((entry) => entry.revision === revision);
 }
 
 export function reasonOfFailure(revision: Revision, { reason, message }: Failure): Reason {

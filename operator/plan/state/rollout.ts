@@ -116,8 +116,13 @@ export function withoutBake(rollout: ActiveRollout): ActiveRollout {
 
 /** Ends a rollout. Only its record stays. */
 export function endAs(rollout: Rollout, stage: EndedStage): Rollout {
-  const { number, startedBy, startedAt, noWaves, wave, waves, actions, stillFailing } = rollout;
-  return { number, startedBy, startedAt, noWaves, wave, waves, actions, stillFailing, ...stage };
+  return { number: rollout.number, ...recordIn(rollout), ...stage };
+}
+
+/** Picks the fields that every rollout has, and that `Progress` stores unchanged. */
+export function recordIn(from: Omit<RolloutRecord, 'number'>): Omit<RolloutRecord, 'number'> {
+  const { startedBy, startedAt, noWaves, wave, waves, actions, stillFailing } = from;
+  return { startedBy, startedAt, noWaves, wave, waves, actions, stillFailing };
 }
 
 /** The failure that ended the last rollout, if any. */
@@ -131,7 +136,12 @@ export function lastFailure({
 /** The rollout number that means "no rollout". Real rollouts are numbered from 1. */
 export const NO_ROLLOUT = 0;
 
+/** A wave has passed its gates. One that a person has promoted does not count. */
+export function hasPassedWave({ waves }: Rollout): boolean {
+  return waves.some(({ passedAt }) => passedAt !== null);
+}
+
 /** The last wave is open, and an earlier one has passed its gates. */
 export function isInProvedLastWave(rollout: Rollout): boolean {
-  return isLastWave(rollout) && rollout.waves.some(({ passedAt }) => passedAt !== null);
+  return isLastWave(rollout) && hasPassedWave(rollout);
 }

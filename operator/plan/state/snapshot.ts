@@ -125,6 +125,12 @@ export function pendingEdit(facts: Facts): Revision | null {
   return live === null || live === facts.stable || isQuarantined(facts, live) ? null : live;
 }
 
+/** An edited source has an annotation `fleetreload.dev/urgent` that no rollout has used yet. */
+export function hasNewUrgentMark({ source, state }: Facts): boolean {
+  const marks = source.kind === 'present' ? (source.urgentMarks ?? []) : [];
+  return marks.some((mark) => !state.usedMarks.includes(mark));
+}
+
 /**
  * The revision has an expired certificate, which the sources have replaced. A failed rollout is not
  * rolled back to such a revision.

@@ -14,6 +14,7 @@ import {
   type Candidacy,
   isActive,
   type Rollout,
+  recordIn,
   type State,
 } from './rollout.ts';
 
@@ -46,18 +47,8 @@ export function loadState(progress: Progress): State {
  * policy has left all its pods.
  */
 function loadRollout(progress: Progress): Rollout {
-  const {
-    rollout: number,
-    startedBy,
-    startedAt,
-    noWaves,
-    wave,
-    waves,
-    actions,
-    stillFailing,
-  } = progress;
-  const { stable, candidate, outcome } = progress;
-  const record = { number, startedBy, startedAt, noWaves, wave, waves, actions, stillFailing };
+  const { rollout: number, stable, candidate, outcome } = progress;
+  const record = { number, ...recordIn(progress) };
   if (candidate !== null) {
     const target = { revision: candidate, specs: progress.candidateSpecs ?? undefined };
     return { ...record, candidate: target, ...candidacyIn(progress), ...loadStage(progress) };
@@ -73,21 +64,11 @@ function loadStage({ bakeStartedAt, waves }: Progress): ActiveStage {
 }
 
 export function storeState({ stable, rollout, ...unchanged }: State): Progress {
-  const { number, startedBy, startedAt, noWaves, wave, waves, actions, stillFailing } = rollout;
-  const record = {
-    rollout: number,
-    startedBy,
-    startedAt,
-    noWaves,
-    wave,
-    waves,
-    actions,
-    stillFailing,
-  };
   return {
     ...INITIAL_PROGRESS,
     ...unchanged,
-    ...record,
+    rollout: rollout.number,
+    ...recordIn(rollout),
     ...storeStage(rollout),
     stable: stable?.revision ?? null,
     stableSpecs: stable?.specs ?? null,

@@ -7,7 +7,7 @@
  */
 
 import { hash } from 'node:crypto';
-import type { Owner, Revision, Target, Template } from '../../../lib/model/situation.ts';
+import type { Owner, Revision, Target } from '../../../lib/model/situation.ts';
 import type { Facts, Release, Snapshot } from './snapshot.ts';
 
 /** The target that combines the revision with the workloads' current pod specs. */
@@ -21,23 +21,12 @@ export function targetOf(
 
 /** Like `targetOf`, but a workload whose release has not passed counts with its old pod spec. */
 export function inServingSpecs(snapshot: Snapshot, revision: Revision): Target {
-  return targetOf(
-    snapshot,
-    revision,
-    snapshot.releases.filter(({ stage }) => stage !== 'passed'),
-  );
+  const unpassed = snapshot.releases.filter(({ stage }) => stage !== 'passed');
+  return targetOf(snapshot, revision, unpassed);
 }
 
 export function isSameTarget(a: Target, b: Target): boolean {
   return a.revision === b.revision && a.specs === b.specs;
-}
-
-function currentTemplates(
-  workloads: readonly Owner[],
-  heldBack: readonly Release[] = [],
-): readonly Template[] {
-  const oldByOwner = new Map(heldBack.map(({ owner, from }) => [owner.name, from]));
-  return workloads.flatMap(({ name, templates }) => oldByOwner.get(name) ?? templates.slice(0, 1));
 }
 
 /** Equal for templates that differ only in annotations, labels and hashes of config. */
@@ -45,9 +34,9 @@ export function digestSpecs(
   workloads: readonly Owner[],
   heldBack: readonly Release[] = [],
 ): string {
-  return digest(currentTemplates(workloads, heldBack).map(({ spec }) => spec));
-}
-
-function digest(parts: readonly string[]): string {
-  return hash('sha256', parts.toSorted().join()).slice(0, 12);
+  const oldByOwner = new Map(heldBack.map(({ owner, from }) => [owner.name, from]));
+  const specs = workloads
+    .flatMap(({ name, templates }) => oldByOwner.get(name) ?? templates.slice(0, 1))
+    .map(({ spec }) => spec);
+  return hash('sha256', specs.toSorted().join()).slice(0, 12);
 }

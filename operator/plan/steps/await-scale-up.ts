@@ -5,7 +5,8 @@ import { awaitsScaleUp, awaitsTurn, canRollBack, isTriedOnFirstPods } from '../r
 import {
   type ActiveView,
   causeOf,
-  findPromoter,
+  hasPassedWave,
+  isPromoted,
   liveRevision,
   type StepResult,
   withoutBake,
@@ -20,9 +21,9 @@ export function followOtherPolicy(view: ActiveView): StepResult | null {
   if (awaitsTurn(view))
     return keepWaiting(withRollout(view, { ...withoutBake(rollout), pace: 'Held' }));
   if (turn?.kind !== 'refused' || liveRevision(source) !== candidate) return null;
-  const isWantedByPerson = findPromoter(rollout) !== null || causeOf(rollout).isNamedByPerson;
+  const isWantedByPerson = isPromoted(rollout) || causeOf(rollout).isNamedByPerson;
   if (!isTriedOnFirstPods(view) || isWantedByPerson) return null;
-  const hasOwnVerdict = rollout.failed !== null || rollout.waves.some((it) => it.passedAt !== null);
+  const hasOwnVerdict = rollout.failed !== null || hasPassedWave(rollout);
   if (!awaitsScaleUp(view) && (hasOwnVerdict || !canRollBack(view))) return null;
   // The edit is not quarantined here, so it begins again if the other policy accepts it later.
   const refused = beginRollback(state, { reason: 'RefusedElsewhere', names: [turn.policy] });

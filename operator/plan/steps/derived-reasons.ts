@@ -18,6 +18,7 @@ import {
 } from '../releases/index.ts';
 import {
   currentRestart,
+  findFailure,
   hasCandidate,
   isActive,
   liveRevision,
@@ -121,8 +122,8 @@ function sayRefusedTemplates(view: View): readonly Reason[] {
  * that revision has failed for good, or is being undone.
  */
 function findRefusedRelease(view: View): Release | undefined {
-  const { rollout, quarantined, source } = view;
-  const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
+  const { rollout, source } = view;
+  const failure = findFailure(view, liveRevision(source));
   if (failure === undefined) return findReleaseBlockingUndo(view);
 
   // The revision is tried again if its failure proved nothing, or if it failed in another template.

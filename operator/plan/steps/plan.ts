@@ -5,7 +5,7 @@
 
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { Millis, Plan, Progress, Situation } from '../../../lib/model/situation.ts';
-import { earliest } from '../../../lib/model/words.ts';
+import { earliest, earliestAfter } from '../../../lib/model/words.ts';
 import { currentStop, trackBacklog } from '../holds/index.ts';
 import {
   judgeGates,
@@ -117,7 +117,7 @@ export function plan(situation: Situation): Plan {
     untriedSpecs: findUntriedSpecs(view),
     isRenewalStopped:
       (isRenewal(view) || renewsCandidate(view)) && currentStop(view, CAUSES.Renewal) !== null,
-    wakeAt: earliest([wakeAt, ...timers.filter((time) => time !== null && time > view.now)]),
+    wakeAt: earliest([wakeAt, earliestAfter(view.now, timers)]),
   };
 }
 

@@ -4,11 +4,10 @@ import { findFleetRule, isUnproved, sayReasons } from '../../../lib/model/reason
 import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
 import { holdsOnlyTheEdit } from '../holds/index.ts';
 import {
-  type ActiveView,
-  currentRestart,
-  hasCandidate,
+  findFailure,
   hasExpiredCertificate,
   hasRevokedSecret,
+  isChangingTarget,
   liveRevision,
   pendingEdit,
   sayRevoked,
@@ -62,7 +61,7 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
     return hasSomethingToUndo ? null : `${revision} is already stable`;
   }
   if (revision === candidate) return `${revision} is already rolling out`;
-  const failed = quarantined.find((entry) => entry.revision === revision);
+  const failed = findFailure(view, revision);
   if (failed !== undefined)
     return `${revision} was refused: ${failed.message}. Retry rollout ${failed.rollout} instead`;
   // An undo to a recent stable target is accepted even if the policy is paused or frozen.
@@ -80,11 +79,6 @@ export function sayNoWayBack(view: View, revision: Revision | null): string {
  */
 export function whyStopped({ policy, freeze }: View): string | null {
   return policy.paused ? sayReasons([{ reason: 'PolicyPaused' }]) : freeze;
-}
-
-/** A rollout is active, and is not just a restart. */
-export function isChangingTarget(view: View): view is ActiveView {
-  return hasCandidate(view) && currentRestart(view.rollout) === null;
 }
 
 /** The request's rollout has failed, and `onFailure: Pause` leaves the decision to a person. */

@@ -19,6 +19,7 @@ import {
   hasCandidate,
   inServingSpecs,
   isActive,
+  isChangingTarget,
   liveRevision,
   MESSAGE_MAX,
   rememberTakenBack,
@@ -26,13 +27,7 @@ import {
   type View,
 } from '../state/index.ts';
 import { followTarget, mayRollbackHang } from './follow-target.ts';
-import {
-  isChangingTarget,
-  overridesRefusal,
-  waitsForDecision,
-  whyRefused,
-  whyStopped,
-} from './refuse-request.ts';
+import { overridesRefusal, waitsForDecision, whyRefused, whyStopped } from './refuse-request.ts';
 import { failCandidate } from './roll-back.ts';
 import { type Start, startRollout } from './start.ts';
 

@@ -3,6 +3,7 @@
  * pod to stable, and await-return.ts waits for them.
  */
 
+import { isByPerson } from '../../../lib/model/reasons.ts';
 import type { Failure, Reason } from '../../../lib/model/situation.ts';
 import { isOldSpecLost } from '../releases/index.ts';
 import {
@@ -42,10 +43,9 @@ export function failCandidate(view: ActiveView, before: State, fullFailure: Fail
  * needs an approval. Aborting an undo takes no edit back.
  */
 function isEditTakenBack(rollout: ActiveRollout, { reason }: Failure): boolean {
-  const isByCommand = reason === 'Aborted' || reason === 'Undone';
   const hasReachedPods = rollout.kind !== 'Pending';
   const isUndo = causeOf(rollout).bypassesSources;
-  return isByCommand && hasReachedPods && !isUndo;
+  return isByPerson(reason) && hasReachedPods && !isUndo;
 }
 
 /**

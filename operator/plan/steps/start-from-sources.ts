@@ -7,7 +7,7 @@ import type { Revision } from '../../../lib/model/situation.ts';
 import { holdBeforeStart } from '../holds/index.ts';
 import { findAnotherTry, hasOtherTemplate } from '../judge/index.ts';
 import { hasUnpassedRelease, isRenewal } from '../releases/index.ts';
-import { isRevert, type State, type View } from '../state/index.ts';
+import { findFailure, isRevert, type State, type View } from '../state/index.ts';
 import { type Start, startRollout } from './start.ts';
 
 /** Begins the rollout. Null if the revision may not be tried, or has to wait. */
@@ -18,11 +18,11 @@ export function startIfAllowed(view: View, revision: Revision): State | null {
 }
 
 function findAllowedStart(view: View, revision: Revision): Start | null {
-  const { quarantined, source } = view;
+  const { source } = view;
   // `isSpent`: the edit has failed with older Secrets, and gets no more tries (choose-content.ts).
   if (source.kind === 'present' && source.isSpent) return null;
 
-  const failure = quarantined.find((entry) => entry.revision === revision);
+  const failure = findFailure(view, revision);
   if (failure === undefined) return describeStart(view, revision);
 
   // The revision has failed before. It rolls out again only if a try is due, such as a SecondTry,

@@ -11,6 +11,7 @@ import {
   reloadsInPlace,
   startedPods,
 } from '../pods/index.ts';
+import { hasUnpassedTemplate } from '../releases/index.ts';
 import { isActive, type View } from '../state/index.ts';
 
 /** The status has room for this many names of pods. */
@@ -43,10 +44,7 @@ function mayRunStableTarget(pod: TargetPod, view: View): boolean {
   // A pod whose content is not known yet may be one of them.
   if (mayHaveCanaries && !hasReported(pod)) return false;
   // A pod of a template that has not passed is our own canary, whatever content it has.
-  const hasUnprovedTemplate = view.state.releases.some(
-    ({ template, isPassed }) => template === pod.template && !isPassed,
-  );
-  return mayRunStable(pod, view) && !hasUnprovedTemplate;
+  return mayRunStable(pod, view) && !hasUnpassedTemplate(view, pod);
 }
 
 /** The failing pod is more than unready. A pod that reloads always is: it is in a crash loop. */

@@ -12,7 +12,13 @@ import type { Failure, Millis, TargetPod } from '../../../lib/model/situation.ts
 import { appendToMessage } from '../../../lib/model/words.ts';
 import { isServing, isSince, runsStable, startedPods, UNREADY_MS } from '../pods/index.ts';
 import { canRestoreStable } from '../releases/index.ts';
-import { causeOf, hasCandidate, lastFailure, type Snapshot } from '../state/index.ts';
+import {
+  causeOf,
+  hasCandidate,
+  hasPassedWave,
+  lastFailure,
+  type Snapshot,
+} from '../state/index.ts';
 
 /** The usual upper limit for a pod's start. Helm waits as long. */
 const MAX_START_MS: Millis = 300_000;
@@ -34,7 +40,7 @@ function isFirstTryWithRollback(snapshot: Snapshot): boolean {
 }
 
 function isFirstWaveOfEdit({ rollout }: Snapshot): boolean {
-  return causeOf(rollout).refusesEarly && rollout.waves.every(({ passedAt }) => passedAt === null);
+  return causeOf(rollout).refusesEarly && !hasPassedWave(rollout);
 }
 
 /** All these pods are serving on stable, and have needed only one start. */

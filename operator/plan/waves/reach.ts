@@ -16,6 +16,7 @@ import {
 } from '../pods/index.ts';
 import { isUnbounded, openReleases } from '../releases/index.ts';
 import {
+  hasPassedWave,
   isActive,
   isInProvedLastWave,
   type Release,
@@ -57,11 +58,11 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   return isProved ? reach : Math.min(1, reach);
 }
 
-/** A wave has passed with healthy pods. A wave that a person has promoted gets no `passedAt`. */
+/** A wave has passed with healthy pods. */
 function hasProvedWave(rollout: Rollout): boolean {
   // After a promotion has forgiven failed pods, a later wave can pass with only failed pods.
   if (isActive(rollout) && rollout.forgiven > 0) return false;
-  return rollout.waves.some(({ passedAt }) => passedAt !== null);
+  return hasPassedWave(rollout);
 }
 
 /**
