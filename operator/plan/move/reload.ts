@@ -2,12 +2,18 @@
  * The driver for apps that reload. move/assign.ts has said which revision each pod should run. This
  * driver passes those assignments on to the sidecars, and sets timers for the ones that stay
  * silent.
+ *
+ * With `handle.restartOn`, an app reloads most keys, and reads a few only at startup. An edit of
+ * such a key replaces the pods (see choose-driver.ts). Each new pod still has a sidecar, which does
+ * not let the app start before it has its first files. `assignFirstFiles` chooses them.
  */
 
-import type { Assignment, Millis, TargetPod } from '../../../lib/model/situation.ts';
+import type { Assignment, Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliestAfter } from '../../../lib/model/words.ts';
 import {
+  createAssignment,
   cutOffAt,
+  isPinnedTo,
   needsSending,
   reloadingUntil,
   reloadsInPlace,
@@ -15,7 +21,7 @@ import {
   timeoutMs,
 } from '../pods/index.ts';
 import { hasRevokedSecret, type View } from '../state/index.ts';
-import { assignFirstFiles } from './first-files.ts';
+import { bootsOnCandidate } from './new-release-pods.ts';
 import { replaceForReleases } from './release.ts';
 
 /** The assignments that sidecars get. */
@@ -90,4 +96,27 @@ function answerDeadlines(
     const askedAt = isAskedNow ? now : pod.asked?.at;
     return askedAt === undefined ? null : askedAt + timeoutMs(policy);
   });
+}
+
+/** An assignment for each new pod whose sidecar is waiting. */
+function assignFirstFiles(view: View): readonly Assignment[] {
+  return view.situation.pods
+    .filter(({ pin }) => pin?.sidecar === 'starting')
+    .flatMap((pod) => {
+      const revision = startingRevision(view, pod);
+      return revision === null ? [] : createAssignment(view, pod, revision);
+    });
+}
+
+/** Null if the pod is pinned to a revision that was given up. Such a pod is replaced again. */
+function startingRevision(view: View, pod: TargetPod): Revision | null {
+  const { candidate, stable, releases } = view;
+  // The webhook has pinned the pod's environment variables, and its files must agree with them.
+  // The candidate wins if the pin fits both revisions.
+  const hasPinnedVariables = pod.pin?.on != null;
+  if (hasPinnedVariables) return [candidate, stable].find((it) => isPinnedTo(pod, it)) ?? null;
+
+  // Without a pin, only a pod of a release's new template can get the candidate.
+  const release = releases.find(({ template }) => template.name === pod.template);
+  return release && bootsOnCandidate(view, release) ? candidate : stable;
 }

@@ -1,19 +1,21 @@
 /**
- * Recognizes a return to a target that was stable recently. Such a return needs no waves. The table
- * says for how long a target counts as recent after it was left:
+ * Keeps the history of the targets that were stable (`state.earlier`, the latest first), and
+ * recognizes a return to a recent one. Such a return needs no waves. The table says for how long a
+ * target counts as recent after it was left:
  *
  * | A person               | Function         | The previous target | Older targets |
  * | ---------------------- | ---------------- | ------------------- | ------------- |
  * | edits the sources back | `isRevert`       | for a day           | for a day     |
  * | `helm rollback`        | `isRevert`       | for ever            | for a day     |
  * | `kubectl reload undo`  | `wasStable`      | for ever            | for a day     |
- *
- * `state.earlier` has these targets, the latest first: see target-history.ts.
  */
 
 import type { EarlierTarget, Millis, Revision } from '../../../lib/model/situation.ts';
+import type { State } from './rollout.ts';
 import type { Facts, Release, Snapshot } from './snapshot.ts';
 import { digestSpecs, isSameTarget, targetOf } from './targets.ts';
+
+const MAX_EARLIER = 10;
 
 const DAY_MS: Millis = 24 * 3_600_000;
 
@@ -60,4 +62,32 @@ export function revisionsOfPresentSpecs(facts: Facts): readonly Revision[] {
   return facts.state.earlier
     .filter((it) => it.specs === specs && isRecent(facts, it))
     .map(({ revision }) => revision);
+}
+
+/**
+ * Adds an entry for the old stable target. The pods have left it for `revision`, and for the new
+ * templates of `releases`.
+ */
+export function historyAfterAdvance(
+  snapshot: Snapshot,
+  revision: Revision,
+  releases: readonly Release[],
+): State['earlier'] {
+  const { state, stable, now } = snapshot;
+  const hasEdit = revision !== stable;
+  const isUnchanged = !hasEdit && releases.length === 0;
+  if (stable === null || isUnchanged) return state.earlier;
+  // The old target had neither the new templates of `releases`, nor those that are still waiting.
+  const waiting = snapshot.releases.filter(({ stage }) => stage === 'waiting');
+  const oldTarget = targetOf(snapshot, stable, [...releases, ...waiting]);
+  return [{ ...oldTarget, leftAt: now }, ...state.earlier].slice(0, MAX_EARLIER);
+}
+
+/**
+ * The history after going back to `revision`. That target is stable again, so its entry goes.
+ * The target that was left gets no entry, so that it needs its waves again.
+ */
+export function historyAfterReturn(facts: Facts, revision: Revision): State['earlier'] {
+  const target = targetOf(facts, revision);
+  return facts.state.earlier.filter((it) => !isSameTarget(it, target));
 }

@@ -17,7 +17,13 @@ export {
   type Restart,
 } from './causes.ts';
 export { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
-export { isRevert, revisionsOfPresentSpecs, wasStable } from './earlier-targets.ts';
+export {
+  historyAfterAdvance,
+  historyAfterReturn,
+  isRevert,
+  revisionsOfPresentSpecs,
+  wasStable,
+} from './earlier-targets.ts';
 export {
   addToQuarantine,
   cutFailure,
@@ -65,6 +71,5 @@ export {
   withReasons,
 } from './snapshot.ts';
 export { candidacyIn, loadState, storeState } from './stored-state.ts';
-export { historyAfterAdvance, historyAfterReturn } from './target-history.ts';
 export { digestSpecs, inServingSpecs, isSameTarget, targetOf } from './targets.ts';
 export { quarantineUndone, rememberTakenBack } from './undone-changes.ts';

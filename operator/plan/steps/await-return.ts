@@ -1,20 +1,31 @@
-/** Waits until the pods of a failed rollout are back on stable. move/assign.ts sends them back. */
+/**
+ * Waits until the pods of a failed rollout are back on stable, and gives the status reasons
+ * meanwhile. move/assign.ts sends the pods back.
+ */
 
-import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
+import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, sentence } from '../../../lib/model/words.ts';
+import { whyReplacementsWait } from '../move/index.ts';
 import {
+  findAwaitedSuccessors,
   hasRefused,
   isExhausted,
   isFailing,
   reportsDeadline,
   returnsAtOnce,
+  runsStable,
   startedPods,
   unreportedPods,
 } from '../pods/index.ts';
+import { waitingReleases } from '../releases/index.ts';
 import {
   endAs,
   isAborted,
+  lastFailure,
   type PodAnswer,
+  pendingEdit,
+  recallFailure,
   type State,
   type StepResult,
   type View,
@@ -22,12 +33,13 @@ import {
 } from '../state/index.ts';
 import { readAnswer } from '../waves/index.ts';
 import { describeRemovedOffStable } from './pods-behind.ts';
-import {
-  sayLastFailure,
-  sayRefusedInlineConfig,
-  sayWaiting,
-  whyGoingBack,
-} from './rollback-reasons.ts';
+
+/** These reasons are not carried over. `sayWaiting` adds them again while they apply. */
+const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
+  'RevisionComesNext',
+  'PodsWait',
+  'BudgetExhausted',
+]);
 
 /** Returning → Idle, when no pod is awaited any more. */
 export function awaitReturn(view: View, stable: Revision): StepResult {
@@ -112,4 +124,76 @@ function isLeftToController(view: View, pod: TargetPod): boolean {
   // Argo Rollouts may keep the pods of an aborted template for any time.
   if (release?.owner.promotion) return true;
   return release?.stage === 'passed' && isFailing(pod, view);
+}
+
+/**
+ * Why the pods are going back, what stops them, and which revision begins afterwards. `awaited` has
+ * the pods that are not back on stable yet.
+ */
+function sayWaiting(
+  view: View,
+  stable: Revision,
+  awaited: readonly TargetPod[],
+): readonly Reason[] {
+  const { state, source } = view;
+  const stuck = whyReplacementsWait(view, {
+    outside: sayFailingSuccessors(view, awaited),
+    next: awaited,
+  });
+  const next = pendingEdit(view);
+  return joinReasons(
+    source.kind === 'present' ? whyGoingBack(state, stable) : state.reasons,
+    stuck === null ? [] : [stuck],
+    next === null ? [] : [{ reason: 'RevisionComesNext', revision: next }],
+  );
+}
+
+/**
+ * One message for each failing pod on stable that blocks the rollback. A detached pod, or a pod of
+ * an abandoned template, serves until its successor is Ready. No deadline ends that wait.
+ */
+function sayFailingSuccessors(view: View, awaited: readonly TargetPod[]): readonly string[] {
+  const ofDetached = view.owners.flatMap((owner) => findAwaitedSuccessors(view, owner));
+  // A pod of an abandoned template is `ignored`. Any pod of its workload may be its successor.
+  const abandoned = awaited.filter(({ role }) => role === 'ignored');
+  const owners = new Set(abandoned.map(({ owner }) => owner));
+  const ofAbandoned = view.pods.filter(({ owner }) => owners.has(owner));
+  return [...new Set([...ofDetached, ...ofAbandoned])]
+    .filter((pod) => runsStable(pod, view) && isFailing(pod, view))
+    .map(({ name }) => `the rollback waits until ${name} is Ready on stable, or for a fix`);
+}
+
+/**
+ * Why the rollout was given up. The status usually still has those reasons. They are built again
+ * if a fault of the sources, such as a missing ConfigMap, has replaced them in the meantime.
+ */
+function whyGoingBack(state: State, stable: Revision): readonly Reason[] {
+  const reasons = state.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
+  // Of the reasons that are left, only a fault of the sources has the phase Paused.
+  const wereReplacedByFault = phaseOf(reasons) === 'Paused';
+  if (wereReplacedByFault)
+    return sayLastFailure(state) ?? [{ reason: 'GoingBack', revision: stable }];
+  return reasons;
+}
+
+function sayLastFailure(state: State): readonly Reason[] | null {
+  const last = lastFailure(state);
+  return last === undefined ? null : [recallFailure(state, last)];
+}
+
+/**
+ * Names the pods that keep a refused change of inline config, such as `env`, after the
+ * rollback. In a StatefulSet or DaemonSet, only a person can take that change out.
+ */
+function sayRefusedInlineConfig(view: View): readonly string[] {
+  // The failed target had stable's content, so only its template was new.
+  const hasOnlyTemplateFailed = lastFailure(view)?.revision === view.stable;
+  if (!hasOnlyTemplateFailed) return [];
+  const refused = waitingReleases(view)
+    .filter(({ keepsOldTemplate }) => !keepsOldTemplate)
+    .filter(({ template, from }) => template.inlineConfig !== from.inlineConfig)
+    .map(({ template }) => template.name);
+  return view.pods
+    .filter(({ template = '' }) => refused.includes(template))
+    .map(({ name }) => `${name} keeps the refused env, command or args`);
 }

@@ -9,7 +9,7 @@ import { hasLostReadiness, isServing, startedPods, unreportedPods } from '../pod
 import { type ActiveView, endAs, type State, type View } from '../state/index.ts';
 import { createView } from '../waves/index.ts';
 import { adopt } from './adopt.ts';
-import { startIfAllowed } from './start-from-sources.ts';
+import { startIfAllowed } from './start.ts';
 
 /**
  * `live` is the sources' revision. `bootable` is the stable revision that an earlier policy left

@@ -6,7 +6,7 @@
 import type { Failure, Millis } from '../../../lib/model/situation.ts';
 import { holdBeforeStart } from '../holds/index.ts';
 import { hasCandidate, liveRevision, type State, type View } from '../state/index.ts';
-import { startIfAllowed } from './start-from-sources.ts';
+import { startIfAllowed } from './start.ts';
 
 export function followHandle(view: View): State | null {
   if (hasCandidate(view))

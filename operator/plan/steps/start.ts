@@ -1,6 +1,7 @@
 /**
  * Begins a rollout: Idle → Pending, and on to Rolling unless a person has to approve the first
- * wave. A rollout that is still active is superseded.
+ * wave. A rollout that is still active is superseded. `startIfAllowed` first decides whether the
+ * sources' revision may begin now, and with which cause.
  *
  * The candidate is a revision together with the new pod templates that the rollout "takes". Other
  * new templates are "held back" for a later rollout. For example, a `helm upgrade` takes its
@@ -9,9 +10,13 @@
 
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { NoWaves, Revision, StartCause } from '../../../lib/model/situation.ts';
+import { holdBeforeStart } from '../holds/index.ts';
+import { findAnotherTry, hasOtherTemplate } from '../judge/index.ts';
 import {
   followServingSpecs,
   hasNeverServed,
+  hasUnpassedRelease,
+  isRenewal,
   isScaledToZero,
   joinsRunningRenewal,
   recordOpened,
@@ -22,7 +27,9 @@ import {
   type ActiveRollout,
   candidacyIn,
   causeOf,
+  findFailure,
   isActive,
+  isRevert,
   type Release,
   type State,
   targetOf,
@@ -125,4 +132,34 @@ function whyNoWaves(view: View, start: Start, heldBack: readonly Release[]): NoW
   const isLiveRevision = source.kind === 'present' && source.revision === revision;
   if (isLiveRevision && source.isTogether) return 'Together';
   return hasNeverServed(view) ? 'NeverReady' : null;
+}
+
+/** Begins the rollout. Null if the revision may not be tried, or has to wait. */
+export function startIfAllowed(view: View, revision: Revision): State | null {
+  const start = findAllowedStart(view, revision);
+  if (start === null || holdBeforeStart(view) !== null) return null;
+  return startRollout(view, view.state, start);
+}
+
+function findAllowedStart(view: View, revision: Revision): Start | null {
+  const { source } = view;
+  // `isSpent`: the edit has failed with older Secrets, and gets no more tries (choose-content.ts).
+  if (source.kind === 'present' && source.isSpent) return null;
+
+  const failure = findFailure(view, revision);
+  if (failure === undefined) return describeStart(view, revision);
+
+  // The revision has failed before. It rolls out again only if a try is due, such as a SecondTry,
+  // or if it comes with another pod template.
+  const anotherTry = findAnotherTry(view, failure);
+  if (anotherTry !== null) return { revision, startedBy: anotherTry };
+  return hasOtherTemplate(view, failure) ? describeStart(view, revision) : null;
+}
+
+/** Finds the cause for a rollout of the sources' revision. */
+export function describeStart(view: View, revision: Revision): Start {
+  if (isRenewal(view)) return { revision, startedBy: { kind: 'Renewal' } };
+  if (isRevert(view, revision))
+    return { revision, startedBy: { kind: 'Rollback', by: 'the sources', reason: null } };
+  return { revision, startedBy: { kind: hasUnpassedRelease(view) ? 'Release' : 'Edit' } };
 }
