@@ -130,6 +130,15 @@ export function isSameChange(a: SharedChange, b: SharedChange): boolean {
   return a.source === b.source && (a.id === b.id || (a.name !== null && a.name === b.name));
 }
 
+/** The revision has the change's content. */
+export function hasChange(
+  { digests }: FleetSituation,
+  revision: Revision | null,
+  { source, digest }: SharedChange,
+): boolean {
+  return digests.get(revision ?? '')?.get(source) === digest;
+}
+
 /** The change is the candidate of a rollout. */
 export function isRollingOut({ state }: SharedChange): boolean {
   return state === 'Running' || state === 'Passed' || state === 'Retrying';

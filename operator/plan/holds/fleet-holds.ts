@@ -10,7 +10,7 @@
  * | a rollback, undo, retry, second try or rescue        | no           | no   |
  */
 
-import type { ChangeAnswer, FleetSituation, SharedChange } from '../../../lib/model/fleet.ts';
+import { type ChangeAnswer, type FleetSituation, hasChange } from '../../../lib/model/fleet.ts';
 import type { Reason, Revision } from '../../../lib/model/situation.ts';
 import { isFailing, runsCandidate } from '../pods/index.ts';
 import {
@@ -25,7 +25,6 @@ import {
   currentCause,
   findApprover,
   findFailure,
-  findPromoter,
   type Hold,
   hasNewUrgentMark,
   hasRevokedSecret,
@@ -54,40 +53,56 @@ export function holdByFleet(snapshot: Snapshot): Hold | null {
   const { fleet, rollout, candidate, pods } = snapshot;
   if (fleet === undefined || candidate === null || !isActive(rollout)) return null;
   const { obeysRefusals, renews } = currentCause(rollout);
-  if (!(obeysRefusals || renews) || rollout.noWaves !== null) return null;
+  const obeysFleet = (obeysRefusals || renews) && rollout.noWaves === null;
+  if (!obeysFleet) return null;
   const awaitsFirstPod =
     isTriedOnFirstPods(snapshot) && !pods.some((pod) => runsCandidate(pod, snapshot));
   if (!awaitsFirstPod && !hasPodToProtect(snapshot)) return null;
-  const keepsRoom = fleet.record.replacesSince !== null;
-  const skipsQueue = keepsRoom || rollout.isUrgent || awaitsPerson(snapshot);
+  // A rollout that was admitted keeps its place. One that waits for a person needs none yet.
+  const wasAdmitted = fleet.record.replacesSince !== null;
+  const skipsQueue = wasAdmitted || rollout.isUrgent || awaitsApproval(snapshot);
   return holdRevision(snapshot, fleet, candidate, skipsQueue);
 }
 
+/** `skipsQueue`: the caller has its own reason why only a stop may hold the revision. */
 function holdRevision(
   snapshot: Snapshot,
   fleet: FleetSituation,
   revision: Revision,
   skipsQueue: boolean,
 ): Hold | null {
-  const secrets = listChangedSecrets(snapshot, fleet, revision);
-  // The old value of an unlisted Secret may be a password that has stopped working.
-  const hasUnlistedSecret = secrets.some((source) => !(source in fleet.record.sources));
-  if (hasUnlistedSecret && hasRenewedSource(snapshot.source)) return null;
-  if (secrets.length > 0 && isSecretNeededNow(snapshot)) return null;
-
+  const obeyed = findObeyedRules(snapshot, fleet, revision);
+  if (obeyed === 'none') return null;
   const answers = listAnswers(snapshot, fleet, revision);
   const [stop] = answers.filter(({ kind }) => kind === 'stopped').flatMap(toReason);
   if (stop !== undefined) return holdIndefinitely(stop);
-  if (skipsQueue || hasUnlistedSecret || cannotQueue(snapshot)) return null;
+  if (skipsQueue || obeyed === 'onlyStop') return null;
 
   if (fleet.fault !== null) return holdIndefinitely({ reason: 'FleetUnusable', text: fleet.fault });
   const [wait] = answers.flatMap(toReason);
   if (wait !== undefined) return holdIndefinitely(wait);
-  const lacksRoom = !fleet.hasRoom && replacesPodsFor(snapshot, revision);
-  if (!lacksRoom) return null;
-  return holdIndefinitely({
-    reason: answers.length > 0 ? 'AwaitingFleetTurn' : 'AwaitingFleetLimit',
-  });
+  if (fleet.hasRoom || !replacesPodsFor(snapshot, revision)) return null;
+  const isShared = answers.length > 0;
+  return holdIndefinitely({ reason: isShared ? 'AwaitingFleetTurn' : 'AwaitingFleetLimit' });
+}
+
+/** The rows of the table above that depend on the content, or on the pods. */
+function findObeyedRules(
+  snapshot: Snapshot,
+  fleet: FleetSituation,
+  revision: Revision,
+): 'all' | 'onlyStop' | 'none' {
+  const { harm, pods } = snapshot;
+  const secrets = listChangedSecrets(snapshot, fleet, revision);
+  if (secrets.length > 0 && isSecretNeededNow(snapshot)) return 'none';
+  // The old value of an unlisted Secret may be a password that has stopped working.
+  const hasUnlistedSecret = secrets.some((source) => !(source in fleet.record.sources));
+  if (hasUnlistedSecret) return hasRenewedSource(snapshot.source) ? 'none' : 'onlyStop';
+
+  // The next pod may come at any time, an app that is down needs its fix, and the pipeline of a
+  // release has a timeout.
+  const isDown = pods.length > 0 && pods.every((pod) => isFailing(pod, snapshot));
+  return harm !== undefined || isDown || hasUnpassedRelease(snapshot) ? 'onlyStop' : 'all';
 }
 
 function listChangedSecrets(
@@ -101,6 +116,7 @@ function listChangedSecrets(
     .map(([source]) => source);
 }
 
+/** The old value is revoked, has expired, or may be the reason why pods fail. */
 function isSecretNeededNow(snapshot: Snapshot): boolean {
   // A failing canary says nothing about the old value.
   const pods = snapshot.pods.filter((pod) => !runsCandidate(pod, snapshot));
@@ -108,22 +124,12 @@ function isSecretNeededNow(snapshot: Snapshot): boolean {
   return hasRevokedSecret(snapshot, snapshot.stable) || isNeededNow(withoutRelease);
 }
 
-/**
- * A pipeline has a timeout, the next pod may come at any time, and an app that is down needs its
- * fix.
- */
-function cannotQueue(snapshot: Snapshot): boolean {
-  const { harm, pods } = snapshot;
-  const isDown = pods.length > 0 && pods.every((pod) => isFailing(pod, snapshot));
-  return harm !== undefined || isDown || hasUnpassedRelease(snapshot);
-}
-
 /** The open wave is complete, and only a person can open the next one. */
-export function awaitsPerson({ state, rollout }: Snapshot): boolean {
+export function awaitsApproval({ state, rollout }: Snapshot): boolean {
   const needsPerson = state.reasons.some(
     ({ reason }) => reason === 'AwaitingApproval' || reason === 'AwaitingGateFix',
   );
-  return needsPerson && findApprover(rollout) === null && findPromoter(rollout) === null;
+  return needsPerson && findApprover(rollout) === null;
 }
 
 /** Whether a rollout of the revision counts against the limit. A hot reload does not. */
@@ -145,14 +151,6 @@ export function listAnswers(
     const isAdded = hasChange(fleet, revision, change) && !hasChange(fleet, stable, change);
     return isAdded ? (fleet.answers[i] ?? []) : [];
   });
-}
-
-export function hasChange(
-  { digests }: FleetSituation,
-  revision: Revision | null,
-  { source, digest }: SharedChange,
-): boolean {
-  return digests.get(revision ?? '')?.get(source) === digest;
 }
 
 /** The reasons have only stages and counts, because tenants can read them. */

@@ -31,11 +31,13 @@ export function createLimitJudge(
       .filter(({ record: { waits } }) => waits?.rule === 'Queue' && waits.needsRoom)
       .filter(hasItsTurn)
       .toSorted(byPriority);
+  // The queue is sorted only when needed, because that judges the changes of all its members.
   let queue: readonly FleetMember[] | undefined;
   return (member: FleetMember): boolean => {
     if (isCounted(member.record, now)) return true;
     if (free <= 0) return false;
     queue ??= listQueue();
+    // With room for 3, the first three in the queue may begin, and so may any member ahead of them.
     const lastAdmitted = queue[free - 1];
     if (lastAdmitted === undefined || lastAdmitted.uid === member.uid) return true;
     return byPriority(member, lastAdmitted) < 0;

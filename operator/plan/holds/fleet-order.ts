@@ -25,6 +25,8 @@ export const STRAGGLER_MS: Millis = 600_000;
 /** A success counts this long after the next change has replaced it. Later the app may differ. */
 const OLD_SUCCESS_MS: Millis = 3_600_000;
 
+const GO: ChangeAnswer = { kind: 'go', skippedStage: null };
+
 export type FleetSnapshot = {
   readonly members: readonly FleetMember[];
   readonly rules: FleetRules;
@@ -37,7 +39,8 @@ type Trial = Pick<FleetMember, 'namespace' | 'record'> & { readonly change: Shar
 
 /** How far a stage has come with a change. */
 type StageSummary = {
-  readonly failed: readonly Trial[];
+  /** The namespaces in which the change has failed. */
+  readonly failedIn: readonly string[];
   /** Why later stages wait, or null. */
   readonly delay: 'stageBusy' | 'stageHeld' | 'notArrived' | null;
   /** `wanted`: nobody has begun, but a policy with pods is about to. */
@@ -58,21 +61,22 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
   };
 
   return (member: FleetMember, change: SharedChange): ChangeAnswer => {
-    if (!isUnderWay(change) && !hasFailed(change)) return { kind: 'go', skippedStage: null };
+    if (!isUnderWay(change) && !hasFailed(change)) return GO;
     const ownStage = stageOf(member);
     const earlierStages = stages.filter((stage) => stage < ownStage);
-    const failed = [...earlierStages, ownStage].flatMap((stage) => summarize(stage, change).failed);
-    const failures = new Set(failed.map(({ namespace }) => namespace)).size;
+    const failedIn = [...earlierStages, ownStage].flatMap((it) => summarize(it, change).failedIn);
+    const failures = new Set(failedIn).size;
     // A policy may try again what has failed in it. Otherwise two failures would block each other's
     // fix.
     if (failures > rules.maxFailures && !hasFailed(change)) return { kind: 'stopped', failures };
 
     const { canProve } = member.record;
-    let skippedStage: number | null = null;
-    if (canProve && isRollingOut(change)) return { kind: 'go', skippedStage };
+    // A rollout that has begun on real pods no longer queues.
+    if (canProve && isRollingOut(change)) return GO;
 
     // A new leader may not have seen yet what arrived while nobody was leading.
     const hasWaitedLong = now >= Math.max(change.arrivedAt, leaderSince) + rules.maxWaitMs;
+    let skippedStage: number | null = null;
     for (const stage of earlierStages) {
       const { delay } = summarize(stage, change);
       if (delay === 'notArrived' && hasWaitedLong) skippedStage ??= stage;
@@ -103,12 +107,13 @@ function summarizeStage(
     ({ record }) => record.canProve && wanted.source in record.sources,
   );
   return {
-    failed: trials.filter(({ change }) => hasFailed(change)),
+    failedIn: trials.filter(({ change }) => hasFailed(change)).map(({ namespace }) => namespace),
     delay: hasReaders ? findDelay(trials, now) : null,
     turn: findTurn(trials, now),
   };
 }
 
+/** No pod was judged on the change, or its success is too old: see `OLD_SUCCESS_MS`. */
 function provesNothing({ record }: FleetMember, change: SharedChange, now: Millis): boolean {
   if (change.state !== 'Done') return change.state === 'Unproved';
   return record.changes
@@ -117,6 +122,10 @@ function provesNothing({ record }: FleetMember, change: SharedChange, now: Milli
     .some(({ since }) => now >= since + OLD_SUCCESS_MS);
 }
 
+/**
+ * A stage is busy while a policy in it is queued or moving. Once the stage has a success, a moving
+ * policy counts only for `STRAGGLER_MS`. A stage that is not busy needs a success.
+ */
 function findDelay(trials: readonly Trial[], now: Millis): StageSummary['delay'] {
   const successes = trials.filter(({ change }) => change.state === 'Done');
   const isProved = successes.length > 0;
@@ -131,6 +140,10 @@ function findDelay(trials: readonly Trial[], now: Millis): StageSummary['delay']
   return trials.some(({ record }) => record.canProve) ? 'stageHeld' : 'notArrived';
 }
 
+/**
+ * The first policy that begins takes the turn, until a first wave has passed. It keeps the turn for
+ * `STRAGGLER_MS`, and after that only while its rollout moves.
+ */
 function findTurn(trials: readonly Trial[], now: Millis): StageSummary['turn'] {
   if (trials.some(({ change }) => change.state === 'Passed' || change.state === 'Done'))
     return 'free';
@@ -149,6 +162,7 @@ function listUnderWay(trials: readonly Trial[]): readonly Trial[] {
   return trials.filter(({ record, change }) => record.canProve && isUnderWay(change));
 }
 
+/** The change has been in its state for less than `STRAGGLER_MS`. */
 function isRecent({ since }: SharedChange, now: Millis): boolean {
   return now < since + STRAGGLER_MS;
 }

@@ -4,7 +4,7 @@ export { sayAwaitingArgo } from './argo-holds.ts';
 export { findTooFastSources, isLongBacklog, trackBacklog } from './backlog.ts';
 export { type Burst, burstOf } from './bursts.ts';
 export { holdsOnlyTheEdit } from './fault-holds.ts';
-export { awaitsPerson, hasChange, listAnswers, replacesPodsFor } from './fleet-holds.ts';
+export { awaitsApproval, listAnswers, replacesPodsFor } from './fleet-holds.ts';
 export { createLimitJudge, isCounted } from './fleet-limit.ts';
 export { createChangeJudge } from './fleet-order.ts';
 export { currentHold, currentStop, holdBeforeStart, holdOfRetries } from './holds.ts';

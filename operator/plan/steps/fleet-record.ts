@@ -4,6 +4,7 @@ import {
   type ChangeState,
   type FleetRecord,
   type FleetSituation,
+  hasChange,
   hasFailed,
   isRollingOut,
   isUnderWay,
@@ -13,9 +14,8 @@ import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { findFleetRule, isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Millis, Reason } from '../../../lib/model/situation.ts';
 import {
-  awaitsPerson,
+  awaitsApproval,
   currentHold,
-  hasChange,
   isCounted,
   isHeldBy,
   listAnswers,
@@ -42,7 +42,7 @@ export function recordForFleet(view: View, reasons: readonly Reason[]): FleetRec
   const needsRoom = fleet.live !== null && replacesPodsFor(view, fleet.live);
   return {
     ...record,
-    changes: dropOldChanges(record.changes.flatMap((it) => followChange(view, fleet, it))),
+    changes: dropOldChanges(record.changes.flatMap((it) => followChange(view, fleet, it) ?? [])),
     replacesSince: findReplacesSince(view, fleet),
     waits: rule === undefined ? null : { rule, since, needsRoom },
     isHeld: ['Paused', 'Degraded'].includes(phaseOf(reasons)),
@@ -51,38 +51,57 @@ export function recordForFleet(view: View, reasons: readonly Reason[]): FleetRec
   };
 }
 
-function followChange(view: View, fleet: FleetSituation, change: SharedChange): SharedChange | [] {
+/**
+ * Gives the change its new state. The first matching row wins.
+ *
+ * | The change                                   | Its state                               |
+ * | -------------------------------------------- | --------------------------------------- |
+ * | is in stable                                 | usually Done: see `findStableState`     |
+ * | is in the candidate                          | usually Running: see `findRunningState` |
+ * | is refused, or has failed and is not retried | Failed                                  |
+ * | is in the sources                            | Waiting, or Suspected                   |
+ * | has failed, and a person has retried it      | none: the result is null                |
+ * | was under way, or is being reverted          | Withdrawn                               |
+ */
+function followChange(
+  view: View,
+  fleet: FleetSituation,
+  change: SharedChange,
+): SharedChange | null {
   const { stable, quarantined, rollout, now } = view;
-  const become = (state: ChangeState, revision = change.revision) => {
-    return { ...change, state, revision, since: state === change.state ? change.since : now };
+  const withState = (state: ChangeState, revision = change.revision) => {
+    const since = state === change.state ? change.since : now;
+    return { ...change, state, revision, since };
   };
-  if (hasChange(fleet, stable, change)) return become(findStableState(view, fleet, change));
+  if (hasChange(fleet, stable, change)) return withState(findStableState(view, fleet, change));
   if (hasCandidate(view) && hasChange(fleet, view.candidate, change))
-    return become(findRunningState(view, fleet, change), view.candidate);
+    return withState(findRunningState(view, fleet, change), view.candidate);
 
-  const isLive = hasChange(fleet, fleet.live, change);
+  // The sources' revision, if it has the change.
+  const live = hasChange(fleet, fleet.live, change) ? fleet.live : null;
   const failure = quarantined.findLast(
-    ({ revision }) => revision === change.revision || (isLive && revision === fleet.live),
+    ({ revision }) => revision === change.revision || revision === live,
   );
-  if (failure !== undefined && (hasFailed(change) || !isUnproved(failure.reason)))
-    return become('Failed', failure.revision);
+  const isRefused = failure !== undefined && (hasFailed(change) || !isUnproved(failure.reason));
+  if (isRefused) return withState('Failed', failure.revision);
+  // A read error is no change, but a rollout that has ended must not stay in the record as running.
   if (fleet.live === null && !isRollingOut(change)) return change;
   // A tool may apply a refused change again by itself. Only a person ends its failure.
-  if (hasFailed(change) && !hasAcceptedRequest(view)) return become('Failed');
-  if (isLive) return become(failure ? 'Suspected' : 'Waiting', fleet.live ?? change.revision);
+  if (hasFailed(change) && !hasJustAcceptedRequest(view)) return withState('Failed');
+  if (live !== null) return withState(failure ? 'Suspected' : 'Waiting', live);
 
-  // A person has retried a change that the source no longer has.
-  if (hasFailed(change)) return [];
+  if (hasFailed(change)) return null;
   const isReverted = rollout.noWaves === 'GoingBack';
-  return isUnderWay(change) || isReverted ? become('Withdrawn') : change;
+  return isUnderWay(change) || isReverted ? withState('Withdrawn') : change;
 }
 
 /** The change is in stable, but the pods may be on their way back from it. */
 function findStableState(view: View, fleet: FleetSituation, change: SharedChange): ChangeState {
   const { candidate, rollout } = view;
-  const isLeaving = candidate !== null && !hasChange(fleet, candidate, change);
-  if (isLeaving && causeOf(rollout).bypassesSources) return 'Failed';
-  if (isLeaving && rollout.noWaves === 'GoingBack') return 'Withdrawn';
+  const isOnTheWayBack = candidate !== null && !hasChange(fleet, candidate, change);
+  const isUndo = causeOf(rollout).bypassesSources;
+  if (isOnTheWayBack && isUndo) return 'Failed';
+  if (isOnTheWayBack && rollout.noWaves === 'GoingBack') return 'Withdrawn';
   return isProved(view, change) ? 'Done' : 'Unproved';
 }
 
@@ -117,7 +136,7 @@ function findReplacesSince(view: View, { record }: FleetSituation): Millis | nul
   if (view.rollout.kind === 'Returning') return record.replacesSince;
   if (!hasCandidate(view) || !replacesPodsFor(view, view.candidate)) return null;
   const holds = (currentHold(view)?.reasons ?? []).filter(({ reason }) => reason !== 'NoRoom');
-  if (isHeldBy(holds) || awaitsPerson(view)) return null;
+  if (isHeldBy(holds) || awaitsApproval(view)) return null;
   if (hasJustBegun(view) && !isCounted(record, view.now)) return view.now;
   return record.replacesSince ?? view.now;
 }
@@ -129,6 +148,7 @@ function canProve(view: View): boolean {
   return harm === undefined && !isLeaving && !areAllUnmanaged(pods);
 }
 
+/** The answer at the start of the rollout is kept until its end. */
 function findSkippedStage(view: View, fleet: FleetSituation): number | null {
   if (!hasCandidate(view)) return null;
   if (!hasJustBegun(view)) return fleet.record.skippedStage;
@@ -136,10 +156,11 @@ function findSkippedStage(view: View, fleet: FleetSituation): number | null {
   return answers.flatMap((it) => (it.kind === 'go' ? (it.skippedStage ?? []) : []))[0] ?? null;
 }
 
+/** `situation.progress` is the status before this plan. */
 function hasJustBegun({ rollout, situation }: View): boolean {
   return rollout.number !== situation.progress?.rollout;
 }
 
-function hasAcceptedRequest({ state, situation }: View): boolean {
+function hasJustAcceptedRequest({ state, situation }: View): boolean {
   return state.request !== null && state.request !== situation.progress?.request;
 }
