@@ -8,7 +8,7 @@ export { awaitsApproval, listAnswers, replacesPodsFor } from './fleet-holds.ts';
 export { createLimitJudge, isCounted } from './fleet-limit.ts';
 export { createChangeJudge } from './fleet-order.ts';
 export { currentHold, currentStop, holdBeforeStart, holdOfRetries } from './holds.ts';
-export { isHeldBy, keepWaiting } from './keep-waiting.ts';
+export { keepWaiting, stopsDeadline } from './keep-waiting.ts';
 export { mayLeaveNow } from './leaving.ts';
 export { finishesFirst } from './next-revision.ts';
 export { currentNoRoom, keepsOnlyPod, noRoomTimes, recordNoRoom } from './no-room.ts';

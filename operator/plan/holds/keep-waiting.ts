@@ -31,7 +31,7 @@ export function keepWaiting(
   // is already stopped stays so until no hold is left. For example, a pause ends while a newer edit
   // is waiting 2 s for its template: the rollout stays Held during that wait.
   const staysHeld = view.rollout.pace === 'Held' && hold !== null;
-  const paceInTime = isHeldBy(reasons) || staysHeld ? 'Held' : 'Moving';
+  const paceInTime = stopsDeadline(reasons) || staysHeld ? 'Held' : 'Moving';
   const pace = isOverdue ? 'Overdue' : paceInTime;
   return {
     state: { ...view.state, rollout: { ...view.rollout, pace }, reasons },
@@ -40,6 +40,6 @@ export function keepWaiting(
 }
 
 /** Whether the reasons stop the deadline. A routine wait, such as a bake, does not. */
-export function isHeldBy(reasons: readonly Reason[]): boolean {
+export function stopsDeadline(reasons: readonly Reason[]): boolean {
   return phaseOf(reasons) !== 'Progressing' || findFleetRule(reasons) !== undefined;
 }

@@ -21,7 +21,7 @@ export function findSingleFailure({ rollout, answers }: ActiveView): TargetPod |
   // Pods that reload go back without being replaced, so a rollback costs little there.
   if (failed === undefined || another !== undefined || reloadsInPlace(failed.pod)) return null;
   // A StatefulSet's pods have different roles. An edit may crash only its primary.
-  const crashesInStatefulSet = failed.pod.ordinal !== undefined && hasExited(failed);
+  const crashesInStatefulSet = failed.pod.ordinal !== undefined && hasFailedByRestart(failed);
   if (crashesInStatefulSet) return null;
   const healthy = answers.filter(
     ({ pod, answer }) => pod.owner === failed.pod.owner && answer.kind === 'applied',
@@ -29,7 +29,7 @@ export function findSingleFailure({ rollout, answers }: ActiveView): TargetPod |
   return healthy.length >= MIN_HEALTHY_PODS ? failed.pod : null;
 }
 
-function hasExited({ answer }: AnsweredPod): boolean {
+function hasFailedByRestart({ answer }: AnsweredPod): boolean {
   return answer.kind === 'failed' && answer.failure.reason === 'PodRestarted';
 }
 

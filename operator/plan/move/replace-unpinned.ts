@@ -64,7 +64,7 @@ export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   if (pods.length === 0) return null;
 
   // A pod on the refused content may be the last one that serves.
-  if (isStableDown(snapshot)) return null;
+  if (arePinnedPodsDown(snapshot)) return null;
 
   const outageBeganAt = Math.min(failure.at, ...pods.map(({ bornAt }) => bornAt));
   // The webhook's outage is over, and so null, once a newer pod has got a pin.
@@ -79,7 +79,8 @@ export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
 }
 
-function isStableDown(snapshot: Snapshot): boolean {
+/** No pod that is pinned to stable serves, and one of them is failing. */
+function arePinnedPodsDown(snapshot: Snapshot): boolean {
   const onStable = snapshot.pods.filter((pod) => isPinnedTo(pod, snapshot.stable));
   return !onStable.some(isServing) && onStable.some((pod) => isFailing(pod, snapshot));
 }

@@ -1,8 +1,7 @@
 /**
  * Counts how many serving pods of a workload may be replaced now:
  *
- * budget = maxSurge + maxUnavailable - pods that are missing or not Ready - pods beyond the
- * replicas
+ * budget = maxSurge + maxUnavailable - missing or unready pods - pods beyond the replicas
  *
  * Both limits come from the workload's strategy, and the policy's `maxUnavailable` caps each of
  * them. For example, with a surge of 2, a `maxUnavailable` of 1 and one successor that is still

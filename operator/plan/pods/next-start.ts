@@ -44,7 +44,7 @@ export function sayNextStart(
  * Whether an unready pod may only be waiting for a person, as a sealed Vault does. That is assumed
  * with OnDelete, unless the pod has crashed, or has been Ready on its present revision.
  */
-export function awaitsPerson(snapshot: Snapshot, pod: TargetPod): boolean {
+export function mayAwaitPerson(snapshot: Snapshot, pod: TargetPod): boolean {
   const hasCrashed = isCrashing(pod) || pod.endedAt.length > 0;
   if (snapshot.harm !== 'OnDelete' || hasCrashed) return false;
   if (!reloadsInPlace(pod)) return !hasLostReadiness(pod);

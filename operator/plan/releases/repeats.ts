@@ -21,7 +21,7 @@ import {
   targetOf,
 } from '../state/index.ts';
 import { awaitsPromotion } from './argo-releases.ts';
-import { isRestart } from './needs-rollout.ts';
+import { isFromRolloutRestart } from './needs-rollout.ts';
 import { waitingReleases } from './release-stages.ts';
 
 const FIRST_WAIT_MS: Millis = 600_000;
@@ -82,7 +82,7 @@ function isAppliedAgain(snapshot: Snapshot, failure: Quarantined): boolean {
   const isEditAlone = revision !== stable && waitingReleases(snapshot).length === 0;
   if (isEditAlone && isOtherTarget && !isByPerson(failure.reason)) return true;
   // The content has stayed, or is stable. So the template has to come again.
-  const hasNewTemplate = waitingReleases(snapshot).some((it) => !isRestart(it));
+  const hasNewTemplate = waitingReleases(snapshot).some((it) => !isFromRolloutRestart(it));
   return hasNewTemplate && isSameTarget(failure, targetOf(snapshot, revision));
 }
 

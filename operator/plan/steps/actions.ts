@@ -84,7 +84,7 @@ function applyAction(
   const { state, rollout, now, answers } = view;
   const { by, reason, id } = requested;
   const wave = 'wave' in requested ? requested.wave : null;
-  const refused = whyRefused(view, verb, wave);
+  const refused = whyActionRefused(view, verb, wave);
   // The action replaces earlier ones with its verb. But if it is refused, an accepted one stays.
   const staysInForce = (it: Acknowledged) => refused !== null && it.refused === null;
   const others = rollout.actions.filter((it) => it.verb !== verb || staysInForce(it));
@@ -122,7 +122,11 @@ function applyAction(
 }
 
 /** Why the action is refused, or null. */
-function whyRefused(view: View, action: Acknowledged['verb'], wave: number | null): string | null {
+function whyActionRefused(
+  view: View,
+  action: Acknowledged['verb'],
+  wave: number | null,
+): string | null {
   const { rollout } = view;
   if (rollout.kind === 'Returning') return 'its pods are on their way back to stable already';
   if (!isActive(rollout)) return `the rollout has ended: ${rollout.outcome ?? 'it never began'}`;

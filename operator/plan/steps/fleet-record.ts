@@ -17,9 +17,9 @@ import {
   awaitsApproval,
   currentHold,
   isCounted,
-  isHeldBy,
   listAnswers,
   replacesPodsFor,
+  stopsDeadline,
 } from '../holds/index.ts';
 import { isScaledToZero, isTriedOnFirstPods } from '../releases/index.ts';
 import {
@@ -136,7 +136,7 @@ function findReplacesSince(view: View, { record }: FleetSituation): Millis | nul
   if (view.rollout.kind === 'Returning') return record.replacesSince;
   if (!hasCandidate(view) || !replacesPodsFor(view, view.candidate)) return null;
   const holds = (currentHold(view)?.reasons ?? []).filter(({ reason }) => reason !== 'NoRoom');
-  if (isHeldBy(holds) || awaitsApproval(view)) return null;
+  if (stopsDeadline(holds) || awaitsApproval(view)) return null;
   if (hasJustBegun(view) && !isCounted(record, view.now)) return view.now;
   return record.replacesSince ?? view.now;
 }

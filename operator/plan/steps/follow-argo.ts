@@ -61,7 +61,7 @@ function refuseCandidate(view: ActiveView, { record }: ArgoRelease): State {
   return beginRollback(state, reasonOfFailure(view.candidate, failure));
 }
 
-function isPromoted({ owner, record }: ArgoRelease): boolean {
+function isPromotedByArgo({ owner, record }: ArgoRelease): boolean {
   return owner.promotion?.stable === record.template;
 }
 
@@ -71,13 +71,15 @@ function isWithdrawn(view: ActiveView, release: ArgoRelease): boolean {
   const newest = owner.templates[0]?.name;
   if (newest === record.template) return false;
   if (newest === record.from) return true;
-  return !isPromoted(release) && !waitingReleases(view).some((it) => it.owner.name === owner.name);
+  return (
+    !isPromotedByArgo(release) && !waitingReleases(view).some((it) => it.owner.name === owner.name)
+  );
 }
 
 function isPromotedWithoutEdit({ pods, rollout }: ActiveView, release: ArgoRelease): boolean {
   const green = pods.filter(({ template }) => template === release.record.template);
   const haveAllMissedEdit = green.length > 0 && green.every(({ isBehind }) => isBehind);
-  return isPromoted(release) && (rollout.kind === 'Pending' || haveAllMissedEdit);
+  return isPromotedByArgo(release) && (rollout.kind === 'Pending' || haveAllMissedEdit);
 }
 
 /**
@@ -88,5 +90,5 @@ function isOver(view: ActiveView, release: ArgoRelease): boolean {
   const isBlueScaledDown = !owner.templates.find(({ name }) => name === record.from)?.size;
   const hasNextTemplate = owner.templates[0]?.name !== record.template;
   const hasNextEdit = ![null, view.candidate].includes(liveRevision(view.source));
-  return isPromoted(release) && (isBlueScaledDown || hasNextTemplate || hasNextEdit);
+  return isPromotedByArgo(release) && (isBlueScaledDown || hasNextTemplate || hasNextEdit);
 }

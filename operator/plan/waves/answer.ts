@@ -6,9 +6,9 @@
 
 import type { Millis, Pin, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import {
-  awaitsPerson,
   hasLostReadiness,
   isYetToServe,
+  mayAwaitPerson,
   reloadsInPlace,
   timeoutMs,
   UNREADY_MS,
@@ -55,7 +55,7 @@ function judgePod(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAn
 
   // Some apps, such as a sealed Vault, are unready until a person acts, whatever their revision.
   const isOnlyUnready = answer.kind === 'failed' && answer.failure.reason === 'PodNotReady';
-  return isOnlyUnready && awaitsPerson(snapshot, pod)
+  return isOnlyUnready && mayAwaitPerson(snapshot, pod)
     ? awaitOutsideCause(answer.failure.message)
     : answer;
 }
