@@ -41,10 +41,11 @@ export function waitForAnswers(view: ActiveView): Wait {
     answer.kind === 'awaited' ? [{ pod, ...answer }] : [],
   );
   const blocker = findBlocker(view, awaited);
-  // A new pod that waits for a node does not end the watch over all others.
-  if (blocker !== null && makesUpForShortBakes(view) && keepsBaking(view, awaited))
-    return waitAndKeepBake(view, blocker, null);
-  if (blocker !== null) return waitAndResetBake(blocker);
+  if (blocker !== null) {
+    // A new pod that waits for a node does not end the watch over all others.
+    const keepsWatching = makesUpForShortBakes(view) && keepsBaking(view, awaited);
+    return keepsWatching ? waitAndKeepBake(view, blocker, null) : waitAndResetBake(blocker);
+  }
 
   const deadlines = awaited.map(({ until }) => until);
   if (rollout.kind === 'Baking' && keepsBaking(view, awaited))

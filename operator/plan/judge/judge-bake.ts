@@ -61,15 +61,10 @@ function explainBake(view: ActiveView, endsAt: Millis): Reason {
   const failed = findSingleFailure(view);
   if (failed !== null) return { reason: 'OnePodFailed', revision: candidate, text: failed.name };
   const isLongerThanWritten = secondTryBakeMs(view) > (policy.waves[0]?.bakeMs ?? 0);
-  if (isLongerThanWritten && now < endsAt)
-    return {
-      reason: 'BakingSecondTry',
-      revision: candidate,
-      at: formatTime(1000 * Math.ceil(endsAt / 1000)),
-    };
-  const isWatching = makesUpForShortBakes(view) && now < endsAt;
-  if (!isWatching) return baking(candidate, rollout.wave, policy);
+  const isExtended = isLongerThanWritten || makesUpForShortBakes(view);
+  if (!isExtended || now >= endsAt) return baking(candidate, rollout.wave, policy);
   const at = formatTime(1000 * Math.ceil(endsAt / 1000));
+  if (isLongerThanWritten) return { reason: 'BakingSecondTry', revision: candidate, at };
   return { reason: 'Watching', revision: candidate, at, text: sayShortBakes(rollout.waves) };
 }
 

@@ -43,12 +43,10 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
       : verdictOf(gate, 'unknown', 'no pod is known to run stable');
 
   const last = measurements.at(-1);
-  if (last === undefined)
-    return verdictOf(
-      gate,
-      'wait',
-      gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured',
-    );
+  if (last === undefined) {
+    const message = gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured';
+    return verdictOf(gate, 'wait', message);
+  }
   if (last.kind === 'unknown')
     return verdictOf(gate, last.mistake ? 'pause' : 'unknown', last.message);
   // A metrics gate may compare error rates, as `errors` does.

@@ -7,6 +7,7 @@
 
 import type { SeenSignals } from '../../../lib/model/progress.ts';
 import { canJudgeRequests, isBlind } from '../../../lib/model/signal-sources.ts';
+import type { GateVerdict } from '../../../lib/model/situation.ts';
 import { type ActiveView, hasCandidate, type State, type View } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { judgeGates } from './measured-gates.ts';
@@ -29,15 +30,13 @@ export function wasRolloutBlind(view: ActiveView): boolean {
   return signals?.rollout === view.rollout.number && isBlind(signals);
 }
 
+/** The record after this bake. Null while no gate has had the chance to read anything. */
 function addBake(view: ActiveView, hasPassed: boolean): SeenSignals | null {
   const known = view.state.signals;
   const gates = view.policy.gates.filter(canJudgeRequests);
   if (gates.length === 0) return known;
 
-  const decided = judgeGates(view).filter(
-    ({ kind, isUnjudged, isRejection }) =>
-      (kind === 'fail' && !isRejection) || (kind === 'pass' && !isUnjudged),
-  );
+  const decided = judgeGates(view).filter(restsOnRequests);
   const judging = gates.filter(({ name }) => decided.some(({ gate }) => gate === name));
   const comparisons = gates
     .filter(({ kind }) => kind === 'errors')
@@ -50,13 +49,19 @@ function addBake(view: ActiveView, hasPassed: boolean): SeenSignals | null {
 
   const sources = comparisons.flatMap(({ signals = [] }) => signals);
   const otherGates = judging.filter(({ kind }) => kind !== 'errors').map(({ name }) => name);
-  const kept = isConclusive && known?.rollout !== view.rollout.number ? null : known;
+  const replacesRecord = isConclusive && known?.rollout !== view.rollout.number;
+  const kept = replacesRecord ? null : known;
   const keptGates = kept?.gates.filter((gate) => gates.some(({ name }) => name === gate));
   return {
     rollout: kept?.rollout ?? view.rollout.number,
     sources: union(sources, kept?.sources),
     gates: union(otherGates, keptGates),
   };
+}
+
+/** A rejected reload says nothing about requests, and nor does a pass without evidence. */
+function restsOnRequests({ kind, isUnjudged, isRejection }: GateVerdict): boolean {
+  return (kind === 'fail' && !isRejection) || (kind === 'pass' && !isUnjudged);
 }
 
 /** This leader has measured this wave for long enough to find the app's signals. */

@@ -79,10 +79,8 @@ function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
   const summaries = waves.flatMap(({ gates, finding }, i) =>
     gates === undefined ? [] : { gates, finding, wave: i + 1 },
   );
-  const [first, last] = [
-    rankByFinding(summaries.slice(0, -1))[0] ?? summaries[0],
-    summaries.at(-1),
-  ];
+  const first = rankByFinding(summaries.slice(0, -1))[0] ?? summaries[0];
+  const last = summaries.at(-1);
   if (first === undefined || last === undefined) return [];
   if (first.gates === last.gates) return [first.gates];
   return [first, last].map(({ gates, wave }) => `in wave ${wave}, ${gates}`);

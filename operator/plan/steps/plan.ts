@@ -48,6 +48,7 @@ import {
   hasCandidate,
   loadState,
   type Snapshot,
+  type State,
   type StepResult,
   storeState,
   type View,
@@ -142,21 +143,8 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   const left = completeLeave(view);
   if (left !== null) return { state: left, wakeAt: null, answer: null };
 
-  const adopted = adoptForNewWorkload(view);
-  if (adopted !== null) return { state: adopted, wakeAt: now, answer: null };
-
-  // A release succeeds early if the next one comes in its last bake: see early-success.ts. This
-  // step goes before people's actions, or the drivers would meanwhile scale the stable template up
-  // again. Only an abort goes first, because it asks for the stable template.
-  const isAbortRequested = view.actions?.abort != null;
-  const isOvertaken = waitingReleases(view).some(
-    (it) => it.triedWith === null && !isUnbounded(it, rollout),
-  );
-  if (hasCandidate(view) && !isAbortRequested && isOvertaken && maySucceedEarly(view))
-    return { state: succeed(view), wakeAt: now, answer: null };
-
-  const acknowledged = acknowledgeAction(view);
-  if (acknowledged !== null) return { state: acknowledged, wakeAt: now, answer: null };
+  const first = adoptForNewWorkload(view) ?? succeedIfOvertaken(view) ?? acknowledgeAction(view);
+  if (first !== null) return { state: first, wakeAt: now, answer: null };
   const { state: requested, answer } = takeRequest(view);
   if (requested !== null) return { state: requested, wakeAt: now, answer };
 
@@ -170,6 +158,20 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   // Recording the templates that have passed is no step, so the pods are followed in any case.
   const current = withState(view, acceptPassedTemplates(view));
   return { ...followPods(current), answer };
+}
+
+/**
+ * A release succeeds early if the next one comes in its last bake: see early-success.ts. This step
+ * goes before people's actions, or the drivers would meanwhile scale the stable template up again.
+ * Only an abort goes first, because it asks for the stable template.
+ */
+function succeedIfOvertaken(view: View): State | null {
+  const isAbortRequested = view.actions?.abort != null;
+  if (!hasCandidate(view) || isAbortRequested) return null;
+  const isOvertaken = waitingReleases(view).some(
+    (it) => it.triedWith === null && !isUnbounded(it, view.rollout),
+  );
+  return isOvertaken && maySucceedEarly(view) ? succeed(view) : null;
 }
 
 /** Moves a rollout forward, waits for the end of a rollback, or reports on an idle policy. */

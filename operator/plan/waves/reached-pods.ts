@@ -107,7 +107,7 @@ function spreadOver(
   // A pod's `turn` is the number of pods before it in its domain. Pods in the zones a, a, b have
   // the turns 0, 1, 0, so their new order is a, b, a.
   return waiting
-    .map((pod, index) => ({ pod, index, turn: countOne(domainOf(pod)) }))
-    .toSorted((a, b) => a.turn - b.turn || a.index - b.index)
+    .map((pod) => ({ pod, turn: countOne(domainOf(pod)) }))
+    .toSorted((a, b) => a.turn - b.turn)
     .map(({ pod }) => pod);
 }

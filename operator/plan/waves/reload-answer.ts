@@ -54,7 +54,7 @@ export function readSidecarAnswer(
   if (isExhausted(snapshot, pod, revision)) return refusedAnswer(snapshot, pod, revision);
   if (asked?.revision === revision) {
     const message = `${name} did not answer within ${policy.timeoutMs / 1000}s`;
-    return failAfterTimeout(snapshot, asked.at, 'PodLost', message);
+    return failAt(snapshot, asked.at + timeoutMs(policy), 'PodLost', message);
   }
 
   // A pod that is being asked for another revision may have left this one already.
@@ -63,7 +63,7 @@ export function readSidecarAnswer(
   if (disconnectedAt !== null) {
     const lastSeen = hasApplied ? `applied ${revision},` : 'was asked';
     const message = `${name} ${lastSeen} and has been disconnected since`;
-    return failAfterTimeout(snapshot, disconnectedAt, 'PodLost', message);
+    return failAt(snapshot, disconnectedAt + timeoutMs(policy), 'PodLost', message);
   }
   if (!hasApplied) {
     const until = retryWaitsUntil(snapshot, pod);
@@ -105,7 +105,7 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const isInAllowedRestart = restarts.length > 0 && restarts.length <= policy.restarts;
   if (isInAllowedRestart) {
     const message = `${name} restarted after it applied ${revision}, and has not been Ready since`;
-    return failAfterTimeout(snapshot, Math.max(...restarts), 'PodNotReady', message);
+    return failAt(snapshot, Math.max(...restarts) + timeoutMs(policy), 'PodNotReady', message);
   }
 
   const notReady = `${name} applied ${revision}, and is not Ready`;
@@ -148,16 +148,7 @@ function needsTimeToStart({ workloads }: Snapshot, pod: TargetPod, running: Runn
   return running.proof === 'Booted' && canRelease && !isInCrashLoop;
 }
 
-/** The pod is awaited until the policy's timeout has passed, and has failed afterwards. */
-function failAfterTimeout(
-  snapshot: Snapshot,
-  since: Millis,
-  reason: Failure['reason'],
-  message: string,
-): PodAnswer {
-  return failAt(snapshot, since + timeoutMs(snapshot.policy), reason, message);
-}
-
+/** The pod is awaited until that time, and has failed afterwards. */
 function failAt(
   { now }: Snapshot,
   until: Millis,
