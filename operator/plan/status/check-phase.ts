@@ -20,33 +20,31 @@
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Finding, PublicStatus } from '../../../lib/model/public-status.ts';
 import { codeOf, phaseOf, sayReasons } from '../../../lib/model/reasons.ts';
-import type { Progress, Reason, Revision, Situation } from '../../../lib/model/situation.ts';
+import type { Progress, Reason } from '../../../lib/model/situation.ts';
 import { isCutOff, startedPods } from '../pods/index.ts';
 import { liveRevision } from '../state/index.ts';
-import { failuresAtRest, hasChangeSucceeded, whyInactive } from './failures-at-rest.ts';
-import { GAP_EFFECTS, type Gap, type StatusInput } from './protection-gaps.ts';
-import type { Health, PodVitals } from './reported-health.ts';
+import {
+  failuresAtRest,
+  hasChangeSucceeded,
+  type StatusFacts,
+  whyInactive,
+} from './failures-at-rest.ts';
+import { GAP_EFFECTS } from './protection-gaps.ts';
 
 /** A phase, with the reason and the message of its conditions. */
 export type Summary = Pick<PublicStatus, 'phase' | 'findings' | 'message'> & {
   readonly reason: string;
 };
 
-/** `input.lastRead` stands in for sources that cannot be read now. */
-export function checkPhase(
-  situation: Situation,
-  progress: Progress,
-  health: Health,
-  gaps: readonly Gap[],
-  input: StatusInput,
-): Summary {
+export function checkPhase(facts: StatusFacts): Summary {
+  const { progress } = facts;
   return (
-    checkRevert(situation, progress) ??
-    checkFailingPods(situation, progress, health, input) ??
+    checkRevert(facts) ??
+    checkFailingPods(facts) ??
     checkNextStart(progress) ??
-    checkCatchingUp(situation, progress, input.lastRead) ??
-    checkNewPods(situation, progress, health, input) ??
-    checkGaps(progress, gaps) ??
+    checkCatchingUp(facts) ??
+    checkNewPods(facts) ??
+    checkGaps(facts) ??
     fromReasons(progress.phase, progress.reasons)
   );
 }
@@ -56,12 +54,10 @@ export function checkPhase(
  * because a first start may take any time. A policy without a workload wants no pod: a tool may be
  * waiting for the policy before it applies the workload.
  */
-export function checkServing(
-  summary: Summary,
-  { pods, workloads }: Situation,
-  progress: Progress,
-  vitals: readonly PodVitals[],
-): Summary {
+export function checkServing(summary: Summary, facts: StatusFacts): Summary {
+  const { situation, progress, input } = facts;
+  const { pods, workloads } = situation;
+  const vitals = [...input.vitals, ...input.departing];
   if (summary.phase !== 'Healthy' || codeOf(progress.reasons) === 'Left') return summary;
   if (vitals.some(({ readySince }) => readySince !== undefined)) return summary;
   const wantsPods = pods.length > 0 || workloads.some(({ wanted }) => wanted > 0);
@@ -79,7 +75,7 @@ export function checkServing(
  * Row 1: the reasons still report a failed edit, but a person has reverted or fixed that edit. The
  * phase is Progressing, because Degraded would make Flux and Helm fail the revert or the fix.
  */
-function checkRevert({ source }: Situation, progress: Progress): Summary | null {
+function checkRevert({ situation: { source }, progress }: StatusFacts): Summary | null {
   const { candidate, outcome, stable, reasons } = progress;
   if (candidate !== null || outcome === 'RollbackFailed') return null;
   if (stable === null || source.kind !== 'present') return null;
@@ -98,19 +94,12 @@ function findReportedFailure({ quarantined, rollout, reasons: [first] }: Progres
 }
 
 /** Row 2. `failuresAtRest` finds nothing unless the proposed phase is Healthy or Paused. */
-function checkFailingPods(
-  situation: Situation,
-  progress: Progress,
-  { failing }: Health,
-  { lastRead, acceptsUndo }: StatusInput,
-): Summary | null {
-  const degraded = fromFindings(
-    'Degraded',
-    failuresAtRest(situation, progress, failing, acceptsUndo),
-  );
+function checkFailingPods(facts: StatusFacts): Summary | null {
+  const { progress, health } = facts;
+  const degraded = fromFindings('Degraded', failuresAtRest(facts, health.failing));
   if (degraded === null) return null;
   // The message keeps reasons that still matter, such as a pause. It drops "all is well".
-  const doReasonsMatter = !claimsAllIsWell(progress) || isCatchingUp(situation, progress, lastRead);
+  const doReasonsMatter = !claimsAllIsWell(progress) || isCatchingUp(facts);
   if (!doReasonsMatter) return degraded;
   return { ...degraded, message: `${degraded.message}; ${sayReasons(progress.reasons)}` };
 }
@@ -126,36 +115,23 @@ function checkNextStart({ reasons }: Progress): Summary | null {
 }
 
 /** Row 4. */
-function checkCatchingUp(
-  situation: Situation,
-  progress: Progress,
-  lastRead?: Revision,
-): Summary | null {
-  if (!isCatchingUp(situation, progress, lastRead)) return null;
-  return fromReasons('Progressing', progress.reasons);
+function checkCatchingUp(facts: StatusFacts): Summary | null {
+  return isCatchingUp(facts) ? fromReasons('Progressing', facts.progress.reasons) : null;
 }
 
 /**
  * Row 5. A new pod may crash for a minute, for example until its database has started. So the phase
  * is only Progressing. After that minute the pod counts as failing, and row 2 applies.
  */
-function checkNewPods(
-  situation: Situation,
-  progress: Progress,
-  health: Health,
-  { acceptsUndo }: StatusInput,
-): Summary | null {
+function checkNewPods(facts: StatusFacts): Summary | null {
+  const { progress, health } = facts;
   const isAfterEdit = hasChangeSucceeded(progress);
   if (!claimsAllIsWell(progress) || !isAfterEdit) return null;
-  const crashingInFirstMinute = health.struggling;
-  return fromFindings(
-    'Progressing',
-    failuresAtRest(situation, progress, crashingInFirstMinute, acceptsUndo),
-  );
+  return fromFindings('Progressing', failuresAtRest(facts, health.crashingAtStart));
 }
 
 /** Rows 6 and 7. A "gap" is a reason why a bad edit would not be stopped. */
-function checkGaps(progress: Progress, gaps: readonly Gap[]): Summary | null {
+function checkGaps({ progress, gaps }: StatusFacts): Summary | null {
   if (!claimsAllIsWell(progress)) return null;
   const pausingGaps = gaps.filter(({ reason }) => GAP_EFFECTS[reason] === 'pauses');
   const notedGaps = gaps.filter(({ reason }) => GAP_EFFECTS[reason] === 'isReported');
@@ -167,13 +143,13 @@ function claimsAllIsWell({ phase, reasons }: Progress): boolean {
 }
 
 /** Healthy is proposed, but the sources have moved on, or a sidecar has yet to run stable. */
-function isCatchingUp(situation: Situation, progress: Progress, lastRead?: Revision): boolean {
+function isCatchingUp({ situation, progress, input }: StatusFacts): boolean {
   const { source, pods } = situation;
   const { phase, stable } = progress;
   // An inactive policy moves no pod. For example, it only observes.
   if (phase !== 'Healthy' || whyInactive(progress).length > 0) return false;
   const differs = (revision: string | null = null) => revision !== null && revision !== stable;
-  if (differs(liveRevision(source) ?? lastRead)) return true;
+  if (differs(liveRevision(source) ?? input.lastRead)) return true;
   // A renewal has just become stable. Only the next reconcile sees the edit that waited behind it.
   if (source.kind === 'present' && source.hidesEdit !== undefined) return true;
   // The last report of a sidecar that is cut off says nothing about its files.

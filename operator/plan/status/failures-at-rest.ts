@@ -7,6 +7,7 @@ import type { Finding } from '../../../lib/model/public-status.ts';
 import type { ReasonCode } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason, Situation } from '../../../lib/model/situation.ts';
 import { causeOf } from '../state/index.ts';
+import type { Gap, StatusInput } from './protection-gaps.ts';
 import type { Health } from './reported-health.ts';
 
 /** This share of the pods must fail, so that one broken node does not degrade a large fleet. */
@@ -23,36 +24,35 @@ const INACTIVE: readonly ReasonCode[] = [
   'ClassUnusable',
 ];
 
+/** All that the checks of the phase read. `progress` is the result of this plan. */
+export type StatusFacts = {
+  readonly situation: Situation;
+  readonly progress: Progress;
+  readonly input: StatusInput;
+  readonly health: Health;
+  readonly gaps: readonly Gap[];
+};
+
 /** The findings are for check-phase.ts. There are none for a policy that has left its pods. */
-export function failuresAtRest(
-  situation: Situation,
-  progress: Progress,
-  failing: Health['failing'],
-  acceptsUndo: () => boolean = () => false,
-): readonly Finding[] {
+export function failuresAtRest(facts: StatusFacts, failing: Health['failing']): readonly Finding[] {
+  const { situation, progress } = facts;
   const isAtRest = progress.phase === 'Healthy' || progress.phase === 'Paused';
   const hasLeft = whyInactive(progress)[0]?.reason === 'Left';
   if (!isAtRest || hasLeft) return [];
-  return [
-    ...sayFailing(failing, situation.pods.length, progress, acceptsUndo),
-    ...sayOutage(situation, progress),
-  ];
+  return [...sayFailing(facts, failing), ...sayOutage(situation, progress)];
 }
 
 /** Reports the failing pods if there are enough of them. Suggests an undo if one is possible. */
-function sayFailing(
-  failing: Health['failing'],
-  total: number,
-  progress: Progress,
-  acceptsUndo: () => boolean,
-): readonly Finding[] {
+function sayFailing(facts: StatusFacts, failing: Health['failing']): readonly Finding[] {
+  const { situation, progress, input } = facts;
   const { stable } = progress;
+  const total = situation.pods.length;
   const [first] = failing;
   if (first === undefined || failing.length < total * FAILING_SHARE) return [];
   const example = `${first.name}: ${first.message}`;
   // After an undo, pods may still be recovering from the undone revision.
   const isStableSuspect = hasChangeSucceeded(progress) && progress.startedBy?.kind !== 'Undo';
-  const advisesUndo = isStableSuspect && acceptsUndo();
+  const advisesUndo = isStableSuspect && input.acceptsUndo?.() === true;
   const text = isStableSuspect
     ? `${failing.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, ${sayWayBack(advisesUndo)}`
     : `${failing.length} of ${total} pods fail (${example})`;

@@ -35,7 +35,7 @@ export type PodVitals = {
 export type Health = {
   readonly failing: readonly { readonly name: string; readonly message: string }[];
   /** Pods that crash in their first start. They are not `failing` before `FIRST_START_MS` ends. */
-  readonly struggling: Health['failing'];
+  readonly crashingAtStart: Health['failing'];
   readonly changesAt: Millis | null;
 };
 
@@ -74,7 +74,9 @@ export function judgeHealth(pods: readonly PodVitals[], now: Millis, rollout: La
   const changes = periods.flatMap(({ from, until }) => [from, until]);
   return {
     failing: current,
-    struggling: periods.filter(({ isNew, from, until }) => isNew && now < Math.min(from, until)),
+    crashingAtStart: periods.filter(
+      ({ isNew, from, until }) => isNew && now < Math.min(from, until),
+    ),
     changesAt: earliest(changes.filter((at) => at > now && at !== OPEN_END)),
   };
 }

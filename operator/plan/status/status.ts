@@ -26,9 +26,8 @@ export function judgeStatus(
   // A "gap" is a weakness in the protection, such as a pod without a pin.
   const gaps = isInForce ? findGaps(situation, input) : [];
 
-  const checked = checkPhase(situation, progress, health, gaps, input);
-  const serving = [...input.vitals, ...input.departing];
-  const ownSummary = checkServing(checked, situation, progress, serving);
+  const facts = { situation, progress, input, health, gaps };
+  const ownSummary = checkServing(checkPhase(facts), facts);
   const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
   const protection = isInForce
     ? sayProtection(gaps, input, progress)
