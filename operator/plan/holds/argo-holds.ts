@@ -6,13 +6,8 @@
 import type { Reason } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
 import { awaitsPromotion, takesEdit } from '../releases/index.ts';
-import {
-  type Cause,
-  type Hold,
-  holdIndefinitely,
-  type Release,
-  type Snapshot,
-} from '../state/index.ts';
+import type { Cause, Release, Snapshot } from '../state/index.ts';
+import { type Hold, holdIndefinitely } from './create-hold.ts';
 
 export function holdStartByArgo(snapshot: Snapshot, cause: Cause): Hold | null {
   // A renewal need not wait if both templates run the stable content.

@@ -7,13 +7,8 @@ import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.
 import { formatTime } from '../../../lib/model/words.ts';
 import { awaitsLogin, isNextStart, isSince, runsCandidate, unpinnedSince } from '../pods/index.ts';
 import { hasUntriedTemplate } from '../releases/index.ts';
-import {
-  type Cause,
-  type Hold,
-  holdIndefinitely,
-  holdUntil,
-  type Snapshot,
-} from '../state/index.ts';
+import type { Cause, Snapshot } from '../state/index.ts';
+import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
 import { currentNoRoom } from './no-room.ts';
 
 /** The pods belong to an older policy, so no rollout can move them, whatever its cause. */

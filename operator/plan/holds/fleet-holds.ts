@@ -25,15 +25,14 @@ import {
   currentCause,
   findApprover,
   findFailure,
-  type Hold,
   hasNewUrgentMark,
   hasRevokedSecret,
-  holdIndefinitely,
   isActive,
   isRevert,
   liveRevision,
   type Snapshot,
 } from '../state/index.ts';
+import { type Hold, holdIndefinitely } from './create-hold.ts';
 import { hasPodToProtect } from './pacing.ts';
 
 /**

@@ -24,10 +24,7 @@ import {
   type Cause,
   currentCause,
   findAccepted,
-  type Hold,
   hasCandidate,
-  holdIndefinitely,
-  holdUntil,
   isActive,
   isChangingTarget,
   isRevert,
@@ -35,6 +32,7 @@ import {
   type Snapshot,
 } from '../state/index.ts';
 import { holdStartByArgo } from './argo-holds.ts';
+import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
 import {
   holdByBlockedWebhook,
   holdByConflict,

@@ -17,15 +17,8 @@ import {
   waitingReleases,
   waitsForEdit,
 } from '../releases/index.ts';
-import {
-  currentCause,
-  type Hold,
-  holdIndefinitely,
-  holdUntil,
-  isActive,
-  liveRevision,
-  type Snapshot,
-} from '../state/index.ts';
+import { currentCause, isActive, liveRevision, type Snapshot } from '../state/index.ts';
+import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
 
 /** The time from the beginning of a rollout until another edit may supersede it. */
 const SUPERSEDE_MS: Millis = 5_000;

@@ -9,12 +9,11 @@ import { isNextStart, isPinnedTo, runsCandidate } from '../pods/index.ts';
 import {
   type Cause,
   currentCause,
-  type Hold,
   hasCandidate,
-  holdIndefinitely,
   liveRevision,
   type Snapshot,
 } from '../state/index.ts';
+import { type Hold, holdIndefinitely } from './create-hold.ts';
 
 /** Holds a rollout that has yet to replace a pod of a paused Deployment. */
 export function holdByPausedWorkload(snapshot: Snapshot): Hold | null {

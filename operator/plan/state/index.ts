@@ -16,7 +16,6 @@ export {
   isChangingTarget,
   type Restart,
 } from './causes.ts';
-export { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
 export {
   historyAfterAdvance,
   historyAfterReturn,
