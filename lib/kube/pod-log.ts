@@ -1,8 +1,9 @@
-/** Reads the part of a pod's log that says why its app failed. */
+/** Reads the logs of containers, and selects the part that says why an app failed. */
 
+import type { Readable } from 'node:stream';
 import { text as textOf } from 'node:stream/consumers';
 import { firstLine } from '../text/one-line.ts';
-import type { Kube, Query } from './client.ts';
+import { type Kube, PODS, pathOf, type Query } from './client.ts';
 import type { Pod } from './pods.ts';
 
 export type AppLog = {
@@ -11,9 +12,13 @@ export type AppLog = {
   readonly lines: readonly string[];
 };
 
+type LogClient = Pick<Kube, 'watch'>;
+type PodName = Pick<Pod, 'namespace' | 'name'>;
+
 const LOG_LINES_MAX = 20;
 const MAX_BYTES = 256 * 1024;
 const MAX_LINE_LENGTH = 300;
+const MAX_STAMP_LENGTH = 40;
 const TIMEOUT_MS = 3000;
 const ERROR_WORDS =
   /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
@@ -33,7 +38,7 @@ function isErrorLine(line: string): boolean {
 }
 
 /** The log of the container that keeps the pod from being Ready, or else of its first container. */
-export async function readFailedLog(kube: Pick<Kube, 'watch'>, pod: Pod): Promise<AppLog> {
+export async function readFailedLog(kube: LogClient, pod: Pod): Promise<AppLog> {
   const { initializing, containers, nativeSidecars = [] } = pod;
   const unready = initializing ?? [...containers, ...nativeSidecars].find(({ ready }) => !ready);
   const { name: container = '', endedAt = null, starts = [] } = unready ?? containers[0] ?? {};
@@ -61,19 +66,28 @@ function selectLines(text: string): string[] {
   return selected.map((line) => firstLine(line, MAX_LINE_LENGTH));
 }
 
-/**
- * Reads a container's log, and removes colours. `kube.watch` is used because it returns the raw
- * stream.
- */
-export async function readLog(
-  kube: Pick<Kube, 'watch'>,
-  { namespace, name }: Pick<Pod, 'namespace' | 'name'>,
-  query: Query,
-): Promise<string> {
-  const path = `/api/v1/namespaces/${namespace}/pods/${name}/log`;
-  const log = await kube.watch(path, {
-    query: { ...query, watch: undefined },
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-  });
+/** Reads a container's log, and removes colours. */
+export async function readLog(kube: LogClient, pod: PodName, query: Query): Promise<string> {
+  const log = await openLog(kube, pod, query, AbortSignal.timeout(TIMEOUT_MS));
   return (await textOf(log)).replaceAll(COLOUR, '');
+}
+
+/** `kube.watch` is used for its raw stream. `watch: undefined` keeps this a plain GET. */
+export function openLog(
+  kube: LogClient,
+  { namespace, name }: PodName,
+  query: Query,
+  signal: AbortSignal,
+): Promise<Readable> {
+  const path = pathOf(PODS, { namespace, name, subresource: 'log' });
+  return kube.watch(path, { query: { ...query, watch: undefined }, signal });
+}
+
+/** The node's time at the start of a line, in a log that was read with `timestamps`. */
+export function readStamp(line = ''): number {
+  return Date.parse(line.slice(0, MAX_STAMP_LENGTH).split(' ')[0] ?? '');
+}
+
+export function withoutStamp(line: string): string {
+  return line.slice(line.indexOf(' ') + 1);
 }

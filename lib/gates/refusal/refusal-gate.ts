@@ -6,8 +6,8 @@
 
 import { text } from 'node:stream/consumers';
 import type { RefusalSpec } from '../../../crds/gates/refusal.ts';
-import { PODS, pathOf } from '../../kube/client.ts';
 import { isKube } from '../../kube/errors.ts';
+import { openLog, readStamp } from '../../kube/pod-log.ts';
 import { Problem } from '../../text/problem.ts';
 import {
   type Gate,
@@ -85,17 +85,11 @@ export function refusalGate(
   ): Promise<string | Problem> {
     // `sinceSeconds` is relative, so clock skew between us and the node does no harm.
     const sinceSeconds = Math.max(1, Math.ceil(lastMs / 1000));
-    const query = {
-      watch: undefined,
-      container: spec.container,
-      sinceSeconds,
-      timestamps: true,
-      limitBytes: MAX_LOG_BYTES,
-    };
+    const { container } = spec;
+    const query = { container, sinceSeconds, timestamps: true, limitBytes: MAX_LOG_BYTES };
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
     try {
-      const options = { query, signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]) };
-      // `kube.watch` is used for its raw stream. `watch: undefined` keeps this a plain GET.
-      return await text(await kube.watch(pathOf(PODS, { ...pod, subresource: 'log' }), options));
+      return await text(await openLog(kube, pod, query, limited));
     } catch (error) {
       if (isKube(error, 'Forbidden'))
         return new Problem('the operator may not read logs: set the Helm value podLogs');
@@ -138,7 +132,7 @@ const AGE_MARGIN_MS = 2_000;
  * it. Only durations are compared, so the node's clock may differ from ours.
  */
 export function isAboutOldFiles(line: string, rolloutAgeMs: number): boolean {
-  const loggedAt = Date.parse(line.slice(0, line.indexOf(' ')));
+  const loggedAt = readStamp(line);
   const ages = [...line.matchAll(COPY_FOLDER)].map(
     ([name]) => loggedAt - Date.parse(name.replace(COPY_FOLDER, '$1-$2-$3T$4:$5:$6Z')),
   );

@@ -8,7 +8,8 @@
 
 import { text } from 'node:stream/consumers';
 import { sidecarOf } from '../../inject/claim.ts';
-import { findByName, PODS, pathIn, pathOf } from '../../kube/client.ts';
+import { findByName, PODS, pathIn } from '../../kube/client.ts';
+import { openLog, readStamp, withoutStamp } from '../../kube/pod-log.ts';
 import type { PodManifest } from '../../kube/pod-spec.ts';
 import type { Millis, Swap } from '../../model/situation.ts';
 import { isObject, parseJson } from '../../text/json.ts';
@@ -148,7 +149,7 @@ async function readComplaints(
   const lines = await readLines(search, pod, { container, sinceTime: toSinceTime(since) });
   return await search.inTurn(async () =>
     lines.flatMap((line) => {
-      const at = Date.parse(line.slice(0, line.indexOf(' ')));
+      const at = readStamp(line);
       const words = at >= since ? findComplaint(withoutStamp(line)) : null;
       return words === null ? [] : { at, words, line };
     }),
@@ -157,14 +158,9 @@ async function readComplaints(
 
 /** Whole lines, each of which begins with the node's time. */
 async function readLines({ kube, policy, signal }: Search, name: string, range: object) {
-  const path = pathOf(PODS, { namespace: policy.metadata.namespace, name, subresource: 'log' });
-  // `kube.watch` is used for its raw stream. `watch: undefined` keeps this a plain GET.
-  const query = { ...range, watch: undefined, timestamps: true, limitBytes: MAX_LOG_BYTES };
-  return (await text(await kube.watch(path, { query, signal }))).split('\n').slice(0, -1);
-}
-
-function withoutStamp(line: string): string {
-  return line.slice(line.indexOf(' ') + 1);
+  const pod = { namespace: policy.metadata.namespace, name };
+  const query = { ...range, timestamps: true, limitBytes: MAX_LOG_BYTES };
+  return (await text(await openLog(kube, pod, query, signal))).split('\n').slice(0, -1);
 }
 
 function toSinceTime(at: Millis): string {

@@ -3,6 +3,8 @@
  * cover, so that counts can become rates. Each line begins with the kubelet's timestamp.
  */
 
+import { readStamp, withoutStamp } from '../../../kube/pod-log.ts';
+
 export const MAX_LOG_BYTES = 256 * 1024;
 /** With this limit the kubelet reads a log from its end, and not from its start. */
 export const MAX_LOG_LINES = 1000;
@@ -18,7 +20,9 @@ export type LogLines = { readonly lines: readonly string[]; readonly seconds: nu
 export function parseLog(log: string, limitBytes: number, askedSeconds: number): LogLines | null {
   const stamped = log.split('\n').slice(0, -1);
   const isTruncated = stamped.length >= MAX_LOG_LINES || Buffer.byteLength(log) >= limitBytes;
-  const seconds = isTruncated ? (timeOf(stamped.at(-1)) - timeOf(stamped[0])) / 1000 : askedSeconds;
+  const seconds = isTruncated
+    ? (readStamp(stamped.at(-1)) - readStamp(stamped[0])) / 1000
+    : askedSeconds;
   return withoutStamps(stamped, seconds);
 }
 
@@ -27,22 +31,17 @@ export function parseLog(log: string, limitBytes: number, askedSeconds: number):
  */
 export function parseStart(log: string, limitBytes: number, readyAt: number): LogLines | null {
   const stamped = log.split('\n').slice(0, -1);
-  const mayBeRotated = timeOf(stamped[0]) > readyAt + STARTUP_PERIOD_MS;
+  const mayBeRotated = readStamp(stamped[0]) > readyAt + STARTUP_PERIOD_MS;
   if (mayBeRotated) return null;
   const isTruncated = Buffer.byteLength(log) >= limitBytes;
   const end = Math.min(
     readyAt + STARTUP_PERIOD_MS,
-    isTruncated ? timeOf(stamped.at(-1)) : Infinity,
+    isTruncated ? readStamp(stamped.at(-1)) : Infinity,
   );
-  const inTime = stamped.filter((line) => timeOf(line) >= readyAt && timeOf(line) <= end);
+  const inTime = stamped.filter((line) => readStamp(line) >= readyAt && readStamp(line) <= end);
   return withoutStamps(inTime, (end - readyAt) / 1000);
 }
 
 function withoutStamps(stamped: readonly string[], seconds: number): LogLines | null {
-  const lines = stamped.map((line) => line.slice(line.indexOf(' ') + 1));
-  return seconds > 0 ? { lines, seconds } : null;
-}
-
-function timeOf(line = ''): number {
-  return Date.parse(line.slice(0, 40).split(' ')[0] ?? '');
+  return seconds > 0 ? { lines: stamped.map(withoutStamp), seconds } : null;
 }

@@ -10,8 +10,9 @@ import { RE2JS } from 're2js';
 import type { ErrorsSpec } from '../../../../crds/gates/errors.ts';
 import type { Profile } from '../../../../crds/profile.ts';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
-import { findByName, PODS, pathIn, pathOf } from '../../../kube/client.ts';
+import { findByName, PODS, pathIn } from '../../../kube/client.ts';
 import { isKube } from '../../../kube/errors.ts';
+import { openLog } from '../../../kube/pod-log.ts';
 import type { PodManifest } from '../../../kube/pod-spec.ts';
 import type { FoundPage, GateContext } from '../../gate.ts';
 import { increase, NO_SAMPLE, type Sample, sumContainers, sumSamples } from '../samples/sample.ts';
@@ -217,13 +218,9 @@ function createLogReader(
   ): Promise<string | null> {
     const namespace = knownPods.get(uid)?.namespace;
     if (namespace === undefined) return null;
-    // `kube.watch` is used for its raw stream. `watch: undefined` keeps this a plain GET.
-    const options = {
-      query: { ...query, watch: undefined, timestamps: true },
-      signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
-    };
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
     try {
-      const log = await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), options);
+      const log = await openLog(kube, { namespace, name }, { ...query, timestamps: true }, limited);
       hasReadLog = true;
       isLogForbidden = false;
       return await text(log);
