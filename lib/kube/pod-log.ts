@@ -32,6 +32,7 @@ const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}[A-Za-z]`
 const EXCEPTION = /(Error|Exception): /;
 const LINES_READ = 100;
 const MAX_EARLIER_ERRORS = 5;
+const TAIL_LINES = LOG_LINES_MAX - MAX_EARLIER_ERRORS;
 
 function isErrorLine(line: string): boolean {
   return (ERROR_WORDS.test(line) || EXCEPTION.test(line)) && !ACCESS_LOG_LINE.test(line);
@@ -44,8 +45,22 @@ export async function readFailedLog(kube: LogClient, pod: Pod): Promise<AppLog> 
   const { name: container = '', endedAt = null, starts = [] } = unready ?? containers[0] ?? {};
   // A container that runs again has the crash in its previous log.
   const previous = endedAt === null && starts.length > 1;
-  const query = { container, previous, tailLines: LINES_READ, limitBytes: MAX_BYTES };
-  return { pod: pod.name, container, lines: selectLines(await readLog(kube, pod, query)) };
+  const log = await readTail(kube, pod, { container, previous });
+  return { pod: pod.name, container, lines: selectLines(log.replaceAll(COLOUR, '')) };
+}
+
+/**
+ * The kubelet goes back `tailLines` lines, and sends `limitBytes` from there. So long lines push
+ * the newest ones over the limit, and fewer lines are then read. TAIL_LINES always fit, because
+ * containerd splits a line at 16 KiB, and `tailLines` counts the parts.
+ */
+async function readTail(kube: LogClient, pod: PodName, query: Query): Promise<string> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const read = async (tailLines: number) =>
+    textOf(await openLog(kube, pod, { ...query, tailLines, limitBytes: MAX_BYTES }, signal));
+  const log = await read(LINES_READ);
+  const isCut = Buffer.byteLength(log) >= MAX_BYTES;
+  return isCut ? await read(TAIL_LINES).catch(() => log) : log;
 }
 
 /**
@@ -55,8 +70,7 @@ export async function readFailedLog(kube: LogClient, pod: Pod): Promise<AppLog> 
  */
 function selectLines(text: string): string[] {
   const all = text.split('\n').filter((line, i, lines) => line.trim() && line !== lines[i - 1]);
-  const tailLength = LOG_LINES_MAX - MAX_EARLIER_ERRORS;
-  const earlier = all.slice(0, -tailLength);
+  const earlier = all.slice(0, -TAIL_LINES);
   // The frames of a stack trace are indented.
   const errors = earlier.filter((line) => /^\S/.test(line) && isErrorLine(line));
   const selected =
