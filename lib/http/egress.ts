@@ -7,7 +7,7 @@
 import { isIP } from 'node:net';
 import type { V1EndpointSlice, V1Pod, V1Service } from '@kubernetes/client-node';
 import type { ApiJson } from '../kube/api-types.ts';
-import { type Kube, pathOf } from '../kube/client.ts';
+import { ENDPOINT_SLICES, type Kube, PODS, pathOf } from '../kube/client.ts';
 import { flag, list } from '../process/process.ts';
 import { Problem } from '../text/problem.ts';
 import type { EgressProxy } from './egress-proxy.ts';
@@ -195,6 +195,7 @@ function parseServiceHost(host: string, namespace: string): ServiceHost | null {
   return { namespace, name, hostname: otherLabels[0] };
 }
 
+const SERVICES = { apiVersion: 'v1', plural: 'services' };
 /** Names from a URL or an EndpointSlice become part of a request to the API server. */
 const OBJECT_NAME = /^[a-z0-9][-a-z0-9.]*$/;
 /** The size limit for each answer of the API server. */
@@ -211,10 +212,7 @@ async function findEndpoint(
   { namespace, name, hostname }: ServiceHost,
   port: number,
 ): Promise<Endpoint | Problem> {
-  const service = await kube.get<ApiJson<V1Service>>(
-    pathOf({ apiVersion: 'v1', plural: 'services' }, { namespace, name }),
-    LIMITS,
-  );
+  const service = await kube.get<ApiJson<V1Service>>(pathOf(SERVICES, { namespace, name }), LIMITS);
   const title = `Service ${name} of namespace ${namespace}`;
   if (service === null) return new Problem(`there is no ${title}`);
   const { type, clusterIP, ports = [], ipFamilies = ['IPv4'] } = service.spec ?? {};
@@ -227,13 +225,9 @@ async function findEndpoint(
   const servicePort = ports.find((it) => it.port === port && (it.protocol ?? 'TCP') === 'TCP');
   if (!isPodPort && servicePort === undefined) return new Problem(`${title} has no port ${port}`);
 
-  const slices = await kube.list<EndpointSlice>(
-    pathOf({ apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' }, { namespace }),
-    {
-      ...LIMITS,
-      query: { labelSelector: `kubernetes.io/service-name=${name}`, limit: MAX_SLICES },
-    },
-  );
+  const query = { labelSelector: `kubernetes.io/service-name=${name}`, limit: MAX_SLICES };
+  const slicesPath = pathOf(ENDPOINT_SLICES, { namespace });
+  const slices = await kube.list<EndpointSlice>(slicesPath, { ...LIMITS, query });
   for (const slice of slices.items) {
     if (!ipFamilies.includes(slice.addressType ?? '')) continue;
     const targetPort = slice.ports?.find((it) => (it.name ?? '') === (servicePort?.name ?? ''));
@@ -259,10 +253,7 @@ function findReadyPod({ endpoints }: EndpointSlice, hostname: string | undefined
  */
 async function isOwnPod(kube: Reader, namespace: string, { ip, pod: name }: Endpoint) {
   if (!OBJECT_NAME.test(name)) return false;
-  const pod = await kube.get<ApiJson<V1Pod>>(
-    pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }),
-    LIMITS,
-  );
+  const pod = await kube.get<ApiJson<V1Pod>>(pathOf(PODS, { namespace, name }), LIMITS);
   const { phase, podIPs = [] } = pod?.status ?? {};
   const hasEnded = phase === 'Succeeded' || phase === 'Failed';
   return !hasEnded && !pod?.spec?.hostNetwork && podIPs.some((it) => it.ip === ip);

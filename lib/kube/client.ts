@@ -172,9 +172,8 @@ export async function findByName<T>(
   name: string,
   options?: CallOptions,
 ): Promise<T | undefined> {
-  return (
-    await kube.list<T>(path, { ...options, query: { fieldSelector: `metadata.name=${name}` } })
-  ).items[0];
+  const query = { fieldSelector: `metadata.name=${name}` };
+  return (await kube.list<T>(path, { ...options, query })).items[0];
 }
 
 /**
@@ -236,19 +235,16 @@ export type Resource = { readonly apiVersion: string; readonly plural: string };
 
 export type At = {
   readonly namespace?: string | undefined;
-  readonly name?: string;
-  readonly subresource?: string;
+  readonly name?: string | undefined;
+  readonly subresource?: string | undefined;
 };
 
 /**
- * `pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: 'shop', name: 'a'
- * })` is `/api/v1/namespaces/shop/pods/a`. Throws if a part is an empty string: a DELETE with an
- * empty name would delete the collection.
+ * `pathOf(PODS, { namespace: 'shop', name: 'a' })` is `/api/v1/namespaces/shop/pods/a`.
+ * Throws if a part is an empty string: a DELETE with an empty name would delete the collection.
  */
 export function pathOf(resource: Resource, at: At = {}): string {
-  const root = resource.apiVersion.includes('/')
-    ? `/apis/${resource.apiVersion}`
-    : `/api/${resource.apiVersion}`;
+  const root = groupPath(resource.apiVersion);
   const namespace =
     at.namespace === undefined ? '' : `/namespaces/${segment('namespace', at.namespace)}`;
   const name = at.name === undefined ? '' : `/${segment('name', at.name)}`;
@@ -256,6 +252,11 @@ export function pathOf(resource: Resource, at: At = {}): string {
   if (name === '')
     throw new Error(`the subresource ${at.subresource} of ${resource.plural} needs a name`);
   return `${root}${namespace}/${resource.plural}${name}/${segment('subresource', at.subresource)}`;
+}
+
+/** `/apis/apps/v1`, or `/api/v1` for the core group. */
+export function groupPath(apiVersion: string): string {
+  return apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
 }
 
 /** The collection in that namespace, or (null) in all of them. */
@@ -272,6 +273,9 @@ function segment(what: string, text: string): string {
 export const PODS = { apiVersion: 'v1', plural: 'pods' };
 export const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
 export const SECRETS = { apiVersion: 'v1', plural: 'secrets' };
+export const EVENTS = { apiVersion: 'v1', plural: 'events' };
+export const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
+export const ENDPOINT_SLICES = { apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' };
 
 export const POLICIES = { apiVersion: API_VERSION, plural: 'reloadpolicies' };
 export const CLASSES = { apiVersion: API_VERSION, plural: 'reloadclasses' };
@@ -279,21 +283,13 @@ export const RELOADS = { apiVersion: API_VERSION, plural: 'reloads' };
 export const REQUESTS = { apiVersion: API_VERSION, plural: 'reloadrequests' };
 
 export function policiesAt(namespace: string, name: string, subresource?: 'status'): string {
-  return pathOf(POLICIES, { namespace, name, ...(subresource !== undefined && { subresource }) });
+  return pathOf(POLICIES, { namespace, name, subresource });
 }
 
 export function requestsAt(namespace: string, name?: string, subresource?: 'status'): string {
-  return pathOf(REQUESTS, {
-    namespace,
-    ...(name !== undefined && { name }),
-    ...(subresource !== undefined && { subresource }),
-  });
+  return pathOf(REQUESTS, { namespace, name, subresource });
 }
 
 export function reloadsAt(namespace: string, name?: string, subresource?: 'status'): string {
-  return pathOf(RELOADS, {
-    namespace,
-    ...(name !== undefined && { name }),
-    ...(subresource !== undefined && { subresource }),
-  });
+  return pathOf(RELOADS, { namespace, name, subresource });
 }

@@ -6,7 +6,7 @@
 import type { CoreV1Event, V1Pod, V1Probe } from '@kubernetes/client-node';
 import { firstLine } from '../text/one-line.ts';
 import type { ApiJson } from './api-types.ts';
-import { type Kube, pathIn } from './client.ts';
+import { EVENTS, type Kube, PODS, pathIn, type Resource } from './client.ts';
 import type { Pod } from './pods.ts';
 
 const KINDS = ['readiness', 'liveness', 'startup'] as const;
@@ -33,14 +33,14 @@ export async function readFailedProbe(
   { namespace, name, uid }: Pick<Pod, 'namespace' | 'name' | 'uid'>,
   { since, hasEnded }: { readonly since: number; readonly hasEnded: boolean },
 ): Promise<FailedProbe | null> {
-  const list = <T>(plural: string, fieldSelector: string) =>
-    kube.list<T>(pathIn({ apiVersion: 'v1', plural }, namespace), {
+  const list = <T>(resource: Resource, fieldSelector: string) =>
+    kube.list<T>(pathIn(resource, namespace), {
       query: { fieldSelector, limit: MAX_EVENTS },
       maxSize: MAX_SIZE,
     });
   const [events, pods] = await Promise.all([
-    list<ProbeEvent>('events', `involvedObject.uid=${uid},reason=Unhealthy`),
-    list<PodWithSpec>('pods', `metadata.name=${name}`),
+    list<ProbeEvent>(EVENTS, `involvedObject.uid=${uid},reason=Unhealthy`),
+    list<PodWithSpec>(PODS, `metadata.name=${name}`),
   ]);
   const failures = events.items
     // Events have times in whole seconds.

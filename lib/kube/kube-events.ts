@@ -3,7 +3,7 @@
 import type { CoreV1Event, V1ObjectMeta } from '@kubernetes/client-node';
 import { createReadCache } from '../limits/limiters.ts';
 import type { ApiFields } from './api-types.ts';
-import { type Kube, pathIn } from './client.ts';
+import { EVENTS, type Kube, pathIn } from './client.ts';
 import { KubeError } from './errors.ts';
 import type { Pod } from './pods.ts';
 import { ownsPodsDirectly } from './workload-id.ts';
@@ -17,8 +17,6 @@ import { stuckFor, type Workload } from './workloads.ts';
 export type Refusals = ReturnType<typeof createRefusals>;
 
 type FailedCreateEvent = ApiFields<CoreV1Event, 'message' | 'firstTimestamp' | 'lastTimestamp'>;
-
-const EVENTS = { apiVersion: 'v1', plural: 'events' };
 
 /** The time and the reason of the newest Event. */
 type NewestEvent = { readonly at: number; readonly why: ReturnType<typeof stuckFor> };

@@ -8,10 +8,9 @@ import type { V1LeaseSpec, V1ObjectMeta } from '@kubernetes/client-node';
 import pLimit from 'p-limit';
 import type { Log } from '../process/process.ts';
 import type { ApiFields, ApiJson } from './api-types.ts';
-import { type Kube, pathOf } from './client.ts';
+import { type Kube, LEASES, pathOf } from './client.ts';
 import { isKube } from './errors.ts';
 
-const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
 const DURATIONS: Durations = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 2_000 };
 /** How often one renewal is tried if somebody else changes or deletes the Lease meanwhile. */
 const RENEW_TRIES = 3;

@@ -7,7 +7,7 @@
 import type { V1Scale } from '@kubernetes/client-node';
 import { createReadCache } from '../limits/limiters.ts';
 import type { ApiJson } from './api-types.ts';
-import { type Kube, pathOf } from './client.ts';
+import { groupPath, type Kube, pathOf } from './client.ts';
 import { nullIf } from './errors.ts';
 import type { Controller } from './pod-owner.ts';
 import type { Pod } from './pods.ts';
@@ -82,9 +82,7 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
 
   /** The plural names of kinds that have a `scale`. */
   async function readPlurals(apiVersion: string): Promise<ReadonlyMap<string, string>> {
-    const found = await kube
-      .get<Resources>(apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`)
-      .catch(nullIfRefused);
+    const found = await kube.get<Resources>(groupPath(apiVersion)).catch(nullIfRefused);
     const resources = found?.resources ?? [];
     const resourceNames = new Set(resources.map(({ name }) => name));
     return new Map(

@@ -3,7 +3,7 @@
  * in the operator's namespace. The webhook changes its label, and the API server stores nothing.
  */
 
-import { type Kube, type KubeObject, pathOf } from './client.ts';
+import { type Kube, type KubeObject, LEASES, pathIn } from './client.ts';
 
 /** The chart's webhook entry `probe` sees only Leases with this label. */
 export const PROBE_LABEL = 'fleetreload.dev/probe';
@@ -14,7 +14,6 @@ export const PROBE_ANSWER = 'answered';
  */
 export type ProbeTarget = 'webhook' | 'leader';
 
-const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
 /** One call may be lost, or go to a replica that has just died. */
 const TRIES = 3;
 
@@ -29,11 +28,9 @@ export async function probeWebhook(
   target: ProbeTarget = 'webhook',
 ): Promise<boolean> {
   const lease = { metadata: { name: 'webhook-probe', labels: { [PROBE_LABEL]: target } } };
+  const options = { query: { dryRun: 'All' }, signal };
   for (let tries = 0; tries < TRIES; tries += 1) {
-    const { metadata } = await kube.create<KubeObject>(pathOf(LEASES, { namespace }), lease, {
-      query: { dryRun: 'All' },
-      ...(signal && { signal }),
-    });
+    const { metadata } = await kube.create<KubeObject>(pathIn(LEASES, namespace), lease, options);
     if (metadata.labels?.[PROBE_LABEL] === PROBE_ANSWER) return true;
   }
   return false;

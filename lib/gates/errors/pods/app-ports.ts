@@ -2,12 +2,11 @@
 
 import type { V1EndpointSlice } from '@kubernetes/client-node';
 import type { ApiJson } from '../../../kube/api-types.ts';
-import { type Kube, pathIn } from '../../../kube/client.ts';
+import { ENDPOINT_SLICES, type Kube, pathIn } from '../../../kube/client.ts';
 import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
 import { appContainers, optsOutOfScrapes } from './pod-sources.ts';
 
 const MAX_PORTS_OF_CONTAINER = 32;
-const ENDPOINT_SLICES = { apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' };
 const SLICE_LIMITS = { query: { limit: 200 }, maxSize: 4 << 20, timeoutMs: 1_000 };
 
 /** `scheme` is undefined if neither a probe nor the port's name says HTTP. */
