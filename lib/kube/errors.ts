@@ -159,6 +159,11 @@ function reasonOf(code: number, status: ApiStatus | null): ErrorReason {
   return status?.reason || `HTTP${code}`;
 }
 
+/** The error for a request that got no usable answer. `request` is such as `GET /api/v1/pods`. */
+export function unanswered(request: string, reason: ErrorReason, summary: string): KubeError {
+  return new KubeError(summary, { prefix: request, status: null, reason });
+}
+
 /** The network failed: refused, reset, timed out, or a wrong certificate. */
 export function outageOf(request: string, error: unknown): KubeError {
   const reason = (error as { code?: string }).code ?? 'NoAnswer';

@@ -9,7 +9,15 @@ import type { Log } from '../process/process.ts';
 import { isObject, parseJson } from '../text/json.ts';
 import { type Change, createCache, keyOf } from './cache.ts';
 import { type Kube, type KubeObject, listInPages, type Query } from './client.ts';
-import { type ApiStatus, backoffMs, isExpired, isKube, KubeError, refusalOf } from './errors.ts';
+import {
+  type ApiStatus,
+  backoffMs,
+  isExpired,
+  isKube,
+  KubeError,
+  refusalOf,
+  unanswered,
+} from './errors.ts';
 import { createDeadline } from './transport.ts';
 
 export type ReflectOptions<R, T> = {
@@ -72,10 +80,6 @@ function timeoutSeconds({ stallMs, random }: Tuning): number {
   return Math.max(1, Math.floor((stallMs / 1000) * (0.75 + random() / 6)));
 }
 
-function interrupted(path: string, reason: string, message: string): KubeError {
-  return new KubeError(message, { prefix: `WATCH ${path}`, status: null, reason });
-}
-
 /** A copy of a collection. It follows the server, also after broken connections and restarts. */
 export type Store<T> = {
   /** By `namespace/name`, or by name where there is no namespace. */
@@ -111,6 +115,7 @@ export function reflect<R extends KubeObject, T>(
   options: ReflectOptions<R, T>,
 ): Store<T> & { readonly stripAgain: (object: R) => void } {
   const { kube, path, query, metadataOnly, signal, log } = options;
+  const request = `WATCH ${path}`;
   const tuning = { ...TUNING, ...options.tuning };
   const counts = { lists: 0, reconnects: 0, stalls: 0, garbled: 0 };
   /** The resourceVersion of the copy; null: a list is due. */
@@ -224,7 +229,7 @@ export function reflect<R extends KubeObject, T>(
     const startedAt = performance.now();
     const watchdog = createDeadline(
       tuning.stallMs,
-      () => interrupted(path, 'Stalled', `silent for ${tuning.stallMs} ms`),
+      () => unanswered(request, 'Stalled', `silent for ${tuning.stallMs} ms`),
       signal,
     );
     const listedKeys = new Set<string>();
@@ -241,7 +246,7 @@ export function reflect<R extends KubeObject, T>(
         metadataOnly,
         signal: watchdog.signal,
       });
-      for await (const event of eventsOf<R>(`WATCH ${path}`, body)) {
+      for await (const event of eventsOf<R>(request, body)) {
         watchdog.reset();
         recordResponse();
         if (event.kind !== 'too long') applyEvent(event, version === null ? listedKeys : null);
@@ -259,9 +264,9 @@ export function reflect<R extends KubeObject, T>(
     } finally {
       watchdog.end();
     }
-    if (version === null) throw interrupted(path, 'Closed', 'ended before its list was complete');
+    if (version === null) throw unanswered(request, 'Closed', 'ended before its list was complete');
     if (performance.now() - startedAt < tuning.paceMs)
-      throw interrupted(path, 'Closed', 'closed at once');
+      throw unanswered(request, 'Closed', 'closed at once');
     failuresInARow = 0;
   }
 

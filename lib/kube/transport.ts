@@ -12,7 +12,7 @@ import type { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import { Agent, type Dispatcher, ProxyAgent } from 'undici';
 import { readAtMost, sizeOfJson } from '../limits/limiters.ts';
 import { parseJson } from '../text/json.ts';
-import { type ApiStatus, KubeError, outageOf, refusalOf } from './errors.ts';
+import { type ApiStatus, KubeError, outageOf, refusalOf, unanswered } from './errors.ts';
 
 type RawRequest = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -188,12 +188,7 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
       ? { headers: { ...accept, 'content-type': type }, body: JSON.stringify(body) }
       : { headers: accept };
     options.signal?.throwIfAborted();
-    const timeoutError = () =>
-      new KubeError(`no answer within ${timeoutMs} ms`, {
-        prefix: label,
-        status: null,
-        reason: 'Timeout',
-      });
+    const timeoutError = () => unanswered(label, 'Timeout', `no answer within ${timeoutMs} ms`);
     const { signal, end } = createDeadline(timeoutMs, timeoutError, options.signal);
     try {
       const response = await transport.send({ method, path, ...content, over: 'call', signal });
@@ -204,11 +199,8 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
       const json = parseJson(text);
       if (json !== undefined) return json as T;
       // The error does not quote the text, which may be a part of a Secret.
-      throw new KubeError(`the answer of ${text.length} characters is not valid JSON`, {
-        prefix: label,
-        status: null,
-        reason: 'Garbled',
-      });
+      const summary = `the answer of ${text.length} characters is not valid JSON`;
+      throw unanswered(label, 'Garbled', summary);
     } catch (error) {
       signal.throwIfAborted();
       throw error instanceof KubeError ? error : outageOf(label, error);
@@ -225,11 +217,7 @@ async function readUpTo(
 ): Promise<string> {
   const json = await readAtMost(body, maxSize);
   if (json !== null && sizeOfJson(json) <= maxSize) return json.toString();
-  throw new KubeError(`the answer is larger than ${maxSize} bytes`, {
-    prefix: label,
-    status: null,
-    reason: 'AnswerTooLarge',
-  });
+  throw unanswered(label, 'AnswerTooLarge', `the answer is larger than ${maxSize} bytes`);
 }
 
 /** Opens a watch, and returns its body when the headers have come. Throws KubeError. */
