@@ -8,6 +8,7 @@ import { readFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { homedir } from 'node:os';
 import type { Readable } from 'node:stream';
+import { isDeepStrictEqual } from 'node:util';
 import type { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import { Agent, type Dispatcher, ProxyAgent } from 'undici';
 import { readAtMost, sizeOfJson } from '../limits/limiters.ts';
@@ -49,14 +50,8 @@ export function createTransport(credentials: Credentials, userAgent: string) {
   };
 
   return {
-    send: async ({
-      method,
-      path,
-      headers,
-      body,
-      over,
-      signal,
-    }: RawRequest): Promise<Dispatcher.ResponseData> => {
+    send: async (request: RawRequest): Promise<Dispatcher.ResponseData> => {
+      const { method, path, headers, body, over, signal } = request;
       const usedSession = await currentSession();
       const agent = over === 'watch' ? usedSession.watches : usedSession.calls;
       const response = await agent.request({
@@ -99,7 +94,8 @@ type Session = {
 async function renew(last: Session | null, credentials: Credentials): Promise<Session> {
   const readAt = performance.now();
   const credential = await credentials.read();
-  if (last && sameTls(last.credential.tls, credential.tls)) return { ...last, credential, readAt };
+  const hasSameTls = last !== null && isDeepStrictEqual(last.credential.tls, credential.tls);
+  if (hasSameTls) return { ...last, credential, readAt };
   // Running requests and watches finish on the old connections.
   if (last) void Promise.all([last.calls.close(), last.watches.close()]).catch(() => {});
   // HTTP/1.1: a stalled connection then stalls one watch, not all.
@@ -118,26 +114,9 @@ async function renew(last: Session | null, credentials: Credentials): Promise<Se
   return {
     credential,
     readAt,
-    calls: createPool({
-      allowH2: false,
-      connections: CONNECTIONS,
-      keepAliveTimeout: 30_000,
-    }),
-    watches: createPool({
-      allowH2: false,
-      keepAliveTimeout: 5_000,
-    }),
+    calls: createPool({ allowH2: false, connections: CONNECTIONS, keepAliveTimeout: 30_000 }),
+    watches: createPool({ allowH2: false, keepAliveTimeout: 5_000 }),
   };
-}
-
-function sameTls(a: Tls, b: Tls): boolean {
-  const text = (tls: Tls) =>
-    JSON.stringify(
-      [tls.ca, tls.cert, tls.key]
-        .map(String)
-        .concat(String(tls.servername), String(tls.rejectUnauthorized)),
-    );
-  return text(a) === text(b);
 }
 
 export type CallOptions = {
@@ -171,19 +150,10 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
     resourcePath: string,
     options: JsonOptions = {},
   ): Promise<T> => {
-    const {
-      body,
-      type = 'application/json',
-      isList,
-      maxSize,
-      timeoutMs = defaultTimeoutMs,
-    } = options;
+    const { body, type = 'application/json', maxSize, timeoutMs = defaultTimeoutMs } = options;
     const path = withQuery(resourcePath, options.query);
     const label = `${method} ${path}`;
-    const accept = acceptHeader(
-      isList ? 'PartialObjectMetadataList' : 'PartialObjectMetadata',
-      options,
-    );
+    const accept = acceptHeader(options);
     const content = body
       ? { headers: { ...accept, 'content-type': type }, body: JSON.stringify(body) }
       : { headers: accept };
@@ -195,7 +165,7 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
       const text = await (maxSize === undefined
         ? response.body.text()
         : readUpTo(maxSize, response.body, label));
-      if (response.statusCode >= 400) throw refusalIn(label, response, text);
+      if (response.statusCode >= 400) throw readRefusal(label, response, text);
       const json = parseJson(text);
       if (json !== undefined) return json as T;
       // The error does not quote the text, which may be a part of a Secret.
@@ -223,24 +193,19 @@ async function readUpTo(
 /** Opens a watch, and returns its body when the headers have come. Throws KubeError. */
 export async function openWatch(
   transport: Transport,
-  path: string,
+  resourcePath: string,
   options: CallOptions & { signal: AbortSignal },
 ): Promise<Readable> {
-  const full = withQuery(path, { watch: true, ...options.query });
-  const label = `WATCH ${full}`;
+  const { query, signal } = options;
+  const path = withQuery(resourcePath, { watch: true, ...query });
+  const label = `WATCH ${path}`;
   try {
-    const headers = acceptHeader('PartialObjectMetadata', options);
-    const response = await transport.send({
-      method: 'GET',
-      path: full,
-      headers,
-      over: 'watch',
-      signal: options.signal,
-    });
+    const headers = acceptHeader(options);
+    const response = await transport.send({ method: 'GET', path, headers, over: 'watch', signal });
     if (response.statusCode < 400) return response.body;
-    throw refusalIn(label, response, await response.body.text());
+    throw readRefusal(label, response, await response.body.text());
   } catch (error) {
-    options.signal.throwIfAborted();
+    signal.throwIfAborted();
     throw error instanceof KubeError ? error : outageOf(label, error);
   }
 }
@@ -272,27 +237,19 @@ function withQuery(path: string, query: Query = {}): string {
   return params.size === 0 ? path : `${path}?${params.toString()}`;
 }
 
-function acceptHeader(
-  as: string,
-  { metadataOnly, accept = 'application/json' }: CallOptions,
-): { accept: string } {
-  return {
-    accept: metadataOnly ? `application/json;as=${as};g=meta.k8s.io;v=v1` : accept,
-  };
+function acceptHeader({ metadataOnly, isList, accept = 'application/json' }: JsonOptions) {
+  const kind = isList ? 'PartialObjectMetadataList' : 'PartialObjectMetadata';
+  return { accept: metadataOnly ? `application/json;as=${kind};g=meta.k8s.io;v=v1` : accept };
 }
 
-function refusalIn(
+function readRefusal(
   label: string,
   { statusCode, headers }: Dispatcher.ResponseData,
   text: string,
 ): KubeError {
   const body = parseJson(text) as ApiStatus | null | undefined;
-  return refusalOf(
-    label,
-    statusCode,
-    body?.kind === 'Status' ? body : null,
-    [headers['retry-after']].flat()[0],
-  );
+  const [retryAfter] = [headers['retry-after']].flat();
+  return refusalOf(label, statusCode, body?.kind === 'Status' ? body : null, retryAfter);
 }
 
 /** The API server's address, and our login. */
@@ -348,14 +305,10 @@ export async function serviceAccount(
   env: NodeJS.ProcessEnv,
   folder = SERVICE_ACCOUNT_FOLDER,
 ): Promise<Credentials> {
+  const host = env['KUBERNETES_SERVICE_HOST'] ?? '';
+  const port = env['KUBERNETES_SERVICE_PORT'] ?? '443';
   return {
-    server: new URL(
-      originAt(
-        'https',
-        env['KUBERNETES_SERVICE_HOST'] ?? '',
-        env['KUBERNETES_SERVICE_PORT'] ?? '443',
-      ),
-    ),
+    server: new URL(originAt('https', host, port)),
     namespace: (await readFile(`${folder}/namespace`, 'utf8')).trim(),
     read: async () => {
       const [token, ca] = await Promise.all([
