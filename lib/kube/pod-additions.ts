@@ -7,6 +7,7 @@ import type { Metadata } from './client.ts';
 import { isSidecarContainer, PIN_SUFFIX, VOLUMES_FOLDER } from './pod-marks.ts';
 import {
   type Container,
+  containersIn,
   isClusterConfig,
   type Referring,
   referencesIn,
@@ -53,8 +54,8 @@ export function findAddedContainers(pod: Manifest): ReadonlySet<string> {
   const { spec = {} } = pod;
   const own = withoutAdditions(pod);
   if (own === spec) return new Set();
-  const ownNames = new Set(listContainers(own).map(({ name }) => name));
-  const added = listContainers(spec).filter(({ name }) => !ownNames.has(name));
+  const ownNames = new Set(containersIn(own).map(({ name }) => name));
+  const added = containersIn(spec).filter(({ name }) => !ownNames.has(name));
   if (added.length === 0) return new Set();
 
   const ownSources = new Set(referencesIn(own));
@@ -105,13 +106,9 @@ function asWritten(container: Container, fields: Fields | undefined): readonly C
   return [{ ...container, env, envFrom: fields['f:envFrom'] && container.envFrom }];
 }
 
-function listContainers({ initContainers = [], containers = [] }: Referring): readonly Container[] {
-  return [...initContainers, ...containers];
-}
-
 /** Other webhooks mount volumes into our sidecars, too, but not below our folders. */
 function listSidecarVolumes(spec: Referring, folder: string): ReadonlySet<string> {
-  const mounts = listContainers(spec).flatMap(
+  const mounts = containersIn(spec).flatMap(
     (it) => (isSidecarContainer(it) && it.volumeMounts) || [],
   );
   return new Set(mounts.filter((it) => it.mountPath.startsWith(folder)).map(({ name }) => name));

@@ -8,7 +8,7 @@ import {
   type ProbeRequest,
 } from '../protocol/protocol.ts';
 import { isSidecarContainer } from './pod-marks.ts';
-import type { Container, PodSpec } from './pod-spec.ts';
+import { type Container, containersIn, type PodSpec } from './pod-spec.ts';
 
 export type PodProbes = {
   /** How long its startup probes let an app take to start. Absent where it has none. */
@@ -29,8 +29,7 @@ export function readPodProbes(
   hasSidecar: boolean,
   added: readonly string[] = [],
 ): PodProbes {
-  const { initContainers = [], containers = [] } = spec;
-  const ofApp = [...initContainers, ...containers].filter(
+  const ofApp = containersIn(spec).filter(
     (it) => !isSidecarContainer(it) && !added.includes(it.name),
   );
   // A new pod has passed its readiness probe on its config. A pod with a sidecar gets new config

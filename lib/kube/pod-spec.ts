@@ -50,7 +50,12 @@ export type ShownKeys = ApiFields<V1ConfigMapProjection, 'items' | 'optional'>;
 export type Item = ApiJson<V1KeyToPath>;
 
 export function allContainers({ spec }: PodManifest): readonly Container[] {
-  return [...(spec.initContainers ?? []), ...spec.containers];
+  return containersIn(spec);
+}
+
+/** The init containers, and then the others. */
+export function containersIn(spec: Referring = {}): readonly Container[] {
+  return [...(spec.initContainers ?? []), ...(spec.containers ?? [])];
 }
 
 /** The part of a pod's spec that can refer to ConfigMaps and Secrets. */
@@ -59,14 +64,10 @@ export type Referring = Partial<Pick<PodSpec, 'volumes' | 'initContainers' | 'co
 export type PodTemplate = { readonly metadata?: Metadata; readonly spec?: Referring };
 
 /** Whether a container can write to a PersistentVolumeClaim. */
-export function hasWritableClaim({
-  volumes = [],
-  initContainers = [],
-  containers = [],
-}: Referring): boolean {
-  const mounts = [...initContainers, ...containers].flatMap((it) => it.volumeMounts ?? []);
+export function hasWritableClaim(spec: Referring): boolean {
+  const mounts = containersIn(spec).flatMap((it) => it.volumeMounts ?? []);
   const mountsByVolume = Map.groupBy(mounts, ({ name }) => name);
-  return volumes.some(({ name, persistentVolumeClaim: claim }) => {
+  return (spec.volumes ?? []).some(({ name, persistentVolumeClaim: claim }) => {
     if (claim === undefined || claim.readOnly === true) return false;
     // A claim without a mount is a block device.
     return mountsByVolume.get(name)?.some(({ readOnly }) => readOnly !== true) ?? true;
@@ -77,12 +78,8 @@ export function hasWritableClaim({
  * References that a container reads only as it starts: variables, and files that are mounted by
  * subPath.
  */
-export function readOnceIn({
-  volumes = [],
-  initContainers = [],
-  containers = [],
-}: Referring): readonly string[] {
-  const all = [...initContainers, ...containers];
+export function readOnceIn(spec: Referring): readonly string[] {
+  const all = containersIn(spec);
   const subPathVolumes = new Set(
     all.flatMap(({ volumeMounts = [] }) =>
       volumeMounts.flatMap((it) => (it.subPath || it.subPathExpr ? it.name : [])),
@@ -90,7 +87,7 @@ export function readOnceIn({
   );
   return referencesIn({
     containers: all,
-    volumes: volumes.filter(({ name }) => subPathVolumes.has(name)),
+    volumes: (spec.volumes ?? []).filter(({ name }) => subPathVolumes.has(name)),
   });
 }
 
@@ -98,12 +95,9 @@ export function readOnceIn({
  * The keys that containers take variables from: `ConfigMap/NAME/KEY`, or `ConfigMap/NAME/*` for all
  * keys.
  */
-export function variablesIn({
-  initContainers = [],
-  containers = [],
-}: Referring): readonly string[] {
+export function variablesIn(spec: Referring): readonly string[] {
   const keys = new Set<string>();
-  for (const container of [...initContainers, ...containers])
+  for (const container of containersIn(spec))
     for (const { kind, name, key = '*' } of variableSources(container))
       keys.add(`${kind}/${name}/${key}`);
   return [...keys].toSorted();
@@ -113,15 +107,11 @@ export function variablesIn({
  * The keys without which the kubelet cannot mount the pod's volumes: `ConfigMap/NAME/KEY`. It skips
  * unused volumes.
  */
-export function requiredItemsIn({
-  volumes = [],
-  initContainers = [],
-  containers = [],
-}: Referring): readonly string[] {
-  const mounts = [...initContainers, ...containers].flatMap((it) => it.volumeMounts ?? []);
+export function requiredItemsIn(spec: Referring): readonly string[] {
+  const mounts = containersIn(spec).flatMap((it) => it.volumeMounts ?? []);
   const mounted = new Set(mounts.map(({ name }) => name));
   const keys = new Set<string>();
-  const used = volumes.filter(({ name }) => mounted.has(name));
+  const used = (spec.volumes ?? []).filter(({ name }) => mounted.has(name));
   forEachReference({ volumes: used }, (object, { optional, items = [] }: ShownKeys) => {
     if (!optional) for (const { key } of items) keys.add(`${object}/${key}`);
   });
@@ -142,22 +132,16 @@ type VariableSource = {
  */
 export function* variableSources({ env = [], envFrom = [] }: Container): Generator<VariableSource> {
   for (const { name, valueFrom } of env) {
+    const what = `variable ${name}`;
     const { configMapKeyRef: configMap, secretKeyRef: secret } = valueFrom ?? {};
     if (configMap?.name)
-      yield {
-        what: `variable ${name}`,
-        kind: 'ConfigMap',
-        name: configMap.name,
-        key: configMap.key,
-      };
-    if (secret?.name)
-      yield { what: `variable ${name}`, kind: 'Secret', name: secret.name, key: secret.key };
+      yield { what, kind: 'ConfigMap', name: configMap.name, key: configMap.key };
+    if (secret?.name) yield { what, kind: 'Secret', name: secret.name, key: secret.key };
   }
   for (const { configMapRef, secretRef } of envFrom) {
-    if (configMapRef?.name)
-      yield { what: 'variables (envFrom)', kind: 'ConfigMap', name: configMapRef.name };
-    if (secretRef?.name)
-      yield { what: 'variables (envFrom)', kind: 'Secret', name: secretRef.name };
+    const what = 'variables (envFrom)';
+    if (configMapRef?.name) yield { what, kind: 'ConfigMap', name: configMapRef.name };
+    if (secretRef?.name) yield { what, kind: 'Secret', name: secretRef.name };
   }
 }
 
@@ -215,7 +199,7 @@ export function usedInVariables(usages: Readonly<Record<string, string>>): reado
  * It uses plain loops: with flatMap, a pod with 8,000 variables blocked the leader for 200 ms.
  */
 function forEachReference(
-  { volumes = [], initContainers = [], containers = [] }: Referring,
+  spec: Referring,
   visit: (name: string, ref: Ref, usage: string) => void,
 ): void {
   const add = (
@@ -227,12 +211,12 @@ function forEachReference(
     if (configMap?.name !== undefined) visit(`ConfigMap/${configMap.name}`, configMap, usage);
     if (secretName !== undefined) visit(`Secret/${secretName}`, secret ?? {}, usage);
   };
-  for (const volume of volumes.filter((it) => !isLiveVolume(it))) {
+  for (const volume of (spec.volumes ?? []).filter((it) => !isLiveVolume(it))) {
     const parts = [volume, ...(volume.projected?.sources ?? [])];
     for (const [i, { configMap, secret }] of parts.entries())
       add(`${volume.name}/${i}`, configMap, secret);
   }
-  for (const { name, env = [], envFrom = [] } of [...initContainers, ...containers]) {
+  for (const { name, env = [], envFrom = [] } of containersIn(spec)) {
     for (const [i, { configMapRef, secretRef }] of envFrom.entries())
       add(`${name}.${i}`, configMapRef, secretRef);
     for (const { name: variable, valueFrom } of env)

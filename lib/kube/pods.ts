@@ -28,7 +28,7 @@ import {
 import { ownerOf, type PodOwner } from './pod-owner.ts';
 import { type PodProbes, readPodProbes } from './pod-probes.ts';
 import { isSpecTooLarge, outlineSpec } from './pod-size.ts';
-import { type PodSpec, requiredItemsIn } from './pod-spec.ts';
+import { containersIn, type PodSpec, requiredItemsIn } from './pod-spec.ts';
 
 /** What the operator keeps of a pod: usually about half a kilobyte. pod-marks.ts has the limits. */
 export type Pod = PodOwner & PodConfig & PodProbes & PodState;
@@ -217,10 +217,9 @@ function hasExceededStorage(status: RawPod['status']): boolean {
   return status?.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '');
 }
 
-function listSidecars({ initContainers = [], containers = [] }: Partial<PodSpec> = {}) {
-  return new Set(
-    [...initContainers, ...containers].filter(isSidecarContainer).map(({ name }) => name),
-  );
+function listSidecars(spec: Partial<PodSpec>): ReadonlySet<string> {
+  const sidecars = containersIn(spec).filter(isSidecarContainer);
+  return new Set(sidecars.map(({ name }) => name));
 }
 
 function describeSidecars(names: ReadonlySet<string>): Pick<Pod, 'managed' | 'sidecars'> {
@@ -255,7 +254,7 @@ function readHealth(
 ): Pick<Pod, 'readySince' | 'firstReadyAt' | 'begunAt' | 'trouble'> {
   const readySince = findReadySince(status);
   const isReady = readySince !== undefined;
-  const endsWithLog = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(
+  const endsWithLog = containersIn(spec).some(
     ({ terminationMessagePolicy }) => terminationMessagePolicy === 'FallbackToLogsOnError',
   );
   const trouble = isReady ? null : troubleOf(status ?? {}, endsWithLog, added, listSidecars(spec));

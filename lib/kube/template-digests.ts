@@ -7,7 +7,7 @@ import { withoutHash } from '../../crds/source.ts';
 import type { Template as PlannedTemplate } from '../model/situation.ts';
 import { shortHash, TEMPLATE_HASH } from './pod-marks.ts';
 import { isSpecTooLarge } from './pod-size.ts';
-import type { Container, PodTemplate, Referring } from './pod-spec.ts';
+import { type Container, containersIn, type PodTemplate, type Referring } from './pod-spec.ts';
 
 /** An MD5, SHA-1 or SHA-256 in hex. */
 const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
@@ -55,9 +55,9 @@ function withSortedKeys(value: unknown): unknown {
 /** Digests the images, and separately the inline config. The digests in `before` are reused. */
 export function digestContainers(
   before: Pick<PlannedTemplate, 'images' | 'inlineConfig'> | undefined,
-  { initContainers = [], containers = [] }: Referring = {},
+  spec: Referring | undefined,
 ) {
-  const all = [...initContainers, ...containers];
+  const all = containersIn(spec);
   return {
     images: before?.images ?? digestSpec(all.map(({ image }) => image)),
     inlineConfig: before?.inlineConfig ?? digestSpec(all.map(inlineConfigOf)),

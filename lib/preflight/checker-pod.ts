@@ -11,6 +11,7 @@ import {
   VOLUMES_VARIABLE,
 } from '../inject/filled-volumes.ts';
 import { projectionOf } from '../inject/sidecar-container.ts';
+import { mountsAny } from '../kube/pod-additions.ts';
 import { isSidecarContainer, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
 import {
   allContainers,
@@ -129,13 +130,11 @@ export function checkerPod(
  * containers there are.
  */
 function readsConfigIn({ spec: { volumes = [] } }: PodManifest): (container: Container) => boolean {
-  const refers = (part: object) => referencesIn(part as Referring).length > 0;
+  const refers = (part: Referring) => referencesIn(part).length > 0;
   const withConfig = new Set(
     volumes.filter((volume) => refers({ volumes: [volume] })).map(({ name }) => name),
   );
-  return (container) =>
-    refers({ containers: [container] }) ||
-    (container.volumeMounts ?? []).some(({ name }) => withConfig.has(name));
+  return (container) => refers({ containers: [container] }) || mountsAny(container, withConfig);
 }
 
 /**
