@@ -79,23 +79,25 @@ type FromAnnotations = {
  */
 export function readPodConfig(
   metadata: Metadata,
-  spec: Partial<PodSpec> = {},
+  spec: Partial<PodSpec>,
   hasSidecar: boolean,
   before?: PodConfig,
 ): PodConfig {
   const { refersTo, startsOn, optional, variables } = readReferences(spec, hasSidecar, before);
-  const additions = pickAdditions(before ?? readAdditions(metadata, spec, refersTo));
+  const { addedSources = [], addedContainers = [] } =
+    before ?? readAdditions(metadata, spec, refersTo);
   return {
-    ...additions,
+    ...(addedSources.length > 0 && { addedSources }),
+    ...(addedContainers.length > 0 && { addedContainers }),
     ...(refersTo.length > 0 && { refersTo }),
     ...(startsOn.length > 0 && { startsOn }),
     ...(optional.length > 0 && { optional }),
     ...(variables.length > 0 && { variables }),
     ...readAnnotations(metadata),
     ...(hasUsersSafeToEvict(metadata) && { hasUsersSafeToEvict: true }),
-    ...(lacksReadinessProbe(spec, additions.addedContainers) && { isUnprobed: true }),
+    ...(lacksReadinessProbe(spec, addedContainers) && { isUnprobed: true }),
     ...(isJob(spec) && { isJob: true }),
-    ...(hasLiveVolumes(spec) && { hasLiveVolumes: true }),
+    ...(spec.volumes?.some(isLiveVolume) && { hasLiveVolumes: true }),
   };
 }
 
@@ -105,7 +107,7 @@ export function readPodConfig(
  */
 export function readLargePodConfig(
   metadata: Metadata,
-  spec: Partial<PodSpec> = {},
+  spec: Partial<PodSpec>,
   hasSidecar: boolean,
   before?: PodConfig,
 ): PodConfig {
@@ -126,13 +128,6 @@ function readReferences(spec: Partial<PodSpec>, hasSidecar: boolean, before?: Po
     startsOn: before?.startsOn ?? intersect(refersTo, readOnceIn(spec)),
     optional: before?.optional ?? intersect(refersTo, optionalIn(spec)),
     variables: before?.variables ?? (hasSidecar ? boundVariables(variablesIn(spec)) : []),
-  };
-}
-
-function pickAdditions({ addedSources = [], addedContainers = [] }: PodConfig) {
-  return {
-    ...(addedSources.length > 0 && { addedSources }),
-    ...(addedContainers.length > 0 && { addedContainers }),
   };
 }
 
@@ -184,10 +179,6 @@ function intersect(kept: readonly string[], others: readonly string[]): readonly
  */
 export function isJob(spec: { readonly restartPolicy?: string | undefined } = {}): boolean {
   return spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure';
-}
-
-function hasLiveVolumes({ volumes = [] }: Partial<PodSpec> = {}): boolean {
-  return volumes.some(isLiveVolume);
 }
 
 /** The probe of an `added` container, such as a mesh's proxy, says nothing about the app. */

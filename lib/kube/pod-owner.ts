@@ -28,10 +28,7 @@ export type PodOwner = {
   readonly hasOtherOwners?: true;
 };
 
-/**
- * As a pod refers to it: `{ apiVersion: 'apps.kruise.io/v1alpha1', kind: 'CloneSet', name: 'web'
- * }`.
- */
+/** As a pod's owner reference names it, such as a CloneSet of `apps.kruise.io/v1alpha1`. */
 export type Controller = {
   readonly apiVersion: string;
   readonly kind: string;

@@ -101,7 +101,10 @@ export type RawPod = KubeObject & {
 /**
  * Returns the part of a pod that the operator caches. `before` is the cached state of the same pod.
  */
-export function stripPod({ metadata, spec: wholeSpec, status }: RawPod, before?: Pod): Pod {
+export function stripPod(
+  { metadata, spec: wholeSpec = {}, status = {} }: RawPod,
+  before?: Pod,
+): Pod {
   const isTooLarge = isSpecTooLarge(wholeSpec);
   const spec = isTooLarge ? outlineSpec(wholeSpec) : wholeSpec;
   const sidecars = listSidecars(spec);
@@ -111,6 +114,9 @@ export function stripPod({ metadata, spec: wholeSpec, status }: RawPod, before?:
     ? readLargePodConfig(metadata, wholeSpec, hasSidecar, before)
     : readPodConfig(metadata, spec, hasSidecar, before);
   const { addedContainers: added = [] } = config;
+  const { deletionTimestamp } = metadata;
+  const terminating = deletionTimestamp !== undefined;
+  const wasLostAt = before?.lostAt ?? before?.wasLostAt;
 
   const pod: Pod = {
     uid: metadata.uid,
@@ -118,14 +124,12 @@ export function stripPod({ metadata, spec: wholeSpec, status }: RawPod, before?:
     namespace: metadata.namespace ?? '',
     labels: boundLabels(metadata.labels),
     phase: phaseOf(status),
-    terminating: metadata.deletionTimestamp !== undefined,
-    ...(metadata.deletionTimestamp !== undefined && {
-      graceEndsAt: Date.parse(metadata.deletionTimestamp),
-    }),
+    terminating,
+    ...(terminating && { graceEndsAt: Date.parse(deletionTimestamp) }),
     bornAt: Date.parse(metadata.creationTimestamp ?? '') || 0,
     unreadySince: findUnreadySince(status),
-    node: spec?.nodeName ?? null,
-    ip: status?.podIP ?? null,
+    node: spec.nodeName ?? null,
+    ip: status.podIP ?? null,
     ...ownerOf(metadata),
     ...(controller !== undefined && { controllerUid: controller }),
     ...describeSidecars(sidecars),
@@ -133,28 +137,28 @@ export function stripPod({ metadata, spec: wholeSpec, status }: RawPod, before?:
     ...findInitializing(status, sidecars, before?.initializing),
     ...nativeSidecarsOf(spec, status, added, before?.nativeSidecars),
     ...config,
-    ...readPodProbes(spec ?? {}, hasSidecar, added),
+    ...readPodProbes(spec, hasSidecar, added),
     ...readHealth(spec, status, added, before),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, sidecars, status),
-    ...keepLastLostAt(before),
+    ...(wasLostAt !== undefined && { wasLostAt }),
   };
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : withAwaitedKeys(pod, spec);
 }
 
 function readAppContainers(
-  status: RawPod['status'],
+  status: PodStatus,
   others: ReadonlySet<string>,
   before?: readonly Container[],
 ): readonly Container[] {
   const known = byName(before);
-  return (status?.containerStatuses ?? [])
+  return (status.containerStatuses ?? [])
     .filter(({ name }) => !others.has(name))
     .slice(0, MAX_CONTAINERS)
     .map((container) => containerOf(container, known));
 }
 
-function withAwaitedKeys(pod: Pod, spec: Partial<PodSpec> = {}): Pod {
+function withAwaitedKeys(pod: Pod, spec: Partial<PodSpec>): Pod {
   const isPinned = pod.slot !== undefined;
   const hasStarted = pod.begunAt !== undefined;
   if (!isPinned || hasStarted) return pod;
@@ -163,7 +167,7 @@ function withAwaitedKeys(pod: Pod, spec: Partial<PodSpec> = {}): Pod {
 }
 
 function findInitializing(
-  { phase, initContainerStatuses = [] }: PodStatus = {},
+  { phase, initContainerStatuses = [] }: PodStatus,
   sidecars: ReadonlySet<string>,
   before?: Container,
 ): Pick<Pod, 'initializing'> {
@@ -175,19 +179,14 @@ function findInitializing(
   return { initializing: containerOf(lastStarted, byName(before && [before])) };
 }
 
-function keepLastLostAt(before?: Pod): Pick<Pod, 'wasLostAt'> {
-  const wasLostAt = before?.lostAt ?? before?.wasLostAt;
-  return wasLostAt === undefined ? {} : { wasLostAt };
-}
-
 /**
  * Whether the pod's node has stopped responding. The node controller then sets Ready to False
  * without a reason, and leaves the kubelet's ContainersReady at True.
  */
-function isMarkedLost({ conditions = [] }: RawPod['status'] = {}): boolean {
-  const ready = conditions.find(({ type }) => type === 'Ready');
+function isMarkedLost(status: PodStatus): boolean {
+  const ready = findReadyCondition(status);
   const isUnexplained = ready?.status === 'False' && !ready.reason;
-  return isUnexplained && findTrueCondition('ContainersReady', conditions) !== undefined;
+  return isUnexplained && findTrueCondition('ContainersReady', status.conditions) !== undefined;
 }
 
 /**
@@ -206,15 +205,15 @@ export function asLost(pod: Pod, lostAt: number | null): Pod {
   };
 }
 
-function phaseOf(status: RawPod['status']): Pod['phase'] {
-  if (status?.phase === 'Running') return 'Running';
-  const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+function phaseOf(status: PodStatus): Pod['phase'] {
+  if (status.phase === 'Running') return 'Running';
+  const hasEnded = status.phase === 'Succeeded' || status.phase === 'Failed';
   return hasEnded ? 'ended' : 'Pending';
 }
 
-function hasExceededStorage(status: RawPod['status']): boolean {
+function hasExceededStorage(status: PodStatus): boolean {
   // Only the message distinguishes this from a node-pressure eviction ("The node was low on …").
-  return status?.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '');
+  return status.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '');
 }
 
 function listSidecars(spec: Partial<PodSpec>): ReadonlySet<string> {
@@ -232,11 +231,11 @@ function describeSidecars(names: ReadonlySet<string>): Pick<Pod, 'managed' | 'si
 
 /** Most pods set their user in the spec, or run as root. Nothing is cached for those. */
 function usersIn(
-  spec: RawPod['spec'],
+  spec: Partial<PodSpec>,
   sidecars: ReadonlySet<string>,
-  { containerStatuses = [], initContainerStatuses = [] }: RawPod['status'] = {},
+  { containerStatuses = [], initContainerStatuses = [] }: PodStatus,
 ): Pick<Pod, 'users'> {
-  if (spec?.securityContext?.runAsUser !== undefined) return {};
+  if (spec.securityContext?.runAsUser !== undefined) return {};
   const users = [...containerStatuses, ...initContainerStatuses].flatMap((container) => {
     const { uid = 0, gid = 0 } = container.user?.linux ?? {};
     return uid === 0 || sidecars.has(container.name)
@@ -247,8 +246,8 @@ function usersIn(
 }
 
 function readHealth(
-  spec: RawPod['spec'],
-  status: RawPod['status'],
+  spec: Partial<PodSpec>,
+  status: PodStatus,
   added: readonly string[],
   before?: Pod,
 ): Pick<Pod, 'readySince' | 'firstReadyAt' | 'begunAt' | 'trouble'> {
@@ -257,7 +256,7 @@ function readHealth(
   const endsWithLog = containersIn(spec).some(
     ({ terminationMessagePolicy }) => terminationMessagePolicy === 'FallbackToLogsOnError',
   );
-  const trouble = isReady ? null : troubleOf(status ?? {}, endsWithLog, added, listSidecars(spec));
+  const trouble = isReady ? null : troubleOf(status, endsWithLog, added, listSidecars(spec));
 
   // After a reboot of its node, a pod starts like a new one. Earlier times no longer count.
   const statuses = allStatuses(status);
@@ -275,39 +274,36 @@ function readHealth(
   };
 }
 
-function findReadySince(status: RawPod['status']): number | undefined {
+function findReadySince(status: PodStatus): number | undefined {
   const ready = findReadyCondition(status);
   if (ready?.status !== 'True') return undefined;
   const since = Date.parse(ready.lastTransitionTime ?? '');
   return since > 0 ? since : undefined;
 }
 
-function findUnreadySince(status: RawPod['status']): number | null {
+function findUnreadySince(status: PodStatus): number | null {
   const ready = findReadyCondition(status);
   if (ready?.status !== 'False') return null;
   return Date.parse(ready.lastTransitionTime ?? '') || null;
 }
 
-function findReadyCondition(status: RawPod['status']) {
-  return status?.conditions?.find(({ type }) => type === 'Ready');
+function findReadyCondition(status: PodStatus) {
+  return status.conditions?.find(({ type }) => type === 'Ready');
 }
 
 function nativeSidecarsOf(
-  spec: RawPod['spec'],
-  status: RawPod['status'],
+  spec: Partial<PodSpec>,
+  status: PodStatus,
   added: readonly string[],
   before?: readonly Container[],
 ): Pick<Pod, 'nativeSidecars'> {
-  const nativeSidecars = (spec?.initContainers ?? [])
+  const nativeSidecars = (spec.initContainers ?? [])
     .filter((it) => it.restartPolicy === 'Always' && !isSidecarContainer(it))
-    .concat(spec?.containers?.filter(({ name }) => added.includes(name)) ?? [])
+    .concat(spec.containers?.filter(({ name }) => added.includes(name)) ?? [])
     .slice(0, MAX_SIDECARS);
   if (nativeSidecars.length === 0) return {};
-  const statuses = byName(added.length > 0 ? allStatuses(status) : status?.initContainerStatuses);
+  const statuses = byName(added.length > 0 ? allStatuses(status) : status.initContainerStatuses);
   const known = byName(before);
-  return {
-    nativeSidecars: nativeSidecars.map(({ name }) =>
-      containerOf(statuses.get(name) ?? { name, ready: false }, known),
-    ),
-  };
+  const readContainer = (name: string) => containerOf(statuses.get(name) ?? { name }, known);
+  return { nativeSidecars: nativeSidecars.map(({ name }) => readContainer(name)) };
 }
