@@ -20,7 +20,7 @@ export const BOUND_LABEL = 'fleetreload.dev/bound';
 /** The annotations of the Deployment's controller. */
 export const SET_ANNOTATIONS = {
   revision: 'deployment.kubernetes.io/revision',
-  /** The revisions that a ReplicaSet had before: its Deployment has gone back to it. */
+  /** The replicas that the Deployment wanted when it last scaled the ReplicaSet. */
   desired: 'deployment.kubernetes.io/desired-replicas',
   max: 'deployment.kubernetes.io/max-replicas',
 } as const;

@@ -32,7 +32,7 @@ import {
   RUN_TWICE_ANNOTATION,
   SIDECAR_CONTAINER,
 } from './pod-marks.ts';
-import { hasWritableClaim, type PodTemplate } from './pod-spec.ts';
+import { hasWritableClaim, type PodSpec, type PodTemplate } from './pod-spec.ts';
 import type { NodeSelector, Selector } from './selector.ts';
 import { digestTemplate } from './template-digests.ts';
 import { readCreation } from './templates.ts';
@@ -122,23 +122,19 @@ const MAX_MESSAGE_LENGTH = 120;
 
 type IntOrPercent = number | string;
 
-export type RawWorkload = KubeObject & {
-  readonly spec?: WorkloadSpec & ArgoSpec;
-  readonly status?: WorkloadStatus & ArgoStatus;
-};
+export type RawWorkload = KubeObject & { readonly spec?: Spec; readonly status?: Status };
 
-type WorkloadSpec = ApiFields<
-  V1DeploymentSpec,
-  'replicas' | 'progressDeadlineSeconds' | 'paused' | 'minReadySeconds'
-> &
-  ApiFields<V1StatefulSetSpec, 'ordinals' | 'podManagementPolicy'> & {
+type Spec = ArgoSpec &
+  ApiFields<V1DeploymentSpec, 'replicas' | 'progressDeadlineSeconds' | 'paused'> &
+  ApiFields<V1StatefulSetSpec, 'ordinals' | 'podManagementPolicy' | 'minReadySeconds'> & {
     readonly selector?: Selector;
     readonly strategy?: RawStrategy & ArgoStrategy;
     readonly updateStrategy?: RawStrategy;
     readonly template?: PodTemplate;
   };
 
-type WorkloadStatus = ApiJson<V1DeploymentStatus> &
+type Status = ArgoStatus &
+  ApiJson<V1DeploymentStatus> &
   ApiFields<V1StatefulSetStatus, 'currentRevision' | 'updateRevision'> &
   ApiFields<
     V1DaemonSetStatus,
@@ -149,33 +145,35 @@ type RawStrategy = ApiJson<V1DeploymentStrategy & V1StatefulSetUpdateStrategy>;
 
 export function stripWorkload(
   kind: WorkloadKind,
-  { metadata, spec, status }: RawWorkload,
+  { metadata, spec = {}, status = {} }: RawWorkload,
 ): Workload {
-  const wanted =
-    kind === 'DaemonSet' ? (status?.desiredNumberScheduled ?? 0) : (spec?.replicas ?? 1);
+  const wanted = kind === 'DaemonSet' ? (status.desiredNumberScheduled ?? 0) : (spec.replicas ?? 1);
+  const owner = workloadId(kind, metadata.name);
+  const { generation } = metadata;
   const keepsPods = readKeepsPods(kind, spec, status);
   const controller = controllerUid(metadata.ownerReferences);
   return {
     namespace: metadata.namespace ?? '',
-    owner: workloadId(kind, metadata.name),
+    owner,
     uid: metadata.uid,
     ...readCreation(metadata),
     ...(controller !== undefined && { controller }),
-    ...readGeneration(kind, metadata),
+    ...(ownsPodsDirectly(owner) && generation !== undefined && { generation }),
     wanted,
     ...strategyLimits(kind, spec, wanted),
-    firstOrdinal: spec?.ordinals?.start ?? 0,
+    firstOrdinal: spec.ordinals?.start ?? 0,
     ...readPodCreation(kind, spec, status),
     ...(keepsPods !== null && { keepsPods }),
-    minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
+    minReadyMs: (spec.minReadySeconds ?? 0) * 1000,
     ...(metadata.annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
-    ...readPodTemplate(kind, spec?.template),
+    ...readPodTemplate(kind, spec.template),
     ...(kind === 'DaemonSet' &&
-      spec?.selector && { matchLabels: boundLabels(spec.selector.matchLabels) }),
-    ...markUnknownStrategy(kind, spec),
+      spec.selector && { matchLabels: boundLabels(spec.selector.matchLabels) }),
+    // Of several values of `ownPace`, the last one counts.
+    ...(!hasKnownStrategy(kind, spec) && { ownPace: 'UnknownStrategy' }),
     ...readPace(metadata, spec),
     ...readControllerState(metadata, status),
-    ...readArgoFields(workloadId(kind, metadata.name), spec, status),
+    ...readArgoFields(owner, spec, status),
   };
 }
 
@@ -184,14 +182,14 @@ export function stripWorkload(
  */
 function readPodCreation(
   kind: WorkloadKind,
-  spec: RawWorkload['spec'],
-  { currentRevision }: RawWorkload['status'] = {},
+  spec: Spec,
+  { currentRevision }: Status,
 ): Pick<Workload, 'isOrdered' | 'currentRevision'> {
   if (kind !== 'StatefulSet') return {};
-  const { type, rollingUpdate } = spec?.updateStrategy ?? {};
+  const { type, rollingUpdate } = spec.updateStrategy ?? {};
   const hasOnlyType = type === 'RollingUpdate' && rollingUpdate === undefined;
   return {
-    isOrdered: spec?.podManagementPolicy !== 'Parallel',
+    isOrdered: spec.podManagementPolicy !== 'Parallel',
     ...(hasOnlyType && currentRevision !== undefined && { currentRevision }),
   };
 }
@@ -206,7 +204,7 @@ function readPodTemplate(
   );
   return {
     ...(hasWritableClaim(podSpec) && { hasWritableClaim: true }),
-    ...(kind === 'DaemonSet' && { nodes: nodeSelectors(podSpec as Placement) }),
+    ...(kind === 'DaemonSet' && { nodes: nodeSelectors(podSpec) }),
     ...(hasSidecar && { hasSidecar }),
   };
 }
@@ -219,39 +217,39 @@ const KNOWN_STRATEGIES: Readonly<Record<WorkloadKind, readonly string[]>> = {
   Rollout: [],
 };
 
-function markUnknownStrategy(
-  kind: WorkloadKind,
-  spec: RawWorkload['spec'],
-): Pick<Workload, 'ownPace'> {
-  const { type } = (kind === 'Deployment' ? spec?.strategy : spec?.updateStrategy) ?? {};
-  const isKnown = !type || KNOWN_STRATEGIES[kind].includes(type);
-  return isKnown ? {} : { ownPace: 'UnknownStrategy' };
+function hasKnownStrategy(kind: WorkloadKind, spec: Spec): boolean {
+  const { type } = readStrategy(kind, spec);
+  return !type || KNOWN_STRATEGIES[kind].includes(type);
+}
+
+function readStrategy(kind: WorkloadKind, { strategy, updateStrategy }: Spec): RawStrategy {
+  return (kind === 'Deployment' ? strategy : updateStrategy) ?? {};
 }
 
 /** The fields that say who decides when the workload's pods are replaced. */
 function readPace(
-  metadata: RawWorkload['metadata'],
-  spec: RawWorkload['spec'],
+  metadata: Metadata,
+  spec: Spec,
 ): Pick<
   Workload,
   'isOnDelete' | 'deadlineSeconds' | 'isPaused' | 'ownPace' | 'surgesOnNodes' | 'digest'
 > {
-  const isOnDelete = spec?.updateStrategy?.type === 'OnDelete';
-  const isRecreate = spec?.strategy?.type === 'Recreate';
-  const deadlineSeconds = spec?.progressDeadlineSeconds;
-  const { maxSurge = 0 } = spec?.updateStrategy?.rollingUpdate ?? {};
+  const isOnDelete = spec.updateStrategy?.type === 'OnDelete';
+  const isRecreate = spec.strategy?.type === 'Recreate';
+  const deadlineSeconds = spec.progressDeadlineSeconds;
+  const { maxSurge = 0 } = spec.updateStrategy?.rollingUpdate ?? {};
   const surgesOnNodes = !isOnDelete && Number.parseFloat(String(maxSurge)) > 0;
   return {
     ...(isOnDelete && { isOnDelete }),
     ...(surgesOnNodes && { surgesOnNodes }),
     ...(deadlineSeconds !== undefined && { deadlineSeconds }),
-    ...(spec?.paused === true && { isPaused: true }),
+    ...(spec.paused === true && { isPaused: true }),
     ...(isRecreate && { ownPace: 'Recreate', digest: digestTemplate(spec.template) }),
     ...(isDrivenByOtherTool(metadata) && { ownPace: 'Driven' }),
   };
 }
 
-function isDrivenByOtherTool({ ownerReferences, annotations }: RawWorkload['metadata']): boolean {
+function isDrivenByOtherTool({ ownerReferences, annotations }: Metadata): boolean {
   const isFlagger = ownerReferences?.some(({ apiVersion }) =>
     apiVersion?.startsWith('flagger.app/'),
   );
@@ -263,13 +261,13 @@ function isDrivenByOtherTool({ ownerReferences, annotations }: RawWorkload['meta
 
 /** Whether the workload's controller is stuck, or is behind the spec. */
 function readControllerState(
-  metadata: RawWorkload['metadata'],
-  status: RawWorkload['status'],
+  metadata: Metadata,
+  status: Status,
 ): Pick<Workload, 'stuck' | 'stuckSince' | 'isChanging' | 'misscheduled'> {
-  const misscheduled = status?.numberMisscheduled ?? 0;
-  const failure = findTrueCondition('ReplicaFailure', status?.conditions);
+  const misscheduled = status.numberMisscheduled ?? 0;
+  const failure = findTrueCondition('ReplicaFailure', status.conditions);
   // Argo Rollouts writes the number as a string.
-  const isChanging = Number(status?.observedGeneration ?? 0) < (metadata.generation ?? 0);
+  const isChanging = Number(status.observedGeneration ?? 0) < (metadata.generation ?? 0);
   return {
     ...(failure === undefined
       ? { stuck: null }
@@ -279,25 +277,15 @@ function readControllerState(
   };
 }
 
-type Placement = {
-  readonly nodeSelector?: Labels;
-  readonly affinity?: {
-    readonly nodeAffinity?: {
-      readonly requiredDuringSchedulingIgnoredDuringExecution?: {
-        readonly nodeSelectorTerms: readonly NodeSelector[];
-      };
-    };
-  };
-};
-
 const MAX_REPEATED_LENGTH = 65_536;
 
 function nodeSelectors({
   nodeSelector: matchLabels,
   affinity,
-}: Placement = {}): readonly NodeSelector[] {
-  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
-    ?.nodeSelectorTerms ?? [{}];
+}: Partial<PodSpec>): readonly NodeSelector[] {
+  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  // The API server has checked the operators, which the model types as any string.
+  const terms = (required?.nodeSelectorTerms ?? [{}]) as readonly NodeSelector[];
   // Each term repeats the labels. Without the terms more nodes match, so no pod seems misplaced.
   const repeatedLength = terms.length * JSON.stringify(matchLabels ?? {}).length;
   if (repeatedLength > MAX_REPEATED_LENGTH) return [{ matchLabels: boundLabels(matchLabels) }];
@@ -331,38 +319,32 @@ export function stuckFor(
  */
 function strategyLimits(
   kind: WorkloadKind,
-  spec: RawWorkload['spec'],
+  spec: Spec,
   wanted: number,
 ): Pick<Workload, 'surge' | 'unavailable'> {
-  const { rollingUpdate = {}, type } =
-    (kind === 'Deployment' ? spec?.strategy : spec?.updateStrategy) ?? {};
+  const { rollingUpdate = {}, type } = readStrategy(kind, spec);
   const { maxSurge, maxUnavailable } = rollingUpdate;
   switch (kind) {
     case 'Deployment': {
       if (type === 'Recreate') return { surge: 0, unavailable: wanted };
       const surge = resolvePercent(maxSurge ?? '25%', wanted, Math.ceil);
       const unavailable = resolvePercent(maxUnavailable ?? '25%', wanted, Math.floor);
-      return surge === 0 && unavailable === 0
-        ? { surge: 0, unavailable: 1 }
-        : { surge, unavailable };
+      return surge === 0 ? withoutSurge(unavailable) : { surge, unavailable };
     }
     case 'StatefulSet':
-      return {
-        surge: 0,
-        unavailable: Math.max(1, resolvePercent(maxUnavailable ?? 1, wanted, Math.floor)),
-      };
+      return withoutSurge(resolvePercent(maxUnavailable ?? 1, wanted, Math.floor));
     // Pods are evicted, as in Argo's own restart. A detached pod would drop out of its Service.
-    case 'Rollout': {
-      const unavailable = resolvePercent(readMaxUnavailable(spec?.strategy), wanted, Math.floor);
-      return { surge: 0, unavailable: Math.max(1, unavailable) };
-    }
+    case 'Rollout':
+      return withoutSurge(resolvePercent(readMaxUnavailable(spec.strategy), wanted, Math.floor));
     // The operator cannot make a DaemonSet create a second pod on a node, so `maxSurge` is ignored.
     case 'DaemonSet':
-      return {
-        surge: 0,
-        unavailable: Math.max(1, resolvePercent(maxUnavailable ?? 1, wanted, Math.ceil)),
-      };
+      return withoutSurge(resolvePercent(maxUnavailable ?? 1, wanted, Math.ceil));
   }
+}
+
+/** Without a surge, at least one pod must be allowed to be unavailable. */
+function withoutSurge(unavailable: number): Pick<Workload, 'surge' | 'unavailable'> {
+  return { surge: 0, unavailable: Math.max(1, unavailable) };
 }
 
 /** A StatefulSet no longer wants the pod's ordinal, which is 2 for `web-2`. */
@@ -380,27 +362,16 @@ function resolvePercent(
 }
 
 /** Null where the controller replaces pods of older templates by itself. */
-function readKeepsPods(
-  kind: WorkloadKind,
-  spec: RawWorkload['spec'],
-  status: RawWorkload['status'],
-): KeepsPods | null {
-  const { type, rollingUpdate } = spec?.updateStrategy ?? {};
+function readKeepsPods(kind: WorkloadKind, spec: Spec, status: Status): KeepsPods | null {
+  const { type, rollingUpdate } = spec.updateStrategy ?? {};
   const isOnDelete = type === 'OnDelete';
   const canHavePartition = kind === 'StatefulSet' && !isOnDelete;
   const partition = canHavePartition ? (rollingUpdate?.partition ?? 0) : 0;
   const keepsOldPods = isOnDelete || partition !== 0;
   if (kind === 'Deployment' || !keepsOldPods) return null;
   return {
-    updateRevision: status?.updateRevision ?? null,
-    currentRevision: status?.currentRevision ?? null,
-    partition: partition === 0 ? 0 : (spec?.ordinals?.start ?? 0) + partition,
+    updateRevision: status.updateRevision ?? null,
+    currentRevision: status.currentRevision ?? null,
+    partition: partition === 0 ? 0 : (spec.ordinals?.start ?? 0) + partition,
   };
-}
-
-function readGeneration(
-  kind: WorkloadKind,
-  { generation }: Metadata,
-): Pick<Workload, 'generation'> {
-  return !ownsPodsDirectly({ kind }) || generation === undefined ? {} : { generation };
 }
