@@ -10,8 +10,9 @@ import { type TestContext, test } from 'node:test';
 import { until } from '../../test/support/until.ts';
 import type { CallOptions, Kube, List } from './client.ts';
 import { KubeError, refusalOf } from './errors.ts';
-import { type Health, MAX_LINE_BYTES, reflect, type Tuning } from './reflector.ts';
+import { type Health, reflect, type Tuning } from './reflector.ts';
 import { joinCaches, type WatchCache } from './reflector-group.ts';
+import { MAX_LINE_BYTES } from './watch-events.ts';
 
 test('a streaming list is synced only at its end bookmark', async (t) => {
   const { server, store, expectChanges } = start(t);

@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import type { KubeObject } from '../../../lib/kube/client.ts';
 import { isExpired } from '../../../lib/kube/errors.ts';
-import { eventsOf, reflect } from '../../../lib/kube/reflector.ts';
+import { reflect } from '../../../lib/kube/reflector.ts';
+import { eventsOf } from '../../../lib/kube/watch-events.ts';
 import { eventually } from '../../support/api-user.ts';
 import { makeAnew } from '../../support/fleet.ts';
 import { onCluster } from '../../support/kubectl.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { eventsOf, linesOf } from './reflector.ts';
+import { eventsOf, linesOf } from './watch-events.ts';
 
 const metadata = { name: 'a', namespace: 'shop', uid: 'u1', resourceVersion: '7' };
 const read = (line: unknown) => {
