@@ -20,6 +20,8 @@ export function keyOf({
   return namespace ? `${namespace}/${name}` : name;
 }
 
+export type Cache = ReturnType<typeof createCache<KubeObject, unknown>>;
+
 type Entry<T> = { readonly uid: string; readonly version: string; readonly object: T };
 
 /**

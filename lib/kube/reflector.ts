@@ -6,7 +6,7 @@
 import { addAbortListener } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../process/process.ts';
-import { type Change, createCache, keyOf } from './cache.ts';
+import { type Cache, type Change, createCache, keyOf } from './cache.ts';
 import { type Kube, type KubeObject, listInPages, type Query } from './client.ts';
 import { backoffMs, isExpired, isKube, KubeError, unanswered } from './errors.ts';
 import { createDeadline } from './transport.ts';
@@ -63,15 +63,6 @@ const PAGE_SIZE = 500;
  */
 const WATCH_LIST = { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan' };
 
-/**
- * The server ends a watch after this time, which is shorter than `stallMs`. So a quiet collection
- * does not look like a dead connection. The server also sends a bookmark before the end, so that
- * our version does not become too old.
- */
-function timeoutSeconds({ stallMs, random }: Tuning): number {
-  return Math.max(1, Math.floor((stallMs / 1000) * (0.75 + random() / 6)));
-}
-
 /** A copy of a collection. It follows the server, also after broken connections and restarts. */
 export type Store<T> = {
   /** By `namespace/name`, or by name where there is no namespace. */
@@ -102,25 +93,32 @@ export type Health = {
   readonly garbled: number;
 };
 
+/** The state of one reflector. The functions below share it. */
+type Reflector = {
+  readonly options: Omit<ReflectOptions<never, never>, 'strip' | 'onChange'>;
+  readonly tuning: Tuning;
+  readonly cache: Cache;
+  readonly synced: PromiseWithResolvers<void>;
+  readonly health: { -readonly [Key in keyof Health]: Health[Key] };
+  /** The waits that are left for `hasNewRight`. */
+  readonly quickRetriesMs: number[];
+  /** The resourceVersion of the copy; null: a list is due. */
+  version: string | null;
+  isSynced: boolean;
+  failuresInARow: number;
+};
+
 /** Keeps a copy of a collection by list and watch, as client-go's Reflector does. */
 export function reflect<R extends KubeObject, T>(
   options: ReflectOptions<R, T>,
 ): Store<T> & { readonly stripAgain: (object: R) => void } {
-  const { kube, path, query, metadataOnly, signal, log } = options;
-  const request = `WATCH ${path}`;
-  const tuning = { ...TUNING, ...options.tuning };
-  const counts = { lists: 0, reconnects: 0, stalls: 0, garbled: 0 };
-  /** The resourceVersion of the copy; null: a list is due. */
-  let version: string | null = null;
-  let failuresInARow = 0;
-  const quickRetriesMs = options.hasNewRight ? [...NEW_RIGHT_RETRIES_MS] : [];
-  let lastResponseAt: number | null = null;
-  let failing: string | null = null;
+  const { path, signal, log } = options;
   const synced = Promise.withResolvers<void>();
   // Nobody has to await `synced`, so its rejection must not count as unhandled.
   synced.promise.catch(() => {});
-
-  const cache = createCache(options.strip, (change) => {
+  // The caller knows the type of the objects at `path`.
+  const strip = (object: KubeObject, before?: T) => options.strip(object as R, before);
+  const cache = createCache(strip, (change) => {
     try {
       options.onChange(change);
     } catch (error) {
@@ -130,6 +128,24 @@ export function reflect<R extends KubeObject, T>(
       );
     }
   });
+  const reflector: Reflector = {
+    options,
+    tuning: { ...TUNING, ...options.tuning },
+    cache,
+    synced,
+    health: {
+      lastResponseAt: null,
+      failing: null,
+      relists: 0,
+      reconnects: 0,
+      stalls: 0,
+      garbled: 0,
+    },
+    quickRetriesMs: options.hasNewRight ? [...NEW_RIGHT_RETRIES_MS] : [],
+    version: null,
+    isSynced: false,
+    failuresInARow: 0,
+  };
 
   const begin = Promise.resolve(options.after).catch(() => {});
   return {
@@ -137,190 +153,189 @@ export function reflect<R extends KubeObject, T>(
     list: cache.list,
     stripAgain: cache.stripAgain,
     synced: synced.promise,
-    isSynced: () => counts.lists > 0,
-    resourceVersion: () => version,
-    health: () => ({ lastResponseAt, failing, ...counts, relists: Math.max(0, counts.lists - 1) }),
-    ended: begin.then(runUntilAborted).finally(() => synced.reject(signal.reason)),
+    isSynced: () => reflector.isSynced,
+    resourceVersion: () => reflector.version,
+    health: () => ({ ...reflector.health }),
+    ended: begin.then(() => runUntilAborted(reflector)).finally(() => synced.reject(signal.reason)),
   };
+}
 
-  async function runUntilAborted(): Promise<void> {
-    while (!signal.aborted) {
-      const startedAt = performance.now();
-      const waitMs = await listAndWatchIfServed().then(
-        () => 0,
-        (error: unknown) => (signal.aborted ? 0 : recordFailure(error)),
-      );
-      const paceMs = startedAt + tuning.paceMs - performance.now();
-      // The sleep rejects only when the signal aborts, which ends the loop.
-      await sleep(Math.max(waitMs, paceMs, 0), undefined, { signal }).catch(() => {});
-    }
-  }
-
-  async function listAndWatchIfServed(): Promise<void> {
-    const sign = options.nextSignOfKind?.();
-    try {
-      await listAndWatchWithNewRight();
-    } catch (error) {
-      if (sign === undefined || !isKube(error, 'UnknownKind')) throw error;
-      finishList(new Set(), null);
-      const aborted = Promise.withResolvers<unknown>();
-      const listening = addAbortListener(signal, aborted.resolve);
-      await Promise.race([sign, aborted.promise]);
-      listening[Symbol.dispose]();
-    }
-  }
-
-  function listAndWatchWithNewRight(): Promise<void> {
-    return listAndWatch().catch(async (error: unknown) => {
-      const retryMs = isKube(error, 'Forbidden') ? quickRetriesMs.shift() : undefined;
-      if (retryMs === undefined) throw error;
-      await sleep(retryMs, undefined, { signal });
-      await listAndWatchWithNewRight();
-    });
-  }
-
-  /** Lists if a list is due, and then watches until the stream ends. */
-  async function listAndWatch(): Promise<void> {
-    if (version !== null) counts.reconnects += 1;
-    try {
-      await watchOnce();
-    } catch (error) {
-      // Without the right to watch, a list would give a copy that looks synced and never changes.
-      const mustWait =
-        error instanceof KubeError && (error.retryAfterMs !== null || error.reason === 'Forbidden');
-      if (version !== null || signal.aborted || mustWait) throw error;
-      // Streaming lists fail in many ways: a server refuses their options, ignores them, or has an
-      // etcd that is too old. So an ordinary list follows any other failure, as in client-go.
-      log.debug({ path, err: error }, 'the streaming list failed; an ordinary list follows');
-      await listPages();
-      await watchOnce();
-    }
-  }
-
-  /** Caches the objects of each page as it arrives. Deleted objects are removed at the end. */
-  async function listPages(): Promise<void> {
-    const listedKeys = new Set<string>();
-    let listVersion = '';
-    for await (const page of listInPages<R>(kube, path, PAGE_SIZE, {
-      query,
-      metadataOnly,
-      signal,
-      timeoutMs: tuning.stallMs,
-    })) {
-      for (const object of page.items) put(object, listedKeys);
-      listVersion = page.metadata.resourceVersion;
-    }
-    finishList(listedKeys, listVersion);
-  }
-
-  /**
-   * Watches until the stream ends, from the version that we have. Without a version, the same
-   * stream lists first.
-   */
-  async function watchOnce(): Promise<void> {
+async function runUntilAborted(reflector: Reflector): Promise<void> {
+  const { signal } = reflector.options;
+  while (!signal.aborted) {
     const startedAt = performance.now();
-    const watchdog = createDeadline(
-      tuning.stallMs,
-      () => unanswered(request, 'Stalled', `silent for ${tuning.stallMs} ms`),
-      signal,
+    const waitMs = await listAndWatchIfServed(reflector).then(
+      () => 0,
+      (error: unknown) => (signal.aborted ? 0 : recordFailure(reflector, error)),
     );
-    const listedKeys = new Set<string>();
-    try {
-      const start = version === null ? WATCH_LIST : { resourceVersion: version };
-      const watchQuery = {
-        ...query,
-        ...start,
-        allowWatchBookmarks: true,
-        timeoutSeconds: timeoutSeconds(tuning),
-      };
-      const body = await kube.watch(path, {
-        query: watchQuery,
-        metadataOnly,
-        signal: watchdog.signal,
-      });
-      for await (const event of eventsOf<R>(request, body)) {
-        watchdog.reset();
-        recordResponse();
-        if (event.kind !== 'too long') applyEvent(event, version === null ? listedKeys : null);
-        else {
-          counts.garbled += 1;
-          log.error(
-            { path, maxBytes: MAX_LINE_BYTES },
-            'an object is too large to read; the watch goes on without it',
-          );
-        }
-      }
-    } catch (error) {
-      watchdog.signal.throwIfAborted();
-      throw error;
-    } finally {
-      watchdog.end();
+    const paceMs = startedAt + reflector.tuning.paceMs - performance.now();
+    // The sleep rejects only when the signal aborts, which ends the loop.
+    await sleep(Math.max(waitMs, paceMs, 0), undefined, { signal }).catch(() => {});
+  }
+}
+
+async function listAndWatchIfServed(reflector: Reflector): Promise<void> {
+  const { nextSignOfKind, signal } = reflector.options;
+  const sign = nextSignOfKind?.();
+  try {
+    await listAndWatchWithNewRight(reflector);
+  } catch (error) {
+    if (sign === undefined || !isKube(error, 'UnknownKind')) throw error;
+    finishList(reflector, new Set(), null);
+    const aborted = Promise.withResolvers<unknown>();
+    const listening = addAbortListener(signal, aborted.resolve);
+    await Promise.race([sign, aborted.promise]);
+    listening[Symbol.dispose]();
+  }
+}
+
+function listAndWatchWithNewRight(reflector: Reflector): Promise<void> {
+  return listAndWatch(reflector).catch(async (error: unknown) => {
+    const retryMs = isKube(error, 'Forbidden') ? reflector.quickRetriesMs.shift() : undefined;
+    if (retryMs === undefined) throw error;
+    await sleep(retryMs, undefined, { signal: reflector.options.signal });
+    await listAndWatchWithNewRight(reflector);
+  });
+}
+
+/** Lists if a list is due, and then watches until the stream ends. */
+async function listAndWatch(reflector: Reflector): Promise<void> {
+  const { path, signal, log } = reflector.options;
+  if (reflector.version !== null) reflector.health.reconnects += 1;
+  try {
+    await watchOnce(reflector);
+  } catch (error) {
+    // Without the right to watch, a list would give a copy that looks synced and never changes.
+    const mustWait =
+      error instanceof KubeError && (error.retryAfterMs !== null || error.reason === 'Forbidden');
+    if (reflector.version !== null || signal.aborted || mustWait) throw error;
+    // Streaming lists fail in many ways: a server refuses their options, ignores them, or has an
+    // etcd that is too old. So an ordinary list follows any other failure, as in client-go.
+    log.debug({ path, err: error }, 'the streaming list failed; an ordinary list follows');
+    await listPages(reflector);
+    await watchOnce(reflector);
+  }
+}
+
+/** Caches the objects of each page as it arrives. Deleted objects are removed at the end. */
+async function listPages(reflector: Reflector): Promise<void> {
+  const { kube, path, query, metadataOnly, signal } = reflector.options;
+  const callOptions = { query, metadataOnly, signal, timeoutMs: reflector.tuning.stallMs };
+  const listedKeys = new Set<string>();
+  let listVersion = '';
+  for await (const page of listInPages<KubeObject>(kube, path, PAGE_SIZE, callOptions)) {
+    for (const object of page.items) put(reflector, object, listedKeys);
+    listVersion = page.metadata.resourceVersion;
+  }
+  finishList(reflector, listedKeys, listVersion);
+}
+
+/**
+ * Watches until the stream ends, from the version that we have. Without a version, the same stream
+ * lists first.
+ */
+async function watchOnce(reflector: Reflector): Promise<void> {
+  const { options, tuning } = reflector;
+  const { kube, path, metadataOnly, signal } = options;
+  const request = `WATCH ${path}`;
+  const startedAt = performance.now();
+  const stalled = () => unanswered(request, 'Stalled', `silent for ${tuning.stallMs} ms`);
+  const watchdog = createDeadline(tuning.stallMs, stalled, signal);
+  const listedKeys = new Set<string>();
+  try {
+    const query = buildWatchQuery(reflector);
+    const body = await kube.watch(path, { query, metadataOnly, signal: watchdog.signal });
+    for await (const event of eventsOf(request, body)) {
+      watchdog.reset();
+      recordResponse(reflector);
+      if (event.kind === 'too long') recordLongLine(reflector);
+      else applyEvent(reflector, event, reflector.version === null ? listedKeys : null);
     }
-    if (version === null) throw unanswered(request, 'Closed', 'ended before its list was complete');
-    if (performance.now() - startedAt < tuning.paceMs)
-      throw unanswered(request, 'Closed', 'closed at once');
-    failuresInARow = 0;
+  } catch (error) {
+    watchdog.signal.throwIfAborted();
+    throw error;
+  } finally {
+    watchdog.end();
   }
+  if (reflector.version === null)
+    throw unanswered(request, 'Closed', 'ended before its list was complete');
+  if (performance.now() - startedAt < tuning.paceMs)
+    throw unanswered(request, 'Closed', 'closed at once');
+  reflector.failuresInARow = 0;
+}
 
-  /** `listedKeys` collects the keys of a list under way. */
-  function applyEvent(event: WatchEvent<R>, listedKeys: Set<string> | null): void {
-    if (event.kind === 'put') put(event.object, listedKeys);
-    else if (event.kind === 'drop') {
-      listedKeys?.delete(keyOf(event.object));
-      cache.drop(event.object);
-    } else if (listedKeys && event.whole) finishList(listedKeys, event.version);
-    // A list's events are not ordered by version, so a watch cannot resume from one of them.
-    if (listedKeys) return;
-    version = event.version;
-    failuresInARow = 0;
-  }
+function buildWatchQuery({ options, tuning, version }: Reflector): Query {
+  const start = version === null ? WATCH_LIST : { resourceVersion: version };
+  // The server ends a watch after this time, which is shorter than `stallMs`. So a quiet collection
+  // does not look like a dead connection. The server also sends a bookmark before the end, so that
+  // our version does not become too old.
+  const share = 0.75 + tuning.random() / 6;
+  const timeoutSeconds = Math.max(1, Math.floor((tuning.stallMs / 1000) * share));
+  return { ...options.query, ...start, allowWatchBookmarks: true, timeoutSeconds };
+}
 
-  function put(object: R, listedKeys: Set<string> | null): void {
-    const key = keyOf(object);
-    listedKeys?.add(key);
-    try {
-      cache.put(object);
-    } catch (error) {
-      log.error(
-        { path, key, err: error },
-        'an object could not be stripped; its last state is kept',
-      );
-    }
-  }
+/** `listedKeys` collects the keys of a list under way. */
+function applyEvent(reflector: Reflector, event: WatchEvent, listedKeys: Set<string> | null): void {
+  if (event.kind === 'put') put(reflector, event.object, listedKeys);
+  else if (event.kind === 'drop') {
+    listedKeys?.delete(keyOf(event.object));
+    reflector.cache.drop(event.object);
+  } else if (listedKeys && event.whole) finishList(reflector, listedKeys, event.version);
+  // A list's events are not ordered by version, so a watch cannot resume from one of them.
+  if (listedKeys) return;
+  reflector.version = event.version;
+  reflector.failuresInARow = 0;
+}
 
-  function finishList(listedKeys: ReadonlySet<string>, listVersion: string | null): void {
-    cache.keepOnly(listedKeys);
-    version = listVersion;
-    recordResponse();
-    counts.lists += 1;
-    synced.resolve();
+function put({ options, cache }: Reflector, object: KubeObject, listedKeys: Set<string> | null) {
+  const { path, log } = options;
+  const key = keyOf(object);
+  listedKeys?.add(key);
+  try {
+    cache.put(object);
+  } catch (error) {
+    log.error({ path, key, err: error }, 'an object could not be stripped; its last state is kept');
   }
+}
 
-  function recordResponse(): void {
-    lastResponseAt = Date.now();
-    failing = null;
-  }
+function finishList(reflector: Reflector, keys: ReadonlySet<string>, version: string | null): void {
+  reflector.cache.keepOnly(keys);
+  reflector.version = version;
+  recordResponse(reflector);
+  if (reflector.isSynced) reflector.health.relists += 1;
+  reflector.isSynced = true;
+  reflector.synced.resolve();
+}
 
-  /** Notes a failure, and returns the wait before the next try, in ms. */
-  function recordFailure(error: unknown): number {
-    const { baseBackoffMs: baseMs, maxBackoffMs: maxMs, random } = tuning;
-    const { reason, retryAfterMs } =
-      error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
-    failuresInARow += 1;
-    const message = error instanceof Error ? error.message : String(error);
-    failing = error instanceof KubeError ? error.summary : message;
-    if (reason === 'Garbled') counts.garbled += 1;
-    if (reason === 'Stalled') counts.stalls += 1;
-    if (isExpired(error)) version = null;
-    if (reason === 'Forbidden' && counts.lists === 0) options.onRefused?.();
-    const waitMs =
-      retryAfterMs === null
-        ? backoffMs(failuresInARow, { baseMs, maxMs, random })
-        : retryAfterMs * (1 + random() / 10);
-    log.warn(
-      { path, reason, failures: failuresInARow, awayMs: waitMs },
-      `watch interrupted: ${message}`,
-    );
-    return waitMs;
-  }
+function recordResponse({ health }: Reflector): void {
+  health.lastResponseAt = Date.now();
+  health.failing = null;
+}
+
+function recordLongLine({ options: { path, log }, health }: Reflector): void {
+  health.garbled += 1;
+  const fields = { path, maxBytes: MAX_LINE_BYTES };
+  log.error(fields, 'an object is too large to read; the watch goes on without it');
+}
+
+/** Notes a failure, and returns the wait before the next try, in ms. */
+function recordFailure(reflector: Reflector, error: unknown): number {
+  const { options, tuning, health } = reflector;
+  const { baseBackoffMs: baseMs, maxBackoffMs: maxMs, random } = tuning;
+  const { reason, retryAfterMs } =
+    error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
+  reflector.failuresInARow += 1;
+  const message = error instanceof Error ? error.message : String(error);
+  health.failing = error instanceof KubeError ? error.summary : message;
+  if (reason === 'Garbled') health.garbled += 1;
+  if (reason === 'Stalled') health.stalls += 1;
+  if (isExpired(error)) reflector.version = null;
+  if (reason === 'Forbidden' && !reflector.isSynced) options.onRefused?.();
+  const waitMs =
+    retryAfterMs === null
+      ? backoffMs(reflector.failuresInARow, { baseMs, maxMs, random })
+      : retryAfterMs * (1 + random() / 10);
+  const fields = { path: options.path, reason, failures: reflector.failuresInARow, awayMs: waitMs };
+  options.log.warn(fields, `watch interrupted: ${message}`);
+  return waitMs;
 }

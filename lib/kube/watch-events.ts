@@ -5,9 +5,9 @@ import { isObject, parseJson } from '../text/json.ts';
 import type { KubeObject } from './client.ts';
 import { type ApiStatus, KubeError, refusalOf } from './errors.ts';
 
-export type WatchEvent<R> =
-  | { readonly kind: 'put'; readonly object: R; readonly version: string }
-  | { readonly kind: 'drop'; readonly object: R; readonly version: string }
+export type WatchEvent =
+  | { readonly kind: 'put'; readonly object: KubeObject; readonly version: string }
+  | { readonly kind: 'drop'; readonly object: KubeObject; readonly version: string }
   /** There were no other changes up to `version`. `whole` marks the end of a streaming list. */
   | { readonly kind: 'bookmark'; readonly version: string; readonly whole: boolean };
 
@@ -15,13 +15,13 @@ export type WatchEvent<R> =
  * Parses the events of a watch. Throws KubeError with the reason 'Garbled', or with the reason of
  * an ERROR line, such as 'Expired'. `requestLabel` names the request in messages.
  */
-export async function* eventsOf<R extends KubeObject>(
+export async function* eventsOf(
   requestLabel: string,
   body: AsyncIterable<Uint8Array>,
-): AsyncGenerator<WatchEvent<R> | { readonly kind: 'too long' }> {
+): AsyncGenerator<WatchEvent | { readonly kind: 'too long' }> {
   for await (const line of linesOf(body)) {
     if (line === null) yield { kind: 'too long' };
-    else if (line.trim() !== '') yield eventOf<R>(requestLabel, line);
+    else if (line.trim() !== '') yield eventOf(requestLabel, line);
   }
 }
 
@@ -30,23 +30,19 @@ type Line = {
   readonly object?: { readonly metadata?: Partial<KubeObject['metadata']> };
 };
 
-function eventOf<R extends KubeObject>(requestLabel: string, text: string): WatchEvent<R> {
+function eventOf(requestLabel: string, text: string): WatchEvent {
   const line = parseJson(text);
   if (!isObject(line)) throw garbled('is not a JSON object');
   const { type, object } = line as Line;
   if (type === 'ERROR') throw refusalOf(requestLabel, 500, (object ?? null) as ApiStatus | null);
   const { name, uid, resourceVersion: version, annotations } = object?.metadata ?? {};
   if (!version) throw garbled('has no resourceVersion');
-  if (type === 'BOOKMARK')
-    return {
-      kind: 'bookmark',
-      version,
-      whole: annotations?.['k8s.io/initial-events-end'] === 'true',
-    };
+  const whole = annotations?.['k8s.io/initial-events-end'] === 'true';
+  if (type === 'BOOKMARK') return { kind: 'bookmark', version, whole };
   if (!name || !uid) throw garbled('has no name or uid');
   if (type === 'ADDED' || type === 'MODIFIED')
-    return { kind: 'put', object: object as unknown as R, version };
-  if (type === 'DELETED') return { kind: 'drop', object: object as unknown as R, version };
+    return { kind: 'put', object: object as KubeObject, version };
+  if (type === 'DELETED') return { kind: 'drop', object: object as KubeObject, version };
   throw garbled('has an unknown type');
 }
 
