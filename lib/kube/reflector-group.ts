@@ -31,7 +31,7 @@ type StartedReflector = {
   readonly name: string;
   readonly scope: Scope;
   /** When the first list was complete, or null. */
-  readonly syncedAt: () => number | null;
+  syncedAt: number | null;
   /** Resolves when `watchLast` need not wait for this collection any more. */
   readonly ready: Promise<unknown>;
   /** Resolves when the namespace is given up, because this list is forbidden. */
@@ -67,9 +67,8 @@ export function createReflectors(
      * Since when the collection is synced for the namespace, in ms since 1970. Null before that.
      */
     seesSince: (name: string, namespace: string) =>
-      started
-        .find((it) => it.name === name && (it.scope === null || it.scope === namespace))
-        ?.syncedAt() ?? null,
+      started.find((it) => it.name === name && (it.scope === null || it.scope === namespace))
+        ?.syncedAt ?? null,
     /** Resolves when every collection is synced or forbidden. */
     known: async (): Promise<void> => void (await Promise.all(missing.keys())),
     /** The collections that are not synced yet, such as `pods in shop`. */
@@ -81,14 +80,7 @@ export function createReflectors(
     scope: Scope,
     prerequisites: readonly StartedReflector[],
   ) {
-    const {
-      name,
-      at,
-      ifRefused = 'skip namespace',
-      strip,
-      onChange,
-      metadataOnly = false,
-    } = watched;
+    const { name, in: _, at, ifRefused = 'skip namespace', ...options } = watched;
     const isOptional = ifRefused === 'do without';
     const label = scope === null ? name : `${name} in ${scope}`;
     const refused = Promise.withResolvers<void>();
@@ -107,16 +99,7 @@ export function createReflectors(
       );
     };
     const after = Promise.all([watched.after, ...prerequisites.map((it) => it.ready)]);
-    const store = reflect<R, T>({
-      ...base,
-      ...at(scope),
-      strip,
-      onChange,
-      metadataOnly,
-      after,
-      onRefused,
-      nextSignOfKind: watched.nextSignOfKind,
-    });
+    const store = reflect<R, T>({ ...base, ...options, ...at(scope), after, onRefused });
     // If a required list is forbidden, `ready` stays pending, so `watchLast` does not start in that
     // namespace. `givenUp` then keeps `known()` from waiting for the watch that has not started.
     const givenUp = isOptional ? NEVER_RESOLVES : refused.promise;
@@ -126,18 +109,13 @@ export function createReflectors(
       refused.promise,
       ...prerequisites.map((it) => it.givenUp),
     ]);
-    let syncedAt: number | null = null;
-    started.push({
-      name,
-      scope,
-      syncedAt: () => syncedAt,
-      givenUp,
-      ready: isOptional ? settled : store.synced,
-    });
+    const ready = isOptional ? settled : store.synced;
+    const reflector: StartedReflector = { name, scope, syncedAt: null, ready, givenUp };
+    started.push(reflector);
     missing.set(settled, label);
     // Both promises reject only at shutdown.
     settled.then(() => missing.delete(settled)).catch(() => {});
-    store.synced.then(() => (syncedAt = Date.now())).catch(() => {});
+    store.synced.then(() => (reflector.syncedAt = Date.now())).catch(() => {});
     return store;
   }
 }
