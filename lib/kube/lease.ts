@@ -8,10 +8,9 @@ import type { V1LeaseSpec, V1ObjectMeta } from '@kubernetes/client-node';
 import pLimit from 'p-limit';
 import type { Log } from '../process/process.ts';
 import type { ApiFields, ApiJson } from './api-types.ts';
-import { type Kube, LEASES, pathOf } from './client.ts';
+import { type Kube, LEASES, pathIn, pathOf } from './client.ts';
 import { isKube } from './errors.ts';
 
-const DURATIONS: Durations = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 2_000 };
 /** How often one renewal is tried if somebody else changes or deletes the Lease meanwhile. */
 const RENEW_TRIES = 3;
 
@@ -21,7 +20,7 @@ type ElectOptions = {
   readonly name: string;
   /** The pod's name; a random part is added for each process. */
   readonly identity: string;
-  readonly durations?: Durations;
+  readonly durations: Durations;
   /**
    * Called when this process becomes the leader. `transitions` is the number of this leadership,
    * which only grows. `signal` aborts when the leadership ends.
@@ -51,203 +50,216 @@ export type Election = ReturnType<typeof elect>;
  * Elects one leader at a time, by the rules of client-go: each process trusts its own clock only.
  */
 export function elect(options: ElectOptions) {
-  const { kube, namespace, name, signal, log, durations = DURATIONS } = options;
-  const identity = `${options.identity}_${randomUUID()}`;
-  const collectionPath = pathOf(LEASES, { namespace });
-  const path = pathOf(LEASES, { namespace, name });
-  /** A request has half of the deadline, so that one that hangs does not lose the Lease. */
-  const timeoutMs = durations.renewDeadlineMs / 2;
-  let current: Leadership | null = null;
-  let holder: string | null = null;
-  let endWait = () => {};
-
+  const candidate: Candidate = {
+    ...options,
+    identity: `${options.identity}_${randomUUID()}`,
+    client: createLeaseClient(options),
+    leadership: null,
+    endWait: () => {},
+  };
   return {
-    identity,
+    identity: candidate.identity,
     /** Compares with the clock, so it is false at once when a frozen process wakes up too late. */
-    isLeading: () => isHeld(current),
-    /** The last holder that we saw; null while there is none. */
-    holder: () => holder,
+    isLeading: () => isHeld(candidate.leadership),
+    holder: candidate.client.holder,
     /**
      * Raises this leadership's number to at least `transitions`, and returns the new number.
      * Sidecars refuse a leader whose number is lower than one that they have seen, which can happen
      * after the Lease was deleted or restored. Throws if this process is not the leader.
      */
     raise: async (transitions: number): Promise<number> => {
-      const leadership = current;
+      const { leadership } = candidate;
       if (!isHeld(leadership))
         throw new Error('only the leader may raise the transitions of the Lease');
-      await queueRenewal(leadership, transitions);
+      await leadership.inTurn(() => renew(candidate, leadership, transitions));
       return leadership.transitions;
     },
     /** Reads the Lease now. Call it when the holder's process may have ended. */
-    poll: () => endWait(),
+    poll: () => candidate.endWait(),
     /** Resolves when the election has ended. Rejects if onLead or onLost throws. */
-    ended: run(),
+    ended: run(candidate),
   };
+}
 
-  async function run(): Promise<void> {
-    while (!signal.aborted) {
-      const leadership = await acquire();
-      if (leadership) await lead(leadership);
-    }
+/** This process in the election. */
+type Candidate = ElectOptions & {
+  readonly client: ReturnType<typeof createLeaseClient>;
+  /** Null while another replica leads. */
+  leadership: Leadership | null;
+  /** Ends the current `waitForRetry`. */
+  endWait: () => void;
+};
+
+/** Reads and writes the one Lease. */
+function createLeaseClient({ kube, namespace, name, durations }: ElectOptions) {
+  const path = pathOf(LEASES, { namespace, name });
+  /** A request has half of the deadline, so that one that hangs does not lose the Lease. */
+  const timeoutMs = durations.renewDeadlineMs / 2;
+  let holder: string | null = null;
+  const noteHolder = <Answer extends Lease | null>(lease: Answer): Answer => {
+    holder = lease?.spec?.holderIdentity ?? null;
+    return lease;
+  };
+  return {
+    path,
+    /** The last holder that we saw; null while there is none. */
+    holder: () => holder,
+    get: (signal?: AbortSignal) => kube.get<Lease>(path, { signal, timeoutMs }).then(noteHolder),
+    replace: (lease: Lease, signal?: AbortSignal) =>
+      kube.replace<Lease>(path, lease, { signal, timeoutMs }).then(noteHolder),
+    create: (lease: Lease, signal: AbortSignal) =>
+      kube.create<Lease>(pathIn(LEASES, namespace), lease, { signal, timeoutMs }).then(noteHolder),
+  };
+}
+
+async function run(candidate: Candidate): Promise<void> {
+  while (!candidate.signal.aborted) {
+    const leadership = await acquire(candidate);
+    if (leadership) await lead(candidate, leadership);
   }
+}
 
-  /** Tries to take the Lease until we have it; null if the signal comes first. */
-  async function acquire(): Promise<Leadership | null> {
-    let observed: LeaseObservation | null = null;
-    while (!signal.aborted) {
-      // Count from before the request, so that our deadline comes before that of other replicas.
-      const heldUntil = performance.now() + durations.renewDeadlineMs;
-      try {
-        const lease = await kube.get<Lease>(path, { signal, timeoutMs });
-        if (lease) observed = observe(observed, lease, performance.now());
-        holder = lease?.spec?.holderIdentity ?? null;
-        const hasEnded = holder !== null && options.hasEnded?.(holder) === true;
-        const mayTake =
-          !lease ||
-          !observed ||
-          hasEnded ||
-          isFree(lease, identity, observed, performance.now(), durations.leaseMs);
-        if (mayTake) return createLeadership(await take(lease), heldUntil);
-      } catch (error) {
-        if (signal.aborted) return null;
-        if (isKube(error, 'Conflict', 'AlreadyExists'))
-          log.debug({ path, err: error }, 'another replica acquired the Lease first');
-        else log.warn({ path, err: error }, 'the Lease could not be read or taken');
-      }
-      await waitForRetry(signal);
-    }
-    return null;
-  }
-
-  function take(lease: Lease | null): Promise<Lease> {
-    const acquired = taken(
-      lease ?? { metadata: { name, namespace } },
-      identity,
-      durations.leaseMs,
-      Date.now(),
-    );
-    return lease
-      ? kube.replace(path, acquired, { signal, timeoutMs })
-      : kube.create(collectionPath, acquired, { signal, timeoutMs });
-  }
-
-  /** Leads until the Lease is lost or released. */
-  async function lead(leadership: Leadership): Promise<void> {
-    const { over } = leadership;
-    const expire = () =>
-      over.abort(new Error(`the Lease could not be renewed for ${durations.renewDeadlineMs} ms`));
-    const onStop = () => over.abort(signal.reason);
-    signal.addEventListener('abort', onStop, { once: true });
-    if (signal.aborted) onStop();
-    const cancelExpiry = whenExpired(leadership, expire);
-    current = leadership;
-    holder = identity;
-    log.info({ path, transitions: leadership.transitions }, 'we lead');
-    try {
-      options.onLead(leadership.transitions, over.signal);
-      await renewUntilOver(leadership);
-    } finally {
-      signal.removeEventListener('abort', onStop);
-      cancelExpiry();
-      expire();
-      current = null;
-      log.info(
-        { path, transitions: leadership.transitions, message: String(over.signal.reason) },
-        'this replica is no longer the leader',
-      );
-      await options.onLost();
-      // Release the Lease only if we were told to stop. In any other case it is lost already.
-      if (signal.aborted && over.signal.reason === signal.reason) await release(leadership);
-    }
-  }
-
-  async function renewUntilOver(leadership: Leadership): Promise<void> {
-    for (;;) {
-      await waitForRetry(leadership.over.signal);
-      if (!isHeld(leadership)) return;
-      await queueRenewal(leadership).catch((error: unknown) => {
-        if (isHeld(leadership)) log.warn({ path, err: error }, 'the Lease could not be renewed');
-      });
-    }
-  }
-
-  function queueRenewal(leadership: Leadership, minTransitions = 0): Promise<void> {
-    return leadership.inTurn(() => renew(leadership, minTransitions, RENEW_TRIES));
-  }
-
-  async function renew(
-    leadership: Leadership,
-    minTransitions: number,
-    triesLeft: number,
-  ): Promise<void> {
+/** Tries to take the Lease until we have it; null if the signal comes first. */
+async function acquire(candidate: Candidate): Promise<Leadership | null> {
+  const { client, identity, durations, hasEnded, signal, log } = candidate;
+  const { path } = client;
+  let observed: LeaseObservation | null = null;
+  while (!signal.aborted) {
+    // Count from before the request, so that our deadline comes before that of other replicas.
     const heldUntil = performance.now() + durations.renewDeadlineMs;
-    const next = renewed(
-      leadership.lease,
-      Math.max(minTransitions, leadership.transitions),
-      Date.now(),
-    );
     try {
-      leadership.lease = await kube.replace<Lease>(path, next, {
-        signal: leadership.over.signal,
-        timeoutMs,
-      });
+      const lease = await client.get(signal);
+      if (lease === null) return createLeadership(await take(candidate, null), heldUntil);
+      observed = observe(observed, lease, performance.now());
+      const holder = lease.spec?.holderIdentity ?? null;
+      const isHolderDead = holder !== null && hasEnded?.(holder) === true;
+      if (isHolderDead || isFree(lease, identity, observed, performance.now(), durations.leaseMs))
+        return createLeadership(await take(candidate, lease), heldUntil);
+    } catch (error) {
+      if (signal.aborted) return null;
+      if (isKube(error, 'Conflict', 'AlreadyExists'))
+        log.debug({ path, err: error }, 'another replica acquired the Lease first');
+      else log.warn({ path, err: error }, 'the Lease could not be read or taken');
+    }
+    await waitForRetry(candidate, signal);
+  }
+  return null;
+}
+
+function take(candidate: Candidate, lease: Lease | null): Promise<Lease> {
+  const { client, name, namespace, identity, durations, signal } = candidate;
+  const before = lease ?? { metadata: { name, namespace } };
+  const ours = taken(before, identity, durations.leaseMs, Date.now());
+  return lease ? client.replace(ours, signal) : client.create(ours, signal);
+}
+
+/** Leads until the Lease is lost or released. */
+async function lead(candidate: Candidate, leadership: Leadership): Promise<void> {
+  const { client, durations, signal, log } = candidate;
+  const { path } = client;
+  const { over } = leadership;
+  const expire = () =>
+    over.abort(new Error(`the Lease could not be renewed for ${durations.renewDeadlineMs} ms`));
+  const onStop = () => over.abort(signal.reason);
+  signal.addEventListener('abort', onStop, { once: true });
+  if (signal.aborted) onStop();
+  const cancelExpiry = whenExpired(leadership, expire);
+  candidate.leadership = leadership;
+  log.info({ path, transitions: leadership.transitions }, 'we lead');
+  try {
+    candidate.onLead(leadership.transitions, over.signal);
+    await renewUntilOver(candidate, leadership);
+  } finally {
+    signal.removeEventListener('abort', onStop);
+    cancelExpiry();
+    expire();
+    candidate.leadership = null;
+    log.info(
+      { path, transitions: leadership.transitions, message: String(over.signal.reason) },
+      'this replica is no longer the leader',
+    );
+    await candidate.onLost();
+    // Release the Lease only if we were told to stop. In any other case it is lost already.
+    if (signal.aborted && over.signal.reason === signal.reason)
+      await release(candidate, leadership);
+  }
+}
+
+async function renewUntilOver(candidate: Candidate, leadership: Leadership): Promise<void> {
+  const { client, log } = candidate;
+  for (;;) {
+    await waitForRetry(candidate, leadership.over.signal);
+    if (!isHeld(leadership)) return;
+    try {
+      await leadership.inTurn(() => renew(candidate, leadership, 0));
+    } catch (error) {
+      if (isHeld(leadership))
+        log.warn({ path: client.path, err: error }, 'the Lease could not be renewed');
+    }
+  }
+}
+
+async function renew(candidate: Candidate, leadership: Leadership, minTransitions: number) {
+  const { client, durations } = candidate;
+  for (let tries = 1; ; tries += 1) {
+    const heldUntil = performance.now() + durations.renewDeadlineMs;
+    const transitions = Math.max(minTransitions, leadership.transitions);
+    const next = renewed(leadership.lease, transitions, Date.now());
+    try {
+      leadership.lease = await client.replace(next, leadership.over.signal);
       leadership.transitions = leadership.lease.spec?.leaseTransitions ?? leadership.transitions;
       leadership.heldUntil = heldUntil;
+      return;
     } catch (error) {
-      if (triesLeft === 1 || !isKube(error, 'Conflict', 'NotFound')) throw error;
-      leadership.lease = await readAgain(leadership);
-      await renew(leadership, minTransitions, triesLeft - 1);
+      if (tries === RENEW_TRIES || !isKube(error, 'Conflict', 'NotFound')) throw error;
+      leadership.lease = await readAgain(candidate, leadership);
     }
   }
+}
 
-  /**
-   * Somebody changed or deleted the Lease. Another holder ends this leadership. Any other change is
-   * kept.
-   */
-  async function readAgain({ lease: ours, over }: Leadership): Promise<Lease> {
-    const callOptions = { signal: over.signal, timeoutMs };
-    const lease = await kube.get<Lease>(path, callOptions);
-    if (lease === null)
-      return kube.create(collectionPath, { ...ours, metadata: { name, namespace } }, callOptions);
-    if (lease.spec?.holderIdentity === identity) return lease;
-    holder = lease.spec?.holderIdentity ?? null;
-    over.abort(new Error(`the Lease is held by ${holder ?? 'nobody'}`));
-    throw over.signal.reason;
-  }
+/**
+ * Somebody changed or deleted the Lease. Another holder ends this leadership. Any other change is
+ * kept.
+ */
+async function readAgain(candidate: Candidate, { lease: ours, over }: Leadership): Promise<Lease> {
+  const { client, name, namespace, identity } = candidate;
+  const lease = await client.get(over.signal);
+  if (lease === null) return client.create({ ...ours, metadata: { name, namespace } }, over.signal);
+  const holder = lease.spec?.holderIdentity;
+  if (holder === identity) return lease;
+  over.abort(new Error(`the Lease is held by ${holder ?? 'nobody'}`));
+  throw over.signal.reason;
+}
 
-  /**
-   * Clears the holder, so that the next leader need not wait. If this fails, it only waits longer.
-   */
-  async function release(leadership: Leadership): Promise<void> {
-    try {
-      // Read the Lease again: an aborted renewal may still have changed its resourceVersion.
-      const lease = await leadership.inTurn(() => kube.get<Lease>(path, { timeoutMs }));
-      if (lease?.spec?.holderIdentity !== identity) return;
-      await kube.replace(path, released(lease, Date.now()), { timeoutMs });
-      holder = null;
-    } catch (error) {
-      log.warn(
-        { path, err: error },
-        'the Lease could not be released; the next leader waits until it runs out',
-      );
-    }
+/**
+ * Clears the holder, so that the next leader need not wait. If this fails, it only waits longer.
+ */
+async function release({ client, identity, log }: Candidate, { inTurn }: Leadership) {
+  try {
+    // Read the Lease again: an aborted renewal may still have changed its resourceVersion.
+    const lease = await inTurn(() => client.get());
+    if (lease?.spec?.holderIdentity === identity) await client.replace(released(lease, Date.now()));
+  } catch (error) {
+    log.warn(
+      { path: client.path, err: error },
+      'the Lease could not be released; the next leader waits until it runs out',
+    );
   }
+}
 
-  /**
-   * Waits for `retryMs`, or until `poll`. The time has jitter, so that candidates do not all poll
-   * at once.
-   */
-  async function waitForRetry(until: AbortSignal): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const wake = () => resolve();
-    const timer = setTimeout(wake, durations.retryMs * (1 + Math.random() / 5));
-    until.addEventListener('abort', wake);
-    endWait = wake;
-    if (!until.aborted) await promise;
-    until.removeEventListener('abort', wake);
-    clearTimeout(timer);
-  }
+/**
+ * Waits for `retryMs`, or until `poll`. The time has jitter, so that candidates do not all poll at
+ * once.
+ */
+async function waitForRetry(candidate: Candidate, until: AbortSignal): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const wake = () => resolve();
+  const timer = setTimeout(wake, candidate.durations.retryMs * (1 + Math.random() / 5));
+  until.addEventListener('abort', wake);
+  candidate.endWait = wake;
+  if (!until.aborted) await promise;
+  until.removeEventListener('abort', wake);
+  clearTimeout(timer);
 }
 
 /**
@@ -264,7 +276,7 @@ function whenExpired(leadership: Leadership, expire: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
-export type Leadership = ReturnType<typeof createLeadership>;
+type Leadership = ReturnType<typeof createLeadership>;
 
 export function createLeadership(lease: Lease, heldUntil: number) {
   return {
@@ -339,12 +351,9 @@ export function isFree(
  */
 export function taken(lease: Lease, identity: string, leaseMs: number, wallClockMs: number): Lease {
   const leaseTransitions = (lease.spec?.leaseTransitions ?? 0) + 1;
+  const leaseDurationSeconds = Math.ceil(leaseMs / 1000);
   const time = microTime(wallClockMs);
-  const times = {
-    leaseDurationSeconds: Math.ceil(leaseMs / 1000),
-    acquireTime: time,
-    renewTime: time,
-  };
+  const times = { leaseDurationSeconds, acquireTime: time, renewTime: time };
   return {
     ...lease,
     spec: { ...lease.spec, holderIdentity: identity, ...times, leaseTransitions },
@@ -358,15 +367,8 @@ export function renewed(lease: Lease, transitions: number, wallClockMs: number):
 }
 
 export function released(lease: Lease, wallClockMs: number): Lease {
-  return {
-    ...lease,
-    spec: {
-      ...lease.spec,
-      holderIdentity: null,
-      leaseDurationSeconds: 1,
-      renewTime: microTime(wallClockMs),
-    },
-  };
+  const times = { leaseDurationSeconds: 1, renewTime: microTime(wallClockMs) };
+  return { ...lease, spec: { ...lease.spec, holderIdentity: null, ...times } };
 }
 
 /** The API server wants exactly six digits after the second. */

@@ -176,6 +176,7 @@ test('the operator can hold the Lease and label its leading pod', async () => {
       namespace: OWN,
       name: NAME,
       identity: 'a',
+      durations: { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 2_000 },
       onLead: () => resolve(),
       onLost: quiet,
       signal: stop.signal,
