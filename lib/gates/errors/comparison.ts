@@ -45,7 +45,7 @@ export type Comparison = {
  * The samples of one interval. `fresh` covers the pods of `stable` that have just started or
  * reloaded, and so are warming up like the canary.
  */
-export type Round = { readonly canary: Sample; readonly stable: Sample; readonly fresh?: Sample };
+type Round = { readonly canary: Sample; readonly stable: Sample; readonly fresh?: Sample };
 
 export const NEW_COMPARISON: Comparison = {
   intervals: 0,

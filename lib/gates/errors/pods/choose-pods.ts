@@ -50,6 +50,10 @@ export function chooseWorkloads(
   }));
 }
 
+export function podsIn(workloads: readonly Workload[]): readonly ChosenPod[] {
+  return workloads.flatMap(({ canary, stable }) => [...canary.pods, ...stable]);
+}
+
 /** At most five Ready pods in all, grouped by their workload. */
 export function chooseGroups(
   uids: readonly string[],
