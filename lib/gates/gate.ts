@@ -105,26 +105,17 @@ export type PageFinder = {
   readonly forget: (policyUid: string) => void;
 };
 
+export type MetricsPage = { readonly scheme: string; readonly port: number; readonly path: string };
+
 /** `isOwn` is false for a body that the pod may have forwarded from another server. */
-export type FoundPage = {
-  readonly scheme: string;
-  readonly port: number;
-  readonly path: string;
-  readonly isOwn: (body: string) => boolean;
-};
+export type FoundPage = MetricsPage & { readonly isOwn: (body: string) => boolean };
 
 type AskPod = (
   uid: string,
   question: Omit<GateQuestion, 'type' | 'id'>,
 ) => Promise<GateFault | null>;
 
-export type PodOf = (
-  uid: string,
-) =>
-  | (Pick<Pod, 'name' | 'ip'> &
-      Partial<Pick<Pod, 'refersTo' | 'owner' | 'controller' | 'readySince' | 'firstReadyAt'>> &
-      Partial<Pick<Pod, 'templateHash' | 'controllerUid' | 'containers' | 'managed' | 'sidecars'>>)
-  | undefined;
+export type PodOf = (uid: string) => (Pick<Pod, 'name' | 'ip'> & Partial<Pod>) | undefined;
 
 /**
  * A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout.
@@ -133,9 +124,9 @@ const MAX_PODS = 256;
 
 export type ReachablePod = { readonly uid: string; readonly name: string; readonly ip: string };
 
-/** Pods of the canary that have an address. */
-export function reachable({ canary }: Measure, podOf: PodOf): readonly ReachablePod[] {
-  const found = canary.flatMap((uid) => {
+/** Those of the pods that have an address. */
+export function reachable(uids: readonly string[], podOf: PodOf): readonly ReachablePod[] {
+  const found = uids.flatMap((uid) => {
     const pod = podOf(uid);
     return pod && pod.ip !== null ? [{ uid, name: pod.name, ip: pod.ip }] : [];
   });

@@ -43,13 +43,12 @@ import {
   unknown,
 } from '../gate.ts';
 
-const TIMEOUT_MS = 5_000;
+const LIMITS = { timeoutMs: 5_000, maxBytes: 64 * 1024 };
 /**
  * The delay of the first probe. An app still serves its old config for a moment after a reload. A
  * short bake has only this one probe.
  */
 const FIRST_PROBE_MS = 2_000;
-const MAX_BODY_BYTES = 64 * 1024;
 /** The most requests of one gate at once, so that other gates get their turn. */
 const MAX_CONCURRENT_REQUESTS = 16;
 const MAX_MESSAGE_LENGTH = 160;
@@ -62,10 +61,6 @@ export const http: GateRunner<HttpSpec> = {
   measure: httpGate,
 };
 
-type HttpGateContext = Pick<
-  GateContext,
-  'kube' | 'ask' | 'askServer' | 'podOf' | 'inTurn' | 'askPod'
->;
 /** Sends the request to one pod. Resolves to what is wrong with the answer, or null. */
 type Probe = (pod: ReachablePod, signal: AbortSignal) => Promise<Fault | null>;
 /** `isBlocked`: the request timed out or was reset, as behind a NetworkPolicy or a strict mesh. */
@@ -83,7 +78,7 @@ const MAX_CONTROL_PODS = 3;
  * Sends a request to each canary pod. A failure counts only if a pod on stable passes the gate. The
  * gate cannot pass without answers.
  */
-export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
+export function httpGate(spec: HttpSpec, context: GateContext): Gate {
   const expect = expectToWire(spec.expect);
   const expression = expect.matches === null ? null : expressionOf(expect.matches, context.inTurn);
   const tokens = createTokenCache();
@@ -104,24 +99,18 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       if (probe instanceof Problem) return mistake(probe.message);
       const fallback = hasSidecars && !sidecarHasCredentials ? throughSidecar : null;
 
-      const pods = reachable(measure, context.podOf);
+      const pods = reachable(measure.canary, context.podOf);
       const allFaults = await probeAll(pods, probe, fallback, signal);
       // A pod that has no login to send says nothing about the edit.
       const faults = allFaults.filter(({ login }) => login !== 'unavailable');
       if (faults.length === 0 && allFaults[0]) return mistake(allFaults[0].message);
 
-      // If the canary has failed, probe pods on stable too. `reachable` reads only `canary`.
-      const onStable =
-        faults.length === 0
-          ? []
-          : reachable({ ...measure, canary: measure.control }, context.podOf);
+      // If the canary has failed, probe pods on stable too.
+      const onStable = faults.length === 0 ? [] : reachable(measure.control, context.podOf);
       const control = onStable.slice(0, MAX_CONTROL_PODS);
       const controlFaults = await probeAll(control, probe, fallback, signal);
-      const doubt = findDoubt(
-        { pods, faults },
-        dropPodsWithoutLogin(control, controlFaults),
-        measure.wave,
-      );
+      const askedControl = dropPodsWithoutLogin(control, controlFaults);
+      const doubt = findDoubt({ pods, faults }, askedControl, measure.wave);
       if (doubt !== null) return doubt;
       return {
         kind: 'answers',
@@ -199,12 +188,12 @@ async function probeAll(
  * The sidecar has the login and the CA: the operator needs no right to Secrets, and no password
  * crosses the network.
  */
-function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: HttpGateContext): Probe {
+function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: GateContext): Probe {
   const question = {
     port: spec.port,
     path: spec.path,
     access: { ...accessToWire(spec), expect },
-    timeoutMs: TIMEOUT_MS,
+    timeoutMs: LIMITS.timeoutMs,
   };
   return async ({ uid }) => {
     const fault = await askPod(uid, question);
@@ -226,7 +215,7 @@ type Expectation = {
 async function probeDirectly(
   spec: HttpSpec,
   { policy, expect, expression, tokens }: Expectation,
-  { kube, ask, askServer, podOf, inTurn }: HttpGateContext,
+  { kube, ask, askServer, podOf, inTurn }: GateContext,
 ): Promise<Probe | Problem> {
   const { namespace } = policy.metadata;
   const login = await readLogin(spec.auth, null, { kube, namespace, askServer, tokens });
@@ -250,20 +239,16 @@ async function probeDirectly(
   });
   // Messages name the port and path, because an app may have several endpoints.
   const endpoint = cut(`:${spec.port}${spec.path}`, MAX_ENDPOINT_LENGTH);
+  const request = {
+    path: spec.path,
+    method: 'GET',
+    tls,
+    headers: login.headers,
+    ...LIMITS,
+  } as const;
   return async ({ uid, ip }, signal) => {
-    const [origin, path] = [originAt(spec.scheme.toLowerCase(), ip, spec.port), spec.path];
-    const answer = await ask(
-      {
-        origin,
-        path,
-        method: 'GET',
-        tls,
-        headers: login.headers,
-        timeoutMs: TIMEOUT_MS,
-        maxBytes: MAX_BODY_BYTES,
-      },
-      signal,
-    );
+    const origin = originAt(spec.scheme.toLowerCase(), ip, spec.port);
+    const answer = await ask({ ...request, origin }, signal);
     const message =
       answer.kind === 'answer'
         ? await checkAnswer(answer, expect, judgeOptionsFor(uid))

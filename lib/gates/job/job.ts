@@ -109,7 +109,7 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
   }
 
   async function createJob(bake: Bake): Promise<Outcome> {
-    const manifest = buildJob(spec, bake, reachable(bake.measure, podOf));
+    const manifest = buildJob(spec, bake, reachable(bake.measure.canary, podOf));
     const { metadata } = await kube.create<Job>(
       pathIn(JOBS, bake.policy.metadata.namespace),
       manifest,

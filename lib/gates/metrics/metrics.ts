@@ -78,22 +78,17 @@ export function metricsGate(
   context: Pick<GateContext, 'kube' | 'askServer' | 'inTurn' | 'podOf'>,
 ): Gate {
   const { prometheus, json } = spec;
-  const { podOf } = context;
   const address = serverAddress(spec);
   const tokens = createTokenCache();
-  const read = chooseReader(spec, podOf);
+  const read = chooseReader(spec, context.podOf);
   return {
     name: spec.name,
     spec,
     firstMs: prometheus?.errors === undefined ? millis(spec.interval) : 0,
     everyMs: millis(spec.interval),
     measure: async ({ policy, measure }, signal) => {
-      const { namespace } = policy.metadata;
-      const server = await connectToServer(
-        address,
-        { ...prometheus, ...json },
-        { ...context, namespace, signal, tokens },
-      );
+      const serverContext = { ...context, namespace: policy.metadata.namespace, signal, tokens };
+      const server = await connectToServer(address, { ...prometheus, ...json }, serverContext);
       return server instanceof Problem ? mistake(server.message) : await read(server, measure);
     },
   };

@@ -33,7 +33,6 @@ export const refusal: GateRunner<RefusalSpec> = {
 export function refusalGate(
   spec: RefusalSpec,
   { kube, podOf }: Pick<GateContext, 'kube' | 'podOf'>,
-  now: () => number = Date.now,
 ): Gate {
   /** By pod uid: the time at which the next read of its log starts. */
   const readUntil = new Map<string, number>();
@@ -52,16 +51,13 @@ export function refusalGate(
         Date.parse(policy.status?.waves?.at(-1)?.openTime ?? '') || measure.since;
       const rolloutBeganAt = Date.parse(policy.status?.startTime ?? '') || 0;
 
-      for (const { uid, name } of reachable(measure, podOf).slice(0, MAX_PODS)) {
-        const startedAt = now();
-        const log = await readLog(
-          { namespace, name },
-          startedAt - (readUntil.get(uid) ?? waveOpenedAt),
-          signal,
-        );
+      for (const { uid, name } of reachable(measure.canary, podOf).slice(0, MAX_PODS)) {
+        const startedAt = Date.now();
+        const unreadMs = startedAt - (readUntil.get(uid) ?? waveOpenedAt);
+        const log = await readLog({ namespace, name }, unreadMs, signal);
         if (log instanceof Problem) return notJudged(log.message);
 
-        const phrase = findPhrase(log, spec, now() - rolloutBeganAt);
+        const phrase = findPhrase(log, spec, Date.now() - rolloutBeganAt);
         if (phrase !== undefined) {
           // The line itself is not quoted, because it may contain a Secret.
           const message = `${name} refused the config: its log says "${phrase}". See kubectl logs -n ${namespace} ${name} -c ${spec.container}`;
