@@ -8,12 +8,10 @@
 
 import { text } from 'node:stream/consumers';
 import { sidecarOf } from '../../inject/claim.ts';
-import { findByName, PODS, pathIn } from '../../kube/client.ts';
 import { openLog, readStamp, withoutStamp } from '../../kube/pod-log.ts';
-import type { PodManifest } from '../../kube/pod-spec.ts';
 import type { Millis, Swap } from '../../model/situation.ts';
 import { isObject, parseJson } from '../../text/json.ts';
-import { sourcesIn } from '../errors/pods/pod-sources.ts';
+import { appContainers, readManifest } from '../errors/pods/pod-sources.ts';
 import type { Bake, Gate, GateContext } from '../gate.ts';
 import { findComplaint } from './complaints.ts';
 import { isAboutOldFiles } from './refusal-gate.ts';
@@ -97,12 +95,8 @@ async function findRejection(search: Search, swap: Swap): Promise<string | undef
 
 /** The gate `refusal` knows its own container better. */
 async function listContainers({ kube, policy }: Search, pod: string): Promise<readonly string[]> {
-  const manifest = await findByName<PodManifest>(
-    kube,
-    pathIn(PODS, policy.metadata.namespace),
-    pod,
-  );
-  const all = manifest === undefined ? [] : sourcesIn(manifest, undefined).containers;
+  const manifest = await readManifest(kube, policy.metadata.namespace, pod);
+  const all = manifest === undefined ? [] : appContainers(manifest).map(({ name }) => name);
   return all.filter((name) => name !== policy.spec.gates.refusal?.container);
 }
 

@@ -76,14 +76,11 @@ function readyByOwner(uids: readonly string[], podOf: PodOf): Map<string, readon
     const pod = podOf(uid);
     if (pod?.readySince === undefined) return [];
     const { name, ip, readySince, firstReadyAt = readySince } = pod;
-    return {
-      uid,
-      name,
-      ip,
-      firstReadyAt,
-      readySince,
-      owner: pod.owner?.key ?? pod.controller?.name ?? '',
-    };
+    return { uid, name, ip, firstReadyAt, readySince, owner: workloadKey(pod) };
   });
   return Map.groupBy(pods, ({ owner }) => owner);
+}
+
+export function workloadKey(pod: ReturnType<PodOf>): string {
+  return pod?.owner?.key ?? pod?.controller?.name ?? '';
 }

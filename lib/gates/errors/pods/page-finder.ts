@@ -6,13 +6,13 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
-import { findByName, PODS, pathIn } from '../../../kube/client.ts';
 import type { PodManifest } from '../../../kube/pod-spec.ts';
 import type { Clock } from '../../../process/process.ts';
-import type { FoundPage, GateContext, PageFinder } from '../../gate.ts';
+import type { FoundPage, GateContext, MetricsPage, PageFinder } from '../../gate.ts';
 import { type AppPort, listAppPorts, readAppProtocols } from './app-ports.ts';
+import { workloadKey } from './choose-pods.ts';
 import { findOwnStart } from './own-page.ts';
-import { fetchPage, type MetricsPage, metricsPathIn, sourcesIn } from './pod-sources.ts';
+import { fetchPage, metricsPathIn, readManifest, sourcesIn } from './pod-sources.ts';
 
 const MAX_TRIED_PORTS = 4;
 const MAX_WORKLOADS_OF_POLICY = 20;
@@ -65,7 +65,7 @@ export function createPageFinder(
     const context = contextOf(namespace);
     let first: { readonly container: number | undefined; readonly process: number } | undefined;
     return () => {
-      const state = searches.get(policyUid)?.get(workloadKey(context, uid))?.state;
+      const state = searches.get(policyUid)?.get(workloadKey(context.podOf(uid)))?.state;
       if (state?.kind !== 'found') return null;
       const { appPort, page } = state;
       // A new template may use the port's number for another protocol.
@@ -91,7 +91,7 @@ export function createPageFinder(
     const context = contextOf(namespace);
     const pod = context.podOf(uid);
     if (!pod?.ip) return;
-    const workload = workloadKey(context, uid);
+    const workload = workloadKey(pod);
     const template = pod.templateHash ?? pod.controllerUid ?? '';
     const last = searches.get(policyUid)?.get(workload);
     if (last?.template === template && last.state.kind !== 'unavailable') return;
@@ -121,11 +121,7 @@ async function searchPod(
   signal: AbortSignal,
 ): Promise<SearchState> {
   const { kube, ask, inTurn } = context;
-  const manifest = await findByName<PodManifest>(
-    kube,
-    pathIn(PODS, policy.metadata.namespace),
-    name,
-  );
+  const manifest = await readManifest(kube, policy.metadata.namespace, name);
   if (manifest === undefined) return { kind: 'unavailable' };
 
   const tryGuess = async (guess: Guess): Promise<SearchState> => {
@@ -167,11 +163,6 @@ function triesPorts({ spec }: ReloadPolicy): boolean {
   const { tryPorts = true, counter, pattern } = spec.gates.errors ?? {};
   const readsPages = counter !== undefined || pattern === undefined;
   return tryPorts && readsPages;
-}
-
-function workloadKey({ podOf }: FinderContext, uid: string): string {
-  const pod = podOf(uid);
-  return pod?.owner?.key ?? pod?.controller?.name ?? '';
 }
 
 function containerStart({ podOf }: FinderContext, uid: string, port: AppPort): number | undefined {

@@ -1,8 +1,7 @@
 /**
  * Reads the metrics pages and logs of pods for the gate `errors`, and reduces them to samples.
- * A failed read gives an empty sample. Counters are cumulative, so the
- * reader remembers each pod's last pages to compute their increase. Call `select` before reading a
- * pod.
+ * A failed read gives an empty sample. Counters are cumulative, so the reader remembers each pod's
+ * last pages to compute their increase. Call `select` before reading a pod.
  */
 
 import { text } from 'node:stream/consumers';
@@ -10,17 +9,15 @@ import { RE2JS } from 're2js';
 import type { ErrorsSpec } from '../../../../crds/gates/errors.ts';
 import type { Profile } from '../../../../crds/profile.ts';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
-import { findByName, PODS, pathIn } from '../../../kube/client.ts';
 import { isKube } from '../../../kube/errors.ts';
 import { openLog } from '../../../kube/pod-log.ts';
-import type { PodManifest } from '../../../kube/pod-spec.ts';
 import type { FoundPage, GateContext } from '../../gate.ts';
 import { increase, NO_SAMPLE, type Sample, sumContainers, sumSamples } from '../samples/sample.ts';
 import { sampleLog } from '../samples/sample-log.ts';
 import { sampleCounts, sampleOwnCounters, samplePage } from '../samples/sample-page.ts';
 import type { ChosenPod } from './choose-pods.ts';
 import { type LogLines, MAX_LOG_BYTES, MAX_LOG_LINES, parseLog, parseStart } from './log-lines.ts';
-import { fetchPage, type PodSources, sourcesIn } from './pod-sources.ts';
+import { fetchPage, type PodSources, readManifest, sourcesIn } from './pod-sources.ts';
 
 export const INTERVAL_SECONDS = 10;
 const BASELINE_SECONDS = 60;
@@ -65,15 +62,13 @@ export function createPodReader(
   return {
     isLogForbidden: logReader.isForbidden,
 
-    /**
-     * Looks new pods up, and forgets all others. The operator's cache has no annotations or ports.
-     */
+    /** Looks new pods up, and forgets all others. */
     select: async (policy: ReloadPolicy, pods: readonly ChosenPod[]): Promise<void> => {
       const { namespace } = policy.metadata;
       for (const uid of knownPods.keys())
         if (!pods.some((pod) => pod.uid === uid)) knownPods.delete(uid);
       for (const { uid, name } of pods.filter((pod) => !knownPods.has(pod.uid))) {
-        const manifest = await findByName<PodManifest>(kube, pathIn(PODS, namespace), name);
+        const manifest = await readManifest(kube, namespace, name);
         if (manifest === undefined) continue;
         const counters = countersOf?.(policy, uid);
         knownPods.set(uid, {

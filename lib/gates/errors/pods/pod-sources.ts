@@ -1,10 +1,12 @@
 /** Finds where the gate `errors` can read a pod's logs and Prometheus metrics. */
 
 import type { HttpClient } from '../../../http/http-client.ts';
+import { findByName, type Kube, PODS, pathIn } from '../../../kube/client.ts';
 import { findAddedContainers } from '../../../kube/pod-additions.ts';
 import { isSidecarContainer } from '../../../kube/pod-marks.ts';
 import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
 import { originAt } from '../../../kube/transport.ts';
+import type { MetricsPage } from '../../gate.ts';
 
 const MAX_CONTAINERS = 3;
 /**
@@ -23,11 +25,13 @@ export type PodSources = {
   readonly containers: readonly string[];
   readonly page: MetricsPage | null;
 };
-export type MetricsPage = { readonly scheme: string; readonly port: number; readonly path: string };
 
-type PageHint =
-  | { readonly port?: number | undefined; readonly path?: string | undefined }
-  | undefined;
+type PageHint = { readonly port?: number | undefined; readonly path?: string | undefined };
+
+/** The operator's cache has no annotations or ports, so the pod is read from the API server. */
+export function readManifest(kube: Pick<Kube, 'list'>, namespace: string, name: string) {
+  return findByName<PodManifest>(kube, pathIn(PODS, namespace), name);
+}
 
 /**
  * Returns the containers whose logs are read, and the Prometheus endpoint. The port and path come
@@ -36,7 +40,7 @@ type PageHint =
  */
 export function sourcesIn(
   manifest: PodManifest,
-  counter: PageHint,
+  counter?: PageHint,
   profile?: PageHint,
 ): PodSources {
   const annotation = (key: string) => manifest.metadata?.annotations?.[`prometheus.io/${key}`];
@@ -76,8 +80,8 @@ export function optsOutOfScrapes({ metadata }: PodManifest): boolean {
 /** Null if the path is not valid. */
 export function metricsPathIn(
   { metadata }: PodManifest,
-  counter: PageHint,
-  profile: PageHint,
+  counter?: PageHint,
+  profile?: PageHint,
 ): string | null {
   const annotated = metadata?.annotations?.['prometheus.io/path'];
   const path = counter?.path ?? annotated ?? profile?.path ?? '/metrics';
