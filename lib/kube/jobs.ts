@@ -10,7 +10,7 @@ import { escaped, firstLine } from '../text/one-line.ts';
 import type { ApiFields } from './api-types.ts';
 import { type Condition, type Kube, type Metadata, PODS, pathOf } from './client.ts';
 import { allStatuses, type PodStatus } from './containers.ts';
-import type { KubeError } from './errors.ts';
+import { KubeError } from './errors.ts';
 import { shortHash } from './pod-marks.ts';
 
 /** What the operator reads of a Job. */
@@ -53,6 +53,14 @@ export function buildJobSpec(timeout: string, template: object): object {
   };
 }
 
+/** Deletes a Job with its pods. With `uid`, it fails if another Job has the name by now. */
+export async function removeJob(kube: Pick<Kube, 'remove'>, path: string, uid?: string) {
+  await kube.remove(path, {
+    propagationPolicy: 'Background',
+    ...(uid && { preconditions: { uid } }),
+  });
+}
+
 /**
  * Shortens a policy's name to 40 characters, for the start of a Job's name. A Job's name becomes a
  * label, which has at most 63.
@@ -67,6 +75,7 @@ export function shortPolicyName(policy: string): string {
 const MAX_LINES = 3;
 const MAX_MESSAGE_LENGTH = 160;
 
+type RawPod = { readonly metadata?: Metadata; readonly status?: PodStatus };
 type JobPod = PodStatus & { readonly name: string };
 
 /** Returns the name and status of each pod of the Job. */
@@ -76,10 +85,7 @@ export async function listJobPods(
 ): Promise<readonly JobPod[]> {
   const query = { labelSelector: `batch.kubernetes.io/controller-uid=${uid}` };
   const path = pathOf(PODS, { namespace });
-  const pods = await kube.list<{ readonly metadata?: Metadata; readonly status?: PodStatus }>(
-    path,
-    { query },
-  );
+  const pods = await kube.list<RawPod>(path, { query });
   return pods.items.map(({ metadata, status }) => ({ ...status, name: metadata?.name ?? '' }));
 }
 
@@ -120,7 +126,8 @@ export function lastLines(text: string): string | null {
 /**
  * Returns why the API server refuses a Job, and what to do. Returns null if a retry may succeed.
  */
-export function refusalIn(error: KubeError): string | null {
+export function refusalIn(error: unknown): string | null {
+  if (!(error instanceof KubeError)) return null;
   if (isJobForbidden(error))
     return 'the operator may not create Jobs here: set jobGate: true in the values of its Helm release';
   return error.status === 400 || error.status === 403 || error.status === 422

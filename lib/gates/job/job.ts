@@ -15,11 +15,13 @@ import {
   messageForUser,
   readJobExit,
   refusalIn,
+  removeJob,
   sayJobLogs,
   shortPolicyName,
 } from '../../kube/jobs.ts';
 import { MANAGED_BY, POLICY_LABEL, shortHash } from '../../kube/pod-marks.ts';
 import { selects } from '../../kube/selector.ts';
+import { isObject } from '../../text/json.ts';
 import { firstLine } from '../../text/one-line.ts';
 import {
   type Bake,
@@ -28,6 +30,7 @@ import {
   type GateRunner,
   mistake,
   type Outcome,
+  type ReachablePod,
   reachable,
   unknown,
 } from '../gate.ts';
@@ -64,7 +67,8 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
       try {
         const outcome = await poll(bake);
         // The bake ended during the request.
-        if (isBakeOver && runningJobUid !== null) await remove(bake, runningJobUid);
+        if (isBakeOver && runningJobUid !== null)
+          await removeJob(kube, jobPath(bake), runningJobUid);
         return outcome;
       } catch (error) {
         return outcomeOfError(error);
@@ -72,7 +76,7 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     },
     leave: async (bake) => {
       isBakeOver = true;
-      if (runningJobUid !== null) await remove(bake, runningJobUid);
+      if (runningJobUid !== null) await removeJob(kube, jobPath(bake), runningJobUid);
     },
   };
 
@@ -85,7 +89,7 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     // The Job is from an earlier bake of this wave, or from another template. The next poll creates
     // a new one.
     if (job.metadata.annotations?.[MADE_FOR_ANNOTATION] !== fingerprint(spec, bake)) {
-      await remove(bake, job.metadata.uid);
+      await removeJob(kube, jobPath(bake), job.metadata.uid);
       return RUNNING;
     }
     const condition = finalCondition(job);
@@ -110,16 +114,9 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
 
   async function createJob(bake: Bake): Promise<Outcome> {
     const manifest = buildJob(spec, bake, reachable(bake.measure.canary, podOf));
-    const { metadata } = await kube.create<Job>(
-      pathIn(JOBS, bake.policy.metadata.namespace),
-      manifest,
-    );
-    runningJobUid = metadata.uid;
+    const path = pathIn(JOBS, bake.policy.metadata.namespace);
+    runningJobUid = (await kube.create<Job>(path, manifest)).metadata.uid;
     return RUNNING;
-  }
-
-  async function remove(bake: Bake, uid: string): Promise<void> {
-    await kube.remove(jobPath(bake), { propagationPolicy: 'Background', preconditions: { uid } });
   }
 }
 
@@ -159,11 +156,7 @@ function fingerprint({ template, timeout }: JobSpec, { measure }: Bake): string 
   return shortHash(JSON.stringify([measure.candidate, measure.since, template, timeout]), 16);
 }
 
-function buildJob(
-  spec: JobSpec,
-  bake: Bake,
-  canary: readonly { readonly name: string; readonly ip: string }[],
-): object {
+function buildJob(spec: JobSpec, bake: Bake, canary: readonly ReachablePod[]): object {
   const { policy, measure } = bake;
   const { apiVersion, kind, metadata } = policy;
   const stable = policy.status?.stableRevision;
@@ -212,14 +205,14 @@ function withEnv(
 ): object {
   const containers = spec[field];
   return Array.isArray(containers)
-    ? { [field]: containers.map((container: unknown) => withGateFields(container, env)) }
+    ? { [field]: containers.map((container: unknown) => withVariables(container, env)) }
     : {};
 }
 
 /** Our variables replace the user's variables of the same name. */
-function withGateFields(container: unknown, env: Env): unknown {
-  if (typeof container !== 'object' || container === null) return container;
-  const containerEnv = (container as { env?: unknown }).env;
+function withVariables(container: unknown, env: Env): unknown {
+  if (!isObject(container)) return container;
+  const containerEnv = container['env'];
   const userVariables = Array.isArray(containerEnv)
     ? containerEnv.filter((it: { name?: unknown } | null) =>
         env.every(({ name }) => name !== it?.name),
