@@ -21,28 +21,29 @@ import {
   listJobPods,
   MADE_FOR_ANNOTATION,
   readJobExit,
+  removeJob,
   sayJobLogs,
   shortPolicyName,
 } from '../kube/jobs.ts';
 import { MANAGED_BY, POLICY_LABEL, shortHash } from '../kube/pod-marks.ts';
 import { hasSecret, type PodManifest, referencesIn } from '../kube/pod-spec.ts';
-import { selects } from '../kube/selector.ts';
+import { matches, selects } from '../kube/selector.ts';
 import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
 import { WORKLOADS } from '../kube/workloads.ts';
-import type { RevisionContent, SourceKind } from '../sources/content.ts';
+import type { RevisionContent } from '../sources/content.ts';
 import { sourceFor } from '../sources/names.ts';
 import { COPY_LABEL } from '../sources/revisions.ts';
 import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
 import { Problem } from '../text/problem.ts';
 import { CHECKER_LABELS, checkerPod, withoutSidecars } from './checker-pod.ts';
 
-type CheckClient = Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
+export type CheckClient = Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
 
-/**
- * The content to check with the policy's `preflight.command`, and the workload whose config it is.
- */
+/** The content to check, and the workload whose config it is. */
 type CheckInput = {
   readonly policy: ReloadPolicy;
+  /** Default: the policy's `preflight.command`. */
+  readonly checker?: Checker;
   /** A Job that was created for another revision is replaced. */
   readonly content: Pick<RevisionContent, 'name' | 'sources'>;
   /** The workload whose pods will read the sources. Null if the pods have no such owner. */
@@ -55,6 +56,13 @@ type CheckInput = {
   readonly isOnStable?: boolean;
 };
 
+/** `name` is the Job's name, and the prefix of the names of its source copies. */
+type CheckContext = Omit<CheckInput, 'checker'> & {
+  readonly kube: CheckClient;
+  readonly checker: Checker;
+  readonly name: string;
+};
+
 export type CheckVerdict =
   | { readonly kind: 'passed' }
   | { readonly kind: 'running' }
@@ -64,6 +72,7 @@ export type CheckVerdict =
 export type Check = ReturnType<typeof createCheck>;
 
 export const RUNNING: CheckVerdict = { kind: 'running' };
+export const PASSED: CheckVerdict = { kind: 'passed' };
 
 /**
  * This annotation of the Job has a random part for the names of its source copies. An earlier Job's
@@ -74,33 +83,21 @@ const COPY_SUFFIX_ANNOTATION = 'fleetreload.dev/try';
 /**
  * Runs the app's own checker, or the app itself, on content that no pod has yet. The first `poll`
  * starts the check. The state is in the cluster, so the next leader continues the check. `end`
- * deletes the Job, and with it the pod and the source copies. Throws if the policy has no
- * `preflight.command`.
+ * deletes the Job, and with it the pod and the source copies. Throws if there is no checker.
  */
 export function createCheck(kube: CheckClient, input: CheckInput) {
-  const { policy, content, owner, isManual = false, isOnStable = false } = input;
-  const { namespace, name: policyName, uid } = policy.metadata;
-  const { sources } = content;
-  const checker = checkerIn(policy);
-  const usualSuffix = isOnStable ? 'onstable-preflight' : 'preflight';
-  const nameSuffix = isManual ? `plan-${randomBytes(3).toString('hex')}` : usualSuffix;
-  /** The Job's name. It is also the prefix of the names of the source copies. */
-  const name = `${shortPolicyName(policyName)}-${nameSuffix}`;
-  /**
-   * Only the operator may set this label. It protects the source copies: without it, a user could
-   * swap in good content.
-   */
-  const copyLabels = isManual ? {} : { [COPY_LABEL]: 'check' };
+  const { policy, content, owner, checker = policy.spec.preflight.command } = input;
+  if (checker === undefined) throw new Error('there is nothing to run');
+  const { namespace } = policy.metadata;
+  const name = nameJob(input);
+  const context: CheckContext = { ...input, kube, checker, name };
   const path = pathOf(JOBS, { namespace, name });
   /** The uid of the Job whose source copies all exist. */
   let jobUidWithCopies: string | null = null;
-  const jobJudge = createJobJudge(kube, input, name);
+  const jobJudge = createJobJudge(context);
   const failed = (detail: string) => checkFailed(checker, detail);
 
-  return {
-    poll,
-    end: async () => void (await kube.remove(path, { propagationPolicy: 'Background' })),
-  };
+  return { poll, end: (): Promise<void> => removeJob(kube, path) };
 
   /**
    * Creates the Job, or replaces one that was made for other input. Then creates missing source
@@ -117,128 +114,129 @@ export function createCheck(kube: CheckClient, input: CheckInput) {
         'no Deployment, StatefulSet or DaemonSet owns the pods, so there is no template to run',
       );
     // Without the random suffix, the same input always gives the same fingerprint.
-    const spec = buildPodSpec(template, '');
+    const spec = buildPodSpec(context, template, '');
     if (spec instanceof Problem) return failed(spec.message);
     const fingerprint = shortHash(JSON.stringify([content.name, checker, spec]), 16);
     const job = await kube.get<Job>(path);
-    if (job === null) return await createJob(template, fingerprint);
+    if (job === null) {
+      const manifest = buildJob(context, template, fingerprint);
+      const created = await kube.create<Job>(pathIn(JOBS, namespace), manifest);
+      jobJudge.resetUptime();
+      return await provideCopies(created);
+    }
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
     if (job.metadata.labels?.[MANAGED_BY] !== 'fleet-reload')
       return failed(`a Job ${name} already exists and is not ours: delete it`);
     if (job.metadata.annotations?.[MADE_FOR_ANNOTATION] !== fingerprint) {
-      await kube.remove(path, {
-        propagationPolicy: 'Background',
-        preconditions: { uid: job.metadata.uid },
-      });
+      await removeJob(kube, path, job.metadata.uid);
       return RUNNING;
     }
     if (jobUidWithCopies !== job.metadata.uid) {
-      const copied = await createSourceCopies(job);
+      const copied = await provideCopies(job);
       if (copied.kind === 'failed') return copied;
     }
     return await jobJudge.judge(job, hasSecret({ refersTo: referencesIn(spec) }));
   }
 
-  async function createJob(template: PodManifest, fingerprint: string): Promise<CheckVerdict> {
-    const copySuffix = randomBytes(4).toString('hex');
-    const job = await kube.create<Job>(pathOf(JOBS, { namespace }), {
-      apiVersion: 'batch/v1',
-      kind: 'Job',
-      metadata: {
-        name,
-        labels: { [MANAGED_BY]: 'fleet-reload', ...(!isManual && { [POLICY_LABEL]: policyName }) },
-        annotations: { [MADE_FOR_ANNOTATION]: fingerprint, [COPY_SUFFIX_ANNOTATION]: copySuffix },
-        // The Job is deleted with its policy.
-        ownerReferences: isManual
-          ? []
-          : [{ apiVersion: policy.apiVersion, kind: policy.kind, name: policyName, uid }],
-      },
-      spec: buildJobSpec(checker.timeout, {
-        metadata: { labels: CHECKER_LABELS },
-        spec: buildPodSpec(template, copySuffix),
-      }),
-    });
-    jobJudge.resetUptime();
-    return await createSourceCopies(job);
-  }
-
-  /**
-   * Creates the source copies that the Job's pod waits for. The Job owns them, so they are deleted
-   * with it.
-   */
-  async function createSourceCopies({ metadata }: Job): Promise<CheckVerdict> {
-    const copySuffix = metadata.annotations?.[COPY_SUFFIX_ANNOTATION] ?? '';
-    const ownerReferences = [
-      { apiVersion: 'batch/v1', kind: 'Job', name, uid: metadata.uid, controller: true },
-    ];
-    for (const [i, source] of sources.entries()) {
-      if (source.digest === null && source.files.length === 0) continue;
-      const object = {
-        ...kinds[source.kind].bodyOf(source.files),
-        immutable: true,
-        metadata: {
-          name: copyName(copySuffix, i),
-          labels: { ...source.labels, ...copyLabels },
-          ownerReferences,
-        },
-      };
-      try {
-        await kube.create(sourcePath(source.kind, namespace), object);
-      } catch (error) {
-        if (!isKube(error, 'AlreadyExists')) throw error;
-        // Either we or an earlier leader created the copy, or a user did, to make the check read
-        // other content. If a user did, delete the Job: the next one uses new random names.
-        if (await hasOurLabels(source.kind, copyName(copySuffix, i))) continue;
-        await kube.remove(path, {
-          propagationPolicy: 'Background',
-          preconditions: { uid: metadata.uid },
-        });
-        return failed(
-          `somebody else created ${source.kind} ${copyName(copySuffix, i)}, which the check would read`,
-        );
-      }
+  async function provideCopies(job: Job): Promise<CheckVerdict> {
+    const problem = await createSourceCopies(context, job);
+    if (problem === null) {
+      jobUidWithCopies = job.metadata.uid;
+      return RUNNING;
     }
-    jobUidWithCopies = metadata.uid;
-    return RUNNING;
-  }
-
-  async function hasOurLabels(kind: SourceKind, object: string): Promise<boolean> {
-    const found = await kube.get<SourceData>(sourcePath(kind, namespace, object));
-    return Object.entries(copyLabels).every(
-      ([label, value]) => found?.metadata.labels?.[label] === value,
-    );
-  }
-
-  function buildPodSpec(
-    template: PodManifest,
-    copySuffix: string,
-  ): Readonly<Record<string, unknown>> | Problem {
-    // If the template has our sidecar, its config volumes are emptyDirs that nothing would fill in
-    // the checker pod. Turn them back into ConfigMap and Secret volumes.
-    const app = withoutSidecars(template);
-    if (app === null)
-      return new Problem(
-        'preflight.command cannot run: the sidecar in the manifest does not list the volumes that it fills. Remove the sidecar from the manifest, and let the webhook add it',
-      );
-    // The template may call the source `web` by another name: `web-5d9c7b8f4k` or `web-v2`.
-    const appOnSources = withoutHashes(app, sources).pod;
-    const appOnCopies = withRenamedSources(appOnSources, (kind, object) => {
-      const source = sourceFor(policy.status?.memory?.names ?? {}, `${kind}/${object}`);
-      const i = sources.findIndex((it) => `${it.kind}/${it.name}` === source);
-      return i < 0 ? null : copyName(copySuffix, i);
-    });
-    return checkerPod(appOnCopies ?? app, checker);
-  }
-
-  function copyName(copySuffix: string, i: number): string {
-    return `${name}-${copySuffix}-${i}`;
+    // The next Job uses new random names for its copies.
+    await removeJob(kube, path, job.metadata.uid);
+    return failed(problem.message);
   }
 }
 
-/** Reads the result of the Job `name` from its conditions and its pod. */
-function createJobJudge(kube: CheckClient, { policy, readOutput }: CheckInput, name: string) {
+function nameJob({ policy, isManual, isOnStable }: CheckInput): string {
+  const usualSuffix = isOnStable ? 'onstable-preflight' : 'preflight';
+  const suffix = isManual ? `plan-${randomBytes(3).toString('hex')}` : usualSuffix;
+  return `${shortPolicyName(policy.metadata.name)}-${suffix}`;
+}
+
+function buildJob(context: CheckContext, template: PodManifest, fingerprint: string): object {
+  const { policy, checker, name, isManual } = context;
+  const { apiVersion, kind, metadata } = policy;
+  const copySuffix = randomBytes(4).toString('hex');
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: {
+      name,
+      labels: { [MANAGED_BY]: 'fleet-reload', ...(!isManual && { [POLICY_LABEL]: metadata.name }) },
+      annotations: { [MADE_FOR_ANNOTATION]: fingerprint, [COPY_SUFFIX_ANNOTATION]: copySuffix },
+      // The Job is deleted with its policy.
+      ownerReferences: isManual
+        ? []
+        : [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
+    },
+    spec: buildJobSpec(checker.timeout, {
+      metadata: { labels: CHECKER_LABELS },
+      spec: buildPodSpec(context, template, copySuffix),
+    }),
+  };
+}
+
+function buildPodSpec(context: CheckContext, template: PodManifest, copySuffix: string) {
+  const { policy, content, checker, name } = context;
+  // If the template has our sidecar, its config volumes are emptyDirs that nothing would fill in
+  // the checker pod. Turn them back into ConfigMap and Secret volumes.
+  const app = withoutSidecars(template);
+  if (app === null)
+    return new Problem(
+      'preflight.command cannot run: the sidecar in the manifest does not list the volumes that it fills. Remove the sidecar from the manifest, and let the webhook add it',
+    );
+  // The template may call the source `web` by another name: `web-5d9c7b8f4k` or `web-v2`.
+  const appOnSources = withoutHashes(app, content.sources).pod;
+  const appOnCopies = withRenamedSources(appOnSources, (kind, object) => {
+    const source = sourceFor(policy.status?.memory?.names ?? {}, `${kind}/${object}`);
+    const i = content.sources.findIndex((it) => `${it.kind}/${it.name}` === source);
+    return i < 0 ? null : nameCopy(name, copySuffix, i);
+  });
+  return checkerPod(appOnCopies ?? app, checker);
+}
+
+/**
+ * Creates the source copies that the Job's pod waits for. The Job owns them, so they are deleted
+ * with it. Returns a Problem if somebody else has created one.
+ */
+async function createSourceCopies(
+  { kube, policy, content, name: jobName, isManual }: CheckContext,
+  { metadata: { uid, annotations } }: Job,
+): Promise<Problem | null> {
   const { namespace } = policy.metadata;
-  const checker = checkerIn(policy);
+  const owner = { apiVersion: 'batch/v1', kind: 'Job', name: jobName, uid, controller: true };
+  // Only the operator may set this label. It protects the source copies: without it, a user could
+  // swap in good content.
+  const copyLabels = isManual ? {} : { [COPY_LABEL]: 'check' };
+  for (const [i, { kind, digest, files, labels }] of content.sources.entries()) {
+    if (digest === null && files.length === 0) continue;
+    const name = nameCopy(jobName, annotations?.[COPY_SUFFIX_ANNOTATION] ?? '', i);
+    const metadata = { name, labels: { ...labels, ...copyLabels }, ownerReferences: [owner] };
+    const copy = { ...kinds[kind].bodyOf(files), immutable: true, metadata };
+    try {
+      await kube.create(sourcePath(kind, namespace), copy);
+    } catch (error) {
+      if (!isKube(error, 'AlreadyExists')) throw error;
+      // Either we or an earlier leader created the copy, or a user did, to make the check read
+      // other content.
+      const found = await kube.get<SourceData>(sourcePath(kind, namespace, name));
+      if (!matches({ matchLabels: copyLabels }, found?.metadata.labels ?? {}))
+        return new Problem(`somebody else created ${kind} ${name}, which the check would read`);
+    }
+  }
+  return null;
+}
+
+function nameCopy(jobName: string, copySuffix: string, i: number): string {
+  return `${jobName}-${copySuffix}-${i}`;
+}
+
+/** Reads the result of the Job from its conditions and its pod. */
+function createJobJudge({ kube, policy, checker, name, readOutput }: CheckContext) {
+  const { namespace } = policy.metadata;
   const failed = (detail: string) => checkFailed(checker, detail);
   let podRunningSince: number | null = null;
   let podProblem: string | null = null;
@@ -253,7 +251,7 @@ function createJobJudge(kube: CheckClient, { policy, readOutput }: CheckInput, n
     const condition = finalCondition(job);
     if (condition?.type === 'Complete')
       return checker.staysUp === undefined
-        ? { kind: 'passed' }
+        ? PASSED
         : failed('it ended by itself, with exit code 0');
     if (condition?.reason === 'DeadlineExceeded')
       return failed(
@@ -271,7 +269,7 @@ function createJobJudge(kube: CheckClient, { policy, readOutput }: CheckInput, n
         : (troubleOf(pod)?.message ?? null);
     if (checker.staysUp === undefined || pod?.phase !== 'Running') return RUNNING;
     podRunningSince ??= Date.now();
-    return Date.now() - podRunningSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
+    return Date.now() - podRunningSince < millis(checker.staysUp) ? RUNNING : PASSED;
   }
 
   async function describeExit(job: Job, readsSecret: boolean): Promise<string | null> {
@@ -308,9 +306,4 @@ function checkFailed(checker: Checker, detail: string): Extract<CheckVerdict, { 
       ? `${checker.command?.join(' ')} failed`
       : `a trial start did not stay up for ${checker.staysUp}`;
   return { kind: 'failed', message: `${what}: ${detail}` };
-}
-
-function checkerIn({ spec }: ReloadPolicy): Checker {
-  if (spec.preflight.command === undefined) throw new Error('there is nothing to run');
-  return spec.preflight.command;
 }

@@ -7,14 +7,11 @@
  */
 
 import type { Checker } from '../../crds/preflight.ts';
-import { KubeError } from '../kube/errors.ts';
 import { refusalIn } from '../kube/jobs.ts';
 import type { RevisionContent } from '../sources/content.ts';
-import type { Check, CheckVerdict } from './checker-job.ts';
+import { type Check, type CheckVerdict, PASSED } from './checker-job.ts';
 
 export type Guess = { readonly command: Checker; readonly stable: RevisionContent };
-
-const PASSED: CheckVerdict = { kind: 'passed' };
 
 /** The two checks run one after the other. */
 export function createGuessedCheck(editCheck: Check, stableCheck: Check): Check {
@@ -47,6 +44,6 @@ export function createGuessedCheck(editCheck: Check, stableCheck: Check): Check 
 }
 
 function nullIfRefused(error: unknown): null {
-  if (error instanceof KubeError && refusalIn(error) !== null) return null;
+  if (refusalIn(error) !== null) return null;
   throw error;
 }

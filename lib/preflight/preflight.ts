@@ -6,22 +6,27 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { keyOf } from '../kube/cache.ts';
-import type { Kube } from '../kube/client.ts';
-import { KubeError } from '../kube/errors.ts';
 import { refusalIn } from '../kube/jobs.ts';
 import type { Pod } from '../kube/pods.ts';
 import { createQueue, type Time } from '../kube/queue.ts';
 import { workloadId } from '../kube/workload-id.ts';
 import type { Log } from '../process/process.ts';
 import type { RevisionContent } from '../sources/content.ts';
-import { type Check, type CheckVerdict, createCheck, RUNNING } from './checker-job.ts';
+import {
+  type Check,
+  type CheckClient,
+  type CheckVerdict,
+  createCheck,
+  PASSED,
+  RUNNING,
+} from './checker-job.ts';
 import { createGuessedCheck, type Guess } from './guessed-check.ts';
 import { validateInChildProcess } from './schema-faults.ts';
 
 export type Checks = ReturnType<typeof createChecks>;
 
 type ChecksOptions = {
-  readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
+  readonly kube: CheckClient;
   /** Called with a policy's `namespace/name` when its verdict changes. */
   readonly onNews: (key: string) => void;
   readonly log: Pick<Log, 'warn'>;
@@ -41,10 +46,11 @@ type Entry = {
   verdict: CheckVerdict;
 };
 
-/** The most checker Jobs that are polled at once. */
-const WORKERS = 4;
-/** A namespace with many checks, or slow ones, must not block the others. */
-const WORKERS_PER_NAMESPACE = 2;
+/**
+ * The most checker Jobs that are polled at once. A namespace with many checks, or slow ones, must
+ * not block the others.
+ */
+const JOB_WORKERS = { workers: 4, perNamespace: 2 };
 const POLL_MS = 1_000;
 /**
  * A failed check is run again if its Job was deleted, or if the workload has another image by now.
@@ -53,38 +59,24 @@ const FAILED_POLL_MS = 10_000;
 /** A schema check that timed out is repeated: the machine may have been busy. */
 const TOO_SLOW_POLL_MS = 60_000;
 
-const PASSED: CheckVerdict = { kind: 'passed' };
-
 /**
  * Runs the checks that are too slow for a reconcile. Content is first checked against its JSON
  * Schemas. If it passes, a Job runs the app's own checker. Each step has its own queue, whose keys
  * are `NAMESPACE/UID` of the policy.
  */
-export function createChecks({
-  kube,
-  onNews,
-  log,
-  judgeSchemas = validateInChildProcess,
-  time,
-}: ChecksOptions) {
+export function createChecks(options: ChecksOptions) {
+  const { kube, onNews, log, judgeSchemas = validateInChildProcess, time } = options;
   const byUid = new Map<string, Entry>();
   const entryAt = (key: string) => byUid.get(key.slice(key.indexOf('/') + 1));
-  const onError = (key: string, error: unknown) => {
-    const { namespace, name } = entryAt(key)?.policy.metadata ?? {};
-    log.warn(
-      { namespace, policy: name, err: error },
-      'a preflight check could not be polled; trying again',
-    );
+  const warn = (entry: Entry | undefined, error: unknown, message: string) => {
+    const { namespace, name } = entry?.policy.metadata ?? {};
+    log.warn({ namespace, policy: name, err: error }, message);
   };
+  const onError = (key: string, error: unknown) =>
+    warn(entryAt(key), error, 'a preflight check could not be polled; trying again');
   // A schema check takes much CPU and memory, so only one runs at a time.
   const schemaQueue = createQueue({ onError, time, workers: 1, work: checkSchemas });
-  const jobQueue = createQueue({
-    onError,
-    time,
-    workers: WORKERS,
-    perNamespace: WORKERS_PER_NAMESPACE,
-    work: pollJob,
-  });
+  const jobQueue = createQueue({ onError, time, ...JOB_WORKERS, work: pollJob });
 
   return {
     verdictOn,
@@ -116,60 +108,29 @@ export function createChecks({
     // Without pods, the workload to check with is unknown, and no pod needs the edit yet.
     if (command !== undefined && pods.length === 0) return RUNNING;
     const owner = command && pods.find((pod) => pod.owner !== null)?.owner;
-    const fingerprint = JSON.stringify([
-      content.name,
-      jsonSchema,
-      command ?? guess?.command,
-      owner?.key,
-    ]);
+    const checker = command ?? guess?.command;
+    const fingerprint = JSON.stringify([content.name, jsonSchema, checker, owner?.key]);
     const before = byUid.get(uid);
     if (before?.fingerprint === fingerprint) return before.verdict;
     forget(uid);
     const check =
       command === undefined
-        ? checkByGuess(policy, content, guess)
+        ? checkByGuess(kube, policy, content, guess)
         : createCheck(kube, { policy, content, owner: owner ?? null });
-    byUid.set(uid, {
-      policy,
-      content,
-      fingerprint,
-      check,
-      passedSchemas: !hasSchemas,
-      verdict: RUNNING,
-    });
+    const passedSchemas = !hasSchemas;
+    byUid.set(uid, { policy, content, fingerprint, check, passedSchemas, verdict: RUNNING });
     (hasSchemas ? schemaQueue : jobQueue).add(`${namespace}/${uid}`);
     return RUNNING;
-  }
-
-  /** Creates the check for a policy without a command of its own: see guessed-check.ts. */
-  function checkByGuess(
-    policy: ReloadPolicy,
-    edit: RevisionContent,
-    guess: Guess | undefined,
-  ): Check | null {
-    const {
-      targets: { workload },
-      preflight,
-    } = policy.spec;
-    if (guess === undefined || workload === undefined) return null;
-    const spec = { ...policy.spec, preflight: { ...preflight, command: guess.command } };
-    const input = { policy: { ...policy, spec }, owner: workloadId(workload.kind, workload.name) };
-    return createGuessedCheck(
-      createCheck(kube, { ...input, content: edit }),
-      createCheck(kube, { ...input, content: guess.stable, isOnStable: true }),
-    );
   }
 
   async function checkSchemas(key: string): Promise<void> {
     const entry = entryAt(key);
     if (entry === undefined) return;
-    const schemaVerdict = await judgeSchemas(
-      entry.content.sources,
-      entry.policy.spec.preflight.jsonSchema,
-    );
+    const { content, policy } = entry;
+    const result = await judgeSchemas(content.sources, policy.spec.preflight.jsonSchema);
     // Newer content replaced this entry meanwhile, and waits in the queue.
     if (entryAt(key) !== entry) return;
-    entry.passedSchemas = schemaVerdict.kind === 'good';
+    entry.passedSchemas = result.kind === 'good';
     if (entry.passedSchemas && entry.check !== null) {
       // An earlier schema check may have failed by being too slow.
       setVerdict(entry, RUNNING);
@@ -177,11 +138,11 @@ export function createChecks({
     }
     setVerdict(
       entry,
-      schemaVerdict.kind === 'good' ? PASSED : { kind: 'failed', message: schemaVerdict.message },
+      result.kind === 'good' ? PASSED : { kind: 'failed', message: result.message },
     );
     // A schema violation is not checked again. Only another edit or another schema can change the
     // verdict.
-    if (schemaVerdict.kind === 'too slow') schemaQueue.addAfter(key, TOO_SLOW_POLL_MS);
+    if (result.kind === 'too slow') schemaQueue.addAfter(key, TOO_SLOW_POLL_MS);
   }
 
   /** Reads the result of the checker's Job, and deletes a Job that has passed. */
@@ -209,14 +170,25 @@ export function createChecks({
   function forget(uid: string): void {
     const entry = byUid.get(uid);
     byUid.delete(uid);
-    entry?.check?.end().catch((error: unknown) => {
-      const { namespace, name } = entry.policy.metadata;
-      log.warn(
-        { namespace, policy: name, err: error },
-        "preflight's Job could not be deleted; Kubernetes deletes it within an hour",
-      );
-    });
+    const message = "preflight's Job could not be deleted; Kubernetes deletes it within an hour";
+    entry?.check?.end().catch((error: unknown) => warn(entry, error, message));
   }
+}
+
+/** Creates the check for a policy without a command of its own: see guessed-check.ts. */
+function checkByGuess(
+  kube: CheckClient,
+  policy: ReloadPolicy,
+  edit: RevisionContent,
+  guess: Guess | undefined,
+): Check | null {
+  const { workload } = policy.spec.targets;
+  if (guess === undefined || workload === undefined) return null;
+  const input = { policy, checker: guess.command, owner: workloadId(workload.kind, workload.name) };
+  return createGuessedCheck(
+    createCheck(kube, { ...input, content: edit }),
+    createCheck(kube, { ...input, content: guess.stable, isOnStable: true }),
+  );
 }
 
 /**
@@ -224,7 +196,7 @@ export function createChecks({
  * errors are thrown again.
  */
 function failIfRefused(error: unknown): CheckVerdict {
-  const message = error instanceof KubeError ? refusalIn(error) : null;
+  const message = refusalIn(error);
   if (message === null) throw error;
   return { kind: 'failed', message };
 }
