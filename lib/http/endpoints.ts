@@ -113,12 +113,10 @@ export async function serveHttp(
   limits: Limits,
   clock: Clock,
 ): Promise<OpenPort> {
-  const notFound = `there is ${Object.keys(endpoints).join(' and ')}\n`;
+  const notFound = { status: 404, body: `there is ${Object.keys(endpoints).join(' and ')}\n` };
+  const byPath = new Map(Object.entries(endpoints));
   const answer = async (path: string, authorization?: string): Promise<HttpReply> =>
-    (Object.hasOwn(endpoints, path) ? await endpoints[path]?.(authorization) : null) ?? {
-      status: 404,
-      body: notFound,
-    };
+    (await byPath.get(path)?.(authorization)) ?? notFound;
   const enter = (socket: Socket) =>
     readHead(socket, (head) => {
       if (typeof head === 'string')

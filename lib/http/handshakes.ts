@@ -85,12 +85,8 @@ export function createHandshakes(clock: Clock, limits: HandshakeLimits, onEnd: (
       let busiest: Set<Socket> = new Set();
       for (const sockets of byAddress.values()) if (sockets.size > busiest.size) busiest = sockets;
       const [oldest] = busiest;
-      if (
-        oldest === undefined ||
-        busiest.size <= count ||
-        !isSlow(underWay.get(addressKey(oldest)))
-      )
-        return false;
+      if (oldest === undefined || busiest.size <= count) return false;
+      if (!isSlow(underWay.get(addressKey(oldest)))) return false;
       forget(addressKey(oldest));
       oldest.destroy();
       return true;

@@ -8,7 +8,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import pLimit from 'p-limit';
-import { buildConnector, Client } from 'undici';
+import { buildConnector, Client, type Dispatcher } from 'undici';
 import type { Tls } from '../kube/transport.ts';
 import type { Clock } from '../process/process.ts';
 import { reasonOf } from '../text/one-line.ts';
@@ -102,11 +102,8 @@ export function createHttpClient(
         return answer;
       } catch (error) {
         signal.throwIfAborted();
-        if (controller.signal.aborted)
-          return noAnswer(`does not answer within ${request.timeoutMs / 1000}s`, {
-            code: TOO_SLOW,
-          });
-        return failureOf(error);
+        if (!controller.signal.aborted) return failureOf(error);
+        return noAnswer(`does not answer within ${request.timeoutMs / 1000}s`, TOO_SLOW);
       } finally {
         cancel();
         signal.removeEventListener('abort', onAbort);
@@ -120,24 +117,11 @@ export function withProxy(ask: HttpClient, proxy: EgressProxy | undefined): Http
 }
 
 async function sendRequest(
-  {
-    origin,
-    path,
-    method,
-    headers,
-    body,
-    tls,
-    proxy,
-    timeoutMs,
-    maxBytes,
-    onHeaders,
-    onBody,
-    fits,
-    isEnough,
-  }: HttpRequest,
+  request: HttpRequest,
   mayAsk: AddressFilter,
   signal: AbortSignal,
 ): Promise<HttpAnswer> {
+  const { origin, path, method, body = null, tls, proxy, timeoutMs, maxBytes } = request;
   assertMayAsk(origin, mayAsk);
   const direct = buildConnector({
     ...tls,
@@ -152,48 +136,48 @@ async function sendRequest(
     connect: limitBytesRead(connect, 1.5 * maxBytes + FRAMING_BYTES),
   });
   try {
-    const allHeaders = { 'user-agent': 'fleet-reload', ...headers };
-    const response = await client.request({
-      path,
-      method,
-      headers: allHeaders,
-      body: body ?? null,
-      reset: true,
-      signal,
-    });
-    onHeaders?.(response.headers);
-    // Copy into one buffer. In a list of chunks, a chunk of one byte would keep a whole read of
-    // 64 KiB in memory.
-    let received = Buffer.alloc(0);
-    let bytes = 0;
-    let latest = '';
-    const { statusCode: status } = response;
-    try {
-      for await (const chunk of response.body as AsyncIterable<Buffer>) {
-        const size = bytes + chunk.length;
-        if (size > maxBytes)
-          return {
-            kind: 'too large',
-            message: `answered ${status} with more than ${maxBytes / 1024} KiB`,
-          };
-        if (fits?.(size) === false) return noAnswer('has to wait: too many reads are in progress');
-        if (size > received.length)
-          received = Buffer.concat([received], Math.min(2 * size, maxBytes));
-        bytes += chunk.copy(received, bytes);
-        // Pass only the end: an answer may come byte by byte, and searching all of it each time is
-        // quadratic.
-        latest = latest.slice(-OVERLAP_CHARS) + chunk.toString('latin1');
-        if (isEnough?.(latest)) break;
-      }
-    } catch (error) {
-      // For an endless answer the timeout is not an error: the bytes so far are the answer.
-      if (isEnough === undefined || !signal.aborted) throw error;
-    }
-    onBody?.(received.subarray(0, bytes));
-    return { kind: 'answer', status, body: received.toString('utf8', 0, bytes) };
+    const headers = { 'user-agent': 'fleet-reload', ...request.headers };
+    const response = await client.request({ path, method, headers, body, reset: true, signal });
+    request.onHeaders?.(response.headers);
+    return await readBody(response, request, signal);
   } finally {
     await client.destroy();
   }
+}
+
+async function readBody(
+  { statusCode: status, body }: Dispatcher.ResponseData,
+  { maxBytes, fits, isEnough, onBody }: HttpRequest,
+  signal: AbortSignal,
+): Promise<HttpAnswer> {
+  // Copy into one buffer. In a list of chunks, a chunk of one byte would keep a whole read of
+  // 64 KiB in memory.
+  let received = Buffer.alloc(0);
+  let bytes = 0;
+  let latest = '';
+  try {
+    for await (const chunk of body as AsyncIterable<Buffer>) {
+      const size = bytes + chunk.length;
+      if (size > maxBytes)
+        return {
+          kind: 'too large',
+          message: `answered ${status} with more than ${maxBytes / 1024} KiB`,
+        };
+      if (fits?.(size) === false) return noAnswer('has to wait: too many reads are in progress');
+      if (size > received.length)
+        received = Buffer.concat([received], Math.min(2 * size, maxBytes));
+      bytes += chunk.copy(received, bytes);
+      // Pass only the end: an answer may come byte by byte, and searching all of it each time is
+      // quadratic.
+      latest = latest.slice(-OVERLAP_CHARS) + chunk.toString('latin1');
+      if (isEnough?.(latest)) break;
+    }
+  } catch (error) {
+    // For an endless answer the timeout is not an error: the bytes so far are the answer.
+    if (isEnough === undefined || !signal.aborted) throw error;
+  }
+  onBody?.(received.subarray(0, bytes));
+  return { kind: 'answer', status, body: received.toString('utf8', 0, bytes) };
 }
 
 /** The bytes allowed beside the body: headers, chunk lengths, and the socket's read-ahead. */
@@ -222,18 +206,14 @@ function limitBytesRead(
 
 /** Describes the error of a connection that could not be made, or broke. */
 export function failureOf(error: unknown): Unanswered {
-  if (codeOf(error) === NEVER_ASKED)
-    return { kind: 'never asked', message: `is not allowed: ${reasonOf(error)}` };
-  return noAnswer(`does not answer: ${reasonOf(error)}`, error);
-}
-
-function noAnswer(message: string, error?: unknown): Unanswered {
-  return { kind: 'no answer', message, code: codeOf(error) };
-}
-
-function codeOf(error: unknown): string | null {
   const { code } = (error ?? {}) as { code?: unknown };
-  return typeof code === 'string' ? code : null;
+  if (code === NEVER_ASKED)
+    return { kind: 'never asked', message: `is not allowed: ${reasonOf(error)}` };
+  return noAnswer(`does not answer: ${reasonOf(error)}`, typeof code === 'string' ? code : null);
+}
+
+function noAnswer(message: string, code: string | null = null): Unanswered {
+  return { kind: 'no answer', message, code };
 }
 
 /** Runs `work` under a concurrency limit, as soon as a slot is free. */

@@ -55,15 +55,8 @@ const TCP = {
  * of the operator has a listener. Connections are limited before TLS, so a refused connection costs
  * no handshake.
  */
-export async function createListener({
-  host,
-  port,
-  limits,
-  clock,
-  enter,
-  onBusy,
-  expectsCrowd,
-}: ListenerOptions) {
+export async function createListener(options: ListenerOptions) {
+  const { host, port, limits, clock, enter, onBusy, expectsCrowd } = options;
   const acceptFirst = expectsCrowd ? createAcceptFirst() : null;
   const admission = createAdmission(clock, limits, acceptFirst?.takeTurn);
   const open = new Set<Socket>();
