@@ -6,8 +6,9 @@ import { test } from 'node:test';
 import type { Kube } from '../kube/client.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 import { Problem } from '../text/problem.ts';
-import { createLocate, NOTHING_LISTED, restrictAsk, ServiceDown } from './egress.ts';
+import { createLocate, restrictAsk, ServiceDown } from './egress.ts';
 import { createHttpClient } from './http-client.ts';
+import { NOTHING_LISTED } from './testing/egress-lists.ts';
 
 const aPod = (ip: string, phase = 'Running', spec = {}) => ({
   spec,

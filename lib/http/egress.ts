@@ -33,8 +33,6 @@ export type EgressLists = {
   readonly proxy?: EgressProxy | undefined;
 };
 
-export const NOTHING_LISTED: EgressLists = { egressAllow: [], egressDeny: [] };
-
 export const EGRESS_FLAGS = {
   egressAllow: flag(
     '--egress-allow',

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Bake, type Gate, type Outcome } from '../../lib/gates/gate.ts';
 import { aBake, SINCE } from '../../lib/gates/testing/a-bake.ts';
-import { NOTHING_LISTED } from '../../lib/http/egress.ts';
+import { NOTHING_LISTED } from '../../lib/http/testing/egress-lists.ts';
 import type { Measure, Measurement } from '../../lib/model/situation.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import { createGates, keepMeasuring } from './measuring.ts';

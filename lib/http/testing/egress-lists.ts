@@ -1,0 +1,3 @@
+import type { EgressLists } from '../egress.ts';
+
+export const NOTHING_LISTED: EgressLists = { egressAllow: [], egressDeny: [] };
