@@ -11,12 +11,11 @@ export type Change<T> =
   | { readonly kind: 'changed'; readonly key: string; readonly object: T; readonly before: T }
   | { readonly kind: 'removed'; readonly key: string; readonly object: T };
 
+type ObjectName = { readonly namespace?: string | undefined; readonly name: string };
+
 /** `namespace/name`; a cluster-wide object's key is its name. */
-export function keyOf({
-  metadata: { namespace, name },
-}: {
-  metadata: { namespace?: string | undefined; name: string };
-}): string {
+export function keyOf(object: { readonly metadata: ObjectName }): string {
+  const { namespace, name } = object.metadata;
   return namespace ? `${namespace}/${name}` : name;
 }
 

@@ -11,7 +11,7 @@ import type {
 import { parseQuantity } from '../../crds/quantity.ts';
 import { cut } from '../text/cut.ts';
 import type { ApiFields, ApiJson } from './api-types.ts';
-import type { KubeObject } from './client.ts';
+import type { KubeObject, Labels } from './client.ts';
 import { MAX_NAME_LENGTH } from './pod-marks.ts';
 import { conditionsIn, matches, type Selector } from './selector.ts';
 import { workloadId } from './workload-id.ts';
@@ -157,10 +157,7 @@ export function stripBudget({ metadata, spec, status }: RawBudget): DisruptionBu
  * Whether the budget covers a pod with these labels. As in policy/v1, no selector covers no pod,
  * and an empty one covers all.
  */
-export function covers(
-  { selector }: DisruptionBudget,
-  labels: Readonly<Record<string, string>>,
-): boolean {
+export function covers({ selector }: DisruptionBudget, labels: Labels): boolean {
   return selector !== null && matches(selector, labels);
 }
 

@@ -208,9 +208,7 @@ export function controllerUid(owners: readonly OwnerReference[] = []): string | 
  * Returns all labels if they fit. Otherwise it returns the shortest ones, because selectors usually
  * name short labels.
  */
-export function boundLabels(
-  labels: Readonly<Record<string, string>> = {},
-): Readonly<Record<string, string>> {
+export function boundLabels(labels: Labels = {}): Labels {
   const entries = Object.entries(labels);
   const sizeOf = ([key, value]: readonly [string, string]) => key.length + value.length;
   if (fitsAll(entries, sizeOf, LABEL_LIMIT)) return labels;

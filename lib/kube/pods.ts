@@ -3,7 +3,7 @@
  * 1970.
  */
 
-import { findTrueCondition, type KubeObject } from './client.ts';
+import { findTrueCondition, type KubeObject, type Labels } from './client.ts';
 import {
   allStatuses,
   byName,
@@ -37,7 +37,7 @@ type PodState = {
   readonly uid: string;
   readonly name: string;
   readonly namespace: string;
-  readonly labels: Readonly<Record<string, string>>;
+  readonly labels: Labels;
   readonly phase: 'Pending' | 'Running' | 'ended';
   readonly terminating: boolean;
   /** When the grace period of a deleted pod ends. Absent if the pod is not being deleted. */

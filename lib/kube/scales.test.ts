@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusalOf } from './errors.ts';
-import { createScales, selects } from './scales.ts';
+import { createScales, matchesSelectorText } from './scales.ts';
 
 const labels = { app: 'web', tier: 'front' };
 
@@ -19,7 +19,7 @@ for (const [selector, expected, why] of [
   ['', false, 'an empty selector names no pod'],
 ] as const)
   test(`the selector '${selector}' ${expected ? 'selects' : 'does not select'} the pod: ${why}`, () =>
-    assert.equal(selects(selector, labels), expected));
+    assert.equal(matchesSelectorText(selector, labels), expected));
 
 /** An API server with a Rollout that has a scale, and a GameServer that has none. */
 function anApi(selector = 'app=web') {

@@ -7,7 +7,7 @@
 import type { V1Scale } from '@kubernetes/client-node';
 import { createReadCache } from '../limits/limiters.ts';
 import type { ApiJson } from './api-types.ts';
-import { groupPath, type Kube, pathOf } from './client.ts';
+import { groupPath, type Kube, type Labels, pathOf } from './client.ts';
 import { nullIf } from './errors.ts';
 import type { Controller } from './pod-owner.ts';
 import type { Pod } from './pods.ts';
@@ -54,7 +54,7 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
       const scale = await scales(key, () =>
         readScale(namespace, controller).catch(nullIfNotServed),
       );
-      if (scale === null || !selects(scale.status?.selector ?? '', labels)) return null;
+      if (scale === null || !matchesSelectorText(scale.status?.selector ?? '', labels)) return null;
       return {
         namespace,
         owner: workloadId(kind, name),
@@ -108,14 +108,14 @@ const nullIfNotServed = nullIf('UnknownKind');
  * Whether the labels match a selector in the syntax of `kubectl get -l`. An empty selector matches
  * nothing here, because it does not show that the controller would recreate the pod.
  */
-export function selects(selector: string, labels: Readonly<Record<string, string>>): boolean {
+export function matchesSelectorText(selector: string, labels: Labels): boolean {
   // Split at the commas that are outside parentheses.
   const terms = selector.match(/(?:[^,(]|\([^)]*\))+/g) ?? [];
   return terms.length > 0 && terms.every((term) => matchesTerm(term.trim(), labels));
 }
 
 /** Matches one term of a selector: `a in (x,y)`, `a notin (x)`, `a=x`, `a!=x`, `a` or `!a`. */
-function matchesTerm(term: string, labels: Readonly<Record<string, string>>): boolean {
+function matchesTerm(term: string, labels: Labels): boolean {
   const set = /^(\S+)\s+(in|notin)\s+\(([^)]*)\)$/.exec(term);
   if (set !== null) {
     const [, key = '', operator, values = ''] = set;
