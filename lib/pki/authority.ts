@@ -45,26 +45,21 @@ export async function keepAuthority(
   { publishedSince, lifeMs }: RotationOptions = { publishedSince: null },
 ): Promise<Trusted> {
   const path = `/api/v1/namespaces/${namespace}/secrets`;
-  const buildFirst = async () =>
-    buildCaSecret(
-      { authority: await makeAuthority(now, lifeMs), next: null, others: [] },
-      namespace,
-    );
+  const buildFirst = async () => {
+    const authority = await makeAuthority(now, lifeMs);
+    return buildCaSecret({ authority, next: null, others: [] }, namespace);
+  };
   let secret = await getOrCreate<Secret>(kube, path, CA_SECRET, buildFirst);
   // Takes rotation steps until none is due. Only the leader rotates, and only a Secret that the
   // operator created.
   for (;;) {
     const state = readCaSecret(secret);
-    const rotated =
-      publishedSince === null || !state.ours
-        ? null
-        : await rotate(state, publishedSince, now, lifeMs);
+    const mayRotate = publishedSince !== null && state.ours;
+    const rotated = mayRotate ? await rotate(state, publishedSince, now, lifeMs) : null;
     if (rotated === null) return trustedOf(state, namespace, now);
     // The write has the Secret's resourceVersion: of two leaders only one takes the step.
-    secret = await kube.replace<Secret>(
-      `${path}/${CA_SECRET}`,
-      buildCaSecret(rotated, namespace, secret),
-    );
+    const body = buildCaSecret(rotated, namespace, secret);
+    secret = await kube.replace<Secret>(`${path}/${CA_SECRET}`, body);
   }
 }
 
@@ -172,17 +167,13 @@ function readCaSecret(secret: Secret): CaState {
   const text = (key: string) => texts[key] ?? '';
   const [cert = ''] = certificatesIn(text('tls.crt'));
   const [next] = certificatesIn(text('next.crt'));
-  const since = Date.parse(metadata.annotations?.[NEXT_SINCE_ANNOTATION] ?? '');
+  // Without a readable date, the overlap counts from when the bundle was published.
+  const since = Date.parse(metadata.annotations?.[NEXT_SINCE_ANNOTATION] ?? '') || 0;
+  const trusted = certificatesIn(text('tls.crt') + text(CA_KEY));
   return {
     authority: { cert, key: text('tls.key') },
-    // Without a readable date, the overlap counts from when the bundle was published.
-    next:
-      next === undefined
-        ? null
-        : { cert: next, key: text('next.key'), since: Number.isNaN(since) ? 0 : since },
-    others: certificatesIn(text('tls.crt') + text(CA_KEY)).filter(
-      (pem) => pem !== cert && pem !== next,
-    ),
+    next: next === undefined ? null : { cert: next, key: text('next.key'), since },
+    others: trusted.filter((pem) => pem !== cert && pem !== next),
     ours: metadata.labels?.[MANAGED_BY] === LABELS[MANAGED_BY],
   };
 }

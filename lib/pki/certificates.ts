@@ -142,15 +142,7 @@ const MIN_REFRESHES_PER_LIFE = 12;
  * The certificate is renewed when a third of its life is left, or when the CA has changed.
  */
 export async function keepServing(options: RenewOptions) {
-  const {
-    authority,
-    dnsNames,
-    clock,
-    log,
-    lifeMs = SERVING_LIFE_MS,
-    onServing,
-    onBundle,
-  } = options;
+  const { authority, dnsNames, clock, log, lifeMs = SERVING_LIFE_MS } = options;
   let trusted = await authority(null);
   let publishedSince = clock.now();
   let serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
@@ -164,12 +156,12 @@ export async function keepServing(options: RenewOptions) {
         { certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 },
         'the CA bundle for pods has changed',
       );
-      onBundle(trusted.bundle);
+      options.onBundle(trusted.bundle);
     }
     if (clock.now() < serving.renewAt && trusted.authority.cert === before.authority.cert) return;
     serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
     log.info({ renewAt: new Date(serving.renewAt).toISOString() }, 'serving certificate renewed');
-    onServing(serving);
+    options.onServing(serving);
   };
   /** Refreshes run one after another, because each compares with the result of the last. */
   const inTurn = pLimit(1);
