@@ -68,15 +68,10 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
 
   async function readNewest({ namespace, owner }: Workload): Promise<NewestEvent | null> {
     const { kind, name } = owner;
-    const query = {
-      fieldSelector: `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`,
-      limit: MAX_EVENTS,
-    };
+    const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`;
+    const options = { query: { fieldSelector, limit: MAX_EVENTS }, maxSize: MAX_EVENTS_SIZE };
     try {
-      const { items } = await kube.list<FailedCreateEvent>(pathIn(EVENTS, namespace), {
-        query,
-        maxSize: MAX_EVENTS_SIZE,
-      });
+      const { items } = await kube.list<FailedCreateEvent>(pathIn(EVENTS, namespace), options);
       const all = items.map((it) => ({
         at: Date.parse(it.lastTimestamp ?? '') || 0,
         why: stuckFor(it.message, it.firstTimestamp),

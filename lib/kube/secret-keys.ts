@@ -66,12 +66,9 @@ export function readSecretFor(
   namespace: string,
   ref: SecretKeyRef,
 ): Promise<ValueOrProblem> {
-  return readSecret(
-    kube,
-    namespace,
-    ref,
-    (secret) => refuseOrigin(secret, ref.secret.name, origin) ?? refusePrivateKey(secret, ref),
-  );
+  const checkAllowed = (secret: Secret) =>
+    refuseOrigin(secret, ref.secret.name, origin) ?? refusePrivateKey(secret, ref);
+  return readSecret(kube, namespace, ref, checkAllowed);
 }
 
 /** The annotation lets a server see a token or a certificate, but not the secret behind it. */
@@ -115,7 +112,7 @@ export async function readSecret(
     if (message !== null) return new Problem(message);
     const base64 = secret.data?.[key];
     if (base64 === undefined) return new Problem(`Secret ${name} has no key ${key}`);
-    const value = Buffer.from(base64, 'base64').toString('utf8').trim();
+    const value = decode(base64).trim();
     return value === '' ? new Problem(`the key ${key} of Secret ${name} is empty`) : { value };
   } catch (error) {
     if (isKube(error, 'Forbidden'))
@@ -139,12 +136,11 @@ function originOf(text: string): string | null {
 export type SecretTexts = Readonly<Record<string, string | undefined>>;
 
 export function decodeSecret({ data = {} }: Secret): SecretTexts {
-  return Object.fromEntries(
-    Object.entries(data).map(([key, value]) => [
-      key,
-      Buffer.from(value, 'base64').toString('utf8'),
-    ]),
-  );
+  return Object.fromEntries(Object.entries(data).map(([key, base64]) => [key, decode(base64)]));
+}
+
+function decode(base64: string): string {
+  return Buffer.from(base64, 'base64').toString('utf8');
 }
 
 /** Returns the `data` of a Secret with these values. */
