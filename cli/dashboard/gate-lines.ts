@@ -6,11 +6,10 @@ import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { expandQuery } from '../../lib/gates/metrics/metrics.ts';
 import { sendsSecret } from '../../lib/gates/metrics/metrics-server.ts';
-import type { HttpClient } from '../../lib/http/http-client.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
-import { createServiceProxy, parseServiceHost } from '../cluster/proxy.ts';
+import { getFromService } from '../cluster/proxy.ts';
 
 /**
  * The chart of a metrics gate, starting shortly before the rollout. If the query returns several
@@ -31,7 +30,6 @@ type CachedCharts = { readonly at: number; readonly lines: ReadonlyMap<string, G
 const QUERY_INTERVAL_MS = 5_000;
 const TIME_BEFORE_ROLLOUT_MS = 60_000;
 const POINTS_PER_CHART = 60;
-const TIMEOUT_MS = 5_000;
 const NO_CHARTS: ReadonlyMap<string, GateLine> = new Map();
 
 /**
@@ -40,7 +38,6 @@ const NO_CHARTS: ReadonlyMap<string, GateLine> = new Map();
  */
 export function createGateLines(kube: Kube) {
   let chartsByPolicyUid = new Map<string, CachedCharts>();
-  const ask = createServiceProxy(kube);
 
   return {
     /** The charts by gate name. A gate is missing if the CLI cannot reach its Prometheus. */
@@ -51,7 +48,7 @@ export function createGateLines(kube: Kube) {
         status?.candidateRevision !== undefined &&
         now - (chartsByPolicyUid.get(metadata.uid)?.at ?? 0) >= QUERY_INTERVAL_MS;
       const fetchEntry = async (target: Target) =>
-        [target.policy.metadata.uid, await fetchCharts(ask, target, now)] as const;
+        [target.policy.metadata.uid, await fetchCharts(kube, target, now)] as const;
       const fetched = await Promise.all(targets.filter(isDue).map(fetchEntry));
       const existingUids = new Set(targets.map(({ policy }) => policy.metadata.uid));
       chartsByPolicyUid = new Map(
@@ -62,39 +59,29 @@ export function createGateLines(kube: Kube) {
   };
 }
 
-async function fetchCharts(ask: HttpClient, target: Target, now: number): Promise<CachedCharts> {
+async function fetchCharts(kube: Kube, target: Target, now: number): Promise<CachedCharts> {
   const gates = target.policy.spec.gates.metrics ?? [];
-  const lines = await Promise.all(gates.map((gate) => queryLine(ask, gate, target, now)));
+  const lines = await Promise.all(gates.map((gate) => queryLine(kube, gate, target, now)));
   return { at: now, lines: new Map(lines.filter((line) => line !== null)) };
 }
 
 /** Returns the gate's name and its chart, or null if the CLI cannot query it. */
-async function queryLine(ask: HttpClient, spec: MetricsSpec, target: Target, now: number) {
+async function queryLine(kube: Kube, spec: MetricsSpec, target: Target, now: number) {
   const { prometheus } = spec;
   const [min, max] = [readDecimal(spec.min), readDecimal(spec.max)];
   if (prometheus?.query === undefined) return null;
-  const { origin, hostname, pathname } = new URL(prometheus.address);
-  // The CLI reads no Secret, and the API server's proxy reaches only Services.
+  // The CLI reads no Secret.
   const mayNeedSecret = sendsSecret(prometheus) || prometheus.headers !== undefined;
-  const isService = parseServiceHost(hostname) !== null;
-  if (mayNeedSecret || !isService) return null;
+  if (mayNeedSecret) return null;
 
   const query = fillInPodNames(prometheus.query, target);
-  const body = new URLSearchParams({ query, ...timeRange(target.policy, now) }).toString();
-  const path = `${pathname.replace(/\/+$/, '')}/api/v1/query_range`;
-  const request = {
-    origin,
-    path,
-    method: 'GET',
-    body,
-    tls: {},
-    timeoutMs: TIMEOUT_MS,
-    maxBytes: 1024 * 1024,
-  } as const;
+  const url = new URL(prometheus.address);
+  url.pathname = `${url.pathname.replace(/\/+$/, '')}/api/v1/query_range`;
+  url.search = new URLSearchParams({ query, ...timeRange(target.policy, now) }).toString();
   // If the query fails, the page shows only the verdict.
-  const answer = await ask(request, new AbortController().signal).catch(() => null);
-  if (answer?.kind !== 'answer') return null;
-  return [spec.name, { min, max, points: parsePoints(answer.body, max !== null) }] as const;
+  const body = await getFromService(kube, url).catch(() => null);
+  if (body === null) return null;
+  return [spec.name, { min, max, points: parsePoints(body, max !== null) }] as const;
 }
 
 /** Fills the query's placeholders for pods. The other placeholders get dummy values. */
