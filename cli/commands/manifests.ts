@@ -7,9 +7,8 @@ import type { DeliveryFields } from '../../lib/delivery/delivery-fields.ts';
 import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import type { RawWorkload, WorkloadKind } from '../../lib/kube/workloads.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
-import { isObject } from '../../lib/text/json.ts';
 import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
-import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
+import { fileOption, hasMetadata, parseObjects, readFiles } from '../manifests/files.ts';
 import { lintFiles } from '../manifests/lint.ts';
 import { type AnnotatedObject, migrateObjects, readNamespace } from '../migrate/migrate.ts';
 import { previewLabel, readSurroundings, type Surroundings } from '../preview/label.ts';
@@ -64,12 +63,8 @@ export const init = filesOrClusterCommand<InitOptions>(
     if (migrate === hasWorkload) return misused('give either a workload or --migrate');
     if (filename === undefined) return null;
     if (!migrate) return misused('--filename needs --migrate');
-    // `helm template` prints documents that have only a comment.
-    return migrateObjects(
-      parseObjects(readFiles(filename))
-        .filter(({ value }) => isObject(value) && isObject(value['metadata']))
-        .map(({ value }) => value as AnnotatedObject),
-    );
+    const documents = parseObjects(readFiles(filename)).map(({ value }) => value);
+    return migrateObjects(documents.filter(hasMetadata) as AnnotatedObject[]);
   },
   async ({ cluster, args: [typed], options }) => {
     if (typed === undefined) return migrateObjects(await readNamespace(cluster));

@@ -3,9 +3,9 @@
 import { z } from 'zod';
 import { WORKLOADS } from '../../lib/kube/workloads.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
-import { describeIssues, isObject } from '../../lib/text/json.ts';
+import { describeIssues } from '../../lib/text/json.ts';
 import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
-import { parsePolicies, sameNamespace } from '../manifests/files.ts';
+import { hasMetadata, parsePolicies, sameNamespace } from '../manifests/files.ts';
 import { type AnyObject, findSurroundings, type LabelPreview } from '../preview/label.ts';
 import { Misuse } from '../terminal/outcome.ts';
 import {
@@ -20,7 +20,7 @@ import { findApiReads } from './workload-gaps.ts';
 
 /** The rows for rendered manifests, as if they were applied to a namespace with the label. */
 export function previewProtection(manifests: readonly unknown[]): readonly ProtectionRow[] {
-  const objects = manifests.filter((it) => isObject(it) && isObject(it['metadata'])) as AnyObject[];
+  const objects = manifests.filter(hasMetadata) as AnyObject[];
   const surroundings = findSurroundings(objects);
   const policiesOf = indexPolicies(parsePolicies(objects));
 

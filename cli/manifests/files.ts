@@ -73,33 +73,14 @@ export function collectValues(
 /** An object from a file. `location` is such as `web.yaml, document 2`. */
 export type LocatedObject = { readonly location: string; readonly value: unknown };
 
-/** Splits a file into its YAML documents. Throws `Misuse` for invalid YAML. */
-function parseDocuments({ name, text }: ManifestFile): readonly LocatedObject[] {
-  return withFileName(name, () => parseManifests(text)).map((value, i) => ({
-    value,
-    location: `${name}, document ${i + 1}`,
-  }));
-}
-
 /** Parses the objects of all files, and unpacks each `List`. Throws `Misuse` for invalid YAML. */
 export function parseObjects(files: readonly ManifestFile[]): readonly LocatedObject[] {
-  return files.flatMap(parseDocuments).flatMap(unpackList);
-}
-
-/**
- * Like `parseDocuments`, but adds the error of an invalid file to `problems`, so that a command can
- * report all files.
- */
-export function parseOrReport(
-  file: ManifestFile,
-  problems: string[],
-): ReturnType<typeof parseDocuments> {
-  try {
-    return parseDocuments(file);
-  } catch (error) {
-    problems.push(describeError(error));
-    return [];
-  }
+  return files.flatMap(({ name, text }) =>
+    withFileName(name, () => parseManifests(text)).flatMap((document, i) => {
+      const values = isList(document) ? document.items : [document];
+      return values.map((value) => ({ value, location: `${name}, document ${i + 1}` }));
+    }),
+  );
 }
 
 /** `kubectl get -o yaml` wraps several objects in a `List`. */
@@ -107,8 +88,9 @@ function isList(object: unknown): object is { readonly items: readonly unknown[]
   return isObject(object) && object['kind'] === 'List' && Array.isArray(object['items']);
 }
 
-export function unpackList({ location, value }: LocatedObject): readonly LocatedObject[] {
-  return (isList(value) ? value.items : [value]).map((item) => ({ location, value: item }));
+/** False for other documents, such as those of `helm template` that have only a comment. */
+export function hasMetadata(value: unknown): boolean {
+  return isObject(value) && isObject(value['metadata']);
 }
 
 /** An object in a file may have no namespace. Then it matches every namespace. */
@@ -192,14 +174,14 @@ function formatPath(path: readonly PropertyKey[]): string {
  * The paths of fields that parsing dropped, such as `spec.wavs`. The API server may drop them
  * silently.
  */
-export function unknownFields(written: unknown, parsed: unknown, path = ''): readonly string[] {
+export function unknownFields(written: unknown, parsed: unknown, path: string): readonly string[] {
   if (Array.isArray(written))
     return written.flatMap((it, i) =>
       unknownFields(it, (parsed as readonly unknown[])[i], `${path}[${i}]`),
     );
   if (!isObject(written)) return [];
   return Object.entries(written).flatMap(([key, value]) => {
-    const at = path === '' ? key : `${path}.${key}`;
+    const at = `${path}.${key}`;
     const known = (parsed ?? {}) as Readonly<Record<string, unknown>>;
     return Object.hasOwn(known, key) ? unknownFields(value, known[key], at) : [at];
   });
@@ -258,10 +240,5 @@ export function findPodTemplate(object: unknown): PodTemplateRef | null {
   const pod = valueAt(object, path);
   if (!PodShape.safeParse(pod).success) return null;
   const deadlineSeconds = Number(valueAt(object, ['spec', 'progressDeadlineSeconds'])) || undefined;
-  return {
-    owner,
-    namespace: metadata.namespace,
-    deadlineSeconds,
-    pod: pod as PodManifest,
-  };
+  return { owner, namespace: metadata.namespace, deadlineSeconds, pod: pod as PodManifest };
 }

@@ -14,20 +14,19 @@ import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
-import { isObject } from '../../lib/text/json.ts';
 import { provesEdits } from '../cluster/objects.ts';
 import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
-import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
+import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import {
   DRY_RUN_INJECTION,
   findPodTemplate,
+  hasMetadata,
   type LocatedObject,
   type ManifestFile,
   type PodTemplateRef,
-  parseOrReport,
+  parseObjects,
   parsePolicy,
   sameNamespace,
-  unpackList,
 } from './files.ts';
 
 /**
@@ -36,7 +35,7 @@ import {
  */
 export function lintFiles(files: readonly ManifestFile[]): Outcome {
   const problems: string[] = [];
-  const objects = files.flatMap((file) => parseOrReport(file, problems)).flatMap(unpackList);
+  const objects = files.flatMap((file) => parseOrReport(file, problems));
   if (problems.length > 0) return misused(problems);
   const parsedPolicies = objects.flatMap(({ location, value }) => {
     const parsed = parsePolicy(value);
@@ -80,12 +79,22 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   return { ...done([summary, ...warnings].join('\n')), exitCode: warnings.length > 0 ? 3 : 0 };
 }
 
+/** Adds the error of an invalid file to `problems`, so that all such files are reported. */
+function parseOrReport(file: ManifestFile, problems: string[]): readonly LocatedObject[] {
+  try {
+    return parseObjects([file]);
+  } catch (error) {
+    problems.push(describeError(error));
+    return [];
+  }
+}
+
 function findTemplates(objects: readonly LocatedObject[]) {
-  const hasMetadata = (it: unknown): it is NamedWorkload =>
-    isObject(it) && isObject(it['metadata']);
-  const others = objects.map(({ value }) => value).filter(hasMetadata);
+  const others = objects.map(({ value }) => value).filter(hasMetadata) as NamedWorkload[];
   return objects.flatMap(({ location, value }) => {
-    const object = hasMetadata(value) ? withReferredTemplate(value, others) : value;
+    const object = hasMetadata(value)
+      ? withReferredTemplate(value as NamedWorkload, others)
+      : value;
     const template = findPodTemplate(object);
     return template === null ? [] : [{ ...template, location }];
   });
