@@ -26,7 +26,7 @@ test("the operator is found among the chart's objects, with all the details that
     [metadata?.labels?.['app.kubernetes.io/version'], 2],
   );
   assert.deepEqual([operator?.namespaces, operator?.usesSecrets], [null, true]);
-  assert.match(`${operator?.image} ${operator?.sidecarImage}`, /operator\S* \S*sidecar/);
+  assert.match(operator?.sidecarImage ?? '', /^\S*sidecar/);
 });
 
 test("options that are not set have the operator's defaults", () => {
@@ -38,7 +38,6 @@ test("options that are not set have the operator's defaults", () => {
     namespace: 'system',
     name: 'by-hand',
     version: null,
-    image: '',
     sidecarImage: null,
     lease: 'fleet-reload',
     webhook: 'by-hand',

@@ -36,7 +36,6 @@ export type Operator = {
   readonly namespace: string;
   readonly name: string;
   readonly version: string | null;
-  readonly image: string;
   readonly sidecarImage: string | null;
   /** The names of the leader's Lease and of the MutatingWebhookConfiguration. */
   readonly lease: string;
@@ -49,7 +48,7 @@ export type Operator = {
   readonly replicas: number;
   /** The number of Ready replicas of the webhook. */
   readonly webhookReady: number;
-  /** The port of the webhook's pods. Null for a chart that does not answer probes. */
+  /** The port of the webhook's pods. Null if the operator has no flag for it. */
   readonly webhookPort: string | null;
 };
 
@@ -111,7 +110,6 @@ export function parseOperator(
     namespace: metadata.namespace,
     name: metadata.name,
     version: metadata.labels?.['app.kubernetes.io/version'] ?? null,
-    image: container.image ?? '',
     sidecarImage:
       readFlag(webhook && findContainer(webhook.spec, 'webhook'), 'sidecar-image') ?? null,
     lease: readFlag(container, 'lease') ?? 'fleet-reload',

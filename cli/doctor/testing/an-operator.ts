@@ -6,7 +6,6 @@ export function anOperator(overrides: Partial<Operator> = {}): Operator {
     namespace: 'system',
     name: 'my-fleet-reload',
     version: '0.1.0',
-    image: 'operator:1',
     sidecarImage: 'sidecar:1',
     lease: 'my-fleet-reload',
     webhook: 'my-fleet-reload',
