@@ -8,7 +8,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isUnderWay, type SharedChange } from '../../lib/model/fleet.ts';
 import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
 import type { GroupMember } from '../show/change-groups.ts';
-import { type RequestFields, retryableRevisions } from './request.ts';
+import { findWaveToApprove, type RequestFields, retryableRevisions } from './request.ts';
 
 export type GroupVerb = 'abort' | 'approve' | 'retry' | 'undo';
 
@@ -35,8 +35,8 @@ export function chooseStep(
 }
 
 function approveWave({ status = {} }: ReloadPolicy, change: SharedChange): GroupStep | null {
-  const wave = status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
-  if (wave === undefined || status.candidateRevision !== change.revision) return null;
+  const wave = findWaveToApprove(status);
+  if (wave === null || status.candidateRevision !== change.revision) return null;
   return ask(`approve wave ${wave}`, { action: 'Approve', rollout: status.rollout, wave });
 }
 

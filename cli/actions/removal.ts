@@ -6,6 +6,7 @@
 
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
 import {
   type Kube,
   type KubeObject,
@@ -36,13 +37,12 @@ import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-work
 export type RemovalStep = { readonly description: string; readonly run?: () => Promise<unknown> };
 
 type Metadata = KubeObject['metadata'];
-type Listed = { readonly metadata: Metadata };
 type Named = { readonly name: string };
-type ExternalConfig = Listed & {
+type ExternalConfig = KubeObject & {
   readonly spec: { readonly to: { readonly configMap?: Named; readonly secret?: Named } };
 };
-type Workload = Listed & { readonly spec: { readonly template: { readonly spec: Referring } } };
-type Pod = Listed & { readonly spec: Referring };
+type Workload = KubeObject & { readonly spec: { readonly template: { readonly spec: Referring } } };
+type Pod = KubeObject & { readonly spec: Referring };
 
 const resourcesIn = (apiVersion: string, ...plurals: readonly string[]): readonly Resource[] =>
   plurals.map((plural) => ({ apiVersion, plural }));
@@ -97,11 +97,7 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
 async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
   const policies = await listObjects<ReloadPolicy>(kube, POLICIES);
   return policies
-    .filter(
-      ({ status }) =>
-        status?.phase === 'Degraded' ||
-        status?.reasons?.some(({ reason }) => reason === 'HeldByUndo'),
-    )
+    .filter((it) => it.status?.phase === 'Degraded' || hasReason(it, 'HeldByUndo'))
     .map(({ metadata: { namespace, name }, status }) => ({
       description: `fix the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
     }));
@@ -163,11 +159,9 @@ export async function reattachPods(kube: Kube, scope?: string): Promise<readonly
     await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH, namespace: scope })
   ).filter(({ metadata }) => metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX));
   if (pods.length === 0) return [];
-  const replicaSets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(
-    kube,
-    REPLICA_SETS,
-    { namespace: scope },
-  );
+  const replicaSets = await listObjects<
+    KubeObject & { readonly spec: { readonly replicas?: number } }
+  >(kube, REPLICA_SETS, { namespace: scope });
   return pods.map(({ metadata }) => {
     const { name, namespace, uid, labels = {}, ownerReferences = [] } = metadata;
     const hash = labels[TEMPLATE_HASH]?.slice(DETACHED_PREFIX.length) ?? '';
@@ -378,7 +372,7 @@ async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
       run: () => patchMetadata(kube, kind, metadata, { finalizers: null }),
     }));
   });
-  const deleteCrd = async ({ metadata }: Listed) => {
+  const deleteCrd = async ({ metadata }: KubeObject) => {
     await kube.remove(pathOf(CRDS, metadata));
     // The API server deletes the CRD's objects first. Until then, the CRD cannot be installed
     // again.
@@ -419,7 +413,7 @@ async function deleteSteps(
 }
 
 /** Returns an empty list if the cluster does not have the kind. */
-async function listObjects<T = Listed>(
+async function listObjects<T = KubeObject>(
   kube: Kube,
   kind: Resource,
   { namespace, ...query }: Filter = {},

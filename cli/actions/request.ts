@@ -98,6 +98,11 @@ function notAnswered(requestName: string, timeoutMs: number): Outcome {
   );
 }
 
+/** The wave that a person has to approve now, or null. */
+export function findWaveToApprove({ reasons = [] }: ReloadPolicyStatus): number | null {
+  return reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null;
+}
+
 /** Whether a user has paused the open rollout. */
 export function isRolloutPaused(policy: ReloadPolicy): boolean {
   const pause = rememberedIn(policy.status).actions.find(({ verb }) => verb === 'pause');

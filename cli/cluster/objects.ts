@@ -29,7 +29,7 @@ import {
 } from '../../lib/policy/read-policy.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { keptName, type SourceRef } from '../../lib/sources/revisions.ts';
-import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
+import { kinds, type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { describeError, suggestName } from '../terminal/outcome.ts';
 import type { Cluster, ContextCluster } from './cluster.ts';
@@ -213,13 +213,11 @@ export function readRemainingContents(
     sources.map(async ({ kind, name, digest }) => {
       // A source that did not exist has no digest and no copy.
       if (digest == null) return { kind, name, digest: null, files: [] };
-      const { plural, filesOf } = kinds[kind];
-      const copyName = keptName(name, digest);
       const object = await kube.get<SourceData>(
-        pathOf({ apiVersion: 'v1', plural }, { namespace, name: copyName }),
+        sourcePath(kind, namespace, keptName(name, digest)),
       );
       if (object === null) return { kind, name, digest, files: [], isGone: true };
-      return { kind, name, digest, files: filesOf(object) };
+      return { kind, name, digest, files: kinds[kind].filesOf(object) };
     }),
   );
 }
@@ -234,16 +232,10 @@ export function readLiveContents(
 ): Promise<readonly SourceContent[]> {
   return Promise.all(
     (status?.observedSources ?? []).map(async ({ kind, name }) => {
-      const { plural, filesOf } = kinds[kind];
-      const object = await kube.get<SourceData>(
-        pathOf({ apiVersion: 'v1', plural }, { namespace, name }),
-      );
-      return {
-        kind,
-        name,
-        digest: object?.metadata.resourceVersion ?? null,
-        files: object ? filesOf(object) : [],
-      };
+      const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
+      if (object === null) return { kind, name, digest: null, files: [] };
+      const digest = object.metadata.resourceVersion;
+      return { kind, name, digest, files: kinds[kind].filesOf(object) };
     }),
   );
 }

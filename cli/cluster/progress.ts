@@ -8,11 +8,12 @@ import { CHANGE } from '../../crds/names.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
-import { pathOf } from '../../lib/kube/client.ts';
+import type { KubeObject } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { sayFindings } from '../../lib/model/findings.ts';
 import { isAcceptedGap } from '../../lib/policy/protection.ts';
 import { objectFor } from '../../lib/sources/names.ts';
+import { sourcePath } from '../../lib/sources/source-kinds.ts';
 import type { Cluster } from './cluster.ts';
 import { describeUnproved } from './objects.ts';
 
@@ -105,12 +106,8 @@ export async function readSourceVersions(
       : (status?.observedSources ?? []);
   const found = await Promise.all(
     sources.map(async ({ kind, name }) => {
-      const plural = kind === 'Secret' ? 'secrets' : 'configmaps';
       const object = await kube
-        .get<{ metadata: { resourceVersion: string } }>(
-          pathOf({ apiVersion: 'v1', plural }, { namespace, name }),
-          { metadataOnly: true },
-        )
+        .get<KubeObject>(sourcePath(kind, namespace, name), { metadataOnly: true })
         .catch(nullIfApiRefused);
       return object === null ? [] : [[`${kind}/${name}`, object.metadata.resourceVersion] as const];
     }),

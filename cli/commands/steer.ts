@@ -30,6 +30,7 @@ import {
   listReloads,
   readRevisions,
   resolvePolicy,
+  rolloutsOf,
 } from '../cluster/objects.ts';
 import { annotateFreeze } from '../cluster/operators.ts';
 import { estimateRollout } from '../show/estimate.ts';
@@ -309,10 +310,10 @@ async function goBack(
   const policyAfterUndo = await getPolicy(cluster, name);
   if (!hasWaves(policyAfterUndo)) return outcome;
   if (skipWaits) return await promoteFully(cluster, policyAfterUndo, reason);
-  const history = reloads.filter((it) => it.spec.policy === name);
+  const { waves } = toPlannerPolicy(policy.spec);
   const { message } = estimateRollout(
-    toPlannerPolicy(policy.spec).waves,
-    history,
+    waves,
+    rolloutsOf(name, reloads),
     policy.status?.pods?.managed,
   );
   return { ...outcome, stderr: [`${message} ${nowHint(name)}`] };

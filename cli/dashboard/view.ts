@@ -9,8 +9,10 @@ import { sayStart } from '../../lib/model/words.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { findWaveToApprove } from '../actions/request.ts';
 import { describeWarnings, rolloutsOf } from '../cluster/objects.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
+import { EMPTY_REPORT } from '../cluster/sidecar-log.ts';
 import { describeRollout, withEditor } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
@@ -141,10 +143,6 @@ function describeCause(status: Status, reload: Reload | undefined): string {
   return oneLine(withEditor(cause, reload?.spec.changedBy));
 }
 
-function findWaveToApprove({ reasons = [] }: Status): number | null {
-  return reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null;
-}
-
 function hasFailingPods({ status = {} }: ReloadPolicy): boolean {
   const isOutage = status.reasons?.[0]?.reason === 'Outage';
   return (status.pods?.failing ?? 0) > 0 || isOutage;
@@ -170,14 +168,7 @@ function podView(pod: ObservedPod, status: Status): PodView {
  */
 function reportFromCounts(status: Status): ObservedPod['report'] {
   const revision = stableIfAllPodsRunIt(status);
-  if (!revision) return null;
-  return {
-    running: { revision, proof: 'on stable' },
-    assignment: null,
-    isAcknowledged: true,
-    refused: null,
-    trouble: null,
-  };
+  return revision ? { ...EMPTY_REPORT, running: { revision, proof: 'on stable' } } : null;
 }
 
 /** The stable revision, if the status counts all pods on it. Else null. */

@@ -11,7 +11,7 @@ import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { hasUnusableHandle, indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { isReady } from '../cluster/pods.ts';
-import type { NamedWorkload } from '../cluster/workloads.ts';
+import { formatWorkload, type NamedWorkload } from '../cluster/workloads.ts';
 import { previewLabel, type Surroundings } from '../preview/label.ts';
 import { describeAdditions } from './additions.ts';
 import { findBlindness, listJudges } from './judges.ts';
@@ -45,7 +45,7 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
   const isAllLive =
     deliveries.length > 0 && deliveries.every(({ delivery }) => delivery === 'Live');
   const judging = preview?.policy && !isAllLive ? [preview.policy] : enforcing;
-  const name = `${workload.ref.kind.toLowerCase()}/${workload.ref.name}`;
+  const name = formatWorkload(workload.ref.kind, workload.ref.name);
   return {
     namespace,
     workload: name,

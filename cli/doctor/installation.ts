@@ -13,6 +13,7 @@ import { probeWebhook } from '../../lib/kube/webhook-probe.ts';
 import { sayReasons } from '../../lib/model/reasons.ts';
 import { CA_CONFIG_MAP } from '../../lib/pki/authority.ts';
 import { VERSION } from '../../lib/process/process.ts';
+import { sourcePath } from '../../lib/sources/source-kinds.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import {
@@ -56,9 +57,7 @@ export async function checkInstallation(
     await runCheck(`pods in ${namespace} can trust the operator`, async () => {
       // Only sidecars need the CA.
       if ((await listPolicies(cluster)).every(alwaysReplacesPods)) return null;
-      const ca = await kube.get(
-        pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name: CA_CONFIG_MAP }),
-      );
+      const ca = await kube.get(sourcePath('ConfigMap', namespace, CA_CONFIG_MAP));
       return ca === null
         ? `there is no ConfigMap ${CA_CONFIG_MAP}: the leader creates it, so check its log`
         : null;

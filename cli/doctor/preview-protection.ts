@@ -1,10 +1,11 @@
 /** Tells which workloads of rendered manifests would be protected. It needs no cluster. */
 
 import { z } from 'zod';
+import type { KubeObject } from '../../lib/kube/client.ts';
 import { WORKLOADS } from '../../lib/kube/workloads.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { describeIssues } from '../../lib/text/json.ts';
-import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
+import { formatWorkload, type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
 import { hasMetadata, parsePolicies, sameNamespace } from '../manifests/files.ts';
 import { type AnyObject, findSurroundings, type LabelPreview } from '../preview/label.ts';
 import { Misuse } from '../terminal/outcome.ts';
@@ -27,11 +28,10 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
   return objects.flatMap((written) => {
     const object = withReferredTemplate(written as NamedWorkload, objects as NamedWorkload[]);
     const kind = WORKLOADS.find((it) => it.kind === object.kind)?.kind;
-    const metadata: Partial<AnyObject['metadata']> = written.metadata;
-    const { namespace = '', name } = metadata;
+    const { namespace = '', name } = written.metadata as KubeObject['metadata'];
     if (kind === undefined || !hasTemplate(object))
       return runsPods(object)
-        ? describeUnexamined(namespace, `${object.kind.toLowerCase()}/${name}`, object)
+        ? describeUnexamined(namespace, formatWorkload(object.kind, name), object)
         : [];
     checkWorkload(object);
     const found = { ...readWorkload(kind, object), classOf: surroundings.classOf };

@@ -7,7 +7,6 @@
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
-import { pathOf } from '../../lib/kube/client.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { isJobForbidden, refusalIn } from '../../lib/kube/jobs.ts';
 import { readLog } from '../../lib/kube/pod-log.ts';
@@ -17,7 +16,7 @@ import { createCheck } from '../../lib/preflight/checker-job.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { objectFor } from '../../lib/sources/names.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
-import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
+import { kinds, type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
 import { findPolicy, getPolicy, readClasses, readContents } from '../cluster/objects.ts';
 import { type LocatedObject, parseObjects, parsePolicy, readFiles } from '../manifests/files.ts';
@@ -247,13 +246,9 @@ async function readSource(
   const edited = edits.findLast(
     (it) => it.kind === kind && withoutHash(it.metadata.name) === withoutHash(name),
   );
-  const at = {
-    namespace: policy.metadata.namespace,
-    name: objectFor(policy.status?.memory?.names, source),
-  };
-  const object = edited
-    ? asStored(edited)
-    : await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, at));
+  const objectName = objectFor(policy.status?.memory?.names, source);
+  const path = sourcePath(kind, policy.metadata.namespace, objectName);
+  const object = edited ? asStored(edited) : await kube.get<SourceData>(path);
   if (object === null && !optional)
     throw new Error(
       `${kind} ${name} is a source that does not exist: create it, or provide it in a file (--with)`,
