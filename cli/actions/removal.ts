@@ -26,7 +26,7 @@ import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-s
 import { type RawTemplate, stripTemplate } from '../../lib/kube/templates.ts';
 import { BUILT_IN_WORKLOADS } from '../../lib/kube/workloads.ts';
 import { COPY_LABEL } from '../../lib/sources/revisions.ts';
-import { MANAGER, poll } from '../cluster/cluster.ts';
+import { MANAGER, waitUntil } from '../cluster/cluster.ts';
 import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/operators.ts';
 import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';
 
@@ -138,13 +138,12 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
   const steps = await deleteSteps(kube, [DEPLOYMENTS], 'Deployments of the operator');
   const labelSelector =
     'app.kubernetes.io/name in (fleet-reload, fleet-reload-webhook, fleet-reload-external)';
-  const arePodsGone = async () =>
-    (await listObjects(kube, PODS, { labelSelector })).length === 0 ? true : null;
+  const arePodsGone = async () => (await listObjects(kube, PODS, { labelSelector })).length === 0;
   // A running operator would recreate the deleted objects. The wait has a limit: a pod on an
   // unreachable node does no harm.
   const waitStep = {
     description: 'operators that must stop first',
-    run: () => poll(arePodsGone, DELETION_TIMEOUT_MS),
+    run: () => waitUntil(arePodsGone, DELETION_TIMEOUT_MS),
   };
   return steps.length === 0 ? [] : [...steps, waitStep];
 }
@@ -377,10 +376,8 @@ async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
     // The API server deletes the CRD's objects first. Until then, the CRD cannot be installed
     // again.
     const isGone = async () =>
-      (await listObjects(kube, CRDS)).some((it) => it.metadata.name === metadata.name)
-        ? null
-        : true;
-    await poll(isGone, DELETION_TIMEOUT_MS);
+      (await listObjects(kube, CRDS)).every((it) => it.metadata.name !== metadata.name);
+    await waitUntil(isGone, DELETION_TIMEOUT_MS);
   };
   const crdSteps = ourCrds.map((crd) => ({
     description: 'definitions, with all policies and Reloads',

@@ -126,3 +126,12 @@ export async function poll<T>(
     await sleep(intervalMs);
   }
 }
+
+/** Polls until `isDone` returns true. Returns false after `timeoutMs`. */
+export async function waitUntil(
+  isDone: () => Promise<boolean>,
+  timeoutMs: number,
+  intervalMs?: number,
+): Promise<boolean> {
+  return (await poll(async () => (await isDone()) || null, timeoutMs, intervalMs)) !== null;
+}

@@ -10,7 +10,7 @@ import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
 import { NAMESPACES, pathOf } from '../../lib/kube/client.ts';
 import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/kube/pod-marks.ts';
 import { reattachPods } from '../actions/removal.ts';
-import { type Cluster, MANAGER, poll } from '../cluster/cluster.ts';
+import { type Cluster, MANAGER, waitUntil } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { findOperators, type Namespace } from '../cluster/operators.ts';
 import { describeServiceState, lacksLeader, readNamespaces } from '../cluster/service-state.ts';
@@ -121,9 +121,9 @@ async function switchOn(
   const isOperatorReady = async () => {
     const operators = await findOperators(cluster).catch(() => []);
     const withoutLeader = await Promise.all(operators.map((it) => lacksLeader(cluster, it)));
-    return (!withoutLeader.includes(true) && (await readPolicies()).every(saysOff)) || null;
+    return !withoutLeader.includes(true) && (await readPolicies()).every(saysOff);
   };
-  if ((await poll(isOperatorReady, timeoutMs)) === null)
+  if (!(await waitUntil(isOperatorReady, timeoutMs)))
     return refused([
       'Fleet Reload stays off: the operator has no leader, or has not marked all policies as SwitchedOff. New pods could get config from before your fix. See: kubectl reload doctor',
       `To switch it on anyway: kubectl label namespace ${[...names].join(' ')} ${OFF_LABEL}-`,
@@ -132,8 +132,8 @@ async function switchOn(
   const failure = await writeLabels(cluster, namespaces, null);
   if (failure !== null) return failure;
   const isOn = `Fleet Reload is on in ${sayNames(namespaces)}`;
-  const haveResumed = async () => !(await readPolicies()).some(saysOff) || null;
-  if ((await poll(haveResumed, timeoutMs)) === null)
+  const haveResumed = async () => !(await readPolicies()).some(saysOff);
+  if (!(await waitUntil(haveResumed, timeoutMs)))
     return refused(`${isOn}, but some policies have not resumed. See: kubectl reload doctor`);
   return done(
     `${isOn}. To protect the pods that started meanwhile: kubectl reload pin --all -n ${scope ?? 'NAMESPACE'}`,

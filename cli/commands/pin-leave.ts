@@ -19,7 +19,7 @@ import { classModeOf } from '../../lib/policy/read-policy.ts';
 import { escaped } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { phases, warnOfRefusedTemplates } from '../actions/removal.ts';
-import { type Cluster, poll } from '../cluster/cluster.ts';
+import { type Cluster, poll, waitUntil } from '../cluster/cluster.ts';
 import { findPolicy, getPolicy, listPolicies, readClasses } from '../cluster/objects.ts';
 import { judgeProgress, readSourceVersions } from '../cluster/progress.ts';
 import { readProtection } from '../doctor/protection.ts';
@@ -84,11 +84,9 @@ export const pin = clusterCommand<Options>(
 
 /** People run `pin --all` right after they label a namespace, so this waits for its policies. */
 async function listEnforcing(cluster: Cluster, timeout: string): Promise<readonly ReloadPolicy[]> {
-  await poll(
-    async () =>
-      (await readProtection(cluster)).some(({ gap }) => gap?.awaitsPolicy) ? null : true,
-    Math.min(GENERATION_MS, millis(timeout)),
-  );
+  const hasAllPolicies = async () =>
+    (await readProtection(cluster)).every(({ gap }) => !gap?.awaitsPolicy);
+  await waitUntil(hasAllPolicies, Math.min(GENERATION_MS, millis(timeout)));
   return (await listPolicies(cluster)).filter(isEnforcing);
 }
 
@@ -250,7 +248,7 @@ export const leave = clusterCommand<Options>(
         'merge',
       );
     let staying: readonly ReloadPolicy[] = policies;
-    await poll(async () => {
+    await waitUntil(async () => {
       const found = await Promise.all(
         staying.map(({ metadata }) => findPolicy(cluster, metadata.name)),
       );
@@ -258,7 +256,7 @@ export const leave = clusterCommand<Options>(
       for (const { metadata } of existing.filter(hasLeft))
         await cluster.kube.remove(policiesAt(cluster.namespace, metadata.name));
       staying = existing.filter((policy) => !hasLeft(policy));
-      return staying.length === 0 ? true : null;
+      return staying.length === 0;
     }, millis(timeout));
     if (staying.length === 0)
       return done(

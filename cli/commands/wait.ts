@@ -9,7 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.ts';
-import { type Cluster, poll } from '../cluster/cluster.ts';
+import { type Cluster, waitUntil } from '../cluster/cluster.ts';
 import { readFailure } from '../cluster/failure.ts';
 import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
 import { judgeProgress, type Progress, readSourceVersions } from '../cluster/progress.ts';
@@ -88,16 +88,12 @@ async function waitForRelease(
 ): Promise<Outcome> {
   let workloads: readonly WorkloadProgress[] = [];
   const has = (kind: Progress['kind']) => workloads.some(({ progress }) => progress.kind === kind);
-  await poll(
-    async () => {
-      workloads = await judgeRelease(cluster, release);
-      if (has('failed')) failure.abort();
-      const isWaiting = workloads.some(({ progress }) => isPending(progress));
-      return isWaiting && !failure.signal.aborted ? null : true;
-    },
-    millis(timeout),
-    RELEASE_POLL_MS,
-  );
+  const hasEnded = async () => {
+    workloads = await judgeRelease(cluster, release);
+    if (has('failed')) failure.abort();
+    return failure.signal.aborted || !workloads.some(({ progress }) => isPending(progress));
+  };
+  await waitUntil(hasEnded, millis(timeout), RELEASE_POLL_MS);
 
   if (has('failed')) {
     const failed = workloads.filter(({ progress }) => progress.kind === 'failed');
@@ -153,13 +149,13 @@ async function waitForPolicy(
 ): Promise<Outcome> {
   const { timeout, change } = options;
   let state = NOT_POLLED;
-  await poll(async () => {
-    if (failure.signal.aborted) return state;
+  await waitUntil(async () => {
+    if (failure.signal.aborted) return true;
     state =
       change === undefined
         ? await checkEdit(cluster, name, state)
         : await checkChange(cluster, name, change, state);
-    return isPending(state.progress) && !state.isSuperseded ? null : state;
+    return state.isSuperseded || !isPending(state.progress);
   }, millis(timeout));
 
   const { policy, progress, isSuperseded } = state;
