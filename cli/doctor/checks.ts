@@ -32,6 +32,18 @@ export type Finding = {
   readonly unknown?: true;
 };
 
+export function passed(title: string): Finding {
+  return { title, problem: null };
+}
+
+export function failed(title: string, problem: string): Finding {
+  return { title, problem };
+}
+
+export function undecided(title: string, problem: string): Finding {
+  return { title, problem, unknown: true };
+}
+
 /**
  * `findProblem` returns the problem, or null. An error of the API server makes the finding unknown,
  * unless the kind is missing.
@@ -43,9 +55,9 @@ export async function runCheck(
   try {
     return { title, problem: await findProblem() };
   } catch (error) {
-    if (!(error instanceof KubeError) || error.reason === 'UnknownKind')
-      return { title, problem: describeError(error) };
-    return { title, problem: describeError(error), unknown: true };
+    const problem = describeError(error);
+    const isUndecided = error instanceof KubeError && error.reason !== 'UnknownKind';
+    return isUndecided ? undecided(title, problem) : failed(title, problem);
   }
 }
 
@@ -86,12 +98,8 @@ export async function checkRights({ kube, namespace }: Cluster): Promise<Finding
   });
   const missingRights = (await Promise.all(reviews)).flat();
   const title = `you have the required permissions in ${namespace}`;
-  if (missingRights.length === 0) return { title, problem: null };
-  return {
-    title,
-    problem: `${missingRights.join('; ')}: ask an administrator of the namespace`,
-    unknown: true,
-  };
+  if (missingRights.length === 0) return passed(title);
+  return undecided(title, `${missingRights.join('; ')}: ask an administrator of the namespace`);
 }
 
 /** Checks the status of each policy. If policies cannot be listed, another check reports that. */
@@ -106,33 +114,26 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
 export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): Finding {
   const title = `policy ${name}`;
   const { phase, message, conditions = [], pods: { managed = 0, connected = 0 } = {} } = status;
-  if (phase === undefined)
-    return { title, problem: 'it has not been reconciled yet', unknown: true };
-  if (phase === 'Degraded')
-    return {
-      title,
-      problem: `it is Degraded, ${message}: for details, run kubectl reload get ${name}`,
-    };
+  const seeDetails = `for details, run kubectl reload get ${name}`;
+  if (phase === undefined) return undecided(title, 'it has not been reconciled yet');
+  if (phase === 'Degraded') return failed(title, `it is Degraded, ${message}: ${seeDetails}`);
   const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
   // A user who may not run the probe learns of a blocked webhook here.
   if (unprotected && ['WebhookBlocked', 'HandleUnusable'].includes(unprotected.reason))
-    return { title, problem: unprotected.message };
+    return failed(title, unprotected.message);
   // If the pause and the missing protection have the same reason, it is reported once.
   const hasOwnPause =
     phase === 'Paused' &&
     (unprotected === undefined ||
       unprotected.reason !== toPublicReason(status.reasons?.[0]?.reason ?? ''));
   const problems: string[] = [];
-  if (hasOwnPause)
-    problems.push(`it is Paused, ${message}: for details, run kubectl reload get ${name}`);
+  if (hasOwnPause) problems.push(`it is Paused, ${message}: ${seeDetails}`);
   if (unprotected) problems.push(`it is not protected: ${unprotected.message}`);
   if (connected < managed)
     problems.push(
       `${managed - connected} of ${managed} sidecars are not connected: to list them, run kubectl reload get ${name}`,
     );
-  return problems.length === 0
-    ? { title, problem: null }
-    : { title, problem: problems.join('; '), unknown: true };
+  return problems.length === 0 ? passed(title) : undecided(title, problems.join('; '));
 }
 
 /** The check is skipped if the user may not list policies or workloads. */
@@ -140,12 +141,8 @@ export async function checkOtherTools(cluster: Cluster): Promise<readonly Findin
   try {
     const policies = await listPolicies(cluster);
     if (policies.length === 0) return [];
-    return [
-      {
-        title: 'no other tool restarts the pods of a policy',
-        problem: findOtherRestarts(policies, await readNamespace(cluster)),
-      },
-    ];
+    const problem = findOtherRestarts(policies, await readNamespace(cluster));
+    return [{ title: 'no other tool restarts the pods of a policy', problem }];
   } catch (error) {
     if (isKube(error, 'Forbidden', 'UnknownKind')) return [];
     throw error;

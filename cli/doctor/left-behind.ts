@@ -9,7 +9,7 @@ import { hasOptInLabel } from '../../lib/kube/pod-marks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { findOperators, getNamespace } from '../cluster/operators.ts';
 import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';
-import type { Finding } from './checks.ts';
+import { type Finding, failed } from './checks.ts';
 
 /** Returns lines of text. An object that the user may not read counts as being in order. */
 export async function describeLeftBehind(
@@ -36,9 +36,7 @@ export async function describeLeftBehind(
 /** Only a problem gives a finding. The other checks report errors of the API server. */
 export async function checkLeftBehind(cluster: Cluster): Promise<readonly Finding[]> {
   const lines = await describeLeftBehind(cluster).catch(() => []);
-  return lines.length === 0
-    ? []
-    : [{ title: 'each workload gets edits', problem: lines.join('\n  ') }];
+  return lines.length === 0 ? [] : [failed('each workload gets edits', lines.join('\n  '))];
 }
 
 async function isUninstalled(cluster: Cluster): Promise<boolean> {

@@ -18,7 +18,7 @@ import { matches, type Selector } from '../../lib/kube/selector.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { CHART_LABEL, findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
-import type { Finding } from './checks.ts';
+import { type Finding, failed, passed, undecided } from './checks.ts';
 
 /** Selectors have our own type, because the client's allows any string as an operator. */
 type Peer = { readonly namespaceSelector?: Selector; readonly podSelector?: Selector };
@@ -182,12 +182,12 @@ export function describeMissingRules(
   isCutOff: boolean,
 ): Finding {
   const title = 'NetworkPolicies let the sidecars reach the operator';
-  if (missing.length === 0) return { title, problem: null };
+  if (missing.length === 0) return passed(title);
   const type = { apiVersion: NETWORK_POLICIES.apiVersion, kind: 'NetworkPolicy' };
   const manifests = missing
     .map((it) => `\n---\n${stringify({ ...type, ...it }).trimEnd()}`)
     .join('');
-  if (isCutOff) return { title, problem: `an egress rule is missing. Apply this:${manifests}` };
+  if (isCutOff) return failed(title, `an egress rule is missing. Apply this:${manifests}`);
   const problem = `the sidecars are connected, but no egress rule allows it. If new ones cannot connect, apply this:${manifests}`;
-  return { title, problem, unknown: true };
+  return undecided(title, problem);
 }

@@ -21,7 +21,7 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { DRY_RUN_INJECTION } from '../manifests/files.ts';
-import type { Finding } from './checks.ts';
+import { type Finding, failed, passed, undecided } from './checks.ts';
 
 const HAS_SIDECAR_TITLE = 'it has the sidecar';
 
@@ -40,30 +40,24 @@ export function checkPod(
   const selectedTitle = 'a policy selects the pod';
   if (selectingPolicies.length === 0)
     return [
-      {
-        title: selectedTitle,
-        problem: `none does: see spec.targets of the policies, and kubectl reload status`,
-      },
+      failed(
+        selectedTitle,
+        'none does: see spec.targets of the policies, and kubectl reload status',
+      ),
     ];
-  const strippedPod = stripPod(pod as unknown as RawPod);
-  // A policy either replaces pods (`handle.restart`) or reloads them through a sidecar. A reload by
-  // signal needs three more checks.
+  const rawPod = pod as unknown as RawPod;
+  const strippedPod = stripPod(rawPod);
+  // A policy either replaces pods (`handle.restart`) or reloads them through a sidecar.
   const checkForPolicy = (policy: ReloadPolicy): readonly Finding[] => {
     if (policy.spec.handle.restart !== undefined)
-      return checkRestartedPod(pod as unknown as RawPod, isNamespaceLabelled);
+      return [checkOwner(rawPod), ...checkPin(rawPod, isNamespaceLabelled)];
     const sidecar = sidecarOf(policy)(strippedPod);
     if (sidecar === null)
       return [explainMissingSidecar(pod, policy, selectingPolicies, isNamespaceLabelled)];
     const target = signalTarget(policy.spec.handle);
     return [
-      { title: HAS_SIDECAR_TITLE, problem: null },
-      ...(target === null
-        ? []
-        : [
-            checkTargetContainer(pod, target),
-            checkProcessNamespace(pod),
-            checkUsers(pod, sidecar, target),
-          ]),
+      passed(HAS_SIDECAR_TITLE),
+      ...(target === null ? [] : checkSignal(pod, sidecar, target)),
       ...checkReport(getReport(sidecar), policy, sidecar),
     ];
   };
@@ -74,13 +68,13 @@ export function checkPod(
       .slice(0, i)
       .flatMap((older) => conflictWith(older, policy, [strippedPod]) ?? [])[0];
     if (conflict !== undefined)
-      return [{ title: `policy ${name} has its own part of the pod`, problem: conflict }];
+      return [failed(`policy ${name} has its own part of the pod`, conflict)];
     const findings = checkForPolicy(policy);
     return selectingPolicies.length === 1
       ? findings
       : findings.map((it) => ({ ...it, title: `${name}: ${it.title}` }));
   });
-  return [{ title: selectedTitle, problem: null }, ...policyFindings];
+  return [passed(selectedTitle), ...policyFindings];
 }
 
 /**
@@ -97,13 +91,20 @@ function explainMissingSidecar(
   const injection =
     injections.find((it) => it.kind !== 'none' && it.policy === policy.metadata.name) ??
     injections[0];
-  if (injection.kind !== 'injected')
-    return { title: HAS_SIDECAR_TITLE, problem: injection.message };
+  if (injection.kind !== 'injected') return failed(HAS_SIDECAR_TITLE, injection.message);
   const problem =
     isNamespaceLabelled === true
       ? `nothing prevents it now: kubectl reload pin ${policy.metadata.name} replaces the pod if that is safe`
       : `nothing prevents it: label the namespace with ${PROTECT_LABEL}=manual, unless it has this label, and recreate the pod`;
-  return { title: HAS_SIDECAR_TITLE, problem };
+  return failed(HAS_SIDECAR_TITLE, problem);
+}
+
+function checkSignal(pod: PodManifest, sidecar: string, target: SignalTarget): readonly Finding[] {
+  return [
+    checkTargetContainer(pod, target),
+    checkProcessNamespace(pod),
+    checkUsers(pod, sidecar, target),
+  ];
 }
 
 function checkProcessNamespace({ spec }: PodManifest): Finding {
@@ -122,13 +123,11 @@ function checkTargetContainer(
 ): Finding {
   const title = `it has a process to receive ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;
   const names = appsOf(pod).map(({ name }) => name);
-  const hasContainer = container === undefined || names.includes(container);
-  return {
+  if (container === undefined || names.includes(container)) return passed(title);
+  return failed(
     title,
-    problem: hasContainer
-      ? null
-      : `it has ${names.join(', ')}: set spec.handle.${handle}.container to one of them`,
-  };
+    `it has ${names.join(', ')}: set spec.handle.${handle}.container to one of them`,
+  );
 }
 
 /**
@@ -145,24 +144,17 @@ function checkUsers(pod: PodManifest, sidecarName: string, { container }: Signal
     appsOf(pod).find((it) =>
       container === undefined ? !added.has(it.name) : it.name === container,
     )?.securityContext?.runAsUser ?? podUser;
-  if (sidecarUser === 0) return { title, problem: null };
+  if (sidecarUser === 0) return passed(title);
   // The annotation states the user of the app's image.
   const appUser = declaredAppUser ?? annotatedUser(pod);
   if (appUser === undefined)
-    return {
+    return undecided(
       title,
-      problem:
-        "only the app's image says which that is: set runAsUser in the pod's securityContext",
-      unknown: true,
-    };
+      "only the app's image says which that is: set runAsUser in the pod's securityContext",
+    );
+  if (sidecarUser === appUser) return passed(title);
   const mismatch = `the sidecar runs as ${sidecarUser ?? "its image's user"}, the app as ${appUser}`;
-  return {
-    title,
-    problem:
-      sidecarUser === appUser
-        ? null
-        : `${mismatch}: set one runAsUser in the pod's securityContext`,
-  };
+  return failed(title, `${mismatch}: set one runAsUser in the pod's securityContext`);
 }
 
 function annotatedUser({ metadata }: PodManifest): number | undefined {
@@ -181,16 +173,14 @@ function checkReport(
   sidecar: string,
 ): readonly Finding[] {
   const title = 'its sidecar is connected';
-  if (report instanceof Problem) return [{ title, problem: report.message, unknown: true }];
+  if (report instanceof Problem) return [undecided(title, report.message)];
   const { running, trouble, refused, isAcknowledged, assignment } = report;
   if ([running, assignment, refused, trouble].every((it) => it === null))
     return [
-      {
+      undecided(
         title,
-        problem:
-          'its sidecar has logged nothing recently: check that it is running with kubectl describe pod',
-        unknown: true,
-      },
+        'its sidecar has logged nothing recently: check that it is running with kubectl describe pod',
+      ),
     ];
   const isRefused = refused !== null && refused.attempt === assignment?.attempt;
   const earlierRefusal =
@@ -222,56 +212,43 @@ function checkFiles(
   const title = 'it has the expected files';
   const { stableRevision, candidateRevision } = status;
   if (running === null)
-    return {
+    return undecided(
       title,
-      problem: `the end of its log does not say which they are: read the full log with kubectl logs -c ${sidecar}`,
-      unknown: true,
-    };
+      `the end of its log does not say which they are: read the full log with kubectl logs -c ${sidecar}`,
+    );
   const { revision } = running;
-  if (revision === stableRevision)
-    return { title: `${title}: ${revision}, which is stable`, problem: null };
-  if (revision === candidateRevision)
-    return { title: `${title}: ${revision}, the candidate`, problem: null };
+  if (revision === stableRevision) return passed(`${title}: ${revision}, which is stable`);
+  if (revision === candidateRevision) return passed(`${title}: ${revision}, the candidate`);
+  const seeDetails = `for details, run kubectl reload get ${metadata.name}`;
   if (stableRevision === undefined)
-    return {
-      title: `${title}: ${revision}`,
-      problem: `${metadata.name} has no stable yet: for details, run kubectl reload get ${metadata.name}`,
-    };
+    return failed(`${title}: ${revision}`, `${metadata.name} has no stable yet: ${seeDetails}`);
   const isAssignedCurrentRevision =
     assignment !== null && [stableRevision, candidateRevision].includes(assignment.revision);
   const nextStep = isAssignedCurrentRevision
     ? `it is assigned ${assignment.revision}`
-    : `it has no assignment yet: for details, run kubectl reload get ${metadata.name}`;
-  return { title, problem: `they are ${revision}, and stable is ${stableRevision}; ${nextStep}` };
+    : `it has no assignment yet: ${seeDetails}`;
+  return failed(title, `they are ${revision}, and stable is ${stableRevision}; ${nextStep}`);
 }
 
 const PINNED_TITLE = 'its config is pinned';
-const LABEL_TITLE = `it is managed through the label ${PROTECT_LABEL}`;
 
 /**
  * Checks a pod whose policy has `handle.restart`. Such a pod has no sidecar. The webhook pins it:
  * the pod refers to immutable copies of one revision in place of the sources. Only a pinned pod has
  * the slot annotation.
  */
-function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): readonly Finding[] {
+function checkPin(pod: RawPod, isNamespaceLabelled: boolean | null): readonly Finding[] {
   const { annotations = {} } = pod.metadata;
   if (annotations[SLOT_ANNOTATION] !== undefined)
-    return [
-      checkOwner(pod),
-      { title: `${PINNED_TITLE} to revision ${annotations[REVISION_ANNOTATION]}`, problem: null },
-    ];
+    return [passed(`${PINNED_TITLE} to revision ${annotations[REVISION_ANNOTATION]}`)];
   const unpinnable = annotations[UNPINNABLE_ANNOTATION] ?? stripPod(pod).unpinnable;
-  if (unpinnable !== undefined)
-    return [checkOwner(pod), { title: PINNED_TITLE, problem: unpinnable }];
+  if (unpinnable !== undefined) return [failed(PINNED_TITLE, unpinnable)];
   const labelFinding = checkLabel(pod, isNamespaceLabelled);
+  if (labelFinding.problem !== null) return [labelFinding];
   // A missing pin is not a problem: the next rollout replaces the pod with a pinned one.
   const unpinnedTitle =
     'it reads the live objects until the next rollout: it was created before its policy, or the webhook did not answer';
-  return [
-    checkOwner(pod),
-    labelFinding,
-    ...(labelFinding.problem === null ? [{ title: unpinnedTitle, problem: null }] : []),
-  ];
+  return [labelFinding, passed(unpinnedTitle)];
 }
 
 /**
@@ -281,35 +258,30 @@ function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): re
 function checkOwner(pod: RawPod): Finding {
   const title = 'its owner creates a replacement';
   const { owner, isDetached } = stripPod(pod);
-  if (isDetached)
-    return { title: `${title}: this pod is deleted when the replacement is Ready`, problem: null };
-  if (owner !== null) return { title: `${title}: ${owner.key}`, problem: null };
+  if (isDetached) return passed(`${title}: this pod is deleted when the replacement is Ready`);
+  if (owner !== null) return passed(`${title}: ${owner.key}`);
   const controller = pod.metadata.ownerReferences?.find((it) => it.controller === true);
   if (controller === undefined)
-    return { title, problem: 'no controller recreates it: run it in a Deployment' };
+    return failed(title, 'no controller recreates it: run it in a Deployment');
   const name = `${controller.kind} ${controller.name}`;
   const rule = 'pods of such an owner are replaced only if it has a scale subresource';
-  return {
+  return failed(
     title,
-    problem: `it belongs to ${name}, and ${rule}: otherwise it keeps its config until it ends`,
-  };
+    `it belongs to ${name}, and ${rule}: otherwise it keeps its config until it ends`,
+  );
 }
 
 /** The Namespace opts in, and a pod can opt out. */
 function checkLabel({ metadata }: RawPod, isNamespaceLabelled: boolean | null): Finding {
-  const podLabel = metadata.labels?.[INJECT_LABEL];
-  if (podLabel === 'false')
-    return {
-      title: LABEL_TITLE,
-      problem: `it has the label ${INJECT_LABEL}: "false": remove that from the pod template`,
-    };
-  if (isNamespaceLabelled === true) return { title: LABEL_TITLE, problem: null };
+  const title = `it is managed through the label ${PROTECT_LABEL}`;
+  if (metadata.labels?.[INJECT_LABEL] === 'false')
+    return failed(
+      title,
+      `it has the label ${INJECT_LABEL}: "false": remove that from the pod template`,
+    );
+  if (isNamespaceLabelled === true) return passed(title);
   if (isNamespaceLabelled === null)
-    return {
-      title: LABEL_TITLE,
-      problem: 'you may not read the labels of its namespace',
-      unknown: true,
-    };
+    return undecided(title, 'you may not read the labels of its namespace');
   const command = `kubectl ${optInCommand(metadata.namespace ?? '')}`;
-  return { title: LABEL_TITLE, problem: `its namespace has not opted in: ${command}` };
+  return failed(title, `its namespace has not opted in: ${command}`);
 }
