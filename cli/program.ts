@@ -3,9 +3,9 @@
  */
 
 import { Command, type Option } from 'commander';
-import type { KubeObject } from '../lib/kube/client.ts';
 import { allContexts, type Cluster, type ClusterFlags, createCluster } from './cluster/cluster.ts';
 import { listPolicies, readRevisions } from './cluster/objects.ts';
+import { readNamespaces } from './cluster/service-state.ts';
 import { formatWorkload, listWorkloads, releaseOf } from './cluster/workloads.ts';
 import type { CommandContext, CommandEntry } from './commands/command.ts';
 import { doctor, version } from './commands/doctor.ts';
@@ -98,8 +98,8 @@ const workloadNames: Lister = async (cluster) =>
   ]);
 const releaseNames: Lister = async (cluster) =>
   (await listWorkloads(cluster)).flatMap((it) => releaseOf(it) ?? []);
-const namespaceNames: Lister = async ({ kube }) =>
-  (await kube.list<KubeObject>('/api/v1/namespaces')).items.map(({ metadata }) => metadata.name);
+const namespaceNames: Lister = async (cluster) =>
+  (await readNamespaces(cluster, null)).map(({ metadata }) => metadata.name);
 
 /** By the name of an argument or option. */
 const LISTERS: Readonly<Record<string, readonly Lister[]>> = {

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { V1SelfSubjectAccessReview, V1SelfSubjectReview } from '@kubernetes/client-node';
 import { BY_MAX } from '../../crds/rollout.ts';
 import type { ApiJson } from '../../lib/kube/api-types.ts';
-import { connectAs, type Kube } from '../../lib/kube/client.ts';
+import { connectAs, type Kube, listInPages } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/transport.ts';
 import { VERSION } from '../../lib/process/process.ts';
@@ -65,6 +65,19 @@ function shortenYamlError(error: Error): never {
   });
 }
 
+const PAGE_SIZE = 500;
+
+/**
+ * Lists a large collection. Each page is converted as it arrives, so the raw objects are never all
+ * in memory.
+ */
+export async function listAll<Raw, T>(kube: Kube, path: string, convert: (raw: Raw) => T) {
+  const all: T[] = [];
+  for await (const { items } of listInPages<Raw>(kube, path, PAGE_SIZE))
+    all.push(...items.map((item) => convert(item)));
+  return all;
+}
+
 const SELF_REVIEWS_PATH = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 
 /**
@@ -74,9 +87,7 @@ const SELF_REVIEWS_PATH = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: string }> {
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
   const answer = await kube
-    .create<ApiJson<V1SelfSubjectReview>>(SELF_REVIEWS_PATH, review, {
-      query: MANAGER,
-    })
+    .create<ApiJson<V1SelfSubjectReview>>(SELF_REVIEWS_PATH, review, { query: MANAGER })
     .catch(() => null);
   const by = answer?.status?.userInfo?.username ?? '';
   return by === '' || by.length > BY_MAX ? {} : { by };

@@ -13,7 +13,7 @@ import type {
   V1PodSpec,
 } from '@kubernetes/client-node';
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
-import { type Metadata, NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { type KubeObject, NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 import { type Cluster, MANAGER } from './cluster.ts';
@@ -153,7 +153,7 @@ export function leaderMissing(
   return `${holderIdentity} has not renewed the Lease in ${namespace} since ${renewTime}: look at the pods there, kubectl get pods -n ${namespace}`;
 }
 
-export type Namespace = { readonly metadata: Metadata };
+export type Namespace = KubeObject;
 
 export function getNamespace({ kube }: Cluster, name: string): Promise<Namespace | null> {
   return kube.get<Namespace>(pathOf(NAMESPACES, { name }));
@@ -182,12 +182,8 @@ export async function annotateFreeze(
 export async function readFreeze(cluster: Cluster): Promise<string | null> {
   const { namespace } = cluster;
   const operatorNamespace = await findOperatorNamespace(cluster);
-  const reasonOf = async (name: string) =>
+  const readReason = async (name: string) =>
     freezeIn((await getNamespace(cluster, name).catch(() => null))?.metadata.annotations);
-  const reasons = new Map(
-    await Promise.all(
-      [namespace, operatorNamespace].map(async (name) => [name, await reasonOf(name)] as const),
-    ),
-  );
-  return freezeOf(namespace, operatorNamespace, (name) => reasons.get(name));
+  const [own, ofOperator] = await Promise.all([namespace, operatorNamespace].map(readReason));
+  return freezeOf(namespace, operatorNamespace, (name) => (name === namespace ? own : ofOperator));
 }

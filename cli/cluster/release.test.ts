@@ -100,7 +100,10 @@ for (const [type, reason, state, template, expected, why] of [
         },
       ],
     };
-    const list = async (path: string) => ({ items: objects[path.split('/').at(-1) ?? ''] ?? [] });
+    const list = async (path: string) => ({
+      metadata: {},
+      items: objects[path.split('/').at(-1) ?? ''] ?? [],
+    });
     const kube = { list, get: async () => null } as unknown as Kube;
     const judged = await judgeRelease({ kube, namespace: 'shop' }, 'shop');
     assert.deepEqual(

@@ -95,7 +95,7 @@ async function describeOperator(cluster: Cluster, operator: Operator): Promise<r
   ];
 }
 
-function describeFreeze({ metadata }: Namespace, where = ''): readonly string[] {
+function describeFreeze({ metadata }: Namespace, where: string): readonly string[] {
   const reason = freezeIn(metadata.annotations);
   if (reason === null) return [];
   return [

@@ -3,13 +3,14 @@
  * them.
  */
 
-import { type Kube, listInPages, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { type Kube, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { isJob } from '../../lib/kube/pod-config.ts';
 import { isSidecarContainer, PIN_SUFFIX, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { ownerOf } from '../../lib/kube/pod-owner.ts';
 import { isLiveVolume, type PodSpec, referencesIn } from '../../lib/kube/pod-spec.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
 import { BUILT_IN_WORKLOADS, type RawWorkload } from '../../lib/kube/workloads.ts';
+import { listAll } from './cluster.ts';
 import { formatWorkload } from './workloads.ts';
 
 export type StaleWorkload = {
@@ -26,17 +27,15 @@ type StaleOptions = {
   readonly staysConnected?: boolean;
 };
 
-const PAGE_SIZE = 500;
-
 /** Needs neither the operator nor its CRDs. A null `namespace` means all namespaces. */
 export async function findStaleWorkloads(
   kube: Kube,
   namespace: string | null,
   { isAffected = async () => true, staysConnected = false }: StaleOptions = {},
 ): Promise<readonly StaleWorkload[]> {
-  const pods: StalePod[] = [];
-  for await (const { items } of listInPages<RawPod>(kube, pathIn(PODS, namespace), PAGE_SIZE))
-    pods.push(...items.filter((it) => needsOperatorForEdits(it, staysConnected)).map(toStalePod));
+  const keepIfStale = (pod: RawPod) =>
+    needsOperatorForEdits(pod, staysConnected) ? toStalePod(pod) : [];
+  const pods = (await listAll(kube, pathIn(PODS, namespace), keepIfStale)).flat();
   const affected = new Set<string>();
   for (const name of new Set(pods.map((it) => it.namespace)))
     if (await isAffected(name)) affected.add(name);
@@ -44,11 +43,8 @@ export async function findStaleWorkloads(
   for (const group of Map.groupBy(pods, (it) => `${it.namespace} ${it.workload}`).values()) {
     const [pod] = group;
     if (pod === undefined || !affected.has(pod.namespace)) continue;
-    const remedy = await findRemedy(
-      kube,
-      pod,
-      group.map(({ name }) => name),
-    );
+    const podNames = group.map(({ name }) => name);
+    const remedy = await findRemedy(kube, pod, podNames);
     stale.push({ namespace: pod.namespace, workload: pod.workload, remedy });
   }
   return stale;

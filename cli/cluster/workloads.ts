@@ -1,11 +1,11 @@
 /** Finds workloads by the names that users type, and by their release. */
 
 import { ARGO_ROLLOUTS, findReferredDeployment } from '../../lib/kube/argo-rollouts.ts';
-import { pathOf } from '../../lib/kube/client.ts';
+import { pathIn, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { type RawWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
 import { Misuse } from '../terminal/outcome.ts';
-import type { Cluster } from './cluster.ts';
+import { type Cluster, listAll } from './cluster.ts';
 
 type WorkloadType = (typeof WORKLOADS)[number];
 export type NamedWorkload = RawWorkload & Pick<WorkloadType, 'kind'>;
@@ -65,20 +65,24 @@ export function requireAtMostOne<T>(
   return found[0] ?? null;
 }
 
-export async function listWorkloads({
-  kube,
-  namespace,
-}: Cluster): Promise<readonly NamedWorkload[]> {
-  const lists = WORKLOADS.map(async ({ kind, ...resource }) => {
-    const list = await ifServed(kind, kube.list<RawWorkload>(pathOf(resource, { namespace })));
-    return (list?.items ?? []).map((raw) => ({ ...raw, kind }));
+/** Lists the workloads of all kinds that the cluster serves. */
+export async function listWorkloads(
+  { kube, namespace }: Cluster,
+  { everywhere = false } = {},
+): Promise<readonly NamedWorkload[]> {
+  const lists = WORKLOADS.map(({ kind, ...resource }) => {
+    const path = pathIn(resource, everywhere ? null : namespace);
+    return ifServed(
+      kind,
+      listAll(kube, path, (raw: RawWorkload) => ({ ...raw, kind })),
+    );
   });
-  const all = (await Promise.all(lists)).flat();
+  const all = (await Promise.all(lists)).flatMap((list) => list ?? []);
   return all.map((it) => withReferredTemplate(it, all));
 }
 
 /** A cluster without Argo Rollouts does not serve that kind, and its roles do not grant it. */
-export function ifServed<T>(kind: string, read: Promise<T>): Promise<T | null> {
+function ifServed<T>(kind: string, read: Promise<T>): Promise<T | null> {
   return kind === ARGO_ROLLOUTS.kind ? read.catch(nullIf('UnknownKind', 'Forbidden')) : read;
 }
 

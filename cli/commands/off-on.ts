@@ -41,7 +41,7 @@ export const off = clusterCommand<ScopeOptions & { readonly dryRun?: true }>(
       return [];
     };
     const policies = await listPoliciesInScope(cluster, scope).catch(warn);
-    const withPolicies = new Set<string | undefined>(policies.map((it) => it.metadata.namespace));
+    const withPolicies = new Set(policies.map((it) => it.metadata.namespace));
     const inUse = namespaces.filter(
       ({ metadata }) => hasOptInLabel(metadata.labels) || withPolicies.has(metadata.name),
     );
@@ -66,9 +66,8 @@ export const off = clusterCommand<ScopeOptions & { readonly dryRun?: true }>(
       : writeLabels(cluster, inUse, 'true'));
     if (failure !== null) return failure;
     // No restart would replace a detached pod.
-    for (const { description, run } of await reattachPods(cluster.kube, scope ?? undefined).catch(
-      warn,
-    ))
+    const steps = await reattachPods(cluster.kube, scope ?? undefined).catch(warn);
+    for (const { description, run } of steps)
       if (run === undefined) print(done(description));
       else await run().catch(warn);
     return done(
@@ -177,9 +176,7 @@ async function writeLabels(
 ): Promise<Outcome | null> {
   const patch = { metadata: { labels: { [OFF_LABEL]: value } } };
   const errors: string[] = [];
-  for (const {
-    metadata: { name = '' },
-  } of namespaces)
+  for (const name of namespaces.map(({ metadata }) => metadata.name))
     await kube
       .patch(pathOf(NAMESPACES, { name }), patch, 'merge', { query: MANAGER })
       .catch((error: unknown) => errors.push(`${name} was not switched: ${describeError(error)}`));

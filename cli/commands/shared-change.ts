@@ -6,13 +6,13 @@
 import { Option } from 'commander';
 import pLimit from 'p-limit';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { KubeObject } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { chooseStep, type GroupStep, type GroupVerb } from '../actions/group-steps.ts';
 import { requestRevision } from '../actions/request.ts';
 import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { listPolicies, listReloads } from '../cluster/objects.ts';
+import { readNamespaces } from '../cluster/service-state.ts';
 import {
   CHANGE_PREFIX,
   type GroupMember,
@@ -40,10 +40,8 @@ export async function listVisiblePolicies({ cluster, print }: ClusterCall<object
     return await listPolicies(cluster, { everywhere: true });
   } catch (error) {
     if (!isKube(error, 'Forbidden')) throw error;
-    const found = await cluster.kube
-      .list<KubeObject>('/api/v1/namespaces')
-      .catch(nullIf('Forbidden'));
-    const names = found?.items.map(({ metadata }) => metadata.name) ?? [cluster.namespace];
+    const found = await readNamespaces(cluster, null).catch(nullIf('Forbidden'));
+    const names = found?.map(({ metadata }) => metadata.name) ?? [cluster.namespace];
     const lists = await pLimit(MAX_CALLS_AT_ONCE).map(names, (namespace) =>
       listPolicies({ ...cluster, namespace }).catch(nullIf('Forbidden')),
     );

@@ -157,8 +157,8 @@ test('wait --release reports a failure even if its details cannot be read', asyn
   const list = async (path: string) => {
     if (path.endsWith('/pods'))
       throw new KubeError('GET /pods: no answer', { status: null, reason: 'Timeout' });
-    if (path.endsWith('/deployments')) return { items: [deployment] };
-    return { items: path.endsWith('/reloadpolicies') ? [PREFLIGHT_FAILED] : [] };
+    if (path.endsWith('/deployments')) return { metadata: {}, items: [deployment] };
+    return { metadata: {}, items: path.endsWith('/reloadpolicies') ? [PREFLIGHT_FAILED] : [] };
   };
   const outcome = await waitWithClient({ get: async () => null, list }, '--release=shop');
   assert.match(outcome?.stderr.join() ?? '', /web failed: /);

@@ -4,15 +4,14 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { listInPages, PODS, pathIn } from '../../lib/kube/client.ts';
+import { PODS, pathIn } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { type RawWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
-import type { Cluster } from '../cluster/cluster.ts';
+import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
-import { ifServed, withReferredTemplate } from '../cluster/workloads.ts';
+import { listWorkloads } from '../cluster/workloads.ts';
 import {
   findSurroundings,
   listClasses,
@@ -31,8 +30,6 @@ import { hasOtherWorkload, readsConfig } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import { findApiReads } from './workload-gaps.ts';
 
-const PAGE_SIZE = 500;
-
 type ListedWorkload = ReturnType<typeof readWorkload>;
 type WorkloadWithPods = ListedWorkload & Required<Pick<WorkloadState, 'pods' | 'classOf'>>;
 
@@ -44,11 +41,12 @@ export async function readProtection(
   const scope = everywhere ? null : cluster.namespace;
   // Without the operator, the cluster does not know this kind.
   const policies = (await listPolicies(cluster, { everywhere }).catch(nullIf('UnknownKind'))) ?? [];
-  const [workloads, pods, operatorNamespace] = await Promise.all([
-    listWorkloads(cluster, scope),
+  const [allWorkloads, pods, operatorNamespace] = await Promise.all([
+    listWorkloads(cluster, { everywhere }),
     listLivePods(cluster, scope),
     findOperatorNamespace(cluster),
   ]);
+  const workloads = allWorkloads.filter(hasTemplate).map((it) => readWorkload(it.kind, it));
   const { classOf } = findSurroundings(await listClasses(cluster));
   const canBeProtected = ({ namespace }: { readonly namespace: string }) =>
     namespace !== 'kube-system' && namespace !== operatorNamespace;
@@ -107,31 +105,10 @@ async function describeNamespace(
   );
 }
 
-/** Lists the workloads of all kinds that the cluster serves. A null `namespace` means all. */
-async function listWorkloads(cluster: Cluster, namespace: string | null) {
-  const lists = WORKLOADS.map(({ kind, ...resource }) => {
-    const withKind = (raw: RawWorkload) => ({ ...raw, kind });
-    return ifServed(kind, listAll(cluster, pathIn(resource, namespace), withKind));
-  });
-  const all = (await Promise.all(lists)).flatMap((list) => list ?? []);
-  return all
-    .map((it) => withReferredTemplate(it, all))
-    .filter(hasTemplate)
-    .map((it) => readWorkload(it.kind, it));
-}
-
-async function listLivePods(cluster: Cluster, namespace: string | null) {
+async function listLivePods({ kube }: Cluster, namespace: string | null) {
   const strip = (raw: RawPod) => ({ ...stripPod(raw), hasConfig: readsConfig(raw.spec) });
-  const pods = await listAll(cluster, pathIn(PODS, namespace), strip);
+  const pods = await listAll(kube, pathIn(PODS, namespace), strip);
   return pods.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
-}
-
-/** Converts each page as it arrives, so that the raw pods are never all in memory. */
-async function listAll<Raw, T>({ kube }: Cluster, path: string, convert: (raw: Raw) => T) {
-  const all: T[] = [];
-  for await (const { items } of listInPages<Raw>(kube, path, PAGE_SIZE))
-    all.push(...items.map((item) => convert(item)));
-  return all;
 }
 
 /** The workload has no policy, and the label would give it one. */
