@@ -29,8 +29,7 @@ import {
   readProposal,
   runChecker,
 } from '../preview/proposal.ts';
-import { type Comparable, renderChanges } from '../show/changes.ts';
-import { plain } from '../show/screen.ts';
+import { type Comparable, listChanges, renderChanges } from '../show/changes.ts';
 import { done, Misuse } from '../terminal/outcome.ts';
 import { clusterCommand } from './command.ts';
 import { renderPlan } from './render-plan.ts';
@@ -107,10 +106,7 @@ export const plan = clusterCommand<Options>(
       specDiff:
         policyInCluster &&
         renderChanges([specAsFile(policyInCluster)], [specAsFile(policy)], screen.paint),
-      pods: {
-        total: pods.length,
-        managed: managed.length,
-      },
+      pods: { total: pods.length, managed: managed.length },
       freeze,
       sourceDiff: renderChanges(stableContents, proposedContents, screen.paint),
       forbiddenSources,
@@ -178,7 +174,7 @@ async function hasSameContent(
   return (
     revisionContents !== null &&
     revisionContents.length > 0 &&
-    renderChanges(revisionContents, contents, plain) === ''
+    listChanges(revisionContents, contents).length === 0
   );
 }
 

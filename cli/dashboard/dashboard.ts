@@ -6,8 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { indexRevisions, readRemainingContents } from '../cluster/objects.ts';
-import { renderChanges } from '../show/changes.ts';
-import type { Colour } from '../show/screen.ts';
+import { type DiffLine, listChanges } from '../show/changes.ts';
 import { createActions } from './actions.ts';
 import { type Live, type LiveView, watchCluster } from './live.ts';
 import { type Dashboard, type ServeOptions, type Site, serve, type Write } from './server.ts';
@@ -94,8 +93,6 @@ export function createSite(
   };
 }
 
-export type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
-
 /** The lines of `kubectl reload diff`. For Secrets, only key names and sizes are returned. */
 async function diffRevisions(
   { kube, namespace }: Cluster,
@@ -115,17 +112,5 @@ async function diffRevisions(
   });
   const contentReads = sides.map((sources) => readRemainingContents({ kube, namespace }, sources));
   const [before = [], after = []] = await Promise.all(contentReads);
-  const lines = renderChanges(before, after, (colour, text) => `${colour}\0${text}`).split('\n');
-  return { lines: lines.filter((line) => line !== '').map(parseDiffLine) };
-}
-
-/**
- * `diffRevisions` writes a coloured line as `colour`, NUL, `text`. A line without a NUL has no
- * colour. No shown text contains a NUL.
- */
-function parseDiffLine(line: string): DiffLine {
-  const end = line.indexOf('\0');
-  return end < 0
-    ? { kind: 'same', text: line }
-    : { kind: line.slice(0, end) as Colour, text: line.slice(end + 1) };
+  return { lines: listChanges(before, after) };
 }

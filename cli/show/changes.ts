@@ -8,7 +8,7 @@
 import * as util from 'node:util';
 import type { SourceFile } from '../../lib/sources/content.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { Paint } from './screen.ts';
+import type { Colour, Paint } from './screen.ts';
 
 const CONTEXT_LINES = 3;
 /**
@@ -27,21 +27,27 @@ export type Comparable = {
   readonly isGone?: boolean;
 };
 
-/**
- * Renders the differences by source and key. The text is empty if there are none. Secrets show only
- * key names and sizes.
- */
+export type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
+
+/** The text is empty if there are no differences. */
 export function renderChanges(
   from: readonly Comparable[],
   to: readonly Comparable[],
   paint: Paint,
 ): string {
-  const lines = [...new Set([...from, ...to].map(nameOf))].flatMap((name) => {
+  return listChanges(from, to)
+    .map(({ kind, text }) => `${kind === 'same' ? text : paint(kind, text)}\n`)
+    .join('');
+}
+
+/** The differences by source and key. Secrets show only key names and sizes. */
+export function listChanges(from: readonly Comparable[], to: readonly Comparable[]): DiffLine[] {
+  return [...new Set([...from, ...to].map(nameOf))].flatMap((name): DiffLine[] => {
     const [older, newer] = [from, to].map((sources) => sources.find((it) => nameOf(it) === name));
     if (older?.isGone || newer?.isGone)
       return older?.digest === newer?.digest
         ? []
-        : paint('bold', `${name}: changed, and its copy is no longer kept`);
+        : [{ kind: 'bold', text: `${name}: changed, and its copy is no longer kept` }];
     const isSecret = (older ?? newer)?.kind === 'Secret';
     const [oldFiles, newFiles] = [older?.files ?? [], newer?.files ?? []];
     const keys = [...new Set([...oldFiles, ...newFiles].map(({ key }) => key))].toSorted();
@@ -50,11 +56,10 @@ export function renderChanges(
         files.find((file) => file.key === key),
       );
       if (before && after && before.bytes.equals(after.bytes)) return [];
-      const head = paint('bold', `${name}, ${key}: ${describeSizes(before, after)}`);
-      return isSecret ? [head] : [head, ...diffLines(before, after, paint)];
+      const text = `${name}, ${key}: ${describeSizes(before, after)}`;
+      return [{ kind: 'bold', text }, ...(isSecret ? [] : diffLines(before, after))];
     });
   });
-  return lines.map((line) => `${line}\n`).join('');
 }
 
 function nameOf({ kind, name }: Comparable): string {
@@ -73,28 +78,24 @@ function formatSize(file: SourceFile | undefined): string {
   return `${length} ${length === 1 ? 'byte' : 'bytes'}`;
 }
 
-function diffLines(
-  before: SourceFile | undefined,
-  after: SourceFile | undefined,
-  paint: Paint,
-): readonly string[] {
+function diffLines(before: SourceFile | undefined, after: SourceFile | undefined): DiffLine[] {
   const [a, b] = [splitLines(before), splitLines(after)];
-  if (a === null || b === null) return ['  no text'];
+  if (a === null || b === null) return [{ kind: 'same', text: '  no text' }];
   if (a.length + b.length > MAX_LINES)
-    return [`  ${a.length} → ${b.length} lines: too many to compare`];
+    return [{ kind: 'same', text: `  ${a.length} → ${b.length} lines: too many to compare` }];
   // Each entry is [sign, line]. The sign is 1 for a removed line, -1 for an added line, else 0.
   const all = util.diff(a, b);
   const isNearChange = (index: number) =>
     all
       .slice(Math.max(0, index - CONTEXT_LINES), index + CONTEXT_LINES + 1)
       .some(([sign]) => sign !== 0);
-  return all.flatMap(([sign, line], i) => {
-    if (sign < 0) return [paint('green', `+ ${sanitizeLine(line)}`)];
-    if (sign > 0) return [paint('red', `- ${sanitizeLine(line)}`)];
+  return all.flatMap(([sign, line], i): DiffLine[] => {
+    if (sign < 0) return [{ kind: 'green', text: `+ ${sanitizeLine(line)}` }];
+    if (sign > 0) return [{ kind: 'red', text: `- ${sanitizeLine(line)}` }];
     // An unchanged line is shown only near a change. Each run of omitted lines becomes one `…`.
-    if (isNearChange(i)) return [`  ${sanitizeLine(line)}`];
+    if (isNearChange(i)) return [{ kind: 'same', text: `  ${sanitizeLine(line)}` }];
     const startsOmittedRun = i === 0 || isNearChange(i - 1);
-    return startsOmittedRun ? [paint('dim', '  …')] : [];
+    return startsOmittedRun ? [{ kind: 'dim', text: '  …' }] : [];
   });
 }
 

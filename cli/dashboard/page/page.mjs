@@ -6,7 +6,8 @@ import { diff, gates, history, waves } from './rollout.mjs';
 import { sharedChanges } from './shared-changes.mjs';
 import { count, formatTime, policyKey } from './words.mjs';
 
-/** @import { DiffLine, PageUpdate } from '../dashboard.ts' */
+/** @import { DiffLine } from '../../show/changes.ts' */
+/** @import { PageUpdate } from '../dashboard.ts' */
 /** @import { PolicyView, RolloutView } from '../view.ts' */
 
 /**

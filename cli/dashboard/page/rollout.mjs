@@ -1,7 +1,7 @@
 import { h, mark } from './dom.mjs';
 import { count, duration, short } from './words.mjs';
 
-/** @import { DiffLine } from '../dashboard.ts' */
+/** @import { DiffLine } from '../../show/changes.ts' */
 /** @import { GateLine } from '../gate-lines.ts' */
 /** @import { GateView } from '../gate-views.ts' */
 /** @import { PolicyView, RolloutView } from '../view.ts' */
