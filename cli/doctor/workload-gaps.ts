@@ -49,17 +49,11 @@ export function findGap(
   if (first === undefined) return explainMissingPolicy(state, name);
   if (readsLive(first)) return gap('it reads its config live', `reload get ${first.metadata.name}`);
   if (enforcing.length === 0) {
-    const object =
-      isGenerated(first) && first.spec.mode !== 'Leave'
-        ? `reloadclass ${first.spec.className}`
-        : `reloadpolicy ${first.metadata.name}`;
-    return {
-      ...gap(
-        first.spec.mode === 'Leave' ? 'its policy is leaving' : 'its policy only observes',
-        `edit ${object}`,
-      ),
-      isChosen: true,
-    };
+    const editPolicy = `edit reloadpolicy ${first.metadata.name}`;
+    if (first.spec.mode === 'Leave')
+      return { ...gap('its policy is leaving', editPolicy), isChosen: true };
+    const edit = isGenerated(first) ? `edit reloadclass ${first.spec.className}` : editPolicy;
+    return { ...gap('its policy only observes', edit), isChosen: true };
   }
   return findGapInPods(state, enforcing);
 }
@@ -68,14 +62,14 @@ export function findGap(
 export function gapIn(namespace: string) {
   return (message: string, command: string) => ({
     message,
-    command: `kubectl ${command}${command.startsWith('label') ? '' : ` -n ${namespace}`}`,
+    command: `kubectl ${command} -n ${namespace}`,
   });
 }
 
 function explainMissingPolicy(state: WorkloadState, name: string): ProtectionRow['gap'] {
   const { namespace, namespaceLabels, workload } = state;
   const gap = gapIn(namespace);
-  const protect = `label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
+  const protect = `kubectl label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
   if (!workload.readsConfig) {
     const message =
       findApiReads(state).length > 0 ? 'it reads no other config' : 'it reads no config';
@@ -83,10 +77,10 @@ function explainMissingPolicy(state: WorkloadState, name: string): ProtectionRow
   }
   if (workload.isOptedOut) return { ...gap('it opts out', `edit ${name}`), isChosen: true };
   if (namespaceLabels?.[PROTECT_LABEL] === 'false')
-    return { ...gap('its namespace opts out', protect), isChosen: true };
+    return { message: 'its namespace opts out', command: protect, isChosen: true };
   return namespaceLabels?.[PROTECT_LABEL] === 'true'
     ? { ...gap('the operator has not generated a policy', 'reload doctor'), awaitsPolicy: true }
-    : gap('no policy', protect);
+    : { message: 'no policy', command: protect };
 }
 
 /** Why an enforcing policy does not protect all pods. */
@@ -100,7 +94,7 @@ function findGapInPods(
 ): ProtectionRow['gap'] {
   const gap = gapIn(namespace);
   const isLabelled = namespaceLabels === null || hasOptInLabel(namespaceLabels);
-  if (!isLabelled) return gap('no label', optInCommand(namespace));
+  if (!isLabelled) return { message: 'no label', command: `kubectl ${optInCommand(namespace)}` };
   for (const policy of enforcing) {
     const { name: policyName } = policy.metadata;
     const unprotected = pods.filter((pod) => !protectedBy(policy)(pod));

@@ -273,16 +273,19 @@ function readWave(workload: AnnotatedObject): ToolSetup | null {
   const annotations = workload.metadata.annotations ?? {};
   if (!isTrue(annotations[`${WAVE}/update-on-config-change`])) return null;
   const sources = referencesIn(workload.spec?.template?.spec ?? {});
-  const extra = [
-    ...list(annotations[`${WAVE}/extra-configmaps`] ?? '').map((name) => `ConfigMap ${name}`),
-    ...list(annotations[`${WAVE}/extra-secrets`] ?? '').map((name) => `Secret ${name}`),
-  ].filter((name) => !sources.includes(name.replace(' ', '/')));
+  const listUnused = (kind: string, annotation: string) =>
+    list(annotations[`${WAVE}/${annotation}`] ?? '')
+      .filter((name) => !sources.includes(`${kind}/${name}`))
+      .map((name) => describeUnusedSource(`${kind} ${name}`));
   return {
     tool: 'wave',
     workload,
     sources,
     handle: { restart: {} },
-    gaps: extra.map(describeUnusedSource),
+    gaps: [
+      ...listUnused('ConfigMap', 'extra-configmaps'),
+      ...listUnused('Secret', 'extra-secrets'),
+    ],
   };
 }
 
