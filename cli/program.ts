@@ -15,17 +15,7 @@ import { init, lint } from './commands/manifests.ts';
 import { off, on } from './commands/off-on.ts';
 import { leave, pin, uninstall } from './commands/pin-leave.ts';
 import { plan } from './commands/plan.ts';
-import {
-  abort,
-  approve,
-  freeze,
-  pause,
-  promote,
-  resume,
-  retry,
-  undo,
-  unfreeze,
-} from './commands/steer.ts';
+import * as steer from './commands/steer.ts';
 import { wait } from './commands/wait.ts';
 import { dashboard } from './dashboard/dashboard-command.ts';
 import type { Outcome } from './terminal/outcome.ts';
@@ -33,8 +23,8 @@ import type { Outcome } from './terminal/outcome.ts';
 /** The sections of --help. */
 const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   Troubleshooting: [status, get, diff, history, dashboard, doctor],
-  Recovery: [undo, abort, retry, freeze, unfreeze, off, on],
-  Rollout: [approve, pause, resume, promote],
+  Recovery: [steer.undo, steer.abort, steer.retry, steer.freeze, steer.unfreeze, off, on],
+  Rollout: [steer.approve, steer.pause, steer.resume, steer.promote],
   Pipeline: [lint, plan, wait],
   Setup: [init, pin, leave, uninstall, version],
 };

@@ -2,7 +2,7 @@
 // the request's status. This file submits these requests. It also has the checks that the commands
 // and the dashboard use to decide whether an action, such as a retry, is possible.
 
-import { API_VERSION } from '../../crds/kind.ts';
+import { API_VERSION, GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadRequest, ReloadRequestSpec, RequestAction } from '../../crds/reload-request.ts';
@@ -11,7 +11,7 @@ import { requestsAt } from '../../lib/kube/client.ts';
 import { type ReasonCode, readReason, sayReasons } from '../../lib/model/reasons.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { readAnswer } from '../../lib/policy/request-answer.ts';
-import { type Cluster, MANAGER, poll, readUserField } from '../cluster/cluster.ts';
+import { type Cluster, isAllowed, MANAGER, poll, readUserField } from '../cluster/cluster.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };
@@ -90,6 +90,10 @@ async function submitRequest(
     return latest && readAnswer(latest);
   }, timeoutMs);
   return { name, answer };
+}
+
+export function mayCreateRequests({ kube, namespace }: Cluster): Promise<boolean> {
+  return isAllowed(kube, { namespace, verb: 'create', group: GROUP, resource: 'reloadrequests' });
 }
 
 function notAnswered(requestName: string, timeoutMs: number): Outcome {

@@ -9,8 +9,8 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { chooseStep, type GroupStep, type GroupVerb } from '../actions/group-steps.ts';
-import { requestRevision } from '../actions/request.ts';
-import { type Cluster, isAllowed } from '../cluster/cluster.ts';
+import { mayCreateRequests, requestRevision } from '../actions/request.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies, listReloads } from '../cluster/objects.ts';
 import { readNamespaces } from '../cluster/service-state.ts';
 import {
@@ -124,11 +124,10 @@ async function planStep(
 ): Promise<PolicyStep | null> {
   const { policy } = member;
   const { namespace } = policy.metadata;
-  const right = { namespace, verb: 'create', group: 'fleetreload.dev', resource: 'reloadrequests' };
   try {
     const reloads = verb === 'undo' ? await listReloads({ kube, namespace }) : [];
     const step = chooseStep(verb, member, reloads);
-    if (step?.kind === 'request' && !(await isAllowed(kube, right)))
+    if (step?.kind === 'request' && !(await mayCreateRequests({ kube, namespace })))
       return { policy, kind: 'blocked', text: 'you may not create ReloadRequests' };
     return step && { ...step, policy };
   } catch (error) {

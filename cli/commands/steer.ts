@@ -50,7 +50,7 @@ type WithReason = { readonly reason?: string };
  * The reason on one line, as the operator acknowledges it. The result is empty if no reason was
  * given.
  */
-function reasonField({ reason }: WithReason): { readonly reason?: string } {
+function reasonField({ reason }: WithReason): WithReason {
   return reason ? { reason: oneLine(reason) } : {};
 }
 
@@ -58,6 +58,10 @@ function parseWave(text: string): number {
   const wave = /^[0-9]{1,2}$/.test(text) ? Number(text) : 0;
   if (wave < 1 || wave > WAVES_MAX) throw new InvalidArgumentError(`Waves are 1 to ${WAVES_MAX}.`);
   return wave;
+}
+
+function nextWave({ status }: ReloadPolicy): number {
+  return (status?.wave ?? 0) + 1;
 }
 
 export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
@@ -74,18 +78,16 @@ export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
   },
   async (call) => {
     if (namesChange(call)) return await steerChange('approve', call);
-    const {
-      cluster,
-      args: [name = ''],
-      options,
-    } = call;
+    const { cluster, args, options } = call;
+    const [name = ''] = args;
     const policy = await getPolicy(cluster, name);
-    const wave = options.wave ?? (policy.status?.wave ?? 0) + 1;
+    const wave = options.wave ?? nextWave(policy);
+    const fields = { wave, ...reasonField(options) };
     const outcome = await requestAction(
       cluster,
       policy,
       'Approve',
-      { wave, ...reasonField(options) },
+      fields,
       `may open wave ${wave}`,
     );
     const holds =
@@ -105,14 +107,10 @@ export const pause = clusterCommand<WithReason>(
     example: "kubectl reload pause web --reason 'we look at errors'",
     options: [REASON],
   },
-  async ({ cluster, args: [name = ''], options }) =>
-    requestAction(
-      cluster,
-      await getPolicy(cluster, name),
-      'Pause',
-      reasonField(options),
-      'is paused',
-    ),
+  async ({ cluster, args: [name = ''], options }) => {
+    const policy = await getPolicy(cluster, name);
+    return await requestAction(cluster, policy, 'Pause', reasonField(options), 'is paused');
+  },
 );
 
 export const resume = clusterCommand(
@@ -146,24 +144,12 @@ export const promote = clusterCommand<WithReason & { readonly full?: true }>(
   },
   async ({ cluster, args: [name = ''], options }) => {
     const policy = await getPolicy(cluster, name);
-    const wave = (policy.status?.wave ?? 0) + 1;
-    // A promotion without a wave number applies to all waves.
+    const wave = nextWave(policy);
     const isFull = options.full || wave > policy.spec.waves.length;
-    if (isFull)
-      return await requestAction(
-        cluster,
-        policy,
-        'Promote',
-        reasonField(options),
-        'is fully promoted',
-      );
-    return await requestAction(
-      cluster,
-      policy,
-      'Promote',
-      { wave, ...reasonField(options) },
-      `opens wave ${wave} now`,
-    );
+    // A promotion without a wave number applies to all waves.
+    const fields = { ...(!isFull && { wave }), ...reasonField(options) };
+    const successText = isFull ? 'is fully promoted' : `opens wave ${wave} now`;
+    return await requestAction(cluster, policy, 'Promote', fields, successText);
   },
 );
 
@@ -188,13 +174,8 @@ function abortRollout(
   policy: ReloadPolicy,
   options: WithReason,
 ): Promise<Outcome> {
-  return requestAction(
-    cluster,
-    policy,
-    'Abort',
-    reasonField(options),
-    'is aborted: its pods are returning to stable',
-  );
+  const successText = 'is aborted: its pods are returning to stable';
+  return requestAction(cluster, policy, 'Abort', reasonField(options), successText);
 }
 
 export const freeze = multiClusterCommand<WithReason>(
@@ -361,32 +342,21 @@ export const retry = clusterCommand<RetryOptions>(
   },
   async (call) => {
     if (namesChange(call)) return await steerChange('retry', call);
-    const {
-      cluster,
-      args: [typed = ''],
-      options: { reason, policy: typedPolicy },
-    } = call;
+    const { cluster, args, options } = call;
+    const { reason, policy: typedPolicy } = options;
     // The argument names a policy or a workload. If neither matches, it is taken as a revision.
+    const [typed = ''] = args;
     const named = await resolvePolicy(cluster, typed);
-    if (
-      named !== null &&
-      (hasReason(named, 'RefusedElsewhere') || named.status?.memory?.fleet?.waits)
-    ) {
+    if (named !== null && waitsForOtherPolicy(named)) {
       const rollout = (named.status?.rollout ?? 0) + 1;
       return await requestRevision(cluster, named, { action: 'Retry', rollout, reason });
     }
     const revision = named === null ? typed : retryableRevisions(named.status).at(-1)?.revision;
     if (revision === undefined) return refused(`${typed} has refused no revision`);
     const policyName = (typedPolicy ? await getPolicy(cluster, typedPolicy) : named)?.metadata.name;
-    const failures = (await listPolicies(cluster)).flatMap((owner) => {
-      const { name } = owner.metadata;
-      const retryable = retryableRevisions(owner.status);
-      const revisions = retryable.map((it) => it.revision);
-      const fullRevision = expandRevision(revision, revisions);
-      const rollout = retryable.findLast((it) => it.revision === fullRevision)?.rollout;
-      const isSelected = policyName === undefined || policyName === name;
-      return rollout !== undefined && isSelected ? [{ owner, rollout }] : [];
-    });
+    const failures = (await listPolicies(cluster))
+      .filter(({ metadata }) => policyName === undefined || policyName === metadata.name)
+      .flatMap((policy) => findFailure(policy, revision) ?? []);
     const reloadNames = failures.map(({ owner, rollout }) => `${owner.metadata.name}-${rollout}`);
     const [failure, another] = failures;
     if (failure === undefined)
@@ -399,3 +369,20 @@ export const retry = clusterCommand<RetryOptions>(
     return await requestRevision(cluster, owner, { action: 'Retry', rollout, reason });
   },
 );
+
+/** The dashboard's buttons run these commands. */
+export const commands = [approve, pause, resume, promote, abort, retry, undo, freeze, unfreeze];
+
+/** Another workload has refused the same edit, or the policy is waiting for its fleet. */
+function waitsForOtherPolicy(policy: ReloadPolicy): boolean {
+  return hasReason(policy, 'RefusedElsewhere') || Boolean(policy.status?.memory?.fleet?.waits);
+}
+
+/** The last rollout of the policy in which the revision failed. `typed` may be abbreviated. */
+function findFailure(owner: ReloadPolicy, typed: string) {
+  const retryable = retryableRevisions(owner.status);
+  const revisions = retryable.map((it) => it.revision);
+  const revision = expandRevision(typed, revisions);
+  const failure = retryable.findLast((it) => it.revision === revision);
+  return failure && { owner, rollout: failure.rollout };
+}

@@ -7,25 +7,14 @@ import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type CallOptions, type Kube, policiesAt } from '../../lib/kube/client.ts';
 import { freezeIn } from '../../lib/policy/planned-policy.ts';
+import { mayCreateRequests } from '../actions/request.ts';
 import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { getPolicy } from '../cluster/objects.ts';
 import { getNamespace } from '../cluster/operators.ts';
-import {
-  abort,
-  approve,
-  freeze,
-  pause,
-  promote,
-  resume,
-  retry,
-  undo,
-  unfreeze,
-} from '../commands/steer.ts';
+import { commands } from '../commands/steer.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
 import type { Live } from './live.ts';
 import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
-
-const COMMANDS = [approve, pause, resume, promote, abort, retry, undo, freeze, unfreeze];
 
 /**
  * The body of a POST: the action, with the `effect` and the target that the user confirmed. `why`
@@ -62,17 +51,11 @@ export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloa
       return policy === undefined ? [] : await listActions(policy);
     },
     act: async (body: unknown): Promise<Outcome> => {
-      const {
-        namespace,
-        policy: policyName,
-        name,
-        effect,
-        target,
-        why,
-      } = ActionRequest.parse(body);
+      const request = ActionRequest.parse(body);
+      const { namespace, name, effect, target, why } = request;
       // The policy is read anew: the watch may be behind, and the next wave or another rollout may
       // have begun.
-      const policy = await getPolicy({ kube, namespace }, policyName);
+      const policy = await getPolicy({ kube, namespace }, request.policy);
       // The action runs only if it still does what the user confirmed.
       const action = (await listActions(policy)).find(
         (it) => it.name === name && it.whyUnavailable === null,
@@ -82,10 +65,8 @@ export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloa
           'The rollout has moved on in the meantime. Nothing was done: check it and try again.',
         );
       const reason = action.reason !== 'none' && why.trim() !== '' ? [`--reason=${why}`] : [];
-      return await runCommand({ kube: withFirstPolicyRead(policy, kube), namespace }, [
-        ...action.args,
-        ...reason,
-      ]);
+      const cluster = { kube: withFirstPolicyRead(policy, kube), namespace };
+      return await runCommand(cluster, [...action.args, ...reason]);
     },
   };
 }
@@ -110,26 +91,29 @@ function withFirstPolicyRead(policy: ReloadPolicy, kube: Kube): Kube {
 async function runCommand(cluster: Cluster, args: readonly string[]): Promise<Outcome> {
   const program = new Command().exitOverride();
   let outcome = refused('The command did not end.');
-  for (const { add } of COMMANDS)
+  for (const { add } of commands)
     add(program, { open: async () => cluster, end: (result) => (outcome = result) });
   await program.parseAsync(args, { from: 'user' });
   return outcome;
 }
 
 async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<Right>> {
-  // The API server treats a request for the Namespace `shop` as a request in the namespace `shop`.
-  // So that review sets both `name` and `namespace`.
-  const attributes: readonly (readonly [Right, object])[] = [
-    [
-      'create reloadrequests',
-      { verb: 'create', group: 'fleetreload.dev', resource: 'reloadrequests' },
-    ],
-    ['patch namespaces', { verb: 'patch', group: '', resource: 'namespaces', name: namespace }],
-  ];
-  const allowed = await Promise.all(
-    attributes.map(([, it]) => isAllowed(kube, { namespace, ...it })),
-  );
-  return new Set(attributes.filter((_, i) => allowed[i]).map(([right]) => right));
+  const [mayRequest, mayFreeze] = await Promise.all([
+    mayCreateRequests({ kube, namespace }),
+    // The API server treats a request for the Namespace `shop` as a request in the namespace
+    // `shop`. So this review sets both `name` and `namespace`.
+    isAllowed(kube, {
+      namespace,
+      verb: 'patch',
+      group: '',
+      resource: 'namespaces',
+      name: namespace,
+    }),
+  ]);
+  const rights = new Set<Right>();
+  if (mayRequest) rights.add('create reloadrequests');
+  if (mayFreeze) rights.add('patch namespaces');
+  return rights;
 }
 
 /** If the user may not read the Namespace, the page offers Freeze. The API server then decides. */
