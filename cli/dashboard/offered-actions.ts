@@ -9,6 +9,7 @@ import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.t
 import { shortenDigests } from '../../lib/text/cut.ts';
 import {
   describeNoRollout,
+  findWaveToApprove,
   isRolloutPaused,
   openReloadName,
   retryableRevisions,
@@ -49,97 +50,66 @@ export type OfferInput = {
   readonly isFrozen: boolean;
 };
 
-export function offeredActions({
-  policy,
-  reloads,
-  rights,
-  isFrozen,
-}: OfferInput): readonly OfferedAction[] {
-  const { metadata, status = {} } = policy;
-  const { name, namespace } = metadata;
-  const { candidateRevision: candidate = '', stableRevision: stable = '', rollout = 0 } = status;
-  const reload = openReloadName(policy);
-  // An open rollout without a candidate is rolling back.
-  const rollbackMessage = candidate === '' ? 'The pods are on their way back to stable.' : null;
-  const whyNotRunning = reload === null ? describeNoRollout(policy) : rollbackMessage;
-  const isPaused = isRolloutPaused(policy);
-  const previousRevision = previousStable(policy, reloads);
-  const target = { uid: metadata.uid, rollout, revision: candidate };
+/** An action, before the defaults and the user's rights are applied. */
+type Button = Pick<OfferedAction, 'args' | 'effect'> & Partial<OfferedAction>;
 
-  const whyNoUndo = () => {
-    if (reload !== null && candidate !== stable)
-      return rollbackMessage ?? 'A rollout is under way: abort takes its pods back to stable.';
-    return previousRevision === null
-      ? 'The previous revision is not recorded.'
-      : whyNothingToUndo(policy, reloads);
-  };
-
-  const undo: Button = {
-    args: ['undo', name, ...(previousRevision === null ? [] : ['--to', previousRevision])],
-    effect: `The fleet goes back from ${stable} to ${previousRevision}. The current content of the sources is skipped until it changes.`,
-    whyUnavailable: whyNoUndo(),
-    target: { ...target, revision: previousRevision ?? '' },
-  };
-  const freezeEffect = `All rollouts in the namespace ${namespace} wait until you unfreeze it. Rollbacks still work.`;
-  const freezeOrUnfreeze: Button = isFrozen
-    ? {
-        args: ['unfreeze', namespace],
-        effect: `Rollouts in ${namespace} continue.`,
-        reason: 'none',
-      }
-    : { args: ['freeze', namespace], effect: freezeEffect };
+export function offeredActions(input: OfferInput): readonly OfferedAction[] {
+  const { policy, reloads, rights, isFrozen } = input;
+  const { namespace, uid } = policy.metadata;
+  const { candidateRevision = '', rollout = 0 } = policy.status ?? {};
+  const target = { uid, rollout, revision: candidateRevision };
 
   /**
    * By default a button needs a running rollout. A missing right wins over any other reason why it
    * is unavailable.
    */
   const offer = (right: Right, button: Button): OfferedAction => {
-    const action = {
-      name: button.args[0] ?? '',
-      target,
-      reason: 'optional' as const,
-      whyUnavailable: whyNotRunning,
-      ...button,
-      effect: shortenDigests(button.effect),
-    };
+    const { args, effect, reason = 'optional', whyUnavailable = whyNotRunning(policy) } = button;
     const hasRight = rights.has(right);
     return {
-      ...action,
+      name: args[0] ?? '',
+      args,
+      effect: shortenDigests(effect),
+      target: button.target === undefined ? target : button.target,
+      reason,
       hasRight,
-      ...(!hasRight && { whyUnavailable: `You may not ${right} in ${namespace}.` }),
+      whyUnavailable: hasRight ? whyUnavailable : `You may not ${right} in ${namespace}.`,
     };
   };
+  const requests = [
+    ...steeringButtons(policy),
+    retryButton(policy, target),
+    undoButton(policy, reloads, target),
+  ];
   return [
-    ...[...steeringButtons(policy, isPaused), retryButton(policy, target), undo].map((button) =>
-      offer('create reloadrequests', button),
-    ),
-    offer('patch namespaces', { ...freezeOrUnfreeze, target: null, whyUnavailable: null }),
+    ...requests.map((button) => offer('create reloadrequests', button)),
+    offer('patch namespaces', {
+      ...freezeButton(namespace, isFrozen),
+      target: null,
+      whyUnavailable: null,
+    }),
   ];
 }
 
+function whyNotRunning(policy: ReloadPolicy): string | null {
+  if (openReloadName(policy) === null) return describeNoRollout(policy);
+  // An open rollout without a candidate is rolling back.
+  return policy.status?.candidateRevision ? null : 'The pods are on their way back to stable.';
+}
+
 /** The buttons that steer a running rollout. */
-function steeringButtons(
-  { metadata: { name }, spec, status = {} }: ReloadPolicy,
-  isPaused: boolean,
-): readonly Button[] {
-  const {
-    candidateRevision: candidate = '',
-    stableRevision: stable = '',
-    wave = 0,
-    reasons = [],
-  } = status;
-  const waveAwaitingApproval = reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
+function steeringButtons(policy: ReloadPolicy): readonly Button[] {
+  const { metadata, spec, status = {} } = policy;
+  const { name } = metadata;
+  const { candidateRevision: candidate = '', stableRevision: stable = '', wave = 0 } = status;
+  const waveToApprove = findWaveToApprove(status);
   const isLastWave = wave >= spec.waves.length;
   const approve: Button = {
-    args: [
-      'approve',
-      name,
-      ...(waveAwaitingApproval === undefined ? [] : ['--wave', String(waveAwaitingApproval)]),
-    ],
-    effect: `Wave ${waveAwaitingApproval} of ${spec.waves.length} opens: its pods get ${candidate}.`,
-    whyUnavailable: waveAwaitingApproval === undefined ? 'No wave is waiting for approval.' : null,
+    args: ['approve', name, ...(waveToApprove === null ? [] : ['--wave', String(waveToApprove)])],
+    effect: `Wave ${waveToApprove} of ${spec.waves.length} opens: its pods get ${candidate}.`,
+    whyUnavailable: waveToApprove === null ? 'No wave is waiting for approval.' : null,
   };
-  const pauseOrResume: Button = isPaused
+  const pauseOrResume: Button = isRolloutPaused(policy)
     ? {
         args: ['resume', name],
         effect: `The rollout of ${candidate} continues from where it stopped.`,
@@ -181,4 +151,38 @@ function retryButton(
   };
 }
 
-type Button = Pick<OfferedAction, 'args' | 'effect'> & Partial<OfferedAction>;
+function undoButton(
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+  target: ActionTarget,
+): Button {
+  const { candidateRevision: candidate = '', stableRevision: stable = '' } = policy.status ?? {};
+  const previous = previousStable(policy, reloads);
+  const whyNoUndo = () => {
+    if (openReloadName(policy) !== null && candidate !== stable)
+      return (
+        whyNotRunning(policy) ?? 'A rollout is under way: abort takes its pods back to stable.'
+      );
+    if (previous === null) return 'The previous revision is not recorded.';
+    return whyNothingToUndo(policy, reloads);
+  };
+  return {
+    args: ['undo', policy.metadata.name, ...(previous === null ? [] : ['--to', previous])],
+    effect: `The fleet goes back from ${stable} to ${previous}. The current content of the sources is skipped until it changes.`,
+    whyUnavailable: whyNoUndo(),
+    target: { ...target, revision: previous ?? '' },
+  };
+}
+
+function freezeButton(namespace: string, isFrozen: boolean): Button {
+  if (isFrozen)
+    return {
+      args: ['unfreeze', namespace],
+      effect: `Rollouts in ${namespace} continue.`,
+      reason: 'none',
+    };
+  return {
+    args: ['freeze', namespace],
+    effect: `All rollouts in the namespace ${namespace} wait until you unfreeze it. Rollbacks still work.`,
+  };
+}
