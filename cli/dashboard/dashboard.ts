@@ -82,14 +82,17 @@ export function createSite(
   };
   const diff = (query: URLSearchParams) =>
     diffRevisions({ kube, namespace: query.get('namespace') ?? '' }, clusterWatch, query);
+  const site: Site = { getHandlers: new Map([['/diff', diff]]), stream: streamUpdates };
+  // A read-only dashboard has no POST handler.
+  if (!canAct) return site;
+
   const actions = createActions(kube, clusterWatch);
   const listActions = (query: URLSearchParams) =>
     actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
-  // A read-only dashboard has no POST handler.
   return {
-    getHandlers: { '/diff': diff, ...(canAct && { '/actions': listActions }) },
-    postHandlers: canAct ? { '/act': actions.act } : {},
-    stream: streamUpdates,
+    ...site,
+    getHandlers: new Map(site.getHandlers).set('/actions', listActions),
+    postHandlers: new Map([['/act', actions.act]]),
   };
 }
 

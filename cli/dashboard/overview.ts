@@ -98,8 +98,7 @@ export function createOverview(
     return isUsable ? last.answer : { context, policies: [], failing: 'waiting for an answer' };
   };
   const overview: Site = {
-    getHandlers: { '/overview': async () => overviewOf(clusters.map(lastAnswer)) },
-    postHandlers: {},
+    getHandlers: new Map([['/overview', async () => overviewOf(clusters.map(lastAnswer))]]),
   };
   // The pods of a cluster are watched only after somebody has opened its page.
   const sites = new Map<string, Site>();

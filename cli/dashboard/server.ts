@@ -13,9 +13,9 @@ import { describeError } from '../terminal/outcome.ts';
 /** The data endpoints behind one page: the dashboard of one cluster, or the overview of several. */
 export type Site = {
   /** The GET handlers, by path. */
-  readonly getHandlers: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
+  readonly getHandlers: ReadonlyMap<string, (query: URLSearchParams) => Promise<object>>;
   /** The POST handlers, by path. Each handler gets the parsed JSON body. */
-  readonly postHandlers: Readonly<Record<string, (body: unknown) => Promise<object>>>;
+  readonly postHandlers?: ReadonlyMap<string, (body: unknown) => Promise<object>>;
   /** Writes lines of JSON until the signal aborts. */
   readonly stream?: (write: Write, signal: AbortSignal) => Promise<void>;
 };
@@ -118,17 +118,13 @@ async function routeRequest(
   response: ServerResponse,
 ): Promise<void> {
   const { pathname } = url;
-  const postHandler = Object.hasOwn(site.postHandlers, pathname)
-    ? site.postHandlers[pathname]
-    : undefined;
+  const postHandler = site.postHandlers?.get(pathname);
   if (request.method === 'POST' && postHandler !== undefined) {
     if (Number(request.headers['content-length'] ?? MAX_BODY_BYTES) >= MAX_BODY_BYTES)
       return sendJson(response, 413, { message: 'that is too long' });
     return sendJson(response, 200, await postHandler(JSON.parse(await text(request))));
   }
-  const getHandler = Object.hasOwn(site.getHandlers, pathname)
-    ? site.getHandlers[pathname]
-    : undefined;
+  const getHandler = site.getHandlers.get(pathname);
   if (request.method === 'GET' && getHandler !== undefined)
     return sendJson(response, 200, await getHandler(url.searchParams));
   if (request.method === 'GET' && pathname === '/live' && site.stream)
