@@ -4,6 +4,7 @@
 
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
+import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';
 import { observePods } from '../cluster/pods.ts';
 import { multiClusterCommand } from '../commands/command.ts';
@@ -12,7 +13,7 @@ import type { Screen } from '../show/screen.ts';
 import { done, type Outcome, toProblem } from '../terminal/outcome.ts';
 import { createDashboard } from './dashboard.ts';
 import { createOverview, overviewOf } from './overview.ts';
-import type { Dashboard } from './server.ts';
+import type { Dashboard, ServeOptions } from './server.ts';
 import { policyView } from './view.ts';
 
 type Options = {
@@ -43,36 +44,18 @@ export const dashboard = multiClusterCommand<Options>(
       ]),
     ],
   },
-  async ({
-    cluster,
-    options: { allNamespaces: everywhere = false, port, actions: canAct = false, output },
-    screen,
-  }) => {
-    if (output === 'json') {
-      const policies = await listPolicies(cluster, { everywhere });
-      const views = policies.map(async (policy) => {
-        const policyCluster = { ...cluster, namespace: policy.metadata.namespace };
-        const [reloads, pods] = await Promise.all([
-          listReloads(policyCluster),
-          observePods(policyCluster, policy).catch(toProblem),
-        ]);
-        return policyView({ policy, reloads, pods });
-      });
-      const changes = viewGroups(groupChanges(policies));
-      return done(JSON.stringify({ policies: await Promise.all(views), changes }, null, 4));
-    }
-    return await untilCtrlC(screen, (signal) =>
-      createDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal }),
-    );
+  async ({ cluster, options, screen }) => {
+    const { allNamespaces: everywhere = false, output } = options;
+    if (output === 'json')
+      return done(JSON.stringify(await readView(cluster, everywhere), null, 4));
+    const scope = everywhere ? null : cluster.namespace;
+    return await untilCtrlC(screen, options, (serving) => createDashboard(cluster, scope, serving));
   },
-  async ({
-    clusters,
-    options: { allNamespaces: everywhere = false, port, actions: canAct = false, output },
-    screen,
-  }) => {
+  async ({ clusters, options, screen }) => {
+    const { allNamespaces: everywhere = false, output } = options;
     if (output !== 'json')
-      return await untilCtrlC(screen, (signal) =>
-        createOverview(clusters, everywhere, { port, canAct, signal }),
+      return await untilCtrlC(screen, options, (serving) =>
+        createOverview(clusters, everywhere, serving),
       );
     const overview = overviewOf(
       await Promise.all(clusters.map((cluster) => listPoliciesIn(cluster, everywhere))),
@@ -84,13 +67,28 @@ export const dashboard = multiClusterCommand<Options>(
   },
 );
 
+/** What the page would show now. */
+async function readView(cluster: Cluster, everywhere: boolean) {
+  const policies = await listPolicies(cluster, { everywhere });
+  const views = policies.map(async (policy) => {
+    const policyCluster = { ...cluster, namespace: policy.metadata.namespace };
+    const [reloads, pods] = await Promise.all([
+      listReloads(policyCluster),
+      observePods(policyCluster, policy).catch(toProblem),
+    ]);
+    return policyView({ policy, reloads, pods });
+  });
+  return { policies: await Promise.all(views), changes: viewGroups(groupChanges(policies)) };
+}
+
 async function untilCtrlC(
   screen: Screen,
-  start: (signal: AbortSignal) => Promise<Dashboard>,
+  { port, actions }: Options,
+  start: (options: ServeOptions) => Promise<Dashboard>,
 ): Promise<Outcome> {
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stop.abort());
-  const { url } = await start(stop.signal);
+  const { url } = await start({ port, canAct: actions ?? false, signal: stop.signal });
   screen.write(`${url}\nOpen this address in a browser on this machine. Ctrl-C ends the page.\n`);
   if (!stop.signal.aborted) await once(stop.signal, 'abort');
   return done('');
