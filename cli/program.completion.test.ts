@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completions, createProgram } from './program.ts';
 
-const names = async (argument: string) => (argument === 'name' ? ['web', 'checkout'] : null);
+const names = async (argument: string) => (argument === 'name' ? ['web', 'checkout'] : []);
 
 for (const [words, expected, why] of [
   [['ap'], ['approve'], 'a partial command'],

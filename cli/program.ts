@@ -71,7 +71,7 @@ export async function completeForKubectl(words: readonly string[]): Promise<stri
   const program = createProgram();
   const command = program.commands.find((it) => it.name() === words[0]);
   if (command && optionWithValue(command, words.at(-2))?.flags.endsWith('<file>')) return FILES;
-  const names = (argument: string) => listNames(argument, parseFlags(words)).catch(() => null);
+  const names = (argument: string) => listNames(argument, parseFlags(words)).catch(() => []);
   const found = await completions(program, words, names);
   return found.map((it) => `${it}\n`).join('') + NO_FILES;
 }
@@ -103,10 +103,10 @@ const LISTERS: Readonly<Record<string, readonly Lister[]>> = {
   namespace: [namespaceNames],
 };
 
-async function listNames(argument: string, flags: ClusterFlags): Promise<readonly string[] | null> {
+async function listNames(argument: string, flags: ClusterFlags): Promise<readonly string[]> {
   if (argument === 'context') return await allContexts(flags);
   const listers = argument.split('|').flatMap((it) => LISTERS[it] ?? []);
-  if (listers.length === 0) return null;
+  if (listers.length === 0) return [];
   const cluster = await createCluster(flags);
   const lists = await Promise.all(listers.map((list) => list(cluster).catch(() => [])));
   await cluster.kube.close();
@@ -118,23 +118,17 @@ function parseFlags(typed: readonly string[]): ClusterFlags {
   const words = typed.flatMap((word) => /^(-[-a-z]+)=(.*)$/.exec(word)?.slice(1) ?? word);
   const valueAfter = (...flags: readonly string[]) => {
     const index = words.findIndex((word) => flags.includes(word));
-    return index === -1 ? undefined : words[index + 1];
+    return index === -1 ? undefined : words[index + 1] || undefined;
   };
-  const namespace = valueAfter('-n', '--namespace');
-  const context = valueAfter('--context');
-  const kubeconfig = valueAfter('--kubeconfig');
   return {
-    ...(namespace && { namespace }),
-    ...(context && { context }),
-    ...(kubeconfig && { kubeconfig }),
+    namespace: valueAfter('-n', '--namespace'),
+    context: valueAfter('--context'),
+    kubeconfig: valueAfter('--kubeconfig'),
   };
 }
 
-/**
- * Lists the values for a command's first argument or for an option. Returns null if it names no
- * object.
- */
-type ListNames = (argument: string) => Promise<readonly string[] | null>;
+/** Lists the values for a command's first argument or for an option. */
+type ListNames = (argument: string) => Promise<readonly string[]>;
 
 /** The candidates for the last word, which may be empty. */
 export async function completions(
@@ -156,7 +150,7 @@ async function findCandidates(
   const command = program.commands.find((it) => it.name() === previousWords[0]);
   if (!command) return previousWords.length === 0 ? program.commands.map((it) => it.name()) : [];
   const option = optionWithValue(command, previousWords.at(-1));
-  if (option) return option.argChoices ?? (await names(option.name())) ?? [];
+  if (option) return option.argChoices ?? (await names(option.name()));
   if (words.at(-1)?.startsWith('-')) return command.options.flatMap(({ long }) => long ?? []);
   const [argument] = command.registeredArguments;
   // True if each word after the command is an option or an option's value. `previousWords[i]` is
@@ -164,7 +158,7 @@ async function findCandidates(
   const isFirstArgument = previousWords
     .slice(1)
     .every((word, i) => word.startsWith('-') || optionWithValue(command, previousWords[i]));
-  return argument && isFirstArgument ? ((await names(argument.name())) ?? []) : [];
+  return argument && isFirstArgument ? await names(argument.name()) : [];
 }
 
 function optionWithValue({ options }: Command, word: string | undefined): Option | undefined {

@@ -19,9 +19,9 @@ import { VERSION } from '../../lib/process/process.ts';
 export const MANAGER = { fieldManager: 'kubectl-reload' };
 
 export type ClusterFlags = {
-  readonly kubeconfig?: string;
-  readonly context?: string;
-  readonly namespace?: string;
+  readonly kubeconfig?: string | undefined;
+  readonly context?: string | undefined;
+  readonly namespace?: string | undefined;
 };
 
 export type Cluster = { readonly kube: Kube; readonly namespace: string };
@@ -36,11 +36,8 @@ export type ContextCluster = { readonly context: string; readonly open: () => Cl
  * Finds the cluster as kubectl does, and sends no request. Throws a message for the user if there
  * is no usable kubeconfig.
  */
-export async function createCluster({
-  kubeconfig,
-  context,
-  namespace,
-}: ClusterFlags): Promise<Cluster> {
+export async function createCluster(flags: ClusterFlags): Promise<Cluster> {
+  const { kubeconfig, context, namespace } = flags;
   const credentials = await (context
     ? loadKubeconfig(kubeconfig, context)
     : findCredentials(kubeconfig, process.env)
@@ -52,9 +49,8 @@ export async function createCluster({
 }
 
 export async function allContexts({ kubeconfig }: ClusterFlags): Promise<readonly string[]> {
-  return (await readKubeconfig(kubeconfig).catch(shortenYamlError)).contexts.map(
-    ({ name }) => name,
-  );
+  const { contexts } = await readKubeconfig(kubeconfig).catch(shortenYamlError);
+  return contexts.map(({ name }) => name);
 }
 
 /** Keeps the first line of a YAML error. The other lines quote the file. */
