@@ -34,12 +34,13 @@ export type Help = {
 };
 
 export type CommandInput<O> = { readonly args: readonly string[]; readonly options: O };
-export type ClusterCall<O> = CommandInput<O> & {
-  readonly cluster: Cluster;
+type Call<O> = CommandInput<O> & {
   readonly screen: Screen;
   /** Prints a part of the outcome before the command ends. */
   readonly print: CommandContext['end'];
 };
+export type ClusterCall<O> = Call<O> & { readonly cluster: Cluster };
+export type ContextsCall<O> = Call<O> & { readonly clusters: readonly ContextCluster[] };
 
 /**
  * `open` connects to the cluster, and `end` receives the outcome and prints it. The dashboard and
@@ -84,13 +85,6 @@ export function clusterCommand<O extends object = object>(
   return filesOrClusterCommand(help, () => null, run);
 }
 
-export type ContextsCall<O> = CommandInput<O> & {
-  readonly clusters: readonly ContextCluster[];
-  readonly screen: Screen;
-  /** Prints a part of the outcome before the command ends. */
-  readonly print: CommandContext['end'];
-};
-
 type ContextsFlags = ClusterFlags & { readonly contexts?: string; readonly allContexts?: true };
 const CONTEXTS_FLAGS = [
   new Option(
@@ -126,9 +120,8 @@ async function runOnContexts<O>(
   { open, end }: CommandContext,
   run: (call: ContextsCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const names = [...new Set(options.contexts?.split(',') ?? (await allContexts(options)))].map(
-    (name) => name.trim(),
-  );
+  const typed = options.contexts?.split(',') ?? (await allContexts(options));
+  const names = [...new Set(typed)].map((name) => name.trim());
   // An empty name would select the current context, and an empty list would report success without
   // doing anything.
   if (names.length === 0 || names.includes(''))
@@ -166,7 +159,7 @@ export async function runInEach<O>(
   { clusters, print, ...call }: ContextsCall<O>,
   run: (call: ClusterCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const exitCodes = await Promise.all(
+  const results = await Promise.all(
     clusters.map(async ({ context, open }) => {
       const runHere = async () => await run({ ...call, print, cluster: open() });
       const { exitCode, stdout, stderr } = await runHere().catch(toFailure);
@@ -175,20 +168,17 @@ export async function runInEach<O>(
         stdout: stdout && `${context}: ${stdout}`,
         stderr: stderr.map((line) => `${context}: ${line}`),
       });
-      return exitCode;
+      return { context, exitCode };
     }),
   );
-  const failures = exitCodes
-    .filter((code) => code !== 0 && code !== EXIT_WITH_WARNING)
-    .toSorted((a, b) => a - b);
-  const hasWarning = exitCodes.includes(EXIT_WITH_WARNING);
+  const failures = results.filter((it) => it.exitCode !== 0 && it.exitCode !== EXIT_WITH_WARNING);
+  const hasWarning = results.some((it) => it.exitCode === EXIT_WITH_WARNING);
   if (failures.length === 0) return { ...done(''), exitCode: hasWarning ? EXIT_WITH_WARNING : 0 };
-  const failed = clusters
-    .filter((_, i) => failures.some((code) => code === exitCodes[i]))
-    .map(({ context }) => context);
+  const contexts = failures.map((it) => it.context).join(', ');
+  const [lowestCode] = failures.map((it) => it.exitCode).toSorted((a, b) => a - b);
   return refused(
-    `the command did not succeed in ${failed.length} of ${clusters.length} contexts: ${failed.join(', ')}`,
-    failures[0],
+    `the command did not succeed in ${failures.length} of ${clusters.length} contexts: ${contexts}`,
+    lowestCode,
   );
 }
 

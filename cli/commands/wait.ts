@@ -19,7 +19,6 @@ import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
 
 type Options = {
-  readonly for: 'succeeded';
   readonly timeout: string;
   readonly change?: string;
   readonly release?: string;
@@ -63,12 +62,12 @@ async function waitInCluster(
   call: ClusterCall<Options>,
   failure: AbortController,
 ): Promise<Outcome> {
-  const { release, timeout } = call.options;
+  const { release } = call.options;
   const hasName = call.args.length > 0;
   if (hasName === (release !== undefined)) return misused('give either a name or --release');
   return release === undefined
     ? await waitForPolicy(call, failure)
-    : await waitForRelease(call.cluster, release, timeout, failure);
+    : await waitForRelease(call, release, failure);
 }
 
 const RELEASE_POLL_MS = 1000;
@@ -81,9 +80,8 @@ const TIMED_OUT = 6;
 
 /** Ends at the first failure, or when no workload is left to wait for. */
 async function waitForRelease(
-  cluster: Cluster,
+  { cluster, options: { timeout } }: ClusterCall<Options>,
   release: string,
-  timeout: string,
   failure: AbortController,
 ): Promise<Outcome> {
   let workloads: readonly WorkloadProgress[] = [];
