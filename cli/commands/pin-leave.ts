@@ -1,7 +1,7 @@
 /**
- * The commands `pin`, `leave` and `uninstall`. A pod with a pin refers to immutable copies of one
- * revision in place of the sources. `pin` and `leave` set the policy's `spec.mode`, and wait while
- * the operator replaces the pods.
+ * The commands `pin` and `leave`. A pod with a pin refers to immutable copies of one revision in
+ * place of the sources. Both commands set the policy's `spec.mode`, and wait while the operator
+ * replaces the pods.
  */
 
 import { Option } from 'commander';
@@ -18,12 +18,12 @@ import { whyUnprotected } from '../../lib/policy/protection.ts';
 import { classModeOf } from '../../lib/policy/read-policy.ts';
 import { escaped } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
-import { phases, warnOfRefusedTemplates } from '../actions/removal.ts';
+import { warnOfRefusedTemplates } from '../actions/removal.ts';
 import { type Cluster, poll, waitUntil } from '../cluster/cluster.ts';
 import { findPolicy, getPolicy, listPolicies, readClasses } from '../cluster/objects.ts';
 import { judgeProgress, readSourceVersions } from '../cluster/progress.ts';
 import { readProtection } from '../doctor/protection.ts';
-import { describeError, done, Misuse, refused } from '../terminal/outcome.ts';
+import { done, Misuse, refused } from '../terminal/outcome.ts';
 import { clusterCommand, timeoutOption } from './command.ts';
 
 type Options = { readonly all?: boolean; readonly timeout: string };
@@ -288,44 +288,3 @@ async function warnOfFailedSources(
     `${name} stays: pods that leave would start on the live content, which failed before. Fix the sources first. ${name}: ${progress.message}`,
   ];
 }
-
-export const uninstall = clusterCommand<{ readonly yes?: boolean }>(
-  {
-    usage: 'uninstall',
-    summary: 'Remove Fleet Reload safely',
-    description:
-      'remove Fleet Reload from the cluster, even if the operator is broken or gone. Running pods stay as they are. Without --yes it only says what it would do',
-    example: 'kubectl reload uninstall --yes',
-    options: [new Option('--yes', 'do it')],
-    exitCodes:
-      '0 done, or --yes was not given; 1 something could not be removed: run the command again; 2 the command line is wrong.',
-  },
-  async ({ cluster, options: { yes = false } }) => {
-    const counts = new Map<string, number>();
-    const todo: string[] = [];
-    const errors: string[] = [];
-    // A failed phase or step does not stop the others.
-    const recordError = (error: unknown) => void errors.push(describeError(error));
-    for (const phase of phases) {
-      const steps = (await phase(cluster.kube).catch(recordError)) ?? [];
-      for (const { description, run } of steps) {
-        if (run === undefined) {
-          todo.push(`To do: ${description}`);
-          continue;
-        }
-        // Without --yes, the step is only counted.
-        const shouldCount = !yes || (await run().then(() => true, recordError));
-        if (shouldCount) counts.set(description, (counts.get(description) ?? 0) + 1);
-      }
-    }
-    const summary = [...counts].map(
-      ([description, count]) => `${yes ? '✓' : '○'} ${count} × ${description}\n`,
-    );
-    const dryRunNote = yes ? [] : ['Nothing was changed. To do it: kubectl reload uninstall --yes'];
-    return {
-      exitCode: errors.length > 0 ? 1 : 0,
-      stdout: summary.join(''),
-      stderr: [...todo, ...errors, ...dryRunNote],
-    };
-  },
-);
