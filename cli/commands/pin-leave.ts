@@ -28,6 +28,8 @@ import { clusterCommand, timeoutOption } from './command.ts';
 
 type Options = { readonly all?: boolean; readonly timeout: string };
 
+type Mode = ReloadPolicy['spec']['mode'];
+
 const TIMEOUT_ADVICE = 'The operator is still working. Run the command again to keep waiting';
 
 /** How long `pin --all` waits for the policies of a namespace that has just been labelled. */
@@ -65,16 +67,10 @@ export const pin = clusterCommand<Options>(
     const problems: string[] = [];
     for (const { metadata } of policies) {
       const { kind, message } = await protectPods(cluster, metadata.name, timeout);
-      if (kind === 'unfinished')
-        return {
-          exitCode: 1,
-          stdout,
-          stderr: [
-            ...problems,
-            message,
-            `${TIMEOUT_ADVICE}, or remove the policy's spec.mode to stop it`,
-          ],
-        };
+      if (kind === 'unfinished') {
+        const advice = `${TIMEOUT_ADVICE}, or remove the policy's spec.mode to stop it`;
+        return { exitCode: 1, stdout, stderr: [...problems, message, advice] };
+      }
       if (kind === 'protected' || (kind === 'skipped' && all)) stdout += `${message}\n`;
       else problems.push(message);
     }
@@ -120,21 +116,19 @@ async function protectPods(cluster: Cluster, name: string, timeout: string): Pro
   if (harm !== undefined) return await leaveToPerson(cluster, before, harm);
 
   // `before` has the mode that the policy inherits, and not its own.
-  const path = policiesAt(cluster.namespace, name);
-  const earlierMode = (await cluster.kube.get<ReloadPolicy>(path))?.spec.mode;
-  await cluster.kube.patch(path, { spec: { mode: 'Pin' } }, 'merge');
+  const stored = await cluster.kube.get<ReloadPolicy>(policiesAt(cluster.namespace, name));
+  await setMode(cluster, name, 'Pin');
   const after = await waitForPolicy(cluster, name, timeout, hasFinishedPinning);
   if (after instanceof Problem) return { kind: 'unfinished', message: after.message };
   // Another run of this command, or a person, may have set the mode meanwhile.
-  if (after.spec.mode === 'Pin') await resetMode(cluster, after, earlierMode);
+  if (after.spec.mode === 'Pin') await resetMode(cluster, after, stored?.spec.mode);
 
   const gap = whyUnprotected(after);
-  return gap === null
-    ? { kind: 'protected', message: `all pods of ${name} are protected` }
-    : {
-        kind: 'leftOut',
-        message: `${name} is not fully protected: ${gap}. If you fix what left a pod out, delete that pod, and run the command again`,
-      };
+  if (gap === null) return { kind: 'protected', message: `all pods of ${name} are protected` };
+  return {
+    kind: 'leftOut',
+    message: `${name} is not fully protected: ${gap}. If you fix what left a pod out, delete that pod, and run the command again`,
+  };
 }
 
 /** A restart could do harm, so a person chooses its time. */
@@ -186,18 +180,17 @@ async function waitForPolicy(
   return found ?? new Problem(`${name} has unprotected pods after ${timeout}: ${message}`);
 }
 
-async function resetMode(
-  cluster: Cluster,
-  policy: ReloadPolicy,
-  earlierMode: ReloadPolicy['spec']['mode'],
-): Promise<void> {
+async function resetMode(cluster: Cluster, policy: ReloadPolicy, earlierMode: Mode): Promise<void> {
   // A null mode removes the field, so the policy inherits the mode of its class. It must not
   // inherit Observe: pinned pods would get no edits. `earlierMode` is not enough to decide, because
   // it is Pin if an earlier run timed out.
   const classMode = classModeOf(policy.spec, await readClasses(cluster.kube, [policy]));
   const mode = earlierMode === 'Enforce' || classMode === 'Observe' ? 'Enforce' : null;
-  const path = policiesAt(cluster.namespace, policy.metadata.name);
-  await cluster.kube.patch(path, { spec: { mode } }, 'merge');
+  await setMode(cluster, policy.metadata.name, mode);
+}
+
+async function setMode({ kube, namespace }: Cluster, name: string, mode: Mode | null) {
+  await kube.patch(policiesAt(namespace, name), { spec: { mode } }, 'merge');
 }
 
 export const leave = clusterCommand<Options>(
@@ -222,17 +215,9 @@ export const leave = clusterCommand<Options>(
     if (policies.length === 0)
       return refused(`there is no ReloadPolicy in the namespace ${cluster.namespace}`);
     const generated = policies.find(isGenerated)?.spec.targets.workload;
-    if (generated !== undefined && isOtherOwner(generated) && !all)
-      return refused(
-        'the operator would generate the policy again. Give the pods the annotation fleetreload.dev/protect=false, through their owner',
-      );
     if (generated !== undefined) {
-      const command = all
-        ? `label namespace ${cluster.namespace} fleetreload.dev/protect-`
-        : `annotate ${generated.kind.toLowerCase()}/${generated.name} -n ${cluster.namespace} fleetreload.dev/protect=false`;
-      return refused(
-        `the operator would generate the policy again. A generated policy leaves by itself after: kubectl ${command}`,
-      );
+      const advice = adviseOptOut(generated, cluster.namespace, all);
+      return refused(`the operator would generate the policy again. ${advice}`);
     }
     const warnings = (
       await Promise.all(policies.map((policy) => warnOfFailedSources(cluster, policy)))
@@ -241,23 +226,8 @@ export const leave = clusterCommand<Options>(
       if (policies.some(({ spec }) => selects(spec.targets, set))) warnings.push(message);
     if (warnings.length > 0) return refused(warnings);
 
-    for (const { metadata } of policies)
-      await cluster.kube.patch(
-        policiesAt(cluster.namespace, metadata.name),
-        { spec: { mode: 'Leave' } },
-        'merge',
-      );
-    let staying: readonly ReloadPolicy[] = policies;
-    await waitUntil(async () => {
-      const found = await Promise.all(
-        staying.map(({ metadata }) => findPolicy(cluster, metadata.name)),
-      );
-      const existing = found.filter((policy) => policy !== null);
-      for (const { metadata } of existing.filter(hasLeft))
-        await cluster.kube.remove(policiesAt(cluster.namespace, metadata.name));
-      staying = existing.filter((policy) => !hasLeft(policy));
-      return staying.length === 0;
-    }, millis(timeout));
+    for (const { metadata } of policies) await setMode(cluster, metadata.name, 'Leave');
+    const staying = await deleteAfterLeaving(cluster, policies, timeout);
     if (staying.length === 0)
       return done(
         policies
@@ -271,6 +241,33 @@ export const leave = clusterCommand<Options>(
     return refused([...timeoutMessages, TIMEOUT_ADVICE]);
   },
 );
+
+function adviseOptOut(workload: { kind: string; name: string }, namespace: string, all: boolean) {
+  if (isOtherOwner(workload) && !all)
+    return 'Give the pods the annotation fleetreload.dev/protect=false, through their owner';
+  const command = all
+    ? `label namespace ${namespace} fleetreload.dev/protect-`
+    : `annotate ${workload.kind.toLowerCase()}/${workload.name} -n ${namespace} fleetreload.dev/protect=false`;
+  return `A generated policy leaves by itself after: kubectl ${command}`;
+}
+
+/** Deletes each policy as soon as it has left. Returns the policies that remain at the timeout. */
+async function deleteAfterLeaving(
+  cluster: Cluster,
+  policies: readonly ReloadPolicy[],
+  timeout: string,
+) {
+  let staying = policies;
+  await waitUntil(async () => {
+    const found = await Promise.all(staying.map((it) => findPolicy(cluster, it.metadata.name)));
+    const existing = found.filter((policy) => policy !== null);
+    for (const { metadata } of existing.filter(hasLeft))
+      await cluster.kube.remove(policiesAt(cluster.namespace, metadata.name));
+    staying = existing.filter((policy) => !hasLeft(policy));
+    return staying.length === 0;
+  }, millis(timeout));
+  return staying;
+}
 
 /**
  * After `leave`, new pods start on the live sources. If that content has failed before, they would
