@@ -43,10 +43,13 @@ type ExternalConfig = KubeObject & {
 };
 type Workload = KubeObject & { readonly spec: { readonly template: { readonly spec: Referring } } };
 type Pod = KubeObject & { readonly spec: Referring };
+type ReplicaSet = KubeObject & { readonly spec: { readonly replicas?: number } };
 
 const resourcesIn = (apiVersion: string, ...plurals: readonly string[]): readonly Resource[] =>
   plurals.map((plural) => ({ apiVersion, plural }));
 const CONFIG_MAPS = { apiVersion: 'v1', plural: 'configmaps' };
+const SERVICE_ACCOUNTS = { apiVersion: 'v1', plural: 'serviceaccounts' };
+const EXTERNAL_CONFIGS = { apiVersion: API_VERSION, plural: 'externalconfigs' };
 const ADMISSION_POLICY_KINDS = resourcesIn(
   WEBHOOKS.apiVersion,
   'validatingadmissionpolicybindings',
@@ -126,12 +129,11 @@ export async function warnOfRefusedTemplates(kube: Kube, namespace: string | nul
 }
 
 async function removeBounds(kube: Kube): Promise<readonly RemovalStep[]> {
-  return (await listObjects(kube, REPLICA_SETS, { labelSelector: BOUND_LABEL })).map(
-    ({ metadata: { namespace = '', name } }) => ({
-      description: 'ReplicaSets whose size limits are removed',
-      run: () => removeBound(kube, { namespace, name }),
-    }),
-  );
+  const replicaSets = await listObjects(kube, REPLICA_SETS, { labelSelector: BOUND_LABEL });
+  return replicaSets.map(({ metadata: { namespace = '', name } }) => ({
+    description: 'ReplicaSets whose size limits are removed',
+    run: () => removeBound(kube, { namespace, name }),
+  }));
 }
 
 async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
@@ -154,13 +156,12 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
  * is not Ready.
  */
 export async function reattachPods(kube: Kube, scope?: string): Promise<readonly RemovalStep[]> {
-  const pods = (
-    await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH, namespace: scope })
-  ).filter(({ metadata }) => metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX));
+  const filter = { labelSelector: TEMPLATE_HASH, namespace: scope };
+  const pods = (await listObjects<Pod>(kube, PODS, filter)).filter(({ metadata }) =>
+    metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED_PREFIX),
+  );
   if (pods.length === 0) return [];
-  const replicaSets = await listObjects<
-    KubeObject & { readonly spec: { readonly replicas?: number } }
-  >(kube, REPLICA_SETS, { namespace: scope });
+  const replicaSets = await listObjects<ReplicaSet>(kube, REPLICA_SETS, { namespace: scope });
   return pods.map(({ metadata }) => {
     const { name, namespace, uid, labels = {}, ownerReferences = [] } = metadata;
     const hash = labels[TEMPLATE_HASH]?.slice(DETACHED_PREFIX.length) ?? '';
@@ -231,16 +232,12 @@ async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]>
  * outlive the ExternalConfig.
  */
 async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]> {
-  const externalConfigs = await listObjects<ExternalConfig>(kube, {
-    apiVersion: API_VERSION,
-    plural: 'externalconfigs',
-  });
+  const externalConfigs = await listObjects<ExternalConfig>(kube, EXTERNAL_CONFIGS);
   const steps = externalConfigs.map(async ({ metadata: { namespace = '', uid }, spec: { to } }) => {
     const kind = to.secret === undefined ? CONFIG_MAPS : SECRETS;
     const name = (to.secret ?? to.configMap)?.name ?? '';
-    return (
-      await listObjects(kube, kind, { fieldSelector: `metadata.name=${name}`, namespace })
-    ).map(({ metadata }) => ({
+    const filter = { fieldSelector: `metadata.name=${name}`, namespace };
+    return (await listObjects(kube, kind, filter)).map(({ metadata }) => ({
       description:
         'ConfigMaps and Secrets that were copied from elsewhere, and stay as they are now',
       run: () =>
@@ -258,31 +255,18 @@ async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]>
  */
 async function findReaders(kube: Kube, namespace: string) {
   const pods = await listObjects<Pod>(kube, PODS, { namespace });
-  const toReader = (
-    apiVersion: string,
-    kind: string,
-    { name, uid }: Metadata,
-    spec: Referring,
-  ) => ({
-    owner: { apiVersion, kind, name, uid },
+  const podReaders = pods.map(({ metadata: { name, uid }, spec }) => ({
+    owner: { apiVersion: 'v1', kind: 'Pod', name, uid },
     refersTo: new Set(referencesIn(spec)),
+  }));
+  const workloadReaders = BUILT_IN_WORKLOADS.map(async ({ kind, ...resource }) => {
+    const workloads = await listObjects<Workload>(kube, resource, { namespace });
+    return workloads.map(({ metadata: { name, uid }, spec }) => ({
+      owner: { apiVersion: resource.apiVersion, kind, name, uid },
+      refersTo: new Set(referencesIn(spec.template.spec)),
+    }));
   });
-  const workloads = await Promise.all(
-    BUILT_IN_WORKLOADS.map(async ({ kind, plural }) => {
-      const found = await listObjects<Workload>(
-        kube,
-        { apiVersion: 'apps/v1', plural },
-        { namespace },
-      );
-      return found.map(({ metadata, spec }) =>
-        toReader('apps/v1', kind, metadata, spec.template.spec),
-      );
-    }),
-  );
-  return [
-    ...pods.map(({ metadata, spec }) => toReader('v1', 'Pod', metadata, spec)),
-    ...workloads.flat(),
-  ];
+  return [...podReaders, ...(await Promise.all(workloadReaders)).flat()];
 }
 
 async function unlabelNamespaces(kube: Kube): Promise<readonly RemovalStep[]> {
@@ -291,27 +275,19 @@ async function unlabelNamespaces(kube: Kube): Promise<readonly RemovalStep[]> {
       Object.keys(entries).flatMap((key) => (key.startsWith(KEY_PREFIX) ? [[key, null]] : [])),
     );
   return (await listObjects(kube, NAMESPACES)).flatMap(({ metadata }) => {
-    const [labels, annotations] = [
-      removalPatch(metadata.labels),
-      removalPatch(metadata.annotations),
-    ];
+    const labels = removalPatch(metadata.labels);
+    const annotations = removalPatch(metadata.annotations);
     if (Object.keys({ ...labels, ...annotations }).length === 0) return [];
-    return [
-      {
-        description: 'Namespaces with our labels',
-        run: () => patchMetadata(kube, NAMESPACES, metadata, { labels, annotations }),
-      },
-    ];
+    return {
+      description: 'Namespaces with our labels',
+      run: () => patchMetadata(kube, NAMESPACES, metadata, { labels, annotations }),
+    };
   });
 }
 
 /** Also deletes the operator's keys and Lease, and Helm's records of the release. */
 async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
-  const accounts = await listObjects(
-    kube,
-    { apiVersion: 'v1', plural: 'serviceaccounts' },
-    BY_CHART_LABEL,
-  );
+  const accounts = await listObjects(kube, SERVICE_ACCOUNTS, BY_CHART_LABEL);
   const releaseByNamespace = new Map(
     accounts.map(({ metadata }) => [
       metadata.namespace ?? '',
@@ -337,12 +313,9 @@ async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
         run: () => kube.remove(path),
       })),
     );
-    const labelSelector = `owner=helm,name=${release}`;
+    const filter = { labelSelector: `owner=helm,name=${release}`, namespace };
     helmSteps.push(
-      ...(await deleteSteps(kube, [SECRETS], "Helm's records of the release", {
-        labelSelector,
-        namespace,
-      })),
+      ...(await deleteSteps(kube, [SECRETS], "Helm's records of the release", filter)),
     );
   }
   return [
