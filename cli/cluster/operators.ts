@@ -13,7 +13,7 @@ import type {
   V1PodSpec,
 } from '@kubernetes/client-node';
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
-import { type KubeObject, NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { type Kube, type KubeObject, NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 import { type Cluster, MANAGER } from './cluster.ts';
@@ -135,7 +135,15 @@ function parseNamespaces(text: string): readonly string[] | null {
   return text === '*' ? null : text.split(',').filter((name) => name !== '');
 }
 
-export type Lease = ApiJson<V1Lease>;
+export function isWatching({ namespaces }: Operator, namespace: string): boolean {
+  return namespaces === null || namespaces.includes(namespace);
+}
+
+type Lease = ApiJson<V1Lease>;
+
+export function getLease(kube: Kube, { namespace, lease }: Operator): Promise<Lease | null> {
+  return kube.get<Lease>(pathOf(LEASES, { namespace, name: lease }));
+}
 
 /** A Lease counts as abandoned after this many lease durations without a renewal. */
 const MAX_LEASE_DURATIONS = 3;

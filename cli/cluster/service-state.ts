@@ -3,16 +3,16 @@
  * statuses may not show that.
  */
 
-import { NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { NAMESPACES, pathIn } from '../../lib/kube/client.ts';
 import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/kube/pod-marks.ts';
 import { freezeIn } from '../../lib/policy/planned-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Cluster } from './cluster.ts';
 import {
   findOperators,
+  getLease,
   getNamespace,
-  LEASES,
-  type Lease,
+  isWatching,
   leaderMissing,
   type Namespace,
   type Operator,
@@ -37,9 +37,7 @@ export async function describeServiceState(
   ]);
   const isInUse = namespaces.some(({ metadata }) => hasOptInLabel(metadata.labels));
   const isGone = isInUse && operators?.length === 0 && system === undefined;
-  const serving = (operators ?? []).filter(
-    (it) => everywhere || (it.namespaces?.includes(cluster.namespace) ?? true),
-  );
+  const serving = (operators ?? []).filter((it) => everywhere || isWatching(it, cluster.namespace));
   const ofApps = namespaces.filter(({ metadata }) =>
     serving.every((it) => it.namespace !== metadata.name),
   );
@@ -74,9 +72,8 @@ function describeOff(namespaces: readonly Namespace[]): readonly string[] {
 
 /** False if a replica is Ready, and the Lease cannot be read. */
 export async function lacksLeader({ kube }: Cluster, operator: Operator): Promise<boolean> {
-  const { namespace, lease: name, ready } = operator;
-  if (ready === 0) return true;
-  return await kube.get<Lease>(pathOf(LEASES, { namespace, name })).then(
+  if (operator.ready === 0) return true;
+  return await getLease(kube, operator).then(
     (lease) => leaderMissing(lease, operator, Date.now()) !== null,
     () => false,
   );

@@ -17,10 +17,11 @@ import { sourcePath } from '../../lib/sources/source-kinds.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import {
+  CHART_LABEL,
   CRDS,
   findOperators,
-  LEASES,
-  type Lease,
+  getLease,
+  isWatching,
   leaderMissing,
   type Operator,
   WEBHOOKS,
@@ -38,31 +39,33 @@ export async function checkInstallation(
   cluster: Cluster,
   operatorNamespace?: string,
 ): Promise<readonly Finding[]> {
-  const { kube, namespace } = cluster;
+  const kindsFinding = await runCheck('the API server knows ReloadPolicy and Reload', async () => {
+    await listPolicies(cluster);
+    return null;
+  });
+  // The list stays empty if the check fails.
   let operators: readonly Operator[] = [];
+  const installedFinding = await runCheck('an operator is installed', async () => {
+    operators = await findOperators(cluster, operatorNamespace);
+    if (operators.length > 0) return null;
+    const where = operatorNamespace === undefined ? '' : ` in ${operatorNamespace}`;
+    return `no Deployment${where} has the label ${CHART_LABEL}: ${INSTALL_HINT}`;
+  });
   return [
-    await runCheck('the API server knows ReloadPolicy and Reload', async () => {
-      await listPolicies(cluster);
-      return null;
-    }),
-    await runCheck('an operator is installed', async () => {
-      operators = await findOperators(cluster, operatorNamespace);
-      const where = operatorNamespace === undefined ? '' : ` in ${operatorNamespace}`;
-      return operators.length > 0
-        ? null
-        : `no Deployment${where} has the label app.kubernetes.io/name=fleet-reload: ${INSTALL_HINT}`;
-    }),
+    kindsFinding,
+    installedFinding,
     ...(await Promise.all(operators.map((operator) => checkOperator(cluster, operator)))).flat(),
     ...(operators.length === 0 ? [] : await checkCoverage(cluster, operators)),
-    await runCheck(`pods in ${namespace} can trust the operator`, async () => {
-      // Only sidecars need the CA.
-      if ((await listPolicies(cluster)).every(alwaysReplacesPods)) return null;
-      const ca = await kube.get(sourcePath('ConfigMap', namespace, CA_CONFIG_MAP));
-      return ca === null
-        ? `there is no ConfigMap ${CA_CONFIG_MAP}: the leader creates it, so check its log`
-        : null;
-    }),
+    await runCheck(`pods in ${cluster.namespace} can trust the operator`, () => caMissing(cluster)),
   ];
+}
+
+async function caMissing(cluster: Cluster): Promise<string | null> {
+  // Only sidecars need the CA.
+  if ((await listPolicies(cluster)).every(alwaysReplacesPods)) return null;
+  const ca = await cluster.kube.get(sourcePath('ConfigMap', cluster.namespace, CA_CONFIG_MAP));
+  if (ca !== null) return null;
+  return `there is no ConfigMap ${CA_CONFIG_MAP}: the leader creates it, so check its log`;
 }
 
 /** Checks that the operators together serve this namespace. */
@@ -91,18 +94,14 @@ async function checkCoverage(
 }
 
 async function checkOperator({ kube }: Cluster, operator: Operator): Promise<readonly Finding[]> {
-  const { namespace, name, lease, webhook } = operator;
+  const { namespace, name, webhook } = operator;
   return [
     {
       title: `the replicas of ${name} in ${namespace} are Ready`,
       problem: replicasMissing(operator),
     },
     await runCheck('the operator has a leader', async () =>
-      leaderMissing(
-        await kube.get<Lease>(pathOf(LEASES, { namespace, name: lease })),
-        operator,
-        Date.now(),
-      ),
+      leaderMissing(await getLease(kube, operator), operator, Date.now()),
     ),
     await runCheck(
       'the webhook gives pods the sidecar',
@@ -121,7 +120,7 @@ export function namespaceUnwatched(
   namespace: string,
   operators: readonly Operator[],
 ): string | null {
-  if (operators.some((it) => isIn(namespace, it.namespaces))) return null;
+  if (operators.some((it) => isWatching(it, namespace))) return null;
   const scopes = operators.map(
     (it) => `${it.name} in ${it.namespace} watches ${it.namespaces?.join(', ')}`,
   );
@@ -136,18 +135,10 @@ export function secretsMissing(
   const policiesWithSecrets = policies.filter((policy) =>
     sourcesOfPolicy(policy).some(({ kind }) => kind === 'Secret'),
   );
-  if (
-    policiesWithSecrets.length === 0 ||
-    operators.some((it) => isIn(namespace, it.namespaces) && it.usesSecrets)
-  )
-    return null;
+  const mayReadSecrets = operators.some((it) => isWatching(it, namespace) && it.usesSecrets);
+  if (policiesWithSecrets.length === 0 || mayReadSecrets) return null;
   const names = policiesWithSecrets.map(({ metadata }) => metadata.name).join(', ');
   return `${names} names Secrets, and the operator reads none there: set the chart's value secrets.enabled`;
-}
-
-/** Null means all namespaces. */
-function isIn(namespace: string, namespaces: readonly string[] | null): boolean {
-  return namespaces === null || namespaces.includes(namespace);
 }
 
 export type Webhooks = {
@@ -167,11 +158,10 @@ export function webhookMissing(
 ): string | null {
   if (found === null)
     return `there is no MutatingWebhookConfiguration ${webhook}: upgrade the release to create it`;
-  if (
-    !found.webhooks?.every(
-      ({ clientConfig }) => clientConfig.caBundle && clientConfig.service?.path,
-    )
-  )
+  const isFilledIn = found.webhooks?.every(
+    ({ clientConfig }) => clientConfig.caBundle && clientConfig.service?.path,
+  );
+  if (!isFilledIn)
     return 'it has no caBundle or no paths yet, so new pods are not protected: the leader fills them in, so check its log';
   if (webhookReady !== 0) return null;
   return `none of its replicas is Ready, so new pods are not protected: kubectl describe deployment -n ${namespace} ${name}-webhook`;
