@@ -9,11 +9,11 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { type RawWorkload, stripWorkload, type WorkloadKind } from '../../lib/kube/workloads.ts';
 import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { hasUnusableHandle, indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
+import { isPin } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { isReady } from '../cluster/pods.ts';
 import { formatWorkload, type NamedWorkload } from '../cluster/workloads.ts';
 import { previewLabel, type Surroundings } from '../preview/label.ts';
-import { describeAdditions } from './additions.ts';
 import { findBlindness, listJudges } from './judges.ts';
 import { explainUnexamined, nameOtherWorkload } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
@@ -98,17 +98,14 @@ export function describeOtherWorkloads(
     return [...Map.groupBy(inNamespace, nameOtherWorkload)].map(([workload, pods]) => {
       const policies = [...new Set(pods.flatMap(policiesOf))];
       const enforcing = policies.filter(isEnforcing);
-      const names = policies.map(({ metadata }) => metadata.name);
+      const hasUnprobedPod = pods.some(({ isUnprobed }) => isUnprobed);
       return {
         ...describeUnexamined(namespace, workload),
-        policies: names,
+        policies: policies.map(({ metadata }) => metadata.name),
         pods: pods.length,
         protectedPods: countProtected(pods, enforcing),
         blindSpots: [
-          ...sayUnprobed(
-            enforcing,
-            pods.some(({ isUnprobed }) => isUnprobed),
-          ),
+          ...sayUnprobed(enforcing, hasUnprobedPod),
           ...new Set(enforcing.flatMap(findBlindness)),
         ],
         deliveries: describeDeliveries({ policies }),
@@ -128,7 +125,7 @@ export function describeUnexamined(
   workload: string,
   object?: NamedWorkload,
 ): ProtectionRow {
-  const message = `not examined: ${explainUnexamined(object)}`;
+  const message = `not examined: ${explainUnexamined(object ?? {})}`;
   return {
     namespace,
     workload,
@@ -149,12 +146,7 @@ export function describeUnexamined(
  * exist.
  */
 export function findProblem(
-  {
-    namespace,
-    policies,
-    pods,
-    wanted = 0,
-  }: Pick<WorkloadState, 'namespace' | 'policies' | 'pods' | 'wanted'>,
+  { namespace, policies, pods, wanted }: Omit<WorkloadState, 'namespaceLabels'>,
   name: string,
 ): ProtectionRow['problem'] {
   const ready = pods.filter(isReady).length;
@@ -198,6 +190,22 @@ function describeDeliveries({
         why: `policy ${policy.metadata.name} says so`,
       })),
     ),
+  ];
+}
+
+/**
+ * Lists what other webhooks have added to the pods. `listed` has the sources that the table has
+ * already, because a policy may name an added one.
+ */
+function describeAdditions(pods: readonly Pod[], listed: ProtectionRow['deliveries']) {
+  const why = 'another webhook adds it';
+  const isUnlisted = (source: string) =>
+    !isPin(source) && !listed.some((it) => it.source === source);
+  const sources = new Set(pods.flatMap(({ addedSources = [] }) => addedSources));
+  const containers = new Set(pods.flatMap(({ addedContainers = [] }) => addedContainers));
+  return [
+    ...[...sources].filter(isUnlisted).map((source) => ({ source, delivery: 'Live', why })),
+    ...[...containers].map((name) => ({ source: `container/${name}`, delivery: 'None', why })),
   ];
 }
 

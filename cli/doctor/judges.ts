@@ -27,7 +27,7 @@ const SOURCE_NAMES: Readonly<Record<string, string>> = {
 export function listJudges(
   policy: ReloadPolicy,
   template: PodManifest,
-  replicas: number | undefined,
+  replicas: number,
 ): readonly string[] {
   const seen = readSignals(policy);
   const gates = listGates(policy).flatMap(({ field, gate }) => {
@@ -43,7 +43,7 @@ export function listJudges(
   ];
 }
 
-function sayErrorSources(seen: SeenSignals | null, replicas: number | undefined) {
+function sayErrorSources(seen: SeenSignals | null, replicas: number) {
   // A single replica may have no peer, and is then compared only with its own earlier errors.
   const errors = replicas === 1 ? 'gross errors' : 'errors';
   if (seen === null) return [`${errors} (not tried yet)`];

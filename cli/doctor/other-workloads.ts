@@ -13,6 +13,12 @@ import { configIn, hasInlineConfig, type Referring } from '../../lib/kube/pod-sp
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isObject } from '../../lib/text/json.ts';
 
+type Manifest<Spec> = {
+  readonly apiVersion?: string;
+  readonly kind?: unknown;
+  readonly spec?: Spec;
+};
+
 /** A custom resource without a pod template runs pods if its spec has one of these fields. */
 const WORKLOAD_FIELDS = ['replicas', 'instances', 'nodeSets', 'podTemplate', 'workloadRef'];
 /** These kinds run pods even without such a field. */
@@ -51,13 +57,7 @@ export function explainUnprotected({ owner, controller }: Pod): string {
 }
 
 /** Why the files do not show what the label would do for a workload. */
-export function explainUnexamined({
-  apiVersion,
-  spec,
-}: {
-  readonly apiVersion?: string;
-  readonly spec?: ArgoSpec;
-} = {}): string {
+export function explainUnexamined({ apiVersion, spec }: Manifest<ArgoSpec>): string {
   if (apiVersion !== ARGO_ROLLOUTS.apiVersion || !spec?.workloadRef)
     return 'only its running pods show whether the label can protect it';
   const name = findReferredDeployment(spec);
@@ -67,13 +67,7 @@ export function explainUnexamined({
 }
 
 /** Whether a manifest of any kind seems to keep pods running. Its spec may have any shape. */
-export function runsPods({
-  kind,
-  spec,
-}: {
-  readonly kind?: unknown;
-  readonly spec?: unknown;
-}): boolean {
+export function runsPods({ kind, spec }: Manifest<unknown>): boolean {
   if (typeof kind !== 'string' || !isObject(spec)) return false;
   const podSpec = isObject(spec['template']) ? spec['template']['spec'] : spec;
   if (isObject(podSpec) && 'containers' in podSpec) return !isJob(podSpec);

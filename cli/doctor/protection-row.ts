@@ -61,8 +61,8 @@ export type WorkloadState = {
   readonly policies: readonly ReloadPolicy[];
   readonly pods: readonly Pod[];
   /** How many pods the workload wants. */
-  readonly wanted?: number;
+  readonly wanted: number;
   /** What the label would do. Set only for a workload without a policy. */
   readonly preview?: LabelPreview | undefined;
-  readonly classOf?: ClassLookup;
+  readonly classOf: ClassLookup;
 };

@@ -58,6 +58,8 @@ const fullyProtected: WorkloadState = {
   template,
   policies: [policyOf()],
   pods: [pinnedTo('web')],
+  wanted: 0,
+  classOf: () => undefined,
 };
 
 const CASES: readonly (readonly [

@@ -31,7 +31,7 @@ import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import { findApiReads } from './workload-gaps.ts';
 
 type ListedWorkload = ReturnType<typeof readWorkload>;
-type WorkloadWithPods = ListedWorkload & Required<Pick<WorkloadState, 'pods' | 'classOf'>>;
+type WorkloadWithPods = ListedWorkload & Pick<WorkloadState, 'pods' | 'classOf'>;
 
 /** Leaves out kube-system and the operator's namespace, where no pod can be protected. */
 export async function readProtection(

@@ -85,13 +85,10 @@ function explainMissingPolicy(state: WorkloadState, name: string): ProtectionRow
 
 /** Why an enforcing policy does not protect all pods. */
 function findGapInPods(
-  {
-    namespace,
-    namespaceLabels,
-    pods,
-  }: Pick<WorkloadState, 'namespace' | 'namespaceLabels' | 'pods'>,
+  state: Pick<WorkloadState, 'namespace' | 'namespaceLabels' | 'pods'>,
   enforcing: readonly ReloadPolicy[],
 ): ProtectionRow['gap'] {
+  const { namespace, namespaceLabels, pods } = state;
   const gap = gapIn(namespace);
   const isLabelled = namespaceLabels === null || hasOptInLabel(namespaceLabels);
   if (!isLabelled) return { message: 'no label', command: `kubectl ${optInCommand(namespace)}` };
@@ -140,7 +137,7 @@ export function findApiReads(
   const { workload, template, policies, preview, classOf } = state;
   const className =
     preview?.className ?? policies[0]?.spec.className ?? workload.className ?? 'default';
-  const names = findApiConfigMaps(template, workload.shape, profilesOfClass(classOf?.(className)));
+  const names = findApiConfigMaps(template, workload.shape, profilesOfClass(classOf(className)));
   if (names.length === 0) return [];
   const sources = names.map((name) => `ConfigMap/${name}`).join(', ');
   return [`nothing stops a bad edit of ${sources}, which it reads through the API`];
