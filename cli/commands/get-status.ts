@@ -34,6 +34,7 @@ import {
   createLineWriter,
   createRedrawer,
   type Format,
+  joinLines,
   outputOption,
   renderStructured,
   renderTable,
@@ -81,12 +82,8 @@ async function listInCluster(call: ClusterCall<ListOptions>): Promise<Outcome> {
     const changes = showsChanges ? renderGroups(viewGroups(groupChanges(policies)), wide) : '';
     return done(changes === '' ? table : `${table}\n${changes}`);
   }
-  return done(
-    '',
-    everywhere
-      ? 'there is no ReloadPolicy'
-      : `there is no ReloadPolicy in the namespace ${cluster.namespace}`,
-  );
+  const where = everywhere ? '' : ` in the namespace ${cluster.namespace}`;
+  return done('', `there is no ReloadPolicy${where}`);
 }
 
 /** How long `get --contexts` waits before it prints. Slower clusters follow in a second table. */
@@ -151,13 +148,9 @@ export const status = filesOrClusterCommand<
     async ({ cluster, args: [name], options: { allNamespaces: everywhere = false, output } }) => {
       const rows = selectRows(await readProtection(cluster, everywhere), name);
       if (rows.length === 0 && !everywhere) await requireNamespace(cluster);
-      const shown = everywhere
-        ? showProtection(rows, { output, where: '', hiddenColumns: [] })
-        : showProtection(rows, {
-            output,
-            where: ` in ${cluster.namespace}`,
-            hiddenColumns: ['NAMESPACE'],
-          });
+      const where = everywhere ? '' : ` in ${cluster.namespace}`;
+      const hiddenColumns = everywhere ? [] : ['NAMESPACE'];
+      const shown = showProtection(rows, { output, where, hiddenColumns });
       const leftBehind = await describeLeftBehind(cluster, everywhere);
       return { ...shown, stderr: [...shown.stderr, ...leftBehind] };
     },
@@ -339,12 +332,7 @@ async function renderPolicyTree(
     readFailure(cluster, policy),
   ]);
   const tree = renderTree(buildPolicyTree({ policy, reload, pods }), screen);
-  return (
-    tree +
-    renderFailure(failure)
-      .map((line) => `${line.slice(0, maxColumns)}\n`)
-      .join('')
-  );
+  return tree + joinLines(renderFailure(failure).map((line) => line.slice(0, maxColumns)));
 }
 
 /** An approver may have the right to read the policy, but not its pods. */

@@ -51,20 +51,13 @@ function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: T
     'AGE',
   ];
   const rows = policies.map(({ metadata, spec, status = {} }) => {
-    const {
-      phase = '',
-      stableRevision = '',
-      candidateRevision = '',
-      wave,
-      pods,
-      message = '',
-      conditions = [],
-    } = status;
+    const { phase = '', stableRevision = '', candidateRevision = '', wave, pods } = status;
+    const ready = status.conditions?.find(({ type }) => type === 'Ready');
     return [
       ...(everywhere ? [metadata.namespace] : []),
       metadata.name,
       phase,
-      conditions.find(({ type }) => type === 'Ready')?.reason ?? '',
+      ready?.reason ?? '',
       stableRevision,
       candidateRevision,
       candidateRevision && wave ? `${wave}/${spec.waves.length}` : '',
@@ -73,7 +66,7 @@ function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: T
       metadata.creationTimestamp
         ? formatDuration(now - Date.parse(metadata.creationTimestamp))
         : '',
-      ...(wide ? [message] : []),
+      ...(wide ? [status.message ?? ''] : []),
     ];
   });
   return {

@@ -11,7 +11,7 @@ import type { Millis } from '../../lib/model/situation.ts';
 import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/index.ts';
 import { estimateRollout } from '../show/estimate.ts';
-import { formatDuration, renderTable } from '../show/screen.ts';
+import { formatDuration, joinLines, renderTable } from '../show/screen.ts';
 
 /** All that `renderPlan` prints. */
 export type PlanFacts = {
@@ -74,7 +74,7 @@ export function renderPlan(facts: PlanFacts): string {
       .map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`)
       .join(''),
     renderTable(['WAVE', 'UP TO', 'PODS', 'BAKE', 'APPROVAL'], rows),
-    lines([
+    joinLines([
       ...describeUnmanaged(pods),
       ...(pods.managed === 0 ? [] : [maxUnavailableLine]),
       duration,
@@ -89,15 +89,9 @@ export function renderPlan(facts: PlanFacts): string {
 function describeUnmanaged({ total, managed }: PlanFacts['pods']): readonly string[] {
   if (total === 0) return ['No pod is selected now.'];
   const unmanaged = total - managed;
-  return unmanaged === 0
-    ? []
-    : [
-        `${unmanaged} of ${total} pods ${unmanaged === 1 ? 'is' : 'are'} not protected: edits reach them without waves.`,
-      ];
-}
-
-function lines(all: readonly string[]): string {
-  return all.map((it) => `${it}\n`).join('');
+  if (unmanaged === 0) return [];
+  const verb = unmanaged === 1 ? 'is' : 'are';
+  return [`${unmanaged} of ${total} pods ${verb} not protected: edits reach them without waves.`];
 }
 
 /**

@@ -32,6 +32,11 @@ export function createScreen(): Screen {
   };
 }
 
+/** Ends each line with a line break. */
+export function joinLines(lines: readonly string[]): string {
+  return lines.map((line) => `${line}\n`).join('');
+}
+
 type Draw = (text: string) => void;
 
 /** Writes a text only if it differs from the previous text. */
@@ -54,9 +59,8 @@ export function createRedrawer(write: Draw, rows: number): Draw {
     const all = text.trimEnd().split('\n');
     const visibleLines = all.length < rows ? all : [...all.slice(0, Math.max(0, rows - 2)), '…'];
     // ESC[nA moves the cursor up by n lines. ESC[J erases everything below the cursor.
-    write(
-      `${drawnLineCount > 0 ? `\u001b[${drawnLineCount}A` : ''}\u001b[J${visibleLines.map((line) => `${line}\n`).join('')}`,
-    );
+    const moveUp = drawnLineCount > 0 ? `\u001b[${drawnLineCount}A` : '';
+    write(`${moveUp}\u001b[J${joinLines(visibleLines)}`);
     drawnLineCount = visibleLines.length;
   };
 }
@@ -87,14 +91,13 @@ export function renderTable(
   const widths = heads.map((_, i) => Math.max(...cells.map((row) => row[i]?.length ?? 0)));
   const renderRow = (row: readonly string[]) =>
     row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('   ');
-  return cells.map((row) => `${renderRow(row).trimEnd()}\n`).join('');
+  return joinLines(cells.map((row) => renderRow(row).trimEnd()));
 }
 
 const UNITS = [
   ['d', 86_400_000],
   ['h', 3_600_000],
   ['m', 60_000],
-  ['s', 1000],
 ] as const;
 
 /**
@@ -103,10 +106,7 @@ const UNITS = [
  */
 export function formatDuration(ms: number): string {
   // A unit above seconds is used from 2 on: 90 seconds are `90s`, and 120 seconds are `2m`.
-  const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? [
-    's',
-    1000,
-  ];
+  const [unit, length] = UNITS.find(([, length]) => ms >= 2 * length) ?? ['s', 1000];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
 }
 
@@ -127,9 +127,7 @@ type RenderOptions = Pick<Screen, 'columns' | 'paint'>;
 const MIN_MESSAGE_COLUMNS = 20;
 
 export function renderTree(root: Branch, options: RenderOptions): string {
-  return renderBranch(root, '', '', options)
-    .map((line) => `${line.trimEnd()}\n`)
-    .join('');
+  return joinLines(renderBranch(root, '', '', options).map((line) => line.trimEnd()));
 }
 
 /**

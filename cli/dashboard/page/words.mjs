@@ -3,7 +3,6 @@ const UNITS = [
   ['d', 86_400_000],
   ['h', 3_600_000],
   ['m', 60_000],
-  ['s', 1000],
 ];
 
 /**
@@ -11,10 +10,7 @@ const UNITS = [
  * @param {number} ms
  */
 export function duration(ms) {
-  const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? [
-    's',
-    1000,
-  ];
+  const [unit, length] = UNITS.find(([, length]) => ms >= 2 * length) ?? ['s', 1000];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
 }
 
