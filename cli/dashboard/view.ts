@@ -5,6 +5,7 @@
 
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { sayStart } from '../../lib/model/words.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -18,8 +19,6 @@ import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
 import { type GateView, gateViews } from './gate-views.ts';
 import { type WaveView, waveViews } from './wave-views.ts';
-
-type Status = NonNullable<ReloadPolicy['status']>;
 
 /**
  * `mark` is ✓ healthy, ● assigned, ! has a problem, ✗ refused, or ? unknown. `revision` is empty if
@@ -52,7 +51,7 @@ export type PolicyView = {
   readonly namespace: string;
   readonly name: string;
   /** Null until an operator has reconciled the policy. */
-  readonly phase: NonNullable<Status['phase']> | null;
+  readonly phase: NonNullable<ReloadPolicyStatus['phase']> | null;
   /** Pods fail now. A policy whose edit was rolled back is Degraded, too, but its pods serve. */
   readonly hasFailingPods: boolean;
   readonly message: string;
@@ -129,7 +128,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
  * have failed.
  */
 function findFailedRevision(
-  { quarantined = [] }: Status,
+  { quarantined = [] }: ReloadPolicyStatus,
   reload: Reload | undefined,
 ): string | null {
   if (reload === undefined) return null;
@@ -138,7 +137,7 @@ function findFailedRevision(
   return hasFailed ? revision : null;
 }
 
-function describeCause(status: Status, reload: Reload | undefined): string {
+function describeCause(status: ReloadPolicyStatus, reload: Reload | undefined): string {
   const cause = sayStart(rememberedIn(status).startedBy);
   return oneLine(withEditor(cause, reload?.spec.changedBy));
 }
@@ -148,7 +147,7 @@ function hasFailingPods({ status = {} }: ReloadPolicy): boolean {
   return (status.pods?.failing ?? 0) > 0 || isOutage;
 }
 
-function podView(pod: ObservedPod, status: Status): PodView {
+function podView(pod: ObservedPod, status: ReloadPolicyStatus): PodView {
   const isSidecarLogUnread = pod.managed && pod.report === null;
   const podWithReport = isSidecarLogUnread ? { ...pod, report: reportFromCounts(status) } : pod;
   const { mark, state, message } = describePod(podWithReport, status);
@@ -166,18 +165,14 @@ function podView(pod: ObservedPod, status: Status): PodView {
 /**
  * A report in place of the sidecar's log, if the status says that all pods run stable. Else null.
  */
-function reportFromCounts(status: Status): ObservedPod['report'] {
+function reportFromCounts(status: ReloadPolicyStatus): ObservedPod['report'] {
   const revision = stableIfAllPodsRunIt(status);
   return revision ? { ...EMPTY_REPORT, running: { revision, proof: 'on stable' } } : null;
 }
 
 /** The stable revision, if the status counts all pods on it. Else null. */
-export function stableIfAllPodsRunIt({
-  phase,
-  candidateRevision,
-  stableRevision,
-  pods,
-}: Status): string | null {
+export function stableIfAllPodsRunIt(status: ReloadPolicyStatus): string | null {
+  const { phase, candidateRevision, stableRevision, pods } = status;
   const areAllApplied = pods !== undefined && pods.applied === pods.managed && !pods.unknown;
   const isAtRest = phase === 'Healthy' && candidateRevision === undefined;
   return isAtRest && areAllApplied ? (stableRevision ?? null) : null;

@@ -1,12 +1,11 @@
 /** Turns a policy into the list of waves that the dashboard shows. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { bakeChangeMs } from '../../lib/model/progress.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-
-type Status = NonNullable<ReloadPolicy['status']>;
 
 /**
  * One step of a rollout. The bake is the time for which the gates must pass. `bake.startTime` is
@@ -58,7 +57,7 @@ export function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveVie
 }
 
 function waveState(
-  { waves = [], outcome, candidateRevision }: Status,
+  { waves = [], outcome, candidateRevision }: ReloadPolicyStatus,
   index: number,
 ): WaveView['state'] {
   const { openTime = null, passTime } = waves[index] ?? {};
