@@ -60,10 +60,8 @@ export const plan = clusterCommand<Options>(
     ],
   },
   async ({ cluster: defaultCluster, args: [name], options, screen }) => {
-    const { policy, policyInCluster, edits } = await readProposal(defaultCluster, {
-      name,
-      ...options,
-    });
+    const proposal = await readProposal(defaultCluster, { name, ...options });
+    const { policy, policyInCluster, edits } = proposal;
     // A policy from a file may name another namespace than the kubeconfig's context.
     const cluster = { ...defaultCluster, namespace: policy.metadata.namespace };
     const [pods, freeze, policies, reloads] = await Promise.all([
@@ -76,12 +74,8 @@ export const plan = clusterCommand<Options>(
     const stableSources = sourcesByRevision.get(policy.status?.stableRevision ?? '') ?? [];
     // `forbiddenSources` are the sources that the user may not read. Its keys are such as
     // `Secret web`.
-    const { stableContents, proposedContents, forbiddenSources } = await readComparison(
-      cluster,
-      policy,
-      stableSources,
-      edits,
-    );
+    const comparison = await readComparison(cluster, policy, stableSources, edits);
+    const { stableContents, proposedContents, forbiddenSources } = comparison;
     const managed = pods.filter(managedBy(policy));
     const { jsonSchema, command } = policy.spec.preflight;
     if (options.check && command === undefined)

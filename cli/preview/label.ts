@@ -80,19 +80,13 @@ export function previewLabel(
       .live,
   });
   const fields = toPolicyFields(deliveries, shape);
-  const {
-    metadata: { name },
-    ...manifest
-  } = generatePolicy(protectable, className, fields);
+  const manifest = generatePolicy(protectable, className, fields);
+  const { name } = manifest.metadata;
   const policy = parsePolicy({ ...manifest, metadata: { name } })?.policy ?? null;
   if (policy === null) return { className, deliveries, fields, policy, sidecarRefusal: null };
 
-  const [injection] = injectEach(
-    raw.spec?.template as PodManifest,
-    [policy],
-    DRY_RUN_INJECTION,
-    owner,
-  );
+  const template = raw.spec?.template as PodManifest;
+  const [injection] = injectEach(template, [policy], DRY_RUN_INJECTION, owner);
   const { spec } = inherit(splitOwnSpec(policy.spec, manifest.spec), classOf);
   return {
     className,
@@ -109,13 +103,12 @@ export function previewLabel(
  */
 export async function readSurroundings(cluster: Cluster, namespace: string): Promise<Surroundings> {
   const { kube } = cluster;
-  const list = async (path: string, options: object) =>
-    (await kube.list<SourceData>(path, options).catch(nullIf('Forbidden', 'UnknownKind')))?.items ??
-    [];
   const listSources = async (kind: 'ConfigMap' | 'Secret', type?: string) => {
     const query = type && { query: { fieldSelector: `type=${type}` } };
-    const items = await list(sourcePath(kind, namespace), { metadataOnly: true, ...query });
-    return items.map((item) => ({ ...item, kind, ...(type && { type }) }));
+    const list = await kube
+      .list<SourceData>(sourcePath(kind, namespace), { metadataOnly: true, ...query })
+      .catch(nullIf('Forbidden', 'UnknownKind'));
+    return (list?.items ?? []).map((item) => ({ ...item, kind, ...(type && { type }) }));
   };
 
   const surroundings = findSurroundings([

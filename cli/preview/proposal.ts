@@ -119,13 +119,13 @@ function asAdmitted(
   existing: ReloadPolicy | null,
 ): ReloadPolicy {
   const { uid = '', creationTimestamp = new Date().toISOString() } = existing?.metadata ?? {};
-  const admitted = {
+  return {
     apiVersion,
     kind,
     metadata: { ...metadata, namespace, uid, creationTimestamp },
     spec,
+    ...(existing?.status && { status: existing.status }),
   };
-  return existing?.status ? { ...admitted, status: existing.status } : admitted;
 }
 
 const stringMap = () =>
@@ -180,18 +180,18 @@ function requireSourceEdits(
 function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): EditedSource | null {
   const { kind, metadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
   const name = String(metadata?.name);
-  if (
-    !sourcesOfPolicy(policy).some(
-      (source) => source.kind === kind && withoutHash(source.name) === withoutHash(name),
-    )
-  )
-    return null;
+  if (!sourcesOfPolicy(policy).some((source) => isSource(source, kind, name))) return null;
   const { data, error } = EditedSource.safeParse(value);
   if (data) return data;
   const [issue] = error.issues;
   throw new Misuse(
     `${location}: ${String(kind)} ${name}: ${issue?.path.join('.')}: ${issue?.message}`,
   );
+}
+
+/** Kustomize adds a hash of the content to the name, so that hash is ignored. */
+function isSource(source: Source, kind: unknown, name: string): boolean {
+  return source.kind === kind && withoutHash(source.name) === withoutHash(name);
 }
 
 /**
@@ -243,9 +243,7 @@ async function readSource(
   edits: readonly EditedSource[],
 ): Promise<SourceContent> {
   const { kind, name, optional, keys } = source;
-  const edited = edits.findLast(
-    (it) => it.kind === kind && withoutHash(it.metadata.name) === withoutHash(name),
-  );
+  const edited = edits.findLast((it) => isSource(source, it.kind, it.metadata.name));
   const objectName = objectFor(policy.status?.memory?.names, source);
   const path = sourcePath(kind, policy.metadata.namespace, objectName);
   const object = edited ? asStored(edited) : await kube.get<SourceData>(path);
@@ -254,12 +252,8 @@ async function readSource(
       `${kind} ${name} is a source that does not exist: create it, or provide it in a file (--with)`,
     );
   const files = object === null ? [] : kinds[kind].filesOf(object as SourceData);
-  return {
-    kind,
-    name,
-    digest: null,
-    files: files.filter(({ key }) => keys === null || keys.includes(key)),
-  };
+  const selected = files.filter(({ key }) => keys === null || keys.includes(key));
+  return { kind, name, digest: null, files: selected };
 }
 
 /** Moves `stringData` into `data`, as the API server does for a Secret. */
