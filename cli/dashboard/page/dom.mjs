@@ -72,6 +72,8 @@ export function show(node, ...children) {
 }
 
 /**
+ * Makes the children of `node` equal to `wanted`. A child with `data-key` is reused for the wanted
+ * node with that key. A child without a key is reused for a node of the same tag in the same place.
  * @param {Node} node
  * @param {Node[]} wanted
  */
@@ -82,24 +84,28 @@ function showChildren(node, wanted) {
   );
   for (const child of gone) child.remove();
   const keyed = new Map([...node.childNodes].map((child) => [keyOf(child), child]));
-  let at = node.firstChild;
+  // The children before `cursor` are final.
+  let cursor = node.firstChild;
   for (const next of wanted) {
     const key = keyOf(next);
     const fitsHere =
-      key === null && at !== null && keyOf(at) === null && at.nodeName === next.nodeName;
+      key === null &&
+      cursor !== null &&
+      keyOf(cursor) === null &&
+      cursor.nodeName === next.nodeName;
     const withSameKey = key === null ? undefined : keyed.get(key);
-    const same = fitsHere ? at : withSameKey;
-    if (!same) node.insertBefore(next, at);
+    const reused = fitsHere ? cursor : withSameKey;
+    if (!reused) node.insertBefore(next, cursor);
     else {
-      if (same === at) at = at.nextSibling;
-      else node.insertBefore(same, at);
-      update(same, next);
+      if (reused === cursor) cursor = cursor.nextSibling;
+      else node.insertBefore(reused, cursor);
+      update(reused, next);
     }
   }
-  while (at !== null) {
-    const rest = at;
-    at = at.nextSibling;
-    rest.remove();
+  while (cursor !== null) {
+    const surplus = cursor;
+    cursor = cursor.nextSibling;
+    surplus.remove();
   }
 }
 
@@ -114,6 +120,8 @@ function isElement(node) {
 }
 
 /**
+ * Makes `node` equal to `next`. `style` stays, because `set` writes it. `open` stays, because the
+ * user has unfolded the element.
  * @param {Node} node
  * @param {Node} next
  */
