@@ -110,8 +110,12 @@ function listObjects(
 }
 
 /** Runs the command on a copy of CLUSTER. `writes` has the patched and deleted paths, in order. */
-async function uninstall(...flags: readonly string[]) {
-  const objects = new Map(Object.entries(CLUSTER));
+function uninstall(...flags: readonly string[]) {
+  return uninstallFrom(CLUSTER, flags);
+}
+
+async function uninstallFrom(cluster: typeof CLUSTER, flags: readonly string[]) {
+  const objects = new Map(Object.entries(cluster));
   const writes: string[] = [];
   const patches = new Map<string, object>();
   const kube: Partial<Kube> = {
@@ -205,4 +209,17 @@ test('uninstall keeps the config copies that pods use, and reattaches detached p
   assert.deepEqual(patches.get('/api/v1/namespaces/shop'), {
     metadata: { labels: { 'fleetreload.dev/inject': null }, annotations: {} },
   });
+});
+
+test('uninstall deletes the Lease and the webhook keys of a Helm release with another name', async () => {
+  const labels = { ...CHART_LABELS, 'app.kubernetes.io/instance': 'prod' };
+  const cluster = {
+    [`/api/v1/namespaces/${SYSTEM}/serviceaccounts/prod-fleet-reload`]: { metadata: { labels } },
+    [`/api/v1/namespaces/${SYSTEM}/secrets/prod-fleet-reload-webhook-keys`]: { metadata: {} },
+    [`/apis/coordination.k8s.io/v1/namespaces/${SYSTEM}/leases/prod-fleet-reload`]: {
+      metadata: {},
+    },
+  };
+  const { objects } = await uninstallFrom(cluster, ['--yes']);
+  assert.deepEqual([...objects.keys()], []);
 });

@@ -297,15 +297,16 @@ async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
   const keySteps: RemovalStep[] = [];
   const helmSteps: RemovalStep[] = [];
   for (const [namespace, release] of releaseByNamespace) {
+    const baseName = toBaseName(release);
     const secrets = [
       'fleet-reload-ca',
       'fleet-reload-digest-key',
       'fleet-reload-webhook-keys',
-      `${release}-webhook-keys`,
+      `${baseName}-webhook-keys`,
     ];
     const paths = [
       ...secrets.map((name) => pathOf(SECRETS, { namespace, name })),
-      pathOf(LEASES, { namespace, name: 'fleet-reload' }),
+      pathOf(LEASES, { namespace, name: baseName }),
     ];
     keySteps.push(
       ...paths.map((path) => ({
@@ -323,6 +324,12 @@ async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
     ...keySteps,
     ...helmSteps,
   ];
+}
+
+/** The name that the chart gives the objects of a release: `fleet-reload.name` in _names.tpl. */
+function toBaseName(release: string): string {
+  if (release.includes('fleet-reload')) return release;
+  return `${release.slice(0, 37).replace(/-$/, '')}-fleet-reload`;
 }
 
 /**
