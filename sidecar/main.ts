@@ -116,13 +116,8 @@ type Sidecar = Setup & ReturnType<typeof startStateMachine>;
 
 function openVolumes(options: Setup['options'], log: Log): Folders {
   fs.mkdirSync(options.state, { recursive: true });
-  // Older manifests mounted the volumes below `files`. They are listed too, so that `createFolders`
-  // fails with a message that names the right path.
-  const findMountedVolumes = () =>
-    ['volumes', 'files'].flatMap((below) =>
-      volumesByHand(path.join(options.root, below), options.optional),
-    );
-  const folders = createFolders(options.root, options.volumes ?? findMountedVolumes());
+  const volumes = options.volumes ?? volumesByHand(path.join(options.root, 'volumes'));
+  const folders = createFolders(options.root, volumes);
   if (folders.size === 0)
     throw new Error(
       `no source is mounted below ${options.root}/volumes: each one needs a volume at configmaps/NAME or secrets/NAME`,

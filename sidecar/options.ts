@@ -50,11 +50,6 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
     models: path.join(root, 'models'),
     /** Null for `none`, which injected pods use: their probe connects to a Unix socket. */
     healthPort,
-    /**
-     * For pods that were not injected: the sources that may be missing at the start, such as
-     * `secrets/a,secrets/b`.
-     */
-    optional: new Set((env['FLEETRELOAD_OPTIONAL'] ?? '').split(',').map((each) => each.trim())),
   };
 }
 

@@ -170,7 +170,6 @@ test("kustomize's hash and the volumes of a handwritten sidecar are no gap", () 
   const volumes = [
     { name: 'generated', configMap: { name: 'web-7c8d9bk4t2' } },
     { name: 'seed', configMap: { name: 'web-stable' } },
-    { name: 'fleet-logins', secret: { secretName: 'admin' } },
   ];
   const injected = { ...template, spec: { ...template.spec, volumes } };
   assert.deepEqual(describeWorkload({ ...fullyProtected, template: injected }).blindSpots, []);

@@ -4,7 +4,6 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
 import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
 import { alwaysReplacesPods, isGenerated, ownedBy, readsLive } from '../../lib/inject/claim.ts';
-import { LOGIN_VOLUME } from '../../lib/inject/filled-volumes.ts';
 import { hasOptInLabel, optInCommand, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { configIn } from '../../lib/kube/pod-spec.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -152,9 +151,8 @@ export function findUnlistedSources(
     isGenerated(policy) || policy.spec.sources.length === 0;
   if (enforcing.length === 0 || enforcing.some(coversAll)) return [];
   const listed = enforcing.flatMap(sourcesOfPolicy);
-  // A sidecar in the template mounts its logins and our stable copies.
-  const volumes = template.spec.volumes?.filter(({ name }) => !LOGIN_VOLUME.test(name)) ?? [];
-  const unlisted = configIn({ ...template.spec, volumes }).filter((reference) => {
+  // A sidecar in the template mounts our stable copies.
+  const unlisted = configIn(template.spec).filter((reference) => {
     const { isLive, hasStable } = indexReferences([reference, withoutHash(reference)]);
     return !listed.some((source) => isLive(source) || hasStable(source));
   });

@@ -28,7 +28,7 @@ export const VOLUMES_VARIABLE = 'FLEETRELOAD_VOLUMES';
 export const MAX_VARIABLE_KIB = 127;
 
 /** The names that `ownVolumeName` gives the volume with a sidecar's logins and certificates. */
-export const LOGIN_VOLUME = /^fleet-([0-9a-f]{8}-)?logins$/;
+const LOGIN_VOLUME = /^fleet-([0-9a-f]{8}-)?logins$/;
 
 /** Kubernetes' default for a volume's `defaultMode`. */
 const DEFAULT_MODE = 0o644;

@@ -4,12 +4,7 @@
  */
 
 import type { Checker } from '../../crds/preflight.ts';
-import {
-  type FilledVolume,
-  filledVolumesIn,
-  singlePathOf,
-  VOLUMES_VARIABLE,
-} from '../inject/filled-volumes.ts';
+import { singlePathOf } from '../inject/filled-volumes.ts';
 import { projectionOf } from '../inject/sidecar-container.ts';
 import { mountsAny } from '../kube/pod-additions.ts';
 import { isSidecarContainer, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
@@ -166,12 +161,12 @@ type Privileges = {
 /**
  * Undoes sidecars that were written into a manifest.
  * The volumes that they would fill show their sources again. The sidecars' own volumes stay, but no
- * container mounts them. Returns null if a sidecar does not say which volumes it fills.
+ * container mounts them. Returns null if a sidecar's mounts do not name its sources.
  */
 export function withoutSidecars(pod: PodManifest): PodManifest | null {
   const sidecars = allContainers(pod).filter(isSidecarContainer);
   if (sidecars.length === 0) return pod;
-  const volumesPerSidecar = sidecars.map(volumesFilledBy);
+  const volumesPerSidecar = sidecars.map(restoreFilledVolumes);
   if (volumesPerSidecar.some((volumes) => volumes.length === 0)) return null;
   const filled = new Map(volumesPerSidecar.flat().map((volume) => [volume.name, volume]));
   const restoreMount = (before: Mount): Mount => {
@@ -195,37 +190,21 @@ export function withoutSidecars(pod: PodManifest): PodManifest | null {
       ...pod.spec,
       ...(initContainers && { initContainers: appContainers(initContainers) }),
       containers: appContainers(pod.spec.containers),
-      volumes: volumes.map((volume) => restoreVolume(filled.get(volume.name)) ?? volume),
+      volumes: volumes.map((volume) => filled.get(volume.name) ?? volume),
     },
   };
 }
 
-/**
- * An injected sidecar lists its volumes in a variable. For a handwritten one, they are inferred
- * from its mount paths, such as `/fleet/volumes/configmaps/web`.
- */
-function volumesFilledBy({ env = [], volumeMounts = [] }: Container): readonly FilledVolume[] {
-  const valueOf = (variable: string) => env.find(({ name }) => name === variable)?.value;
-  const text = valueOf(VOLUMES_VARIABLE);
-  if (text !== undefined) return filledVolumesIn(text) ?? [];
-  const optional = (valueOf('FLEETRELOAD_OPTIONAL') ?? '').split(',');
+/** The path of each mount names its source, as in `/fleet/volumes/configmaps/web`. */
+function restoreFilledVolumes({ volumeMounts = [] }: Container): readonly Volume[] {
   return volumeMounts.flatMap(({ name, mountPath }) => {
-    const path = mountPath.replace(VOLUMES_FOLDER, '');
-    return isSourcePath(path)
-      ? [{ name, sources: [{ source: path, optional: optional.includes(path), mode: 0o644 }] }]
-      : [];
+    const source = mountPath.replace(VOLUMES_FOLDER, '');
+    if (!isSourcePath(source)) return [];
+    const sources = [projectionOf(source, { optional: false })];
+    return [{ name, projected: { defaultMode: 0o644, sources } }];
   });
 }
 
 function isSourcePath(path: string): path is SourcePath {
   return /^(configmaps|secrets)\/[^/]+$/.test(path);
-}
-
-function restoreVolume(filled: FilledVolume | undefined): Volume | undefined {
-  const [first] = filled?.sources ?? [];
-  if (filled === undefined || first === undefined) return undefined;
-  const sources = filled.sources.map(({ source, optional, items }) =>
-    projectionOf(source, { optional, ...(items && { items }) }),
-  );
-  return { name: filled.name, projected: { defaultMode: first.mode, sources } };
 }

@@ -14,10 +14,10 @@ import { findKeyError, type Item, type Volume, type VolumeSource } from './layou
  * Finds the volumes if the user added the sidecar to the manifest by hand, without the webhook.
  * There is one volume for each source that is mounted below `root`.
  */
-export function volumesByHand(root: string, optional: ReadonlySet<string>): Volume[] {
+export function volumesByHand(root: string): Volume[] {
   return listMountedSources(root).map((source) => ({
     name: source,
-    sources: [{ source, optional: optional.has(source), mode: null, items: null }],
+    sources: [{ source, optional: false, mode: null, items: null }],
   }));
 }
 

@@ -112,7 +112,7 @@ describe('a swap of two volumes changes neither, and succeeds after the repair, 
       const small = volume('secrets/tls');
       const mount = mountAt(small, 'size=64k,nr_inodes=40');
       try {
-        const folders = createFolders(root, volumesByHand(mounts, new Set()));
+        const folders = createFolders(root, volumesByHand(mounts));
         const listFiles = () =>
           ['configmaps/web', 'secrets/tls'].flatMap((source) =>
             fs.readdirSync(at(source)).filter((name) => !name.startsWith('many')),

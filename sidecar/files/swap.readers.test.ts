@@ -18,7 +18,7 @@ const MIN_SWAPS = 1000;
 const MIN_POLLS = 10_000;
 
 test('a reader that polls through 1,000 swaps never sees a missing file or mixed revisions in a source', async (t) => {
-  const { at, put, folders } = aVolume(t, ['configmaps/web', 'secrets/tls'], [], IN_MEMORY);
+  const { at, put, folders } = aVolume(t, ['configmaps/web', 'secrets/tls'], IN_MEMORY);
   const texts = (n: number) => {
     const fourDigits = `${(n % 9000) + 1000}`;
     const text = fourDigits.repeat(TIMES);

@@ -18,7 +18,7 @@ import {
   readJournal,
   writeJournal,
 } from '../state/journal.ts';
-import { aVolume, mountedSources } from '../testing/volume.ts';
+import { aVolume, injectedVolumes, mountedSources } from '../testing/volume.ts';
 import { bootstrap, recoverJournal } from './boot.ts';
 
 const journalOf = (onDisk: DiskRevision): Journal => ({
@@ -133,7 +133,10 @@ describe('the bootstrap volume', () => {
       /^Error: secret "tls" not found: .*secrets\/tls has no files$/,
     );
     assert.deepEqual(list('configmaps/web'), []);
-    const lenient = aVolume(t, ['configmaps/web', 'secrets/tls'], ['secrets/tls']);
+    const lenient = injectedVolumes(t, [
+      { name: 'web', sources: [{ source: 'configmaps/web' }] },
+      { name: 'tls', sources: [{ source: 'secrets/tls', optional: true }] },
+    ]);
     assert.equal(bootstrap(lenient.folders, mounted, new Date()).files.length, 1);
   });
 });

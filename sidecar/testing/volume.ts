@@ -25,13 +25,12 @@ export const IN_MEMORY = fs.existsSync('/dev/shm') ? '/dev/shm' : os.tmpdir();
 export function aVolume(
   t: TestContext,
   sources: readonly string[] = ['configmaps/web'],
-  optional: readonly string[] = [],
   parentFolder = os.tmpdir(),
 ) {
   const root = fs.mkdtempSync(path.join(parentFolder, 'sidecar-files-'));
   for (const source of sources)
     fs.mkdirSync(path.join(root, 'volumes', source), { recursive: true });
-  return openVolumes(t, root, volumesByHand(path.join(root, 'volumes'), new Set(optional)));
+  return openVolumes(t, root, volumesByHand(path.join(root, 'volumes')));
 }
 
 /**
