@@ -38,11 +38,12 @@ import {
 } from './link/operator-stream.ts';
 import { createJsonLog, type Log } from './log/json-log.ts';
 import { readOptions } from './options.ts';
-import { awaitFiles, bootstrap, recoverJournal, serveHealth } from './runtime/boot.ts';
+import { awaitFiles, bootstrap, recoverJournal } from './runtime/boot.ts';
 import { createDriver, type Driver, withFailpoint } from './runtime/drive.ts';
 import { createEffectRunner } from './runtime/effects.ts';
 import { createLiveFollower, readLiveVersion } from './runtime/follow-live.ts';
 import { createHandleChecker } from './runtime/handle-checker.ts';
+import { serveHealth } from './runtime/health-port.ts';
 import { createKeeper, freeMemoryWhenIdle } from './runtime/idle-tasks.ts';
 import { createProbeRepeater, passesProbe } from './runtime/repeat-probes.ts';
 import { answerStartup } from './runtime/startup-probe.ts';

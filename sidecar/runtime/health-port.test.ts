@@ -4,7 +4,7 @@ import type http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { until } from '../../test/support/until.ts';
-import { serveHealth } from './boot.ts';
+import { serveHealth } from './health-port.ts';
 
 const ready = () => ({ ready: true, message: '' });
 /** For tests in which no connection is meant to time out. */
