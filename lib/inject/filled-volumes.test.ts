@@ -7,7 +7,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodManifest } from '../kube/pod-spec.ts';
 import { filledBy, withMountPoints } from './filled-volumes.ts';
-import { type Injection, inject } from './inject.ts';
+import type { Injection } from './inject.ts';
+import { inject } from './testing/inject-all.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 const mountPoints = (...mounts: readonly (readonly [name: string, mountPath: string])[]) => {

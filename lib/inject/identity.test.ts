@@ -11,7 +11,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';
 import { type RawPod, stripPod } from '../kube/pods.ts';
 import { checkProcessSharing, usersOf } from './identity.ts';
-import { inject } from './inject.ts';
+import { inject } from './testing/inject-all.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 const POLICY = aPolicy({

@@ -11,8 +11,8 @@ import type { PodManifest } from '../kube/pod-spec.ts';
 import { startsOn } from './claim.ts';
 import { contestedIn } from './contested-volumes.ts';
 import { filledBy, filledVolumesIn, withMountPoints } from './filled-volumes.ts';
-import { inject } from './inject.ts';
 import { pinPod } from './pin.ts';
+import { inject } from './testing/inject-all.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 /** The request size limit of the API server: 3 MiB. */

@@ -6,7 +6,8 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { createPinning } from '../../operator/webhook/pinning.ts';
 import { createSlots } from '../../operator/webhook/slots/slots.ts';
 import { type PodManifest, type Referring, referencesIn } from '../kube/pod-spec.ts';
-import { hasSidecarOf, inject } from './inject.ts';
+import { hasSidecarOf } from './inject.ts';
+import { inject } from './testing/inject-all.ts';
 import { aPolicy, OPTIONS, type Shape, shapes } from './testing/shapes.ts';
 
 // A shape is a file in golden/: a policy, a pod, and the expected result of the injection.

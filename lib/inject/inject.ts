@@ -63,8 +63,6 @@ import {
   withMoreVolumes,
 } from './sidecar-container.ts';
 
-export type { InjectOptions } from './sidecar-container.ts';
-
 export type Injection =
   /** The pod needs no sidecar. */
   | { readonly kind: 'none'; readonly message: string }
@@ -132,20 +130,6 @@ export function injectEach(
     return { ...injection, pod: restore(injected) };
   };
   return [injectNext(oldest), ...others.map(injectNext)];
-}
-
-/** Like `injectEach`, with one result: the pod with all its sidecars, or why it gets none. */
-export function inject(
-  pod: PodManifest,
-  policies: readonly ReloadPolicy[],
-  options: InjectOptions,
-): Injection {
-  const results = injectEach(pod, policies, options);
-  return (
-    results.findLast(({ kind }) => kind === 'injected') ??
-    results.find(({ kind }) => kind === 'refused') ??
-    results[0]
-  );
 }
 
 /**

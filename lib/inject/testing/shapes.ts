@@ -9,7 +9,8 @@ import { parse, stringify } from 'yaml';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { PodManifest } from '../../kube/pod-spec.ts';
-import { type Injection, inject } from '../inject.ts';
+import type { Injection } from '../inject.ts';
+import { inject } from './inject-all.ts';
 
 export type Shape = {
   readonly name: string;
