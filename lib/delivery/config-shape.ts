@@ -132,6 +132,11 @@ function readProgram({ name, image = '', command = [], args = [] }: Container): 
   };
 }
 
+/** Whether a projected volume shows a ConfigMap or Secret beside anything else. */
+function hasSeveralParts(volume: Volume): boolean {
+  return shownBy(volume).length > 0 && (volume.projected?.sources?.length ?? 0) > 1;
+}
+
 function readUses(
   spec: PodSpec,
   apps: readonly Container[],
@@ -143,7 +148,7 @@ function readUses(
   const inVariables = new Set(referencesIn({ containers }));
   const withoutVariables = containers.map(({ name, volumeMounts }) => ({ name, volumeMounts }));
   const withSubPath = new Set(readOnceIn({ volumes, containers: withoutVariables }));
-  const mixedVolumes = volumes.filter((volume) => shownBy(volume).length > 1);
+  const mixedVolumes = volumes.filter(hasSeveralParts);
   const inMixedVolumes = new Set(referencesIn({ volumes: mixedVolumes }));
   const unknownVolumes = volumes.filter((volume) => findUnknownField(volume) !== undefined);
   const inUnknownVolumes = new Set(referencesIn({ volumes: unknownVolumes }));

@@ -143,7 +143,7 @@ function sourcesByVolume(pod: PodManifest): SourcesByVolume {
   const add = (volume: string, path: SourcePath) =>
     byVolume.get(volume)?.push(path) ?? byVolume.set(volume, [path]);
   for (const volume of pod.spec.volumes ?? [])
-    for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOfSource(it));
+    for (const it of shownBy(volume)) add(volume.name, pathOfSource(it));
   const sidecars = new Set(
     allContainers(pod).flatMap((it) => (isSidecarContainer(it) ? it.name : [])),
   );

@@ -5,9 +5,10 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { stableIn } from '../../crds/reload-policy-status.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { controllerIn, INJECT_LABEL } from '../kube/pod-marks.ts';
-import { type PodManifest, requiredItemsIn } from '../kube/pod-spec.ts';
+import { allContainers, type PodManifest, requiredItemsIn } from '../kube/pod-spec.ts';
 import { findSource } from '../sources/content.ts';
 import { pinnedName, type SourceRef } from '../sources/revisions.ts';
 import { hasReason, hasRefusedEdit, takesNoPods } from './claim.ts';
@@ -34,13 +35,13 @@ export function pinCronJobPod(
 }
 
 /** Whether the pod requires a key of a source that the stable copy is not known to have. */
-function lacksRequiredKey(policy: ReloadPolicy, { spec }: PodManifest): boolean {
-  const variables = [...(spec.initContainers ?? []), ...spec.containers]
+function lacksRequiredKey(policy: ReloadPolicy, pod: PodManifest): boolean {
+  const variables = allContainers(pod)
     .flatMap(({ env = [] }) => env)
     .flatMap(({ valueFrom }) => valueFrom?.configMapKeyRef ?? [])
     .flatMap(({ name, key, optional }) => (optional ? [] : `ConfigMap/${name}/${key}`));
   const known = new Set(policy.status?.memory?.stableKeys);
-  const unknown = [...variables, ...requiredItemsIn(spec)].filter((key) => !known.has(key));
+  const unknown = [...variables, ...requiredItemsIn(pod.spec)].filter((key) => !known.has(key));
   return findStableSources(policy).some(({ kind, name }) =>
     unknown.some((key) => key.startsWith(`${kind}/${name}/`)),
   );
@@ -70,9 +71,8 @@ function hasRefusedConfigOnlyEdit(policy: ReloadPolicy): boolean {
  * those that the CronJob reads.
  */
 function findStableSources(policy: ReloadPolicy): readonly SourceRef[] {
-  const { revisions = [], stableRevision } = policy.status ?? {};
   const partial = sourcesOf(policy.spec.sources).filter(({ keys }) => keys !== null);
-  const sources = revisions.find(({ name }) => name === stableRevision)?.sources ?? [];
+  const sources = stableIn(policy.status)?.sources ?? [];
   // A Secret stays live: somebody may have rotated it since the refusal.
   return sources
     .filter(({ kind }) => kind === 'ConfigMap')

@@ -20,6 +20,7 @@ import {
 } from '../kube/pod-spec.ts';
 import { templateOf } from '../kube/templates.ts';
 import type { Exemption } from '../model/starts.ts';
+import { findSource } from '../sources/content.ts';
 import { isForOtherOwner } from './claim.ts';
 import {
   allFilledBy,
@@ -27,8 +28,9 @@ import {
   findUnknownField,
   MAX_VARIABLE_KIB,
   shownBy,
+  shownByProjection,
+  showsAnySource,
   singlePathOf,
-  sourceIn,
 } from './filled-volumes.ts';
 import { appsOf } from './identity.ts';
 import { filledVariable, type InjectionInput, ownVolumes } from './sidecar-container.ts';
@@ -205,17 +207,14 @@ function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string 
   return null;
 }
 
-function volumesWithSources(
-  { spec: { volumes = [] } }: PodManifest,
-  sources: readonly Source[],
-): readonly Volume[] {
-  return volumes.filter((volume) => shownBy(volume).some((mounted) => sourceIn(sources, mounted)));
+function volumesWithSources({ spec }: PodManifest, sources: readonly Source[]): readonly Volume[] {
+  return (spec.volumes ?? []).filter((volume) => showsAnySource(volume, sources));
 }
 
 /** Refuses a container that takes an environment variable from a source. */
 function checkVariables(container: Container, sources: readonly Source[]): string | null {
   for (const { what, kind, name, key } of variableSources(container)) {
-    const source = sourceIn(sources, { kind, name });
+    const source = findSource(sources, { kind, name });
     if (source === undefined) continue;
     const isKeyExcluded = key !== undefined && source.keys?.includes(key) === false;
     if (isKeyExcluded) continue;
@@ -253,13 +252,13 @@ export function describeSource({ kind, name }: Pick<Source, 'kind' | 'name'>): s
 
 /** Refuses a projected volume that mixes the policy's sources with anything else. */
 function checkProjection({ name, projected }: Volume, sources: readonly Source[]): string | null {
-  const mounted = shownBy({ name, projected } as Volume);
-  const otherIndex = mounted.findIndex((each) => !sourceIn(sources, each));
-  if (otherIndex === -1) return null;
-  const other = mounted[otherIndex]
-    ? describeSource(mounted[otherIndex])
-    : `a ${Object.keys(projected?.sources?.[otherIndex] ?? {}).join()}`;
-  return `the projected volume ${name} shows ${other} beside the policy's sources, and the sidecar has these only: split it into two volumes`;
+  for (const projection of projected?.sources ?? []) {
+    const shown = shownByProjection(projection);
+    if (shown && findSource(sources, shown)) continue;
+    const other = shown ? describeSource(shown) : `a ${Object.keys(projection).join()}`;
+    return `the projected volume ${name} shows ${other} beside the policy's sources, and the sidecar has these only: split it into two volumes`;
+  }
+  return null;
 }
 
 /**
@@ -268,8 +267,8 @@ function checkProjection({ name, projected }: Volume, sources: readonly Source[]
  */
 export function checkVolumeKeys(volume: Volume, sources: readonly Source[]): string | null {
   for (const mounted of shownBy(volume)) {
-    const keys = sourceIn(sources, mounted)?.keys ?? null;
-    if (mounted === null || keys === null) continue;
+    const keys = findSource(sources, mounted)?.keys ?? null;
+    if (keys === null) continue;
     const { items = [] } = mounted;
     const missing = items.find(({ key }) => !keys.includes(key));
     if (missing !== undefined || items.length === 0)

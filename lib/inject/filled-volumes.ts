@@ -15,11 +15,12 @@ import {
   isLiveVolume,
   type Mount,
   type PodManifest,
+  type Projection,
   type ShownKeys,
   type Volume,
 } from '../kube/pod-spec.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
-import { pathOfSource } from '../sources/content.ts';
+import { findSource, pathOfSource } from '../sources/content.ts';
 
 /** The sidecar's environment variable with the volumes that it fills, as JSON. */
 export const VOLUMES_VARIABLE = 'FLEETRELOAD_VOLUMES';
@@ -60,24 +61,27 @@ type FilledSource = {
 };
 
 /** A ConfigMap or Secret that a volume contains, with the keys that it contains. */
-export type Shown = ShownKeys & { readonly kind: Source['kind']; readonly name: string };
+type Shown = ShownKeys & Pick<Source, 'kind' | 'name'>;
 
-/**
- * The ConfigMaps and Secrets that a volume contains, in order. Null stands for anything else in a
- * projected volume, such as a token.
- */
-export function shownBy(volume: Volume): readonly (Shown | null)[] {
+/** The ConfigMaps and Secrets that a volume contains, in order. */
+export function shownBy(volume: Volume): readonly Shown[] {
   const { configMap, secret, projected } = volume;
   // Skip the sidecar's own volumes. The webhook may see a pod again after the injection, and must
   // not mistake them for the app's.
   if (isLiveVolume(volume) || LOGIN_VOLUME.test(volume.name)) return [];
   if (configMap) return [{ ...configMap, kind: 'ConfigMap', name: configMap.name ?? '' }];
   if (secret) return [{ ...secret, kind: 'Secret', name: secret.secretName ?? '' }];
-  return (projected?.sources ?? []).map((each) => {
-    if (each.configMap)
-      return { ...each.configMap, kind: 'ConfigMap', name: each.configMap.name ?? '' };
-    return each.secret ? { ...each.secret, kind: 'Secret', name: each.secret.name ?? '' } : null;
-  });
+  return (projected?.sources ?? []).flatMap((it) => shownByProjection(it) ?? []);
+}
+
+/** Null for a part of a projected volume that is no ConfigMap or Secret, such as a token. */
+export function shownByProjection({ configMap, secret }: Projection): Shown | null {
+  if (configMap) return { ...configMap, kind: 'ConfigMap', name: configMap.name ?? '' };
+  return secret ? { ...secret, kind: 'Secret', name: secret.name ?? '' } : null;
+}
+
+export function showsAnySource(volume: Volume, sources: readonly Source[]): boolean {
+  return shownBy(volume).some((shown) => findSource(sources, shown));
 }
 
 /**
@@ -96,13 +100,6 @@ export function findUnknownField({ configMap, secret, projected }: Volume): stri
   return findIn([projected, ...sources], SOURCE_FIELDS) ?? findIn(items, ITEM_FIELDS);
 }
 
-export function sourceIn<Named extends Pick<Source, 'kind' | 'name'>>(
-  sources: readonly Named[],
-  mounted: { readonly kind: string; readonly name: string } | null,
-): Named | undefined {
-  return sources.find(({ kind, name }) => kind === mounted?.kind && name === mounted.name);
-}
-
 /**
  * The volumes that contain sources, which the sidecar is going to fill. `owner`: the user that the
  * sidecar runs as. Files are that user's.
@@ -114,9 +111,7 @@ export function filledBy(
 ): readonly FilledVolume[] {
   const isOwnerSoleReader = createSoleReaderCheck(pod, owner);
   return (pod.spec.volumes ?? []).flatMap((volume) => {
-    const mounted = shownBy(volume).filter(
-      (each) => each !== null && sourceIn(sources, each) !== undefined,
-    ) as readonly Shown[];
+    const mounted = shownBy(volume).filter((shown) => findSource(sources, shown));
     if (mounted.length === 0) return [];
     const adjustMode = createModeAdjuster(
       pod.spec.securityContext?.fsGroup,
@@ -129,24 +124,18 @@ export function filledBy(
       source: pathOfSource(it),
       optional: it.optional ?? false,
       mode,
-      ...itemsOf(it, adjustMode),
+      ...(it.items?.length ? { items: adjustItemModes(it.items, adjustMode) } : {}),
     });
     return [{ name: volume.name, sources: mounted.map(describe) }];
   });
 }
 
-function itemsOf(
-  { items = [] }: Shown,
-  adjustMode: (mode: number) => number,
-): { readonly items?: readonly Item[] } {
-  if (items.length === 0) return {};
-  return {
-    items: items.map(({ key, path, mode }) => ({
-      key,
-      path,
-      ...(typeof mode === 'number' && { mode: adjustMode(mode) }),
-    })),
-  };
+function adjustItemModes(items: readonly Item[], adjustMode: (mode: number) => number): Item[] {
+  return items.map(({ key, path, mode }) => ({
+    key,
+    path,
+    ...(typeof mode === 'number' && { mode: adjustMode(mode) }),
+  }));
 }
 
 /**

@@ -47,7 +47,7 @@ import {
   filledBy,
   findSidecar,
   shownBy,
-  sourceIn,
+  showsAnySource,
   withReadOnlyMounts,
 } from './filled-volumes.ts';
 import { checkProcessSharing, identityOf, userSeen } from './identity.ts';
@@ -210,7 +210,7 @@ function injectFor(
 function pinnedVolumes({ spec: { volumes = [] } }: PodManifest, policy: ReloadPolicy): Contested {
   const { sources = [] } = policy.spec.handle.restartOn ?? {};
   const isPinned = (volume: Volume) =>
-    shownBy(volume).some((it) => it !== null && sources.includes(keyOfSource(it)));
+    shownBy(volume).some((it) => sources.includes(keyOfSource(it)));
   return new Map(volumes.filter(isPinned).map(({ name }) => [name, policy.metadata.name]));
 }
 
@@ -267,8 +267,6 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
     found.kind === 'injected' ? withMoreVolumes(found, filled) : sidecarFor(input, filled, user);
   const filledNames = new Set(filled.map(({ name }) => name));
   const alreadyFilledNames = alreadyFilled(found);
-  const containsSource = (volume: Volume) =>
-    shownBy(volume).some((shown) => sourceIn(sources, shown));
   const newVolumes = found.kind === 'injected' ? [] : ownVolumes(input).map(({ volume }) => volume);
   const existingVolumes = new Set((spec.volumes ?? []).map(({ name }) => name));
   const mountReadOnly = (container: Container) =>
@@ -287,7 +285,7 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
       containers: spec.containers.map(mountReadOnly),
       volumes: [
         ...(spec.volumes ?? []).map((volume) =>
-          containsSource(volume) ? inMemory(volume, input.files) : volume,
+          showsAnySource(volume, sources) ? inMemory(volume, input.files) : volume,
         ),
         ...newVolumes.filter(({ name }) => !existingVolumes.has(name)),
       ],

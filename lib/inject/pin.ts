@@ -18,7 +18,7 @@ import {
   type Volume,
   variableSources,
 } from '../kube/pod-spec.ts';
-import type { SourceKind } from '../sources/content.ts';
+import { findSource, type SourceKind } from '../sources/content.ts';
 import { type Names, objectFor } from '../sources/names.ts';
 import {
   isPin,
@@ -31,7 +31,6 @@ import {
   withoutDigest,
 } from '../sources/revisions.ts';
 import { checkVolumeKeys, describeSource } from './eligibility.ts';
-import { sourceIn } from './filled-volumes.ts';
 
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */
 export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
@@ -186,7 +185,7 @@ export function withoutHashes(pod: PodManifest, sources: readonly Pick<Source, '
     const ref = `${kind}/${source}`;
     // Two objects whose names differ only in the hash cannot both be the source.
     const isNameTaken = references.has(ref) || (originalNames.get(ref) ?? name) !== name;
-    if (isNameTaken || !sourceIn(sources, { kind, name: source })) return null;
+    if (isNameTaken || !findSource(sources, { kind, name: source })) return null;
     originalNames.set(ref, name);
     return source;
   });
@@ -211,7 +210,7 @@ export function checkPinnable(manifest: PodManifest, sources: readonly Source[])
 
 function checkVariableKeys(container: Container, sources: readonly Source[]): string | null {
   for (const { what, kind, name, key } of variableSources(container)) {
-    const source = sourceIn(sources, { kind, name });
+    const source = findSource(sources, { kind, name });
     if (!source?.keys || (key !== undefined && source.keys.includes(key))) continue;
     const read = key === undefined ? 'every key' : `the key ${key}`;
     return `container ${container.name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: add the keys to the policy`;

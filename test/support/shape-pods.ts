@@ -76,9 +76,9 @@ export function readsOnce({ spec }: PodManifest, container: string): boolean {
   return init !== undefined && init.restartPolicy !== 'Always';
 }
 
-/** The paths at which the container mounts a ConfigMap or a Secret. */
+/** The paths at which the container mounts a ConfigMap, a Secret or a projected volume. */
 function mountsOf({ volumeMounts = [] }: Container, { spec }: PodManifest): readonly string[] {
-  const isConfigMount = ({ name }: Mount) =>
-    (spec.volumes ?? []).some((volume) => volume.name === name && shownBy(volume).length > 0);
+  const configVolumes = (spec.volumes ?? []).filter((it) => it.projected || shownBy(it).length > 0);
+  const isConfigMount = ({ name }: Mount) => configVolumes.some((volume) => volume.name === name);
   return volumeMounts.filter(isConfigMount).map(({ mountPath }) => mountPath);
 }
