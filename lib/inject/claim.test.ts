@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { policiesSelecting, replacingPolicy, sidecarOf, startsOn } from './claim.ts';
+import { createBootstrapNamer, policiesSelecting, replacingPolicy, sidecarOf } from './claim.ts';
 import { aPolicy } from './testing/shapes.ts';
 
 const SPEC = {
@@ -91,6 +91,6 @@ for (const [pod, container, why] of [
 test('until a policy has a stable revision, its pods start on the stable copy of an older policy', () => {
   const source = { kind: 'ConfigMap', name: 'web-config' } as const;
   const second = { ...newer, status: { stableRevision: '0123456789abcdef' } };
-  assert.equal(startsOn(newer, [older, newer])(source), 'web-config-stable');
-  assert.equal(startsOn(second, [older, second])(source), 'web-config-for-a-stable');
+  assert.equal(createBootstrapNamer(newer, [older, newer])(source), 'web-config-stable');
+  assert.equal(createBootstrapNamer(second, [older, second])(source), 'web-config-for-a-stable');
 });

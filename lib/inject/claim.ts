@@ -180,7 +180,7 @@ export function sharedWithOlder(
  * contains this policy's name. A policy writes that object only when it has a stable revision, and
  * may need running pods to get one. Until then, its pods use the older policy's object.
  */
-export function startsOn(
+export function createBootstrapNamer(
   policy: ReloadPolicy,
   policies: readonly ReloadPolicy[],
 ): (source: Pick<Source, 'kind' | 'name'>) => string {
@@ -192,7 +192,7 @@ export function startsOn(
 }
 
 /** The name of the policy's sidecar container in a pod; null where it has none there. */
-export type SidecarOf = (pod: Pick<Pod, 'managed' | 'sidecars' | 'refersTo'>) => string | null;
+type SidecarOf = (pod: Pick<Pod, 'managed' | 'sidecars' | 'refersTo'>) => string | null;
 
 /** Whether a pod has the policy's sidecar or pin. */
 export function ownedBy(policy: ReloadPolicy): (pod: Pod) => boolean {

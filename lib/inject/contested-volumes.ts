@@ -90,7 +90,7 @@ function findOwnApps(policy: ReloadPolicy, volumes: readonly ClaimedVolume[]): R
  * A real pod has one sidecar for each policy. The limit keeps a forged pod with thousands from
  * blocking the webhook.
  */
-const MAX_SIDECARS = 64;
+const MAX_INSPECTED_SIDECARS = 64;
 
 /** By volume: the containers of the app that mount it. */
 function containersByVolume(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string>> {
@@ -121,12 +121,12 @@ export function checkContested(
 }
 
 /**
- * Reduces the contested volumes to their names, so that injection skips them. `restore` puts their
+ * Reduces these volumes to their names, so that injection skips them. `restore` puts their
  * definitions back into the changed pod.
  */
-export function withoutVolumes(pod: PodManifest, contested: Contested) {
-  if (contested.size === 0) return { pod, restore: (same: PodManifest) => same };
-  const hidden = byName(pod.spec.volumes?.filter(({ name }) => contested.has(name)));
+export function hideVolumes(pod: PodManifest, names: ReadonlySet<string>) {
+  if (names.size === 0) return { pod, restore: (same: PodManifest) => same };
+  const hidden = byName(pod.spec.volumes?.filter(({ name }) => names.has(name)));
   const withVolumes = (before: PodManifest, volumeOf: (volume: Volume) => Volume): PodManifest => ({
     ...before,
     spec: { ...before.spec, volumes: (before.spec.volumes ?? []).map(volumeOf) },
@@ -147,7 +147,7 @@ function sourcesByVolume(pod: PodManifest): SourcesByVolume {
   const sidecars = new Set(
     allContainers(pod).flatMap((it) => (isSidecarContainer(it) ? it.name : [])),
   );
-  for (const name of [...sidecars].slice(0, MAX_SIDECARS)) {
+  for (const name of [...sidecars].slice(0, MAX_INSPECTED_SIDECARS)) {
     const found = findSidecar(pod, name);
     if (found.kind === 'injected')
       for (const volume of found.filled)

@@ -28,10 +28,7 @@ const IMAGE_USER = 65532;
  * The sidecar's user, or why the pod gets no sidecar. Without `runAsUser`, the sidecar's image sets
  * the user.
  */
-export type Identity = User | Problem;
-
-/** The user of that container in another pod of the same owner, such as `101:101`. */
-export type ReportedUser = (container: string) => string | undefined;
+type Identity = User | Problem;
 
 /**
  * The sidecar should run as the app's user. Then its signals reach the app, and the app can read
@@ -42,12 +39,12 @@ export type ReportedUser = (container: string) => string | undefined;
  * 3. With a signal: the user that all targets share, counting what earlier pods reported. Without a
  *    signal, any user will do.
  */
-export function identityOf(
+export function chooseIdentity(
   pod: PodManifest,
-  handle: ReloadPolicy['spec']['handle'],
+  policy: ReloadPolicy,
   filled: readonly FilledVolume[],
-  reportedUser: ReportedUser,
 ): Identity {
+  const { handle } = policy.spec;
   const apps = appsOf(pod);
   const signal = signalTarget(handle);
   const targets =
@@ -62,7 +59,8 @@ export function identityOf(
   const annotation = pod.metadata?.annotations?.[RUN_AS_USER];
   const declared = annotation === undefined ? identityFromSpec(users) : parseUser(annotation);
   const identity =
-    declared ?? (signal ? identityForSignal(users, signal.handle, reportedUser) : null);
+    declared ??
+    (signal ? identityForSignal(withReportedUsers(users, pod, policy), signal.handle) : null);
   if (identity instanceof Problem) return identity;
   const mayBeRoot = annotation !== undefined || needsRoot(pod, handle, filled);
   if (identity === null || (identity.runAsUser === 0 && !mayBeRoot)) return anyUserButRoot(pod);
@@ -105,21 +103,23 @@ function anyUserButRoot({ spec }: PodManifest): User {
   return { ...(inheritsRoot && { runAsUser: IMAGE_USER }), runAsNonRoot: true };
 }
 
-/**
- * The user that all containers share, or a refusal. A container without `runAsUser` has the user
- * that earlier pods reported for it.
- */
-function identityForSignal(
-  declared: readonly ContainerUser[],
-  handle: string,
-  reportedUser: ReportedUser,
-): Identity | null {
-  const users = declared.map((user) => {
-    const reported = parseUser(reportedUser(user.name) ?? '');
-    return typeof user.runAsUser === 'number' || reported instanceof Problem
-      ? user
-      : { name: user.name, ...reported };
+/** Gives each container without `runAsUser` the user that earlier pods of its owner reported. */
+function withReportedUsers(
+  users: readonly ContainerUser[],
+  { metadata }: PodManifest,
+  { status }: ReloadPolicy,
+): readonly ContainerUser[] {
+  const { owner } = ownerOf(metadata);
+  const reports = (status?.memory?.users ?? []).filter((it) => it.owner === owner?.key);
+  return users.map((user) => {
+    if (typeof user.runAsUser === 'number') return user;
+    const reported = parseUser(reports.find((it) => it.container === user.name)?.user ?? '');
+    return reported instanceof Problem ? user : { name: user.name, ...reported };
   });
+}
+
+/** The user that all containers share, or a refusal. `handle` is the handle's name. */
+function identityForSignal(users: readonly ContainerUser[], handle: string): Identity | null {
   const [first, ...others] = users.filter(({ runAsUser }) => typeof runAsUser === 'number');
   const differing = others.find(({ runAsUser }) => runAsUser !== first?.runAsUser);
   if (differing !== undefined)
@@ -187,7 +187,7 @@ type ContainerUsers = NonNullable<Memory['users']>;
 /**
  * Collects the users that running pods report for their containers. The webhook cannot see a user
  * that is set only in an image, so the operator stores these in the policy's status, where
- * `userSeen` finds them for the next pod. The newest pod of each workload wins.
+ * `withReportedUsers` finds them for the next pod. The newest pod of each workload wins.
  */
 export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): ContainerUsers {
   const target = signalTarget(spec.handle);
@@ -202,17 +202,6 @@ export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): Co
       if (pod.owner !== null && isSignalled(container))
         users.set(`${pod.owner.key}/${container}`, { owner: pod.owner.key, container, user });
   return [...users].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, user]) => user);
-}
-
-/** The user of that container in earlier pods of the same owner. */
-export function userSeen(
-  { status }: ReloadPolicy,
-  { metadata }: PodManifest,
-  container: string,
-): string | undefined {
-  const { owner } = ownerOf(metadata);
-  return status?.memory?.users?.find((it) => it.owner === owner?.key && it.container === container)
-    ?.user;
 }
 
 /**

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { sourcesOf } from '../../crds/source.ts';
 import { patchOf } from '../../operator/webhook/admission-review.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';
-import { startsOn } from './claim.ts';
+import { createBootstrapNamer } from './claim.ts';
 import { contestedIn } from './contested-volumes.ts';
 import { filledBy, filledVolumesIn, withMountPoints } from './filled-volumes.ts';
 import { pinPod } from './pin.ts';
@@ -268,7 +268,7 @@ test('the sources of older policies are read once, however many sources the poli
       return policy.spec;
     },
   };
-  const nameOf = startsOn({ ...policy, status: { stableRevision: 'r1' } }, [older]);
+  const nameOf = createBootstrapNamer({ ...policy, status: { stableRevision: 'r1' } }, [older]);
   for (const name of ['web', 'other', 'third']) nameOf({ kind: 'ConfigMap', name });
   assert.equal(reads, 1);
 });

@@ -28,18 +28,13 @@ import { keyOfSource } from '../sources/source-cache.ts';
 import { Problem } from '../text/problem.ts';
 import {
   alwaysReplacesPods,
-  startsOn as createBootstrapNamer,
+  createBootstrapNamer,
   identify,
   isGenerated,
   policiesSelecting,
   sidecarOf,
 } from './claim.ts';
-import {
-  type Contested,
-  checkContested,
-  contestedIn,
-  withoutVolumes,
-} from './contested-volumes.ts';
+import { type Contested, checkContested, contestedIn, hideVolumes } from './contested-volumes.ts';
 import { checkEligibility, exemptedBy } from './eligibility.ts';
 import {
   allFilledBy,
@@ -50,7 +45,7 @@ import {
   showsAnySource,
   withReadOnlyMounts,
 } from './filled-volumes.ts';
-import { checkProcessSharing, identityOf, userSeen } from './identity.ts';
+import { checkProcessSharing, chooseIdentity } from './identity.ts';
 import { withLiveVolumes } from './live-volumes.ts';
 import { withoutHashes } from './pin.ts';
 import {
@@ -89,38 +84,28 @@ export function injectEach(
   options: InjectOptions,
   owner = identify(pod.metadata).owner,
 ): readonly [Injection, ...Injection[]] {
-  const labels = pod.metadata?.labels ?? {};
-  if (labels[INJECT_LABEL] === 'false')
-    return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
+  const isOptedOut = pod.metadata?.labels?.[INJECT_LABEL] === 'false';
+  if (isOptedOut) return [notNeeded(`the label ${INJECT_LABEL} is "false"`)];
   const selecting = policiesSelecting({ ...identify(pod.metadata), owner }, policies);
+  if (selecting.length === 0) return [notNeeded('no ReloadPolicy selects the pod')];
   const replacing = selecting.find(alwaysReplacesPods);
-  const [oldest, ...others] = selecting
-    .filter((policy) => !alwaysReplacesPods(policy))
-    .slice(0, MAX_SIDECARS);
-  if (selecting.length === 0) return [{ kind: 'none', message: 'no ReloadPolicy selects the pod' }];
+  const reloading = selecting.filter((it) => !alwaysReplacesPods(it)).slice(0, MAX_SIDECARS);
+  const [oldest, ...others] = reloading;
   if (oldest === undefined)
-    return [
-      {
-        kind: 'none',
-        message: `policy ${replacing?.metadata.name} restarts pods: they need no sidecar`,
-      },
-    ];
-
-  if (isJob(pod.spec)) return [{ kind: 'none', message: JOB_POD_MESSAGE }];
+    return [notNeeded(`policy ${replacing?.metadata.name} restarts pods: they need no sidecar`)];
+  if (isJob(pod.spec)) return [notNeeded(JOB_POD_MESSAGE)];
 
   const allSources = selecting.flatMap(({ spec }) => sourcesOf(spec.sources));
   // References lose kustomize's hash while the sidecars are added, so that they match the sources.
   const { pod: plainPod, restore } = withoutHashes(pod, allSources);
-  const acting = selecting.filter(
-    (policy) => policy === replacing || policy === oldest || others.includes(policy),
-  );
+  const acting = selecting.filter((policy) => policy === replacing || reloading.includes(policy));
   const contestedFor = contestedIn(plainPod, acting);
   let injected = plainPod;
   const injectNext = (policy: ReloadPolicy): Injection => {
     const claim = {
       policy,
       contested: contestedFor(policy),
-      startsOn: createBootstrapNamer(policy, policies),
+      nameBootstrapCopy: createBootstrapNamer(policy, policies),
       isOnlyPolicy: others.length === 0,
       options,
     };
@@ -132,13 +117,17 @@ export function injectEach(
   return [injectNext(oldest), ...others.map(injectNext)];
 }
 
+function notNeeded(message: string): Injection {
+  return { kind: 'none', message };
+}
+
 /**
  * One policy's claim on a pod. `contested`: the volumes with its sources that another policy owns.
  */
 type Claim = {
   readonly policy: ReloadPolicy;
   readonly contested: Contested;
-  readonly startsOn: InjectionInput['startsOn'];
+  readonly nameBootstrapCopy: InjectionInput['nameBootstrapCopy'];
   /** No other policy reloads the pod. */
   readonly isOnlyPolicy: boolean;
   readonly options: InjectOptions;
@@ -153,7 +142,7 @@ type Claim = {
  * 4. The containers may share their processes, if the app is reloaded by a signal.
  */
 function injectFor(
-  { policy, contested, startsOn, isOnlyPolicy, options }: Claim,
+  { policy, contested, nameBootstrapCopy, isOnlyPolicy, options }: Claim,
   pod: PodManifest,
 ): Injection {
   const { handle } = policy.spec;
@@ -162,10 +151,7 @@ function injectFor(
     findSidecarName(policy, pod) ?? (isOnlyPolicy ? SIDECAR_CONTAINER : sidecarNameFor(name));
   const found = findSidecar(pod, container);
   if (found.kind === 'byHand')
-    return {
-      kind: 'none',
-      message: `the manifest has the container ${container} already, written by hand`,
-    };
+    return notNeeded(`the manifest has the container ${container} already, written by hand`);
 
   const sources = sourcesOf(policy.spec.sources);
   const refused = (message: string): Injection => ({ kind: 'refused', policy: name, message });
@@ -175,10 +161,8 @@ function injectFor(
     const obstacle = whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar');
     if (obstacle !== null) return refused(obstacle);
   }
-  const { pod: uncontestedPod, restore } = withoutVolumes(
-    pod,
-    new Map([...contested, ...pinnedVolumes(pod, policy)]),
-  );
+  const skippedVolumes = new Set([...contested.keys(), ...pinnedVolumes(pod, policy)]);
+  const { pod: uncontestedPod, restore } = hideVolumes(pod, skippedVolumes);
   const input: InjectionInput = {
     pod: uncontestedPod,
     options,
@@ -188,7 +172,7 @@ function injectFor(
     sources,
     files: maxFileCount(policy),
     bounds: policy.status?.memory?.containerBounds ?? {},
-    startsOn,
+    nameBootstrapCopy,
     logins: loginsFor(policy.spec),
     writes: writtenVolume(handle),
   };
@@ -197,9 +181,7 @@ function injectFor(
   const user =
     found.kind === 'injected'
       ? (found.sidecar.securityContext ?? {})
-      : identityOf(uncontestedPod, handle, filledBy(sources, uncontestedPod), (each) =>
-          userSeen(policy, pod, each),
-        );
+      : chooseIdentity(uncontestedPod, policy, filledBy(sources, uncontestedPod));
   if (user instanceof Problem) return refused(user.message);
   const sharingRefusal = checkProcessSharing(uncontestedPod, handle);
   if (sharingRefusal !== null) return refused(sharingRefusal);
@@ -207,11 +189,11 @@ function injectFor(
 }
 
 /** The volumes of `restartOn.sources` get a pin, so the sidecar does not fill them. */
-function pinnedVolumes({ spec: { volumes = [] } }: PodManifest, policy: ReloadPolicy): Contested {
+function pinnedVolumes({ spec: { volumes = [] } }: PodManifest, policy: ReloadPolicy): string[] {
   const { sources = [] } = policy.spec.handle.restartOn ?? {};
   const isPinned = (volume: Volume) =>
     shownBy(volume).some((it) => sources.includes(keyOfSource(it)));
-  return new Map(volumes.filter(isPinned).map(({ name }) => [name, policy.metadata.name]));
+  return volumes.filter(isPinned).map(({ name }) => name);
 }
 
 export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {

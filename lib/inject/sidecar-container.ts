@@ -133,7 +133,7 @@ export type InjectionInput = {
   /** What the namespace's LimitRanges demand of a container, as the policy's status says it. */
   readonly bounds: ContainerBounds;
   /** Names the copy of a source that provides the first files, such as `web-config-stable`. */
-  readonly startsOn: (source: Source) => string;
+  readonly nameBootstrapCopy: (source: Source) => string;
   /** The keys of the credentials and certificates that the sidecar needs to call the app. */
   readonly logins: readonly MountedKey[];
   /** A volume of the app that the sidecar writes models to; null where there is none. */
@@ -145,14 +145,14 @@ export function ownVolumes({
   container,
   sources,
   files,
-  startsOn,
+  nameBootstrapCopy,
   logins,
 }: InjectionInput): readonly OwnVolume[] {
   const bootstrap = sources.map((source) => {
     const volume = bootstrapVolume(
       bootstrapVolumeName(source, sources, container),
       source,
-      startsOn(source),
+      nameBootstrapCopy(source),
     );
     return readOnlyAt(`/fleet/bootstrap/${pathOfSource(source)}`, volume);
   });
