@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { type AccessSpec, FIXED_LOGINS, LOGINS, SCHEMES } from './access.ts';
 import { dataKey, objectRef } from './names.ts';
 import { expression } from './re2.ts';
-import { exactlyOneOf, mapOf, matches, type Rule, ruled, setOf } from './rule.ts';
+import { eitherOr, mapOf, matches, type Rule, ruled, setOf } from './rule.ts';
 
 /** The subset of JSONPath that the sidecar and the operator support: `$.a.b[0]['c d']`. */
 const JSON_PATH = /^\$(\.[A-Za-z_][-A-Za-z0-9_]*|\[[0-9]{1,9}\]|\['[^']+'\])*$/;
@@ -57,7 +57,7 @@ export function caIn(namespaceOwner: string) {
         .describe(`A ConfigMap in ${namespaceOwner} namespace.`),
       secret: caKeyRef('Secret').optional().describe(`A Secret in ${namespaceOwner} namespace.`),
     }),
-    exactlyOneOf(['configMap', 'secret'], 'ca must specify exactly one of configMap or secret'),
+    eitherOr('ca', 'configMap', 'secret'),
   );
 }
 

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { durationField } from './duration.ts';
-import { exactlyOneOf, matches, ruled, setOf } from './rule.ts';
+import { eitherOr, matches, ruled, setOf } from './rule.ts';
 
 /** Changes that preflight rejects unless the policy lists them in `preflight.allow`. */
 const ALLOWABLE_CHANGES = ['Empty'] as const;
@@ -53,10 +53,7 @@ const Checker = ruled(
         'The time limit for the check, including the image pull. A duration from 1s to 1h.',
       ),
   }),
-  exactlyOneOf(
-    ['command', 'staysUp'],
-    'preflight.command must specify exactly one of command or staysUp',
-  ),
+  eitherOr('preflight.command', 'command', 'staysUp'),
 );
 export type Checker = z.output<typeof Checker>;
 

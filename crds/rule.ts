@@ -59,6 +59,11 @@ export function exactlyOneOf<Field extends string>(
   };
 }
 
+/** `exactlyOneOf` for two fields. `subject` names the object in the message, such as `targets`. */
+export function eitherOr<Field extends string>(subject: string, a: Field, b: Field) {
+  return exactlyOneOf([a, b], `${subject} must specify exactly one of ${a} or ${b}`);
+}
+
 type Choices = Readonly<Record<string, { readonly schema: z.ZodType; readonly describe: string }>>;
 
 /** An optional field for each row of a table of kinds, such as the kinds of handles. */

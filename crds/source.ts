@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { dataKey, objectName } from './names.ts';
-import { exactlyOneOf, isUnique, type Rule, ruled, setOf } from './rule.ts';
+import { eitherOr, isUnique, type Rule, ruled, setOf } from './rule.ts';
 
 const keys = setOf(z.array(dataKey('each key')).min(1).max(64))
   .optional()
@@ -67,17 +67,7 @@ export type Source = {
 export const SOURCES_MAX = 64;
 
 export const Sources = ruled(
-  z
-    .array(
-      ruled(
-        SourceEntry,
-        exactlyOneOf(
-          ['configMap', 'secret'],
-          'each source must specify exactly one of configMap or secret',
-        ),
-      ),
-    )
-    .max(SOURCES_MAX),
+  z.array(ruled(SourceEntry, eitherOr('each source', 'configMap', 'secret'))).max(SOURCES_MAX),
   uniqueNameRule('configMap'),
   uniqueNameRule('secret'),
 );

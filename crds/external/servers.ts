@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { SIGNING_KEYS } from '../access.ts';
 import { address, authIn, caIn, jsonPath } from '../http.ts';
 import { dataKey, objectRef, secretKeyRef } from '../names.ts';
-import { exactlyOneOf, matches, type Rule, ruled } from '../rule.ts';
+import { eitherOr, exactlyOneOf, matches, ruled } from '../rule.ts';
 
 // The fields that several kinds share come first.
 
@@ -78,10 +78,6 @@ const treeFields = {
 
 export type Tree = { readonly key?: string | undefined; readonly prefix?: string | undefined };
 
-function keyOrPrefix(kind: string): Rule<Tree> {
-  return exactlyOneOf(['key', 'prefix'], `${kind} must specify exactly one of key or prefix`);
-}
-
 export const region = ruled(
   z.string().max(64),
   matches(/^[a-z0-9-]+$/, 'region must be a region name, such as eu-central-1'),
@@ -102,10 +98,7 @@ const serviceAccount = objectRef('ServiceAccount').describe(
 
 const credentials = ruled(
   z.object({ secret: secretWithKeys.optional(), serviceAccount: serviceAccount.optional() }),
-  exactlyOneOf(
-    ['secret', 'serviceAccount'],
-    'credentials must specify exactly one of secret or serviceAccount',
-  ),
+  eitherOr('credentials', 'secret', 'serviceAccount'),
 ).describe(
   "The access key or role for signing requests. The Secret or ServiceAccount must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://s3.eu-central-1.amazonaws.com.",
 );
@@ -191,7 +184,7 @@ const consul = {
   describe: 'Copies keys from Consul. Changes are detected immediately through blocking queries.',
   schema: ruled(
     z.object({ address: address('https://consul:8501'), ...treeFields, token, ca }),
-    keyOrPrefix('consul'),
+    eitherOr('consul', 'key', 'prefix'),
   ),
 };
 
@@ -199,7 +192,7 @@ const etcd = {
   describe: 'Copies keys from etcd. Changes are detected immediately through a watch.',
   schema: ruled(
     z.object({ address: address('https://etcd:2379'), ...treeFields, certificate, ca }),
-    keyOrPrefix('etcd'),
+    eitherOr('etcd', 'key', 'prefix'),
   ),
 };
 
@@ -212,7 +205,7 @@ const zookeeper = {
       login: password,
       ca,
     }),
-    keyOrPrefix('zookeeper'),
+    eitherOr('zookeeper', 'key', 'prefix'),
   ),
 };
 

@@ -5,7 +5,7 @@ import { decimalField } from '../decimal.ts';
 import { durationField } from '../duration.ts';
 import { address, authIn, jsonPath } from '../http.ts';
 import { objectRef, secretKeyRef } from '../names.ts';
-import { exactlyOneOf, mapOf, matches, type Rule, ruled } from '../rule.ts';
+import { eitherOr, mapOf, matches, type Rule, ruled } from '../rule.ts';
 import { gateName, severalOf } from './gate-kind.ts';
 
 const JSON_URL = /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[!-~]*$/;
@@ -32,7 +32,7 @@ const Header = ruled(
         'The Secret that contains the value. It requires the same annotation as the token Secret.',
       ),
   }),
-  exactlyOneOf(['value', 'secret'], 'a header must specify exactly one of value or secret'),
+  eitherOr('a header', 'value', 'secret'),
 );
 
 export type ServerAccess = z.output<typeof ServerAccess>;
@@ -153,10 +153,7 @@ const MetricsGate = z.object({
     .describe('Enforce stops a rollout that fails the gate. Observe only shows the result.'),
 });
 
-const hasOneServer = exactlyOneOf(
-  ['prometheus', 'json'],
-  'a metrics gate must specify exactly one of prometheus or json',
-);
+const hasOneServer = eitherOr('a metrics gate', 'prometheus', 'json');
 const hasMinOrMax: Rule<MetricsSpec> = {
   cel: '(has(self.min) || has(self.max)) != (has(self.prometheus) && has(self.prometheus.errors))',
   message:

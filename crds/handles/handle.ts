@@ -6,7 +6,7 @@ import { keysOf, type MountedKey } from '../access.ts';
 import { durationField } from '../duration.ts';
 import { access, caNeedsHttps, certificateNeedsHttps, httpPath, jsonPath, port } from '../http.ts';
 import { dataKey, objectName } from '../names.ts';
-import { exactlyOneOf, fieldsOfKinds, matches, ruled, setOf } from '../rule.ts';
+import { eitherOr, exactlyOneOf, fieldsOfKinds, matches, ruled, setOf } from '../rule.ts';
 import { type HandleKind, handleKind, type Target } from './handle-kind.ts';
 import { http } from './http.ts';
 import { model } from './model.ts';
@@ -73,7 +73,7 @@ const Verify = ruled(
       "Polls an HTTP endpoint that reports the app's current config, until the response matches or the timeout expires.",
     ),
   }),
-  exactlyOneOf(['workers', 'http'], 'verify must specify exactly one of workers or http'),
+  eitherOr('verify', 'workers', 'http'),
 );
 
 const fileWatch = handleKind({
