@@ -212,8 +212,9 @@ type HandleSpec = z.output<typeof Handle>;
  * Returns the handle as the operator sends it to a sidecar, without `verify`. Throws for `restart`.
  */
 export function handleToWire(handle: HandleSpec): { readonly kind: HandleName } {
-  const { name, kind, spec } = findChosenKind(handle);
-  return { ...kind.toWire(spec), kind: name };
+  const chosen = handleKindIn(handle);
+  if (chosen === null) throw new Error('the handle restart is never sent to a sidecar');
+  return { ...chosen.kind.toWire(chosen.spec), kind: chosen.name };
 }
 
 /**
@@ -221,17 +222,16 @@ export function handleToWire(handle: HandleSpec): { readonly kind: HandleName } 
  * reload.
  */
 export function handleKeys(handle: HandleSpec): readonly MountedKey[] {
-  if (handle.restart !== undefined) return [];
-  const { kind, spec } = findChosenKind(handle);
+  const chosen = handleKindIn(handle);
+  if (chosen === null) return [];
   const request = handle.verify?.http;
-  return [...(kind.mounts?.(spec) ?? []), ...(request === undefined ? [] : keysOf(request))];
+  return [...(chosen.kind.mounts?.(chosen.spec) ?? []), ...(request ? keysOf(request) : [])];
 }
 
 /** Returns the name of an additional volume that the sidecar writes to, or null. */
 export function writtenVolume(handle: HandleSpec): string | null {
-  if (handle.restart !== undefined) return null;
-  const { kind, spec } = findChosenKind(handle);
-  return kind.writes?.(spec) ?? null;
+  const chosen = handleKindIn(handle);
+  return chosen?.kind.writes?.(chosen.spec) ?? null;
 }
 
 /**
@@ -241,26 +241,19 @@ export function writtenVolume(handle: HandleSpec): string | null {
 export function signalTarget(
   handle: HandleSpec,
 ): (Target & { readonly handle: HandleName }) | null {
-  if (handle.restart !== undefined) return null;
-  const { name, kind, spec } = findChosenKind(handle);
-  return kind.target === undefined ? null : { ...kind.target(spec), handle: name };
+  const chosen = handleKindIn(handle);
+  return chosen?.kind.target ? { ...chosen.kind.target(chosen.spec), handle: chosen.name } : null;
 }
 
 /**
- * Returns the kind of the handle, and its name in `spec.handle`. Null for `restart`, which needs no
- * sidecar.
+ * Returns the kind of the handle, its name in `spec.handle`, and its fields. Null for `restart`,
+ * which needs no sidecar.
  */
-export function handleKindIn(
-  handle: HandleSpec,
-): { readonly name: HandleName; readonly kind: AnyKind } | null {
-  return handle.restart === undefined ? findChosenKind(handle) : null;
-}
-
-function findChosenKind(handle: HandleSpec) {
-  const [name, kind] = kinds.find(([each]) => handle[each] !== undefined) ?? [];
-  if (name === undefined || kind === undefined)
-    throw new Error('a handle is exactly one of its kinds: the API server lets no other in');
-  return { name, kind, spec: handle[name] };
+export function handleKindIn(handle: HandleSpec) {
+  if (handle.restart !== undefined) return null;
+  for (const [name, kind] of kinds)
+    if (handle[name] !== undefined) return { name, kind, spec: handle[name] };
+  throw new Error('a handle is exactly one of its kinds: the API server lets no other in');
 }
 
 function kindsWith(property: 'hasWorkers' | 'respondsAfterReload'): readonly HandleName[] {
