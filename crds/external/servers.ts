@@ -304,7 +304,7 @@ export const SERVERS = {
   mlflow,
 } as const;
 
-export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
+const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
 export const Topic = z.object({
   address: socketAddress('tcp://kafka:9092'),

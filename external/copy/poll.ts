@@ -58,7 +58,7 @@ export type Copied = {
  * The next poll must follow at once: the content is not read yet, or another writer changed the
  * target first.
  */
-export type Again = { readonly kind: 'again'; readonly lastPoll: LastPoll };
+type Again = { readonly kind: 'again'; readonly lastPoll: LastPoll };
 
 /** Asks the server once, and writes the ConfigMap or Secret if the content has changed. */
 export async function poll(

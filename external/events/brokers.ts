@@ -8,6 +8,7 @@
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../../crds/access.ts';
 import { type BROKERS, Exchange, queue, region, Topic } from '../../crds/external/servers.ts';
+import type { ExternalConfig } from '../../crds/external-config.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
 import {
   parseAnswer,
@@ -187,18 +188,14 @@ export const BROKER_KINDS = { kafka, rabbitmq, sqs } as const satisfies Record<
   unknown
 >;
 
-type Entry = {
-  readonly [Name in keyof typeof BROKER_KINDS]?:
-    | z.output<(typeof BROKERS)[Name]['schema']>
-    | undefined;
-};
+type Entry = NonNullable<ExternalConfig['spec']['refreshOn']>[number];
 
 /** Returns null for a webhook, which needs no listener. */
 export function findBroker(
   entry: Entry,
 ): { readonly kind: EventKind; readonly spec: { readonly contains?: string | undefined } } | null {
   for (const [name, kind] of Object.entries(BROKER_KINDS)) {
-    const spec = entry[name as keyof Entry];
+    const spec = entry[name as keyof typeof BROKER_KINDS];
     if (spec !== undefined) return { kind: kind as unknown as EventKind, spec };
   }
   return null;

@@ -7,7 +7,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { ConnectionOptions } from 'node:tls';
 import type { MessagePort } from 'node:worker_threads';
 import type { z } from 'zod';
-import type { MECHANISMS } from '../../crds/external/servers.ts';
+import type { BROKERS } from '../../crds/external/servers.ts';
 import type { HttpAnswer, HttpRequest } from '../../lib/http/http-client.ts';
 import type { SocketAddress } from '../client/connection.ts';
 import type { ReadResult, Server, ServerAccess } from '../presets/preset.ts';
@@ -98,17 +98,12 @@ export type OutgoingMessage = {
   readonly body: string;
 };
 
-export type Topic = {
-  readonly address: string;
-  readonly topic: string;
-  readonly mechanism: (typeof MECHANISMS)[number];
-};
-export type Exchange = {
-  readonly address: string;
-  readonly vhost: string;
-  readonly exchange: string;
-  readonly routingKey: string;
-};
+export type Topic = Pick<BrokerSpec<'kafka'>, 'address' | 'topic' | 'mechanism'>;
+export type Exchange = Pick<
+  BrokerSpec<'rabbitmq'>,
+  'address' | 'vhost' | 'exchange' | 'routingKey'
+>;
+type BrokerSpec<Name extends keyof typeof BROKERS> = z.output<(typeof BROKERS)[Name]['schema']>;
 
 /** A job with a `message` publishes it. A job without one listens. */
 export type Job = ({ readonly kafka: Topic } | { readonly rabbitmq: Exchange }) & {

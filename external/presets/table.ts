@@ -3,8 +3,7 @@
  * for one kind of server.
  */
 
-import type { z } from 'zod';
-import type { SERVERS } from '../../crds/external/servers.ts';
+import type { ExternalConfig } from '../../crds/external-config.ts';
 import { appConfig, gcs, s3 } from './aws.ts';
 import { http, mlflow, springCloudConfig } from './http.ts';
 import { consul, etcd } from './key-value-stores.ts';
@@ -15,7 +14,7 @@ import { zookeeper } from './zookeeper.ts';
  * The kinds of servers. A new one needs its code in this folder, an entry here, and its fields in
  * crds/external/servers.ts.
  */
-const PRESETS: Record<keyof typeof SERVERS, object> = {
+const PRESETS: Record<keyof From, object> = {
   http,
   consul,
   etcd,
@@ -27,9 +26,7 @@ const PRESETS: Record<keyof typeof SERVERS, object> = {
   mlflow,
 };
 
-type From = {
-  readonly [Name in keyof typeof SERVERS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined;
-};
+type From = ExternalConfig['spec']['from'];
 
 /** Returns the server's address, login and protocol. It does not open a connection. */
 export function openServer(from: From): Server {
