@@ -24,12 +24,14 @@ import { readKeys, readSecret, readSecretFor, refuseOrigin } from '../../lib/kub
 import { createLimiter, type Reservation } from '../../lib/limits/limiters.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import {
+  type HttpProtocol,
   originOf,
   type ReadResult,
   type Refused,
   refused,
   type Server,
   type ServerAccess,
+  type SocketProtocol,
   TooManyValues,
 } from '../presets/preset.ts';
 import type { AssumeRole } from './aws-roles.ts';
@@ -114,45 +116,52 @@ export async function readServer(
 ): Promise<ReadResult> {
   const resolved = await resolveServer(server, namespace, dependencies);
   if ('reason' in resolved) return resolved;
-  const { url, credentials, located } = resolved;
-  // This server has its own protocol and not HTTP, as ZooKeeper does.
-  if ('talk' in server) {
-    const withinMs = TIMEOUT_MS + (since === null ? 0 : server.waitMs);
-    const converse = (socket: Socket, abortedOrTimedOut: AbortSignal) => {
-      socket.on('data', () => {
-        const isOverBudget = dependencies.fits?.(socket.bytesRead) === false;
-        if (isOverBudget) socket.destroy(new Error(OVER_BUDGET));
-      });
-      return server.talk(socket, since, credentials.login, abortedOrTimedOut);
-    };
-    return withConnection(located, credentials.tls, withinMs, signal, converse).catch(
-      (error: unknown) => {
-        signal.throwIfAborted();
-        return refuseUnanswered(failureOf(error), url);
-      },
-    );
-  }
+  const read = { ...dependencies, ...resolved, since, namespace, signal };
+  return 'talk' in server ? await readOverSocket(server, read) : await readOverHttp(server, read);
+}
 
-  const { kube, ask, locate, tokens } = dependencies;
+/** Everything that one read of a resolved server needs. */
+type Read = ReadDependencies &
+  Exclude<Awaited<ReturnType<typeof resolveServer>>, Refused> & {
+    readonly since: string | null;
+    readonly namespace: string;
+    readonly signal: AbortSignal;
+  };
+
+/** Reads from a server that has its own protocol, as ZooKeeper does. */
+async function readOverSocket(server: SocketProtocol, read: Read): Promise<ReadResult> {
+  const { url, credentials, located, since, fits, signal } = read;
+  const withinMs = TIMEOUT_MS + (since === null ? 0 : server.waitMs);
+  const converse = (socket: Socket, abortedOrTimedOut: AbortSignal) => {
+    socket.on('data', () => {
+      const isOverBudget = fits?.(socket.bytesRead) === false;
+      if (isOverBudget) socket.destroy(new Error(OVER_BUDGET));
+    });
+    return server.talk(socket, since, credentials.login, abortedOrTimedOut);
+  };
+  try {
+    return await withConnection(located, credentials.tls, withinMs, signal, converse);
+  } catch (error) {
+    signal.throwIfAborted();
+    return refuseUnanswered(failureOf(error), url);
+  }
+}
+
+async function readOverHttp(server: ServerAccess & HttpProtocol, read: Read): Promise<ReadResult> {
+  const { url, credentials, located, since, namespace, signal } = read;
+  const { kube, ask, locate, tokens, fits } = read;
   const askServer = restrictAsk(ask, locate, namespace);
   const login = await readLogin(server.auth, originOf(url), { kube, namespace, askServer, tokens });
   if (login instanceof Problem) return refused('LoginMissing', login.message);
   const presetRequest = await server.request(since, credentials.login);
-  const {
-    path,
-    headers,
-    body,
-    method = body === undefined ? 'GET' : 'POST',
-    waitMs = 0,
-    isEnough,
-  } = presetRequest;
+  const { path, method, headers, body, waitMs = 0, isEnough } = presetRequest;
   const { servername, ...destination } = located;
   let responseHeaders: IncomingHttpHeaders = {};
   let isText = true;
   const request: HttpRequest = {
     ...destination,
     path: `${url.pathname.replace(/\/+$/, '')}${path}`,
-    method,
+    method: method ?? (body === undefined ? 'GET' : 'POST'),
     headers: { 'accept-encoding': 'identity', ...headers, ...login.headers, ...located.headers },
     ...(body !== undefined && { body }),
     tls: { ...credentials.tls, ...login.tls, ...(servername !== '' && { servername }) },
@@ -161,7 +170,7 @@ export async function readServer(
     onHeaders: (received) => (responseHeaders = keepFirstValues(received)),
     onBody: (bytes) => (isText = isUtf8(bytes)),
     ...(isEnough !== undefined && { isEnough }),
-    ...(dependencies.fits !== undefined && { fits: dependencies.fits }),
+    ...(fits !== undefined && { fits }),
   };
   const answer = await ask(request, signal);
   const refusal = refuseLogin(
@@ -193,7 +202,7 @@ function keepFirstValues(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   );
 }
 
-export type Credentials = { readonly login: readonly string[]; readonly tls: HttpRequest['tls'] };
+type Credentials = { readonly login: readonly string[]; readonly tls: HttpRequest['tls'] };
 
 /**
  * Reads the client certificate, the login and the CA. A Secret is used only if its annotation
@@ -205,33 +214,36 @@ async function readCredentials(
   namespace: string,
   kube: Pick<Kube, 'get'>,
 ): Promise<Credentials | Refused> {
-  const secret = server.certificate?.secret;
-  const certificateKeys =
-    secret === undefined
-      ? []
-      : ['tls.crt', 'tls.key'].map((key) => ({ secret: { ...secret, key } }));
-  const values: string[] = [];
-  for (const key of [...certificateKeys, ...server.login]) {
+  const noLogin = (message: string) => refused('LoginMissing', message);
+  const certificate: { cert?: string; key?: string } = {};
+  if (server.certificate !== undefined) {
+    const { name } = server.certificate.secret;
     // The private key only signs the TLS handshake, and is not sent.
-    const read = certificateKeys.includes(key)
-      ? await readSecret(kube, namespace, key, (it) => refuseOrigin(it, key.secret.name, origin))
-      : await readSecretFor(origin, kube, namespace, key);
-    if (read instanceof Problem) return refused('LoginMissing', read.message);
-    if (!certificateKeys.includes(key) && !/^[\x20-\x7e]+$/.test(read.value))
-      return refused(
-        'LoginMissing',
-        `the key ${key.secret.key} of Secret ${key.secret.name} is not a valid login`,
+    const readKey = (key: string) =>
+      readSecret(kube, namespace, { secret: { name, key } }, (it) =>
+        refuseOrigin(it, name, origin),
       );
-    values.push(read.value);
+    const cert = await readKey('tls.crt');
+    if (cert instanceof Problem) return noLogin(cert.message);
+    const key = await readKey('tls.key');
+    if (key instanceof Problem) return noLogin(key.message);
+    certificate.cert = cert.value;
+    certificate.key = key.value;
   }
-  const read = await readKeys(kube, namespace, keysOf({ scheme: 'HTTPS', ca: server.ca }));
-  if (read instanceof Problem) return refused('LoginMissing', read.message);
-  const [ca] = read.values;
+  const login: string[] = [];
+  for (const { secret } of server.login) {
+    const read = await readSecretFor(origin, kube, namespace, { secret });
+    if (read instanceof Problem) return noLogin(read.message);
+    if (!/^[\x20-\x7e]+$/.test(read.value))
+      return noLogin(`the key ${secret.key} of Secret ${secret.name} is not a valid login`);
+    login.push(read.value);
+  }
+  const cas = await readKeys(kube, namespace, keysOf({ scheme: 'HTTPS', ca: server.ca }));
+  if (cas instanceof Problem) return noLogin(cas.message);
+  const [ca] = cas.values;
   const fault = caFault(ca ?? '');
-  if (fault !== null) return refused('LoginMissing', fault);
-  const [cert = '', key = ''] = values;
-  const tls = { ...(ca !== undefined && { ca }), ...(secret !== undefined && { cert, key }) };
-  return { login: values.slice(certificateKeys.length), tls };
+  if (fault !== null) return noLogin(fault);
+  return { login, tls: { ...(ca !== undefined && { ca }), ...certificate } };
 }
 
 /** A rejected certificate looks like a bad request, or like a broken connection. */

@@ -49,7 +49,7 @@ export type ServerAccess = {
 /** The AWS role of a ServiceAccount of the ExternalConfig's namespace. */
 export type Role = { readonly serviceAccount: string; readonly region: string };
 
-type HttpProtocol = {
+export type HttpProtocol = {
   /**
    * Builds a request. `since` comes from the last `ReadResult`. Null asks for the whole content.
    */
@@ -59,7 +59,7 @@ type HttpProtocol = {
 };
 
 /** A protocol other than HTTP, such as ZooKeeper. */
-type SocketProtocol = {
+export type SocketProtocol = {
   /** The longest time that `talk` waits for a change. */
   readonly waitMs: number;
   /**
