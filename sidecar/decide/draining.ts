@@ -17,7 +17,7 @@ export function separateDraining(
   return {
     ...found,
     workers: found.workers.filter((worker) => !isDraining(worker)),
-    draining: [...(found.draining ?? []), ...found.workers.filter(isDraining)],
+    draining: [...found.draining, ...found.workers.filter(isDraining)],
   };
 }
 
@@ -26,6 +26,6 @@ export function markDraining(state: SidecarState, before: AppProcesses | null): 
   if (before === null) return state;
   return {
     ...state,
-    journal: { ...state.journal, draining: [...before.workers, ...(before.draining ?? [])] },
+    journal: { ...state.journal, draining: [...before.workers, ...before.draining] },
   };
 }

@@ -32,77 +32,65 @@ export function failTry(
 ): Decision {
   const { assign } = currentTry;
   const swapReloads = isReloadedBySwap(state.journal, assign);
-  const cause = { message, ...(login && { isLoginFailure: true as const }) };
-  const refuse = () =>
-    endAsRefused(state, { assign, ...cause, firedAt: null }, null, state.journal.unsure, now);
+  const failed: FailedTry = {
+    assign,
+    message,
+    firedAt: null,
+    ...(login && { isLoginFailure: true }),
+  };
+  const refuse = () => endAsRefused(state, failed, null, state.journal.unsure, now);
   switch (currentTry.step) {
     case 'stage':
     case 'receive':
       return refuse();
     case 'precheck':
-      return currentTry.swapped
-        ? goBack(state, currentTry, { ...cause, firedAt: null, fired: swapReloads }, now)
-        : refuse();
+      if (!currentTry.swapped) return refuse();
+      return goBack(state, currentTry, { ...failed, fired: swapReloads }, now);
     case 'swap':
       // With several volumes, the first ones may already be swapped.
-      return goBack(state, currentTry, { ...cause, firedAt: null, fired: swapReloads }, now);
+      return goBack(state, currentTry, { ...failed, fired: swapReloads }, now);
     case 'fire':
-      return goBack(
-        state,
-        currentTry,
-        { ...cause, firedAt: null, fired: appReached || swapReloads },
-        now,
-      );
+      return goBack(state, currentTry, { ...failed, fired: appReached || swapReloads }, now);
     case 'verify': {
-      const isUnknown = currentTry.resumed && !swapReloads;
+      const { firedAt, onDisk, resumed } = currentTry;
+      const isUnknown = resumed && !swapReloads;
       // A rollback stays even without a login to verify it: going back would load the refused edit.
-      if (login === 'unavailable' && !isUnknown && isPrevious(state.journal, currentTry.onDisk))
-        return endAsApplied(state, currentTry, 'Delivered', now, {
-          firedAt: currentTry.firedAt,
-          tookMs: null,
-        });
+      if (login === 'unavailable' && !isUnknown && isPrevious(state.journal, onDisk))
+        return endAsApplied(state, currentTry, 'Delivered', now, { firedAt, tookMs: null });
       const explained = isUnknown
         ? `unknown: the sidecar was restarted while it told the app, and ${message}`
         : message;
-      return goBack(
-        state,
-        currentTry,
-        { ...cause, message: explained, firedAt: currentTry.firedAt, fired: true },
-        now,
-      );
+      const refusedTry = { ...failed, message: explained, firedAt, fired: true };
+      return goBack(state, currentTry, refusedTry, now);
     }
     case 'back':
     case 'precheckBack':
     case 'fireBack':
-    case 'verifyBack':
-      return endAsRefused(
-        state,
-        currentTry,
-        `going back to ${describeLastGood(state.journal)} failed: ${message}`,
-        true,
-        now,
-      );
+    case 'verifyBack': {
+      const after = `going back to ${describeLastGood(state.journal)} failed: ${message}`;
+      return endAsRefused(state, currentTry, after, true, now);
+    }
     case 'leave':
       return endLeaving(state, true, now);
   }
 }
 
-type Refusal = Omit<FailedTry, 'assign'> & { readonly fired: boolean };
-
-/**
- * Starts to restore the last good files. `refusal.fired`: the app may have loaded the refused
- * files.
- */
+/** Starts to restore the last good files. `fired`: the app may have loaded the refused files. */
 function goBack(
   state: SidecarState,
   { assign, onDisk }: StagedTry,
-  refusal: Refusal,
+  refusedTry: FailedTry & { readonly fired: boolean },
   now: number,
 ): Decision {
   const { good: lastGood } = state.journal;
-  const refusedTry = { ...refusal, assign };
   if (lastGood === null)
-    return endAsRefused(state, refusedTry, 'there was nothing to go back to', refusal.fired, now);
+    return endAsRefused(
+      state,
+      refusedTry,
+      'there was nothing to go back to',
+      refusedTry.fired,
+      now,
+    );
   if (lastGood.content !== assign.content)
     return enterStep(state, { ...refusedTry, step: 'back' }, now);
   // The app refused the last good config itself. Another reload would only repeat the failure.
@@ -121,39 +109,29 @@ export function advanceBack(
   processes: AppProcesses | null,
   now: number,
 ): Decision {
-  const { journal } = state;
-  const { assign } = currentTry;
-  const lastGood = describeLastGood(journal);
-  const refuse = (
-    recoveryMessage: string,
-    { unsure }: { readonly unsure: boolean },
-    finalState = state,
-  ) => endAsRefused(finalState, currentTry, recoveryMessage, unsure, now);
+  const lastGood = describeLastGood(state.journal);
   switch (currentTry.step) {
-    case 'back':
+    case 'back': {
       // If a newer assignment waits, the app is not reloaded here: that assignment reloads it
       // anyway.
       if (currentTry.fired && state.next === null)
         return enterStep(state, { ...currentTry, step: 'precheckBack' }, now);
-      return refuse(`the files are those of ${lastGood} again`, {
-        unsure: currentTry.fired || journal.unsure,
-      });
-    case 'precheckBack':
-      return enterStep(
-        state,
-        { ...currentTry, step: 'fireBack', before: processes, since: now },
-        now,
-      );
+      const unsure = currentTry.fired || state.journal.unsure;
+      const after = `the files are those of ${lastGood} again`;
+      return endAsRefused(state, currentTry, after, unsure, now);
+    }
+    case 'precheckBack': {
+      const reloading = { before: processes, since: now };
+      return enterStep(state, { ...currentTry, step: 'fireBack', ...reloading }, now);
+    }
     case 'fireBack':
-      if (assign.handle.verify !== null)
+      if (currentTry.assign.handle.verify !== null)
         return enterStep(state, { ...currentTry, step: 'verifyBack' }, now);
-      return refuse(`told the app to go back to ${lastGood}`, { unsure: false });
-    case 'verifyBack':
-      return refuse(
-        `back on ${lastGood}`,
-        { unsure: false },
-        markDraining(state, currentTry.before),
-      );
+      return endAsRefused(state, currentTry, `told the app to go back to ${lastGood}`, false, now);
+    case 'verifyBack': {
+      const nextState = markDraining(state, currentTry.before);
+      return endAsRefused(nextState, currentTry, `back on ${lastGood}`, false, now);
+    }
   }
 }
 

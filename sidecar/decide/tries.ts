@@ -106,11 +106,8 @@ export function endAsApplied(
     try: null,
     refused: null,
   };
-  return endTry(
-    { ...state, journal },
-    ack(journal, assign, { kind: 'applied', proof, agoMs: 0 }, firedAt, tookMs),
-    now,
-  );
+  const outcome = { kind: 'applied', proof, agoMs: 0 } as const;
+  return endTry({ ...state, journal }, ack(journal, assign, outcome, firedAt, tookMs), now);
 }
 
 /**
@@ -133,11 +130,8 @@ export function endAsRefused(
     unsure,
     refused: { content, revision, attempt, message, at: now, firedAt, ...loginMark(currentTry) },
   };
-  return endTry(
-    { ...state, journal },
-    ack(journal, assign, { kind: 'refused', message, agoMs: 0, ...loginMark(currentTry) }, firedAt),
-    now,
-  );
+  const outcome = { kind: 'refused', message, agoMs: 0, ...loginMark(currentTry) } as const;
+  return endTry({ ...state, journal }, ack(journal, assign, outcome, firedAt), now);
 }
 
 function loginMark({ isLoginFailure }: Pick<FailedTry, 'isLoginFailure'>) {
@@ -167,10 +161,8 @@ export function ack(
  * assignment.
  */
 function endTry(state: SidecarState, ackEffect: Effect, now: number): Decision {
-  return withEffects(
-    [ackEffect, { do: 'collect', keep: storedRevisions(state.journal) }],
-    startNext(state, now),
-  );
+  const collect: Effect = { do: 'collect', keep: storedRevisions(state.journal) };
+  return withEffects([ackEffect, collect], startNext(state, now));
 }
 
 /** Ends the try without an ack. The operator sends the assignment again. */
