@@ -10,9 +10,11 @@ import { idOf, isVersionOf, type Model } from '../pointer.ts';
 import {
   type Call,
   type Connection,
+  get,
   type HttpStep,
   type HttpSteps,
   type ModelServer,
+  post,
   record,
   records,
   textIn,
@@ -24,21 +26,15 @@ import { TensorFlow } from './tensorflow.ts';
  */
 const V2: ModelServer = {
   state: async ({ name }, { send }) => {
-    const index = await send({
-      method: 'POST',
-      path: '/v2/repository/index',
-      body: { ready: true },
-    });
+    const index = await send(post('/v2/repository/index', { ready: true }));
     const ready = records(index).filter(({ state }) => state === 'READY' || state === undefined);
     const ids = ready.map((each) => String(each['name'])).filter((id) => isVersionOf(name, id));
-    return { loaded: [...new Set(ids)], serving: undefined };
+    return { loaded: [...new Set(ids)], serving: null, swap: 'none' };
   },
-  load: (id, _model, { send }) =>
-    send({ method: 'POST', path: `/v2/repository/models/${id}/load`, body: {} }),
-  infer: (id, sample) => ({ method: 'POST', path: `/v2/models/${id}/infer`, body: sample }),
+  load: (id, _model, { send }) => send(post(`/v2/repository/models/${id}/load`, {})),
+  infer: (id, sample) => post(`/v2/models/${id}/infer`, sample),
   answer: (body) => record(body)['outputs'],
-  unload: (id, _model, { send }) =>
-    send({ method: 'POST', path: `/v2/repository/models/${id}/unload`, body: {} }),
+  unload: (id, _model, { send }) => send(post(`/v2/repository/models/${id}/unload`, {})),
 };
 
 /**
@@ -51,27 +47,21 @@ const Triton: ModelServer = {
   state: async (model, connection) => {
     const { name } = model;
     const { loaded } = await V2.state(model, connection);
-    const config = record(
-      await connection.send({
-        method: 'GET',
-        path: `/v2/models/${name}/config`,
-        status: [200, 400, 404],
-      }),
-    );
+    const config = record(await connection.send(get(`/v2/models/${name}/config`, [200, 400, 404])));
     const [step] = records(record(config['ensemble_scheduling'])['step']);
-    return { loaded, serving: step === undefined ? null : String(step['model_name']) };
+    return {
+      loaded,
+      serving: step === undefined ? null : String(step['model_name']),
+      swap: 'alias',
+    };
   },
   swap: async (id, { name }, { send }) => {
-    const config = record(await send({ method: 'GET', path: `/v2/models/${id}/config` }));
+    const config = record(await send(get(`/v2/models/${id}/config`)));
     const alias = buildEnsemble(id, name, config);
     // With a file in the request, Triton uses only this config, and does not search for a folder of
     // that name.
     const parameters = { config: JSON.stringify(alias), 'file:1/alias': '' };
-    return send({
-      method: 'POST',
-      path: `/v2/repository/models/${name}/load`,
-      body: { parameters },
-    });
+    return send(post(`/v2/repository/models/${name}/load`, { parameters }));
   },
 };
 
@@ -110,32 +100,24 @@ function buildEnsemble(id: string, name: string, config: Readonly<Record<string,
  */
 const Vllm: ModelServer = {
   state: async ({ name }, { send }) => {
-    const list = record(await send({ method: 'GET', path: '/v1/models' }));
+    const list = record(await send(get('/v1/models')));
     const ids = records(list['data']).map((each) => String(each['id']));
-    return { loaded: ids.filter((id) => isVersionOf(name, id)), serving: undefined };
+    return { loaded: ids.filter((id) => isVersionOf(name, id)), serving: null, swap: 'none' };
   },
   load: (id, { uri }, { send }) => {
     if (uri === null) throw new Error('uri is missing: set it to the location of the adapter');
-    return send({
-      method: 'POST',
-      path: '/v1/load_lora_adapter',
-      body: { lora_name: id, lora_path: uri },
-    });
+    return send(post('/v1/load_lora_adapter', { lora_name: id, lora_path: uri }));
   },
   infer: (id, sample) => {
     const body = record(JSON.parse(sample));
-    return {
-      method: 'POST',
-      path: 'messages' in body ? '/v1/chat/completions' : '/v1/completions',
-      body: { ...body, model: id },
-    };
+    const path = 'messages' in body ? '/v1/chat/completions' : '/v1/completions';
+    return post(path, { ...body, model: id });
   },
   answer: (body) =>
     records(record(body)['choices']).map(
       (choice) => choice['text'] ?? record(choice['message'])['content'],
     ),
-  unload: (id, _model, { send }) =>
-    send({ method: 'POST', path: '/v1/unload_lora_adapter', body: { lora_name: id } }),
+  unload: (id, _model, { send }) => send(post('/v1/unload_lora_adapter', { lora_name: id })),
 };
 
 /**
@@ -149,12 +131,8 @@ const CustomHttp: ModelServer = {
     for (const version of versions)
       if (!loaded.has(idOf(version)) && (await isReady(version, connection)))
         loaded.add(idOf(version));
-    // A custom server cannot report which version is serving. If the policy has a swap request,
-    // `serving: null` makes each reload send it. `undefined` means that there is nothing to swap.
-    return {
-      loaded: [...loaded],
-      ...(connection.steps?.swap ? { serving: null, isSwapSilent: true } : { serving: undefined }),
-    };
+    const swap = connection.steps?.swap ? 'unreported' : 'none';
+    return { loaded: [...loaded], serving: null, swap };
   },
   load: async (_id, model, connection) => {
     await connection.send(createCall('load', model, connection));
@@ -173,10 +151,8 @@ const CustomHttp: ModelServer = {
 };
 
 async function isReady(model: Model, connection: Connection): Promise<boolean> {
-  return (
-    (await connection.send({ ...createCall('ready', model, connection), isQuestion: true })) !==
-    undefined
-  );
+  const question = { ...createCall('ready', model, connection), isQuestion: true } as const;
+  return (await connection.send(question)) !== undefined;
 }
 
 /**
@@ -231,11 +207,10 @@ const RAY_APPLICATIONS = '/api/serve/applications/';
  */
 const RayServe: ModelServer = {
   state: async (model, connection) => {
-    const { deployment } = await fetchDeployment(model, connection);
-    const { version } = record(record(deployment['deployment_config'])['user_config']);
+    const { version } = await fetchDeployment(model, connection);
     const serving =
       version === undefined ? null : idOf({ name: model.name, version: textIn(version) });
-    return { loaded: serving === null ? [] : [serving], serving, isOneAtATime: true };
+    return { loaded: serving === null ? [] : [serving], serving, swap: 'replace' };
   },
   // `swap` also loads the new version and drops the old one, so `load` and `unload` do nothing.
   load: async () => {},
@@ -247,8 +222,7 @@ const RayServe: ModelServer = {
       body: withVersion(details, model),
     });
     for (;;) {
-      const { application, deployment } = await fetchDeployment(model, connection);
-      const { version } = record(record(deployment['deployment_config'])['user_config']);
+      const { application, deployment, version } = await fetchDeployment(model, connection);
       const failed = [application, deployment].find(
         ({ status }) => status === 'DEPLOY_FAILED' || status === 'UNHEALTHY',
       );
@@ -256,29 +230,29 @@ const RayServe: ModelServer = {
         throw new Error(
           `Ray Serve says ${textIn(failed['status'])} of ${id}: ${textIn(failed['message'])}`,
         );
-      if (
-        application['status'] === 'RUNNING' &&
-        deployment['status'] === 'HEALTHY' &&
-        textIn(version) === model.version
-      )
-        return;
+      const isHealthy = application['status'] === 'RUNNING' && deployment['status'] === 'HEALTHY';
+      if (isHealthy && textIn(version) === model.version) return;
       await connection.pause();
     }
   },
   // `infer` and `answer` are never called, because the CRD does not allow samples for Ray Serve.
-  infer: () => ({ method: 'GET', path: '/' }),
+  infer: () => get('/'),
   answer: (details) => details,
   unload: async () => {},
 };
 
+/** Finds the model's deployment. `version` is the one in its `user_config`. */
 async function fetchDeployment(
   { name }: Model,
   { send }: Connection,
-): Promise<Record<'details' | 'application' | 'deployment', Fields>> {
-  const details = record(await send({ method: 'GET', path: RAY_APPLICATIONS }));
+): Promise<Record<'details' | 'application' | 'deployment', Fields> & { version: unknown }> {
+  const details = record(await send(get(RAY_APPLICATIONS)));
   for (const application of Object.values(record(details['applications'])).map(record)) {
-    const deployment = record(application['deployments'])[name];
-    if (deployment !== undefined) return { details, application, deployment: record(deployment) };
+    const found = record(application['deployments'])[name];
+    if (found === undefined) continue;
+    const deployment = record(found);
+    const { version } = record(record(deployment['deployment_config'])['user_config']);
+    return { details, application, deployment, version };
   }
   throw new Error(`Ray Serve has no deployment ${name}`);
 }
@@ -292,13 +266,10 @@ function withVersion(details: Fields, { name, version, uri }: Model): Fields {
       throw new Error(
         `application ${textIn(application['name'])} was not deployed from a config, and would be removed`,
       );
-    const others = records(record(config)['deployments']).filter(
-      (deployment) => deployment['name'] !== name,
-    );
     if (record(application['deployments'])[name] === undefined) return config;
-    const modelDeployment = record(
-      records(record(config)['deployments']).find((deployment) => deployment['name'] === name),
-    );
+    const deployments = records(record(config)['deployments']);
+    const others = deployments.filter((deployment) => deployment['name'] !== name);
+    const modelDeployment = deployments.find((deployment) => deployment['name'] === name) ?? {};
     const user_config = {
       ...record(modelDeployment['user_config']),
       version,

@@ -30,10 +30,14 @@ test('an adapter is loaded from its uri, asked by its own name, and unloaded', a
     known: [],
     steps: null,
   };
-  assert.deepEqual(await state(model, connection), { loaded: [], serving: undefined });
+  assert.deepEqual(await state(model, connection), { loaded: [], serving: null, swap: 'none' });
   await load('sql-2', model, connection);
   assert.equal(adapters.get('sql-2'), '/adapters/sql-2');
-  assert.deepEqual(await state(model, connection), { loaded: ['sql-2'], serving: undefined });
+  assert.deepEqual(await state(model, connection), {
+    loaded: ['sql-2'],
+    serving: null,
+    swap: 'none',
+  });
   const { path, body } = infer(
     'sql-2',
     '{"messages":[{"role":"user","content":"hi"}]}',

@@ -13,13 +13,22 @@ export type Call = {
   readonly path: string;
   readonly body?: object | string | undefined;
   /** The expected status codes. Default: any 2xx. */
-  readonly status?: readonly number[];
+  readonly status?: readonly number[] | undefined;
   /**
    * Marks a yes-or-no request, such as a readiness check. An unexpected status then means "no", so
    * `Send` returns `undefined` and does not throw.
    */
   readonly isQuestion?: true;
 };
+
+export function get(path: string, status?: readonly number[]): Call {
+  return { method: 'GET', path, status };
+}
+
+export function post(path: string, body: object | string): Call {
+  return { method: 'POST', path, body };
+}
+
 /**
  * Sends a request. On success, returns the parsed body, or `null` if the body is not JSON.
  * An unexpected answer throws, or returns `undefined` if the call has `isQuestion`.
@@ -82,17 +91,18 @@ export function textIn(value: unknown): string {
 }
 
 /** The versions of one model on a server. Each has its name on the server, such as `fraud-2`. */
-export type ServerState = {
+type ServerState = {
   readonly loaded: readonly string[];
+  /** The version that the model's name points at. Null if there is none, or it is not reported. */
+  readonly serving: string | null;
   /**
-   * The version that the model's name points at, or null. Undefined if the server has no aliases,
-   * and clients name a version.
+   * How clients are sent to a version:
+   * - `none`: clients name a version in each request, so there is nothing to swap.
+   * - `alias`: the model's name points at one of the loaded versions.
+   * - `unreported`: like `alias`, but the server cannot say at which. Each reload sends the swap.
+   * - `replace`: the server holds one version, and replaces it in a single step.
    */
-  readonly serving: string | null | undefined;
-  /** True if the server cannot report which version is serving. Then each reload sends the swap. */
-  readonly isSwapSilent?: boolean;
-  /** True if the server holds one version, and replaces it in a single step. */
-  readonly isOneAtATime?: boolean;
+  readonly swap: 'none' | 'alias' | 'unreported' | 'replace';
 };
 
 /**
@@ -122,7 +132,8 @@ export function stepsToLoad(
   state: ServerState,
   { unloadFirst, hasFiles }: LoadOptions,
 ): readonly ModelStep[] {
-  const { loaded, serving, isOneAtATime } = state;
+  const { loaded, serving } = state;
+  const isOneAtATime = state.swap === 'replace';
   if (loaded.includes(id)) return isOneAtATime ? [] : [{ do: 'warm up', id }];
   const fetchSteps: readonly ModelStep[] = hasFiles ? [{ do: 'fetch', id }] : [];
   if (isOneAtATime) return fetchSteps;
@@ -146,8 +157,8 @@ export function stepsToLoad(
 }
 
 /** The steps that send the clients to this version. */
-export function stepsToSwap(id: string, { serving }: ServerState): readonly ModelStep[] {
-  return serving === undefined || serving === id ? [] : [{ do: 'swap', id }];
+export function stepsToSwap(id: string, { swap, serving }: ServerState): readonly ModelStep[] {
+  return swap === 'none' || serving === id ? [] : [{ do: 'swap', id }];
 }
 
 /** The steps that unload all other versions. */
@@ -160,8 +171,6 @@ export function stepsToUnload(
 
 /** True if the version is loaded, and needs no swap. */
 export function isServing(id: string, state: ServerState): boolean {
-  return (
-    state.loaded.includes(id) &&
-    (state.isSwapSilent === true || stepsToSwap(id, state).length === 0)
-  );
+  const needsSwap = state.swap !== 'unreported' && stepsToSwap(id, state).length > 0;
+  return state.loaded.includes(id) && !needsSwap;
 }

@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { errorSummary, seconds, summaryLine } from '../../../../lib/text/one-line.ts';
 import { idOf, type Model } from '../pointer.ts';
-import { type Connection, type ModelServer, record, records, textIn } from './server.ts';
+import { type Connection, get, type ModelServer, post, record, records, textIn } from './server.ts';
 
 /** Clients use this label: `/v1/models/fraud/labels/stable:predict`. */
 const LABEL = 'stable';
@@ -19,31 +19,20 @@ const RELOAD_METHOD = '/tensorflow.serving.ModelService/HandleReloadConfigReques
  */
 export const TensorFlow: ModelServer = {
   state: async ({ name }, { send }) => {
-    const all = record(
-      await send({ method: 'GET', path: `/v1/models/${name}`, status: [200, 400, 404] }),
-    );
-    const labelled = record(
-      await send({
-        method: 'GET',
-        path: `/v1/models/${name}/labels/${LABEL}`,
-        status: [200, 400, 404],
-      }),
-    );
-    const available = (body: typeof all) =>
-      records(body['model_version_status'])
+    const listAvailable = async (path: string) =>
+      records(record(await send(get(path, [200, 400, 404])))['model_version_status'])
         .filter(({ state }) => state === 'AVAILABLE')
         .map(({ version }) => idOf({ name, version: textIn(version) }));
-    return { loaded: available(all), serving: available(labelled)[0] ?? null };
+    const loaded = await listAvailable(`/v1/models/${name}`);
+    const [serving = null] = await listAvailable(`/v1/models/${name}/labels/${LABEL}`);
+    return { loaded, serving, swap: 'alias' };
   },
   load: async (id, model, connection) => {
     const { loaded, serving } = await TensorFlow.state(model, connection);
-    await reload(model, [...loaded, id], serving ?? null, connection);
+    await reload(model, [...loaded, id], serving, connection);
     for (;;) {
-      const body = await connection.send({
-        method: 'GET',
-        path: `/v1/models/${model.name}/versions/${model.version}`,
-        status: [200, 404],
-      });
+      const path = `/v1/models/${model.name}/versions/${model.version}`;
+      const body = await connection.send(get(path, [200, 404]));
       const [versionStatus] = records(record(body)['model_version_status']);
       if (versionStatus?.['state'] === 'AVAILABLE') return;
       const { error_code, error_message } = record(versionStatus?.['status']);
@@ -58,17 +47,14 @@ export const TensorFlow: ModelServer = {
   },
   infer: (id, sample) => {
     const dashIndex = id.lastIndexOf('-');
-    return {
-      method: 'POST',
-      path: `/v1/models/${id.slice(0, dashIndex)}/versions/${id.slice(dashIndex + 1)}:predict`,
-      body: sample,
-    };
+    const [name, version] = [id.slice(0, dashIndex), id.slice(dashIndex + 1)];
+    return post(`/v1/models/${name}/versions/${version}:predict`, sample);
   },
   answer: (body) => record(body)['predictions'] ?? record(body)['outputs'],
   unload: async (id, model, connection) => {
     const { loaded, serving } = await TensorFlow.state(model, connection);
     const others = loaded.filter((each) => each !== id);
-    await reload(model, others, serving === id ? null : (serving ?? null), connection);
+    await reload(model, others, serving === id ? null : serving, connection);
   },
 };
 
