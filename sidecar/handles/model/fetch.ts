@@ -149,11 +149,9 @@ function link(root: Folder, store: Folder, path: string, sha256: string): void {
     fs.closeSync(fs.openSync(pathIn(store, id), O_RDWR | O_CREAT | O_NOFOLLOW, 0o600));
   makeFolders(root, folders);
   inParentFolder(root, path, (folder, name) => {
-    if (
-      fs.lstatSync(pathIn(folder, name), { throwIfNoEntry: false })?.ino ===
-      fs.lstatSync(pathIn(store, sha256)).ino
-    )
-      return;
+    const existing = fs.lstatSync(pathIn(folder, name), { throwIfNoEntry: false });
+    const isLinked = existing?.ino === fs.lstatSync(pathIn(store, sha256)).ino;
+    if (isLinked) return;
     remove(folder, name);
     fs.linkSync(pathIn(store, sha256), pathIn(folder, name));
   });
@@ -174,15 +172,13 @@ async function download(
     open(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644),
   );
   const partial = await resumeDownload(opened.fd);
-  for (
-    let failures = 0;
-    !(await receive(file, partial, spec, context));
-    await sleep(RETRY_DELAY_MS)
-  ) {
+  let failures = 0;
+  while (!(await receive(file, partial, spec, context))) {
     context.throwIfStopped();
     failures = partial.hasProgressed ? 0 : failures + 1;
     if (failures >= MAX_FAILURES)
       throw new Error(`${file.path} could not be fetched: ${partial.message}`);
+    await sleep(RETRY_DELAY_MS);
   }
   const actual = partial.hash.digest('hex');
   if (actual !== file.sha256) {
@@ -345,16 +341,11 @@ async function requestFile(
       ...(url.host === firstUrl.host && { ...login, ...signature }),
     };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = https.get(
-        url,
-        { ...certificates, headers, signal, agent: false, timeout: IDLE_TIMEOUT_MS },
-        resolve,
+      const options = { ...certificates, headers, signal, agent: false, timeout: IDLE_TIMEOUT_MS };
+      const request = https.get(url, options, resolve).on('error', reject);
+      request.on('timeout', () =>
+        request.destroy(new Error(`no data received for ${seconds(IDLE_TIMEOUT_MS)}`)),
       );
-      request
-        .on('error', reject)
-        .on('timeout', () =>
-          request.destroy(new Error(`no data received for ${seconds(IDLE_TIMEOUT_MS)}`)),
-        );
     });
     const { statusCode = 0, headers: responseHeaders } = response;
     if (statusCode < 300 || statusCode >= 400 || responseHeaders.location === undefined)

@@ -82,11 +82,10 @@ export const model = handleRunner({
       return `serves ${run.id}`;
     }
     const unloadSteps = sinceMs < handle.drainMs ? [] : stepsToUnload(run.id, state);
+    if (unloadSteps.length === 0) return null;
     await runSteps(run, unloadSteps);
-    if (unloadSteps.length > 0 && handle.fetch !== null) deleteUnusedFiles(run);
-    return unloadSteps.length === 0
-      ? null
-      : `unloaded ${unloadSteps.map(({ id }) => id).join(', ')}`;
+    if (handle.fetch !== null) deleteUnusedFiles(run);
+    return `unloaded ${unloadSteps.map(({ id }) => id).join(', ')}`;
   },
 });
 
@@ -102,13 +101,7 @@ async function loadAndTest(handle: ModelHandle, context: HandleContext): Promise
   const run = createRun(handle, context);
   const before = await readServerState(run);
   try {
-    await runSteps(
-      run,
-      stepsToLoad(run.id, before, {
-        unloadFirst: handle.unloadFirst,
-        hasFiles: run.model.files.length > 0,
-      }),
-    );
+    await runSteps(run, stepsToLoad(run.model, before, handle));
   } catch (error) {
     const others = before.loaded.filter((id) => id !== run.id);
     if (others.length === 0 || context.signal.aborted) throw error;
@@ -180,7 +173,8 @@ type Run = {
   /** The version that the pod's files name. */
   readonly model: Model;
   readonly id: string;
-  readonly deadline: Deadline;
+  /** On the clock `context.now`. */
+  readonly deadline: number;
   readonly connection: Connection;
   /** The size of the downloaded files. Null until the step `fetch` has run. */
   fetchedBytes: number | null;
@@ -188,7 +182,7 @@ type Run = {
 
 function createRun(handle: ModelHandle, context: HandleContext): Run {
   const model = readModel(handle.key, context);
-  const deadline = createDeadline(context);
+  const deadline = context.now() + context.timeoutMs;
   return {
     handle,
     context,
@@ -201,29 +195,20 @@ function createRun(handle: ModelHandle, context: HandleContext): Run {
   };
 }
 
-type Deadline = {
-  readonly remainingMs: () => number;
-  /** Throws if the run was cancelled or has timed out. */
-  readonly throwIfStopped: () => void;
-};
-
-function createDeadline(context: HandleContext): Deadline {
-  const { timeoutMs, signal } = context;
-  const deadline = context.now() + timeoutMs;
-  const throwIfStopped = (): void => {
-    if (signal.aborted) throw new Error('cancelled: the operator sent another assignment');
-    if (context.now() >= deadline) throw new Error(`it was not done within ${seconds(timeoutMs)}`);
-  };
-  return { remainingMs: () => deadline - context.now(), throwIfStopped };
+/** Throws if the run was cancelled or has timed out. */
+function throwIfStopped({ signal, now, timeoutMs }: HandleContext, deadline: number): void {
+  if (signal.aborted) throw new Error('cancelled: the operator sent another assignment');
+  if (now() >= deadline) throw new Error(`it was not done within ${seconds(timeoutMs)}`);
 }
 
 function createConnection(
   handle: ModelHandle,
   context: HandleContext,
-  { remainingMs, throwIfStopped }: Deadline,
+  deadline: number,
 ): Connection {
+  const remainingMs = () => deadline - context.now();
   const send: Send = async (call) => {
-    throwIfStopped();
+    throwIfStopped(context, deadline);
     const answer = await askApp(toRequest(call, handle.port), {
       ...context,
       timeoutMs: remainingMs(),
@@ -241,7 +226,7 @@ function createConnection(
       callGrpc(handle.grpcPort, path, message, remainingMs(), context.signal),
     pause: async () => {
       await sleep(PAUSE_MS);
-      throwIfStopped();
+      throwIfStopped(context, deadline);
     },
     known: readKnownModels(handle.key, context),
     steps: handle.steps,
@@ -299,11 +284,11 @@ async function compareAnswers(
 ): Promise<void> {
   const { samples, tolerance } = handle;
   if (tolerance === null || context.isRollback) return;
+  const ask = async (id: string, sample: string) =>
+    server.answer(await connection.send(server.infer(id, sample, connection)));
   for (const [i, sample] of samples.entries()) {
-    const oldAnswer = server.answer(
-      await connection.send(server.infer(servingId, sample, connection)),
-    );
-    const newAnswer = server.answer(await connection.send(server.infer(newId, sample, connection)));
+    const oldAnswer = await ask(servingId, sample);
+    const newAnswer = await ask(newId, sample);
     const difference = findDifference(oldAnswer, newAnswer, tolerance);
     if (difference !== null)
       throw new Error(
@@ -335,12 +320,12 @@ function deleteUnusedFiles({ context, model, id, connection }: Run): void {
 }
 
 async function fetchFiles(run: Run): Promise<void> {
-  const { handle, context, model } = run;
-  const { throwIfStopped } = run.deadline;
+  const { handle, context, model, deadline } = run;
   if (handle.fetch === null)
     throw new Error(`${handle.key} has files, and the policy has no handle.model.fetch`);
   deleteUnusedFiles(run);
-  run.fetchedBytes = await fetchModel(model, handle.fetch, { ...context, throwIfStopped });
+  const fetchContext = { ...context, throwIfStopped: () => throwIfStopped(context, deadline) };
+  run.fetchedBytes = await fetchModel(model, handle.fetch, fetchContext);
 }
 
 function readModel(key: string, context: Pick<HandleContext, 'onDisk' | 'read'>): Model {

@@ -5,7 +5,7 @@
  */
 
 import { isObject } from '../../../../lib/text/json.ts';
-import type { Model } from '../pointer.ts';
+import { idOf, type Model } from '../pointer.ts';
 
 /** One request to the server. */
 export type Call = {
@@ -117,43 +117,29 @@ export type ModelStep =
   /** `to` is the version that is serving. */
   | { readonly do: 'compare'; readonly id: string; readonly to: string };
 
-type LoadOptions = {
-  /** True if two versions do not fit into memory. */
-  readonly unloadFirst: boolean;
-  /** True if the version has files that the sidecar must download. */
-  readonly hasFiles: boolean;
-};
-
 /**
  * The steps that load and test a version. Other versions keep serving, unless `unloadFirst` is set.
  */
 export function stepsToLoad(
-  id: string,
+  model: Model,
   state: ServerState,
-  { unloadFirst, hasFiles }: LoadOptions,
+  { unloadFirst }: { readonly unloadFirst: boolean },
 ): readonly ModelStep[] {
+  const id = idOf(model);
   const { loaded, serving } = state;
   const isOneAtATime = state.swap === 'replace';
   if (loaded.includes(id)) return isOneAtATime ? [] : [{ do: 'warm up', id }];
-  const fetchSteps: readonly ModelStep[] = hasFiles ? [{ do: 'fetch', id }] : [];
+  const fetchSteps: readonly ModelStep[] = model.files.length > 0 ? [{ do: 'fetch', id }] : [];
   if (isOneAtATime) return fetchSteps;
-  if (unloadFirst)
-    return [
-      ...fetchSteps,
-      ...stepsToUnload(id, { loaded }),
-      { do: 'load', id },
-      { do: 'warm up', id },
-    ];
+  const loadSteps: readonly ModelStep[] = [
+    { do: 'load', id },
+    { do: 'warm up', id },
+  ];
+  if (unloadFirst) return [...fetchSteps, ...stepsToUnload(id, state), ...loadSteps];
   const baseline = loaded.find((each) => each === serving) ?? loaded.at(-1);
   const compareSteps: readonly ModelStep[] =
     baseline === undefined ? [] : [{ do: 'compare', id, to: baseline }];
-  return [
-    ...fetchSteps,
-    { do: 'measure', id },
-    { do: 'load', id },
-    { do: 'warm up', id },
-    ...compareSteps,
-  ];
+  return [...fetchSteps, { do: 'measure', id }, ...loadSteps, ...compareSteps];
 }
 
 /** The steps that send the clients to this version. */
@@ -162,10 +148,7 @@ export function stepsToSwap(id: string, { swap, serving }: ServerState): readonl
 }
 
 /** The steps that unload all other versions. */
-export function stepsToUnload(
-  id: string,
-  { loaded }: Pick<ServerState, 'loaded'>,
-): readonly ModelStep[] {
+export function stepsToUnload(id: string, { loaded }: ServerState): readonly ModelStep[] {
   return loaded.filter((each) => each !== id).map((each) => ({ do: 'unload', id: each }));
 }
 
