@@ -18,8 +18,13 @@ export async function checkPort(port: number, proc: string): Promise<string | nu
   return isClosed ? `nothing listens on port ${port}` : null;
 }
 
-async function findConnectError(host: string, port: number): Promise<unknown> {
-  const socket = connect({ host, port, signal: AbortSignal.timeout(CONNECT_MS) });
+/** Opens a connection and closes it again. Returns null if that worked. */
+export async function findConnectError(
+  host: string,
+  port: number,
+  timeoutMs = CONNECT_MS,
+): Promise<unknown> {
+  const socket = connect({ host, port, signal: AbortSignal.timeout(timeoutMs) });
   try {
     await once(socket, 'connect');
     return null;

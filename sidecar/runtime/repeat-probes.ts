@@ -6,9 +6,8 @@
  * kubelet. So the journal knows nothing of it, and it never refuses a revision.
  */
 
-import { once } from 'node:events';
-import { connect } from 'node:net';
 import type { Ack, Assign, ProbeRequest, Serving } from '../../lib/protocol/protocol.ts';
+import { findConnectError } from '../handles/check-port.ts';
 import { PLAIN_HTTP } from '../handles/frame-fields.ts';
 import { runnerFor } from '../handles/index.ts';
 import { askApp } from '../handles/loopback.ts';
@@ -62,7 +61,7 @@ export function createProbeRepeater({ now, sleep, passes, send }: Dependencies) 
 /** Sends one probe over the pod's loopback. Unlike the kubelet, it accepts no redirect. */
 export async function passesProbe(probe: ProbeRequest): Promise<boolean> {
   const { port, timeoutMs } = probe;
-  if (probe.kind === 'tcp') return await acceptsConnection(port, timeoutMs);
+  if (probe.kind === 'tcp') return (await findConnectError('127.0.0.1', port, timeoutMs)) === null;
   const ownNames = probe.headers.map(({ name }) => name.toLowerCase());
   const defaults = KUBELET_HEADERS.filter(({ name }) => !ownNames.includes(name.toLowerCase()));
   const access = { ...PLAIN_HTTP, scheme: probe.kind === 'https' ? 'HTTPS' : 'HTTP' } as const;
@@ -71,16 +70,4 @@ export async function passesProbe(probe: ProbeRequest): Promise<boolean> {
     { timeoutMs, signal: new AbortController().signal, quote: () => null, logins: '' },
   );
   return answer.kind === 'answer';
-}
-
-async function acceptsConnection(port: number, timeoutMs: number): Promise<boolean> {
-  const socket = connect({ host: '127.0.0.1', port, signal: AbortSignal.timeout(timeoutMs) });
-  try {
-    await once(socket, 'connect');
-    return true;
-  } catch {
-    return false;
-  } finally {
-    socket.destroy();
-  }
 }
