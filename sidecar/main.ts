@@ -84,7 +84,7 @@ function main(): void {
   stream = connectToOperator(sidecar, probeRepeater);
 
   const { driver } = sidecar;
-  const firstFiles = awaitFiles({
+  const explainWait = awaitFiles({
     folders,
     bootstrapRoot: options.bootstrap,
     liveRoot: options.isLiveRefused ? null : options.live,
@@ -98,7 +98,7 @@ function main(): void {
     log,
   });
   followLiveSources(sidecar, stream);
-  serveProbes(sidecar, () => firstFiles.message());
+  serveProbes(sidecar, explainWait);
 
   const stop = (): void => {
     stream?.close();
@@ -245,15 +245,15 @@ function followLiveSources(
   { options, folders, driver, log }: Sidecar,
   stream: OperatorStream,
 ): void {
-  const copyLive = (): boolean => {
+  const { live } = options;
+  if (live === null) return;
+  const copy = (): boolean => {
     const { good: lastGood, try: currentTry } = driver.state().journal;
     if (lastGood === null || currentTry !== null) return false;
     try {
       deleteReplacedFiles(folders);
-      driver.post({
-        kind: 'copiedLive',
-        onDisk: bootstrap(folders, options.bootstrap, new Date(), options.live),
-      });
+      const onDisk = bootstrap(folders, options.bootstrap, new Date(), live);
+      driver.post({ kind: 'copiedLive', onDisk });
       log('warn', 'copied an edit of the live sources: the operator is out of reach');
       return true;
     } catch (error) {
@@ -261,20 +261,14 @@ function followLiveSources(
       return false;
     }
   };
-  const { live } = options;
-  if (live !== null) {
-    const readVersion = () => readLiveVersion(live, folders);
-    setInterval(
-      createLiveFollower({
-        isReachable: stream.isReachable,
-        countSignsOfLife: stream.countSignsOfLife,
-        readVersion,
-        copy: copyLive,
-        now: monotonic,
-      }),
-      LIVE_POLL_MS,
-    );
-  }
+  const poll = createLiveFollower({
+    isReachable: stream.isReachable,
+    countSignsOfLife: stream.countSignsOfLife,
+    readVersion: () => readLiveVersion(live, folders),
+    copy,
+    now: monotonic,
+  });
+  setInterval(poll, LIVE_POLL_MS);
 }
 
 /** Answers the startup probe on a Unix socket, and on the health port if there is one. */

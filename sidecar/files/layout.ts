@@ -51,14 +51,9 @@ export function locateFiles(
 ): FileLocation[] {
   const bySource = Map.groupBy(files, ({ source }) => source);
   return volumes.flatMap(({ name, sources }) => {
-    const locations = new Map<string, FileLocation>();
-    for (const volumeSource of sources)
-      for (const location of locateSourceFiles(
-        volumeSource,
-        bySource.get(volumeSource.source) ?? [],
-      ))
-        locations.set(location.path, { volume: name, ...location });
-    return [...locations.values()];
+    const locations = sources.flatMap((it) => locateSourceFiles(it, bySource.get(it.source) ?? []));
+    const lastByPath = new Map(locations.map((it) => [it.path, { volume: name, ...it }]));
+    return [...lastByPath.values()];
   });
 }
 

@@ -24,9 +24,10 @@ import {
   MAX_TEXT_BYTES,
   PROTOCOL_VERSION,
   type ProbeRequest,
+  type Try,
   type Verify,
 } from '../../lib/protocol/protocol.ts';
-import { parseJson } from '../../lib/text/json.ts';
+import { parseJson, pickFields } from '../../lib/text/json.ts';
 import {
   type Fields,
   integer,
@@ -286,11 +287,7 @@ export function buildHello(journal: Journal, now: number, storedCaDigest: string
   // `unsure`: the app may not run the last good files, so the sidecar reports none.
   const running = unsure ? null : lastGood;
   const msSince = (at: number) => Math.max(0, now - at);
-  const idOf = ({ content, revision, attempt }: NonNullable<Hello['trying']>) => ({
-    content,
-    revision,
-    attempt,
-  });
+  const idOf = (it: Try): Try => pickFields(it, ['content', 'revision', 'attempt']);
   return {
     type: 'hello',
     protocol: PROTOCOL_VERSION,

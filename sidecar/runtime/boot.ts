@@ -54,14 +54,14 @@ export function recoverJournal(
   return { ...saved, unsure: saved.booted };
 }
 
-export type AwaitFilesOptions = {
+type AwaitFilesOptions = {
   readonly folders: Folders;
   readonly bootstrapRoot: string;
   /**
    * The folder where the kubelet mounts the live sources. A source that has files there is used
    * instead of its stable copy.
    */
-  readonly liveRoot?: string | null;
+  readonly liveRoot: string | null;
   readonly state: () => SidecarState;
   readonly post: (event: SidecarEvent) => void;
   readonly log: Log;
@@ -69,16 +69,11 @@ export type AwaitFilesOptions = {
 
 /**
  * Waits for the pod's first files: an assignment, or after TIMEOUT_MS the bootstrap volume.
- * The pod cannot start until one of them provides files. `message` returns the reason for the wait.
+ * The pod cannot start until one of them provides files. Returns a function that gives the reason
+ * for the wait.
  */
-export function awaitFiles({
-  folders,
-  bootstrapRoot,
-  liveRoot = null,
-  state: getState,
-  post,
-  log,
-}: AwaitFilesOptions): { message(): string } {
+export function awaitFiles(options: AwaitFilesOptions): () => string {
+  const { folders, bootstrapRoot, liveRoot, state: getState, post, log } = options;
   let message = 'waiting for an assignment';
   let loggedAt = Number.NEGATIVE_INFINITY;
   const poll = (): void => {
@@ -92,7 +87,10 @@ export function awaitFiles({
         });
         return post({ kind: 'bootstrapped', onDisk });
       } catch (error) {
-        message = `${errorSummary(error)}, and ${refused === null ? 'the operator has assigned none' : `${refused.revision} was refused: ${refused.message}`}`;
+        const whyNoAssignment = refused
+          ? `${refused.revision} was refused: ${refused.message}`
+          : 'the operator has assigned none';
+        message = `${errorSummary(error)}, and ${whyNoAssignment}`;
       }
     }
     if (performance.now() - loggedAt >= LOG_EVERY_MS) {
@@ -102,7 +100,7 @@ export function awaitFiles({
     setTimeout(poll, POLL_INTERVAL_MS);
   };
   if (getState().journal.good === null) setTimeout(poll, TIMEOUT_MS);
-  return { message: () => message };
+  return () => message;
 }
 
 /**
@@ -128,22 +126,14 @@ export function bootstrap(
     return live.length > 0 ? live : findMount(source, root, isRequired(volumes, source));
   });
   using openFolders = new DisposableStack();
-  const opened = mounts.map((mount) => ({
-    ...mount,
-    folder: openFolders.use(openFolder(mount.at)),
-  }));
-  const folderByFile = new Map(
-    opened.flatMap(({ source, folder, keys }) =>
-      keys.map((key) => [readEntry(source, folder, key), folder]),
-    ),
-  );
+  const folderByFile = new Map<FileEntry, Folder>();
+  for (const { source, at, keys } of mounts) {
+    const folder = openFolders.use(openFolder(at));
+    for (const key of keys) folderByFile.set(readEntry(source, folder, key), folder);
+  }
   const files = [...folderByFile.keys()];
-  const { onDisk, missingFiles } = stage(
-    folders,
-    { content: contentOf(files), revision: null, files, sources },
-    [],
-    now,
-  );
+  const wanted = { content: contentOf(files), revision: null, files, sources };
+  const { onDisk, missingFiles } = stage(folders, wanted, [], now);
   using receiver = receive(folders, onDisk, missingFiles);
   try {
     for (const file of missingFiles)

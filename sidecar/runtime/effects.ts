@@ -35,7 +35,7 @@ const DELETE_DELAY_MS = 50;
 /** A transfer fails if no bytes arrive for this long. */
 const SILENCE_MS = 30_000;
 
-export type EffectDependencies = {
+type EffectDependencies = {
   readonly folders: Folders;
   readonly context: PodContext;
   /** Returns false if the stream is not connected. The next hello then reports the state. */
@@ -67,12 +67,8 @@ export function createEffectRunner(dependencies: EffectDependencies) {
    * `quote` keeps the app's responses out of messages if they could contain a Secret: that is, if
    * the pod's volumes or the assignment have a Secret among their sources.
    */
-  const contextFor = ({
-    assign,
-    onDisk,
-    timeoutMs,
-    isRollback = false,
-  }: HandleWork): HandleContext => {
+  const contextFor = (work: HandleWork): HandleContext => {
+    const { assign, onDisk, timeoutMs, isRollback = false } = work;
     const quote = createQuote([...mountedSources, ...assign.sources]);
     return { ...context, onDisk, isRollback, quote, timeoutMs, signal: abortController.signal };
   };
@@ -84,12 +80,8 @@ export function createEffectRunner(dependencies: EffectDependencies) {
   const startWork = (ticket: number, work: Work): WorkResult | Promise<WorkResult> | null => {
     switch (work.kind) {
       case 'stage': {
-        const { onDisk, missingFiles } = stage(
-          folders,
-          work.assign,
-          work.reuse,
-          new Date(context.wallClock()),
-        );
+        const now = new Date(context.wallClock());
+        const { onDisk, missingFiles } = stage(folders, work.assign, work.reuse, now);
         staged = onDisk;
         return { kind: 'staged', onDisk, missingFiles };
       }
@@ -110,12 +102,10 @@ export function createEffectRunner(dependencies: EffectDependencies) {
           return { kind: 'swapped' } as const;
         });
       }
-      case 'fire':
-        return runnerFor(work.assign.handle).fire(
-          work.assign.handle,
-          work.before,
-          contextFor(work),
-        );
+      case 'fire': {
+        const { handle } = work.assign;
+        return runnerFor(handle).fire(handle, work.before, contextFor(work));
+      }
       case 'verify':
         if (work.resumed && !areInPlace(folders, work.onDisk))
           return failed('its files are not in place');
@@ -159,20 +149,20 @@ export function createEffectRunner(dependencies: EffectDependencies) {
   };
 }
 
+type Transfer = {
+  readonly receiver: Receiver;
+  /** One binary frame may have bytes of several files. */
+  readonly isShared: boolean;
+  readonly ticket: number;
+  readonly silence: NodeJS.Timeout;
+};
+
 /** Gets the missing files of a staged revision, from the assignment or from the operator. */
 function createFileTransfer(dependencies: EffectDependencies) {
   const { folders } = dependencies;
   /** Small files come inside the assignment, and need no transfer. */
   let enclosed: Enclosed = {};
-  /** The running transfer. `isShared`: one binary frame may have bytes of several files. */
-  let receiving:
-    | {
-        readonly receiver: Receiver;
-        readonly isShared: boolean;
-        readonly ticket: number;
-        silence: NodeJS.Timeout;
-      }
-    | undefined;
+  let receiving: Transfer | undefined;
 
   const writeEnclosedFiles = (
     onDisk: DiskRevision,

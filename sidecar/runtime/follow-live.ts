@@ -16,7 +16,7 @@ import type { Folders } from '../files/volume-folders.ts';
  */
 export const CUT_OFF_MS = 90_000;
 
-export type LiveFollowerOptions = {
+type LiveFollowerOptions = {
   readonly isReachable: () => boolean;
   /**
    * Counts the operator's signs of life, such as pings. `isReachable` is not enough: a stream still
@@ -32,13 +32,8 @@ export type LiveFollowerOptions = {
 };
 
 /** Returns the function to call every few seconds. */
-export function createLiveFollower({
-  isReachable,
-  countSignsOfLife,
-  readVersion,
-  copy,
-  now,
-}: LiveFollowerOptions): () => void {
+export function createLiveFollower(options: LiveFollowerOptions): () => void {
+  const { isReachable, countSignsOfLife, readVersion, copy, now } = options;
   let reachedAt = now();
   let handledVersion = readVersion();
   let lastPoll = { version: handledVersion, signsOfLife: countSignsOfLife() };

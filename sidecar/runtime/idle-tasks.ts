@@ -35,8 +35,8 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
 
   const poll = async (): Promise<void> => {
     const { good: lastGood, booted, try: currentTry } = getState().journal;
-    if (lastGood?.handle === undefined || !booted || currentTry !== null || runningCall !== null)
-      return;
+    const isIdle = booted && currentTry === null && runningCall === null;
+    if (lastGood?.handle === undefined || !isIdle) return;
     const { signal } = (runningCall = new AbortController());
     const quote = createQuote(lastGood.files.map(({ source }) => source));
     const handleContext = {
@@ -49,11 +49,8 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
       signal,
     };
     try {
-      const message = await runnerFor(lastGood.handle).keep?.(
-        lastGood.handle,
-        context.now() - lastGood.at,
-        handleContext,
-      );
+      const { handle, at } = lastGood;
+      const message = await runnerFor(handle).keep?.(handle, context.now() - at, handleContext);
       if (message) log('info', message, { revision: lastGood.revision });
       lastLogged = '';
     } catch (error) {
