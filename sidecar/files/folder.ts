@@ -22,7 +22,7 @@ export type Folder = { readonly fd: number };
 export const MAX_DEPTH = 64;
 
 /** An open file or folder. `using` closes it at the end of its block. */
-export type Opened = Disposable & { readonly fd: number };
+type Opened = Disposable & { readonly fd: number };
 
 export function open(path: string, flags: number, mode?: number): Opened {
   const fd = fs.openSync(path, flags, mode);

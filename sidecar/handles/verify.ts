@@ -11,14 +11,14 @@ import { atPath, parseJson, toText } from '../../lib/text/json.ts';
 import { seconds, summaryLine } from '../../lib/text/one-line.ts';
 import type { Quote } from '../log/json-log.ts';
 import { type AppProcesses, isSameProcess, type Process } from '../state/journal.ts';
-import { failed, type Work, type WorkResult } from '../state/work.ts';
+import { type Failure, failed, type Work, type WorkResult } from '../state/work.ts';
 import { runnerFor } from './index.ts';
 import type { HandleContext } from './kind.ts';
 import { type AppAnswer, type AppRequestContext, askApp, quotingFor } from './loopback.ts';
 import { isQuitting, listProcesses, readProcess, readTitle } from './processes.ts';
 
 type VerifyWork = Extract<Work, { kind: 'verify' }>;
-type NotYet = Extract<Check, { kind: 'not yet' }>;
+type NotYet = Extract<CheckResult, { kind: 'not yet' }>;
 
 /**
  * The first checks come quickly, so that a fast reload is confirmed early. Later checks are less
@@ -52,22 +52,19 @@ export async function verify(work: VerifyWork, context: HandleContext): Promise<
     // On a busy machine the last check is late. The message still shows the policy's timeout.
     const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context);
     if (check.kind === 'proved') return check;
-    if (check.kind === 'never')
-      return failed(summaryLine(check.message, 400), { appReached: true });
+    if (check.kind === 'never') return toFailure(check);
     // The last request may time out on a busy app. Then the previous answer is the better message.
     const wasCutShort = check.late && isNearDeadline(work, tookMs);
     const previousAnswer: NotYet | null = previous?.absent ? null : previous;
     const bestResult: NotYet = wasCutShort ? (previousAnswer ?? check) : check;
-    if (signal.aborted || tookMs >= work.timeoutMs)
-      return {
-        ...failed(summaryLine(bestResult.message, 400), {
-          appReached: true,
-          absent: bestResult.absent ?? false,
-        }),
-        ...(bestResult.hasNoLogin && { login: 'unavailable' }),
-      };
+    if (signal.aborted || tookMs >= work.timeoutMs) return toFailure(bestResult);
     previous = bestResult;
   }
+}
+
+function toFailure({ message, absent = false, hasNoLogin }: Omit<NotYet, 'kind'>): Failure {
+  const failure = failed(summaryLine(message, 400), { appReached: true, absent });
+  return hasNoLogin ? { ...failure, login: 'unavailable' } : failure;
 }
 
 async function checkOnce(
@@ -75,7 +72,7 @@ async function checkOnce(
   work: VerifyWork,
   tookMs: number,
   context: HandleContext,
-): Promise<Check> {
+): Promise<CheckResult> {
   const { before, onDisk, assign, timeoutMs } = work;
   if (method.kind === 'workers') {
     if (before === null)
@@ -107,7 +104,7 @@ function isNearDeadline({ timeoutMs }: VerifyWork, tookMs: number): boolean {
 }
 
 /** The result of one check. After `not yet` the polling continues. `never` ends it as a failure. */
-export type Check =
+export type CheckResult =
   | { readonly kind: 'proved' }
   /** `absent`: the port is closed. `late`: the request timed out. */
   | {
@@ -135,7 +132,7 @@ export function checkWorkers(
   reloadName: string,
   tookMs: number,
   proc: string,
-): Check {
+): CheckResult {
   const { name, pid } = before;
   const master = readProcess(proc, pid);
   if (master === null || !isSameProcess(master, before))
@@ -213,7 +210,7 @@ export async function checkOverHttp(
   expected: string | null,
   tookMs: number,
   context: AppRequestContext,
-): Promise<Check> {
+): Promise<CheckResult> {
   const { port, path, access, jsonPath, equals } = verify;
   const answer = await askApp({ port, path, method: 'GET', headers: [], access }, context);
   if (answer.kind === 'failed')
@@ -229,15 +226,10 @@ export async function checkOverHttp(
   const reported = valueIn(answer, jsonPath, quotingFor(access, context.quote));
   if (reported.value === expected) return { kind: 'proved' };
   const isFromSecret = typeof equals === 'object' && equals?.source.startsWith('secrets/') === true;
-  if (isFromSecret)
-    return {
-      kind: 'not yet',
-      message: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}`,
-    };
-  return {
-    kind: 'not yet',
-    message: `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`,
-  };
+  const message = isFromSecret
+    ? `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}`
+    : `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`;
+  return { kind: 'not yet', message };
 }
 
 /**

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AppProcesses } from '../state/journal.ts';
 import { aProc, type MadeUp } from '../testing/proc.ts';
-import { type Check, checkWorkers } from './verify.ts';
+import { type CheckResult, checkWorkers } from './verify.ts';
 
 const master: MadeUp = { pid: 7, comm: 'nginx' };
 const worker = (pid: number, more: Partial<MadeUp> = {}): MadeUp => ({
@@ -29,7 +29,7 @@ const before: AppProcesses = {
 type Case = readonly [
   title: string,
   processes: readonly MadeUp[],
-  kind: Check['kind'],
+  kind: CheckResult['kind'],
   message: string | null,
   tookMs?: number,
 ];
