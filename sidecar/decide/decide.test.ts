@@ -465,3 +465,14 @@ for (const [revision, isResumed, outcome, running, title] of [
     assert.match(outcomes(fleet).at(-1) ?? '', outcome);
     assert.equal(fleet.running(), running);
   });
+
+test('a failed login is still reported if the sidecar restarts on the way back', () => {
+  const fleet = aRunningPod();
+  fleet.post(assigned('r2', '2.1'));
+  finishUntil(fleet, 'verify');
+  fleet.finish({ kind: 'failed', message: 'no token', appReached: true, login: 'unavailable' });
+  finishUntil(fleet, 'precheck');
+  fleet.crash();
+  fleet.settle();
+  assert.equal(fleet.journal().refused?.isLoginFailure, true);
+});

@@ -216,13 +216,7 @@ function durableTry(currentTry: Try): Try | null {
         since: currentTry.since,
       };
     case 'precheckBack':
-      return {
-        step: 'back',
-        assign: currentTry.assign,
-        message: currentTry.message,
-        firedAt: currentTry.firedAt,
-        fired: true,
-      };
+      return { ...currentTry, step: 'back', fired: true };
     case 'verifyBack':
       return { ...currentTry, step: 'fireBack' };
     case 'swap':
