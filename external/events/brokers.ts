@@ -11,6 +11,7 @@ import { type BROKERS, Exchange, queue, region, Topic } from '../../crds/externa
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
 import {
+  contentRead,
   parseAnswer,
   passwordKeys,
   refused,
@@ -123,11 +124,7 @@ function createSqsReader(spec: Queue, access: ServerAccess): Server {
         ReceiptHandle,
       }));
       const data = Object.fromEntries(messages.map(({ Body }, index) => [index, Body]));
-      return {
-        kind: 'content',
-        content: { data, version: null, changedBy: null },
-        since: JSON.stringify(receipts),
-      };
+      return contentRead(data, JSON.stringify(receipts));
     },
   };
 }

@@ -8,6 +8,7 @@ import { SIGNING_KEYS } from '../../crds/access.ts';
 import type { AwsCredentials, Model, SERVERS } from '../../crds/external/servers.ts';
 import { escapeForAws } from '../../lib/http/auth-headers.ts';
 import {
+  contentRead,
   type Preset,
   parseAnswer,
   type Refused,
@@ -122,11 +123,7 @@ export function s3(spec: z.output<typeof SERVERS.s3.schema>): ReturnType<Preset>
       // Correcting the sha256 metadata does not change the ETag, so requests for a model are never
       // conditional. They are cheap, because HEAD returns no body.
       const since = model === undefined ? etag : null;
-      return {
-        kind: 'content',
-        content: { data: { [spec.file]: text }, ...versionFields, changedBy: null },
-        since,
-      };
+      return contentRead({ [spec.file]: text }, since, versionFields);
     },
   };
 }
@@ -222,13 +219,9 @@ export const appConfig: Preset<typeof SERVERS.appConfig.schema> = (spec) => ({
     const next = `${Date.now()} ${token}`;
     const restMs = (Number(headers['next-poll-interval-in-seconds']) || MIN_POLL_INTERVAL_S) * 1000;
     if (body === '') return { kind: 'same', since: next, restMs };
-    const version = headers['version-label'];
-    const content = {
-      data: { [spec.file]: body },
-      version: typeof version === 'string' ? version : null,
-      changedBy: null,
-    };
-    return { kind: 'content', content, since: next, restMs };
+    const label = headers['version-label'];
+    const version = typeof label === 'string' ? label : null;
+    return { ...contentRead({ [spec.file]: body }, next, { version }), restMs };
   },
 });
 

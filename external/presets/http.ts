@@ -7,6 +7,7 @@ import { z } from 'zod';
 import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
 import { atPath, parseJson } from '../../lib/text/json.ts';
 import {
+  contentRead,
   type Preset,
   parseAnswer,
   refused,
@@ -40,11 +41,7 @@ export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
           } as const)
         : { version: findValue(answer, spec.version) };
     const changedBy = spec.changedBy === undefined ? null : findValue(answer, spec.changedBy);
-    return {
-      kind: 'content',
-      content: { data: { [spec.file]: body }, ...versionFields, changedBy },
-      since: etag,
-    };
+    return contentRead({ [spec.file]: body }, etag, { ...versionFields, changedBy });
   },
 });
 
@@ -89,11 +86,7 @@ export const mlflow: Preset<typeof SERVERS.mlflow.schema> = (spec) => ({
       return refused('Unreadable', 'the answer has no model_version: is this MLflow?');
     const { name: model, version, source, user_id: changedBy } = answer.model_version;
     const file = `${JSON.stringify({ name: model, version, ...(source !== undefined && { uri: source }) })}\n`;
-    return {
-      kind: 'content',
-      content: { data: { [spec.file]: file }, version, changedBy: changedBy || null },
-      since: null,
-    };
+    return contentRead({ [spec.file]: file }, null, { version, changedBy: changedBy || null });
   },
 });
 
@@ -143,11 +136,7 @@ export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> 
       ([name, value]) => `${escapeProperty(name, 'name')}=${escapeProperty(value, 'value')}\n`,
     );
     const data = { [spec.file]: lines.toSorted().join('') };
-    return {
-      kind: 'content',
-      content: { data, version: environment.version ?? null, changedBy: null },
-      since: null,
-    };
+    return contentRead(data, null, { version: environment.version ?? null });
   },
 });
 

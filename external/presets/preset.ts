@@ -141,6 +141,15 @@ export type Content = {
   readonly isEtag?: true;
 };
 
+/** The result for new content. A label that the server does not report is null. */
+export function contentRead(
+  data: Content['data'],
+  since: string | null,
+  labels: Partial<Omit<Content, 'data'>> = {},
+): Extract<ReadResult, { kind: 'content' }> {
+  return { kind: 'content', content: { data, version: null, changedBy: null, ...labels }, since };
+}
+
 export function refused(reason: Reason, message: string): Refused {
   return { kind: 'refused', reason, message };
 }
@@ -231,11 +240,7 @@ export function toContent(
     if (!isUtf8(bytes)) return refused('Unreadable', `the value of ${name} is not UTF-8 text`);
     data.set(name, bytes.toString());
   }
-  return {
-    kind: 'content',
-    content: { data: Object.fromEntries(data), version, changedBy: null },
-    since,
-  };
+  return contentRead(Object.fromEntries(data), since, { version });
 }
 
 /** The size cap of an answer, in bytes by `sizeOfJson`. 7,000 keys of Consul fit. */
