@@ -53,16 +53,8 @@ const FLAGS = {
 };
 
 const NAME = 'fleet-reload external';
-runProgram(
-  NAME,
-  parseFlags(
-    NAME,
-    'Copies config from where it lives into ConfigMaps and Secrets',
-    FLAGS,
-    process.argv.slice(2),
-  ),
-  run,
-);
+const DESCRIPTION = 'Copies config from where it lives into ConfigMaps and Secrets';
+runProgram(NAME, parseFlags(NAME, DESCRIPTION, FLAGS, process.argv.slice(2)), run);
 
 /**
  * Copies config until SIGTERM or SIGINT. Two replicas do no harm, because both write the same
@@ -84,26 +76,12 @@ async function run(flags: FlagValues<typeof FLAGS>, signal: AbortSignal): Promis
 
   const { store, missing, pollNow, stop } = createExternal({ kube, log, signal, ...options });
   const whyNotReady = () => (missing().length === 0 ? null : `waiting for ${missing().join(', ')}`);
-  const servers = [
-    await serveHints({
-      port: options.hintPort,
-      kube,
-      configs: (key) => store.get(key),
-      onHint: pollNow,
-      clock: machineClock,
-    }),
-    ...(options.brokers.size === 0
-      ? []
-      : [
-          await serveRelay({
-            port: options.relayPort,
-            brokers: options.brokers,
-            proxy: options.proxy,
-            clock: machineClock,
-          }),
-        ]),
-    ...(await serveMonitoring(options, createMetrics(store), whyNotReady)),
-  ];
+  const { hintPort, relayPort, brokers, proxy } = options;
+  const clock = machineClock;
+  const configs = (key: string) => store.get(key);
+  const servers = [await serveHints({ port: hintPort, kube, configs, onHint: pollNow, clock })];
+  if (brokers.size > 0) servers.push(await serveRelay({ port: relayPort, brokers, proxy, clock }));
+  servers.push(...(await serveMonitoring(options, createMetrics(store), whyNotReady)));
   if (!signal.aborted) await once(signal, 'abort');
   await stop();
   for (const server of servers) void server.close();
