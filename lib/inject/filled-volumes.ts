@@ -321,6 +321,18 @@ export function withReadOnlyMounts(
   return hasChanged ? { ...container, volumeMounts } : container;
 }
 
+/** Undoes the subPaths of `withReadOnlyMounts` for the volumes in `filled`. */
+export function withOriginalMounts(container: Container, filled: ReadonlySet<string>): Container {
+  const restore = (mount: Mount): Mount => {
+    if (!filled.has(mount.name)) return mount;
+    const { subPath: _, ...whole } = mount;
+    const subPath = singlePathOf(mount, true);
+    return subPath === null ? whole : { ...whole, subPath };
+  };
+  const volumeMounts = container.volumeMounts?.map(restore);
+  return volumeMounts === undefined ? container : { ...container, volumeMounts };
+}
+
 /**
  * Adds to each volume the paths where the pod mounts something inside it, such as `tls`:
  * /etc/app/tls is inside a volume at /etc/app. The kubelet cannot make folders in a read-only

@@ -19,7 +19,7 @@ import {
 import { pathOfSource } from '../sources/content.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
 import { hasRefusedEdit } from './claim.ts';
-import { alreadyFilled, findSidecar, shownBy, singlePathOf } from './filled-volumes.ts';
+import { alreadyFilled, findSidecar, shownBy, withOriginalMounts } from './filled-volumes.ts';
 import { bootstrapVolume } from './sidecar-container.ts';
 
 /** `original` is the pod before the injection, with the names of the objects that it reads. */
@@ -96,12 +96,4 @@ export function withoutSidecar(pod: PodManifest): PodManifest {
     volumes: [...volumes.filter((it) => !ours.has(it)), ...restored],
   };
   return { ...pod, spec };
-}
-
-/** The injection gives each mount of a filled volume a subPath. */
-function withOriginalMounts(container: Container, filled: ReadonlySet<string>): Container {
-  const volumeMounts = container.volumeMounts?.map((mount) =>
-    filled.has(mount.name) ? { ...mount, subPath: singlePathOf(mount, true) ?? undefined } : mount,
-  );
-  return { ...container, volumeMounts };
 }

@@ -4,14 +4,13 @@
  */
 
 import type { Checker } from '../../crds/preflight.ts';
-import { singlePathOf } from '../inject/filled-volumes.ts';
+import { withOriginalMounts } from '../inject/filled-volumes.ts';
 import { projectionOf } from '../inject/sidecar-container.ts';
 import { mountsAny } from '../kube/pod-additions.ts';
 import { isSidecarContainer, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
 import {
   allContainers,
   type Container,
-  type Mount,
   type PodManifest,
   type Referring,
   referencesIn,
@@ -169,20 +168,9 @@ export function withoutSidecars(pod: PodManifest): PodManifest | null {
   const volumesPerSidecar = sidecars.map(restoreFilledVolumes);
   if (volumesPerSidecar.some((volumes) => volumes.length === 0)) return null;
   const filled = new Map(volumesPerSidecar.flat().map((volume) => [volume.name, volume]));
-  const restoreMount = (before: Mount): Mount => {
-    if (!filled.has(before.name)) return before;
-    const { subPath: _, ...whole } = before;
-    const subPath = singlePathOf(before, true);
-    return subPath === null ? whole : { ...whole, subPath };
-  };
+  const filledNames = new Set(filled.keys());
   const appContainers = (all: readonly Container[]) =>
-    all
-      .filter((it) => !sidecars.includes(it))
-      .map((it) =>
-        it.volumeMounts === undefined
-          ? it
-          : { ...it, volumeMounts: it.volumeMounts.map(restoreMount) },
-      );
+    all.filter((it) => !sidecars.includes(it)).map((it) => withOriginalMounts(it, filledNames));
   const { initContainers, volumes = [] } = pod.spec;
   return {
     ...pod,
