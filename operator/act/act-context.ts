@@ -1,51 +1,28 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Kube } from '../../lib/kube/client.ts';
 import type { LimitRange } from '../../lib/kube/namespace-limits.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Store } from '../../lib/kube/reflector.ts';
-import type { createExpiring } from '../../lib/limits/limiters.ts';
+import type { Expiring } from '../../lib/limits/limiters.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { Link } from '../link/link.ts';
-import type { ObserveContext } from '../observe/observe-context.ts';
 import type { Metrics } from '../report/metrics/registry.ts';
 import type { ReportContext } from '../report/report-context.ts';
 import type { Traces } from '../report/traces/traces.ts';
 import type { ProbeLookup } from './rollout-notes.ts';
 
 /** The clients and caches that the leading replica passes to `act/`, which carries out a plan. */
-export type ActContext = Pick<
-  ObserveContext,
-  | 'namespace'
-  | 'freezes'
-  | 'sees'
-  | 'policies'
-  | 'reloads'
-  | 'pods'
-  | 'nodes'
-  | 'workloadOf'
-  | 'templatesOf'
-  | 'slots'
-  | 'gates'
-  | 'isLabelled'
-  | 'fleetLabelsOf'
-  | 'classOf'
-  | 'webhook'
-  | 'revisions'
-  | 'log'
-  | 'now'
-> & {
-  readonly kube: Kube;
+export type ActContext = ReportContext & {
   /** Whether a person has switched us off in the namespace. */
   readonly isOff: (namespace: string) => boolean;
   readonly limitRanges: Pick<Store<LimitRange>, 'list'>;
   readonly podOf: (uid: string) => Pod | undefined;
   /** The connections to the sidecars. */
-  readonly link: Pick<Link, 'report' | 'assign' | 'withdraw' | 'check' | 'handleFault'>;
+  readonly link: Pick<Link, 'assign' | 'withdraw' | 'check' | 'handleFault'>;
   readonly metrics: Metrics;
   /** Null if tracing is off. */
   readonly traces: Pick<Traces, 'add'> | null;
   readonly cache: ActCache;
-  readonly lead: ReportContext['lead'] & {
+  readonly lead: {
     /**
      * Raises the Lease's transitions above `epoch`. This is needed after the Lease was deleted, or
      * restored from a backup.
@@ -56,7 +33,7 @@ export type ActContext = Pick<
 
 /** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
 type ActCache = {
-  readonly uncountedDeletes: ReturnType<typeof createExpiring<boolean>>;
+  readonly uncountedDeletes: Expiring<boolean>;
   readonly wrote: (policy: ReloadPolicy, at: Millis) => void;
   readonly wroteAt: (uid: string) => Millis | null;
   readonly failingSince: ReadonlyMap<string, Millis>;

@@ -17,7 +17,6 @@ import { findStillLeaving, planRoleBinding } from '../../lib/policy/plan-role-bi
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { addedLabels } from '../../lib/sources/source-kinds.ts';
 import { boundRoles } from '../observe/installation/rights.ts';
-import type { ObserveContext } from '../observe/observe-context.ts';
 import { deleteLeftoverSecrets } from '../report/history/forget-kept.ts';
 import type { ReportContext } from '../report/report-context.ts';
 
@@ -51,7 +50,7 @@ export function listBoundWithoutLabel(
 export function createRoleBinder(
   bindings: WatchedBindings,
   copyLabels: readonly string[],
-  context: ReportContext & Pick<ObserveContext, 'namespace'>,
+  context: ReportContext,
 ) {
   const { kube, rights, policies, pods, lead, log } = context;
   /** By namespace: the object that the log has last named. */

@@ -13,7 +13,8 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
-import { createDetached, type DetachedContext } from './detached-queue.ts';
+import type { ActContext } from './act-context.ts';
+import { createDetached } from './detached-queue.ts';
 
 const POD = '/api/v1/namespaces/shop/pods/old';
 const REATTACHED = `patch ${POD} {"metadata":{"uid":"old","labels":{"pod-template-hash":"5d9c7b"},"ownerReferences":[{"$patch":"delete","uid":"d"}],"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":null}}}`;
@@ -223,6 +224,6 @@ function setUp() {
     log: { info: () => {}, warn: () => {} },
     now: clock.time.now,
   };
-  const { touch } = createDetached(context as unknown as DetachedContext, clock.time);
+  const { touch } = createDetached(context as unknown as ActContext, clock.time);
   return { state, writes, pass: clock.pass, now: clock.time.now, touch };
 }

@@ -6,7 +6,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason, isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
-import { findByName, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { findByName, type Kube, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { DETACHED_PREFIX, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
@@ -16,13 +16,7 @@ import { isAlive, isTargetPod } from '../observe/pods/selected-pods.ts';
 import { templateOfPod } from '../observe/workloads/observe-workloads.ts';
 import { fateOfDetached } from '../plan/move/index.ts';
 import type { ActContext } from './act-context.ts';
-import {
-  asController,
-  deletePod,
-  type RestartContext,
-  returnToReplicaSet,
-  tryTo,
-} from './restart.ts';
+import { asController, deletePod, returnToReplicaSet, tryTo } from './restart.ts';
 
 /**
  * Makes the Deployment itself the pod's controller. A pod without a controller would block
@@ -31,7 +25,7 @@ import {
 export async function adopt(
   { namespace, name, uid, owner, templateHash, hasOtherOwners }: Pod,
   ownerUid: string,
-  kube: RestartContext['kube'],
+  kube: Kube,
 ): Promise<void> {
   const path = '/metadata/ownerReferences';
   // Without owners, there is no list to append to.
@@ -53,20 +47,6 @@ export async function adopt(
   await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
 }
 
-export type DetachedContext = Pick<
-  ActContext,
-  | 'kube'
-  | 'pods'
-  | 'policies'
-  | 'workloadOf'
-  | 'templatesOf'
-  | 'isOff'
-  | 'cache'
-  | 'lead'
-  | 'log'
-  | 'now'
->;
-
 const POLL_MS = 10_000;
 /** A policy whose reconciles have failed for this long loses its detached pods to this queue. */
 export const TAKE_OVER_MS = 30_000;
@@ -76,7 +56,7 @@ export const TAKE_OVER_MS = 30_000;
  * of its policy deletes or reattaches the pod. This queue does that instead if the policy was
  * deleted, has changed its handle or selector, conflicts with an older policy, or cannot reconcile.
  */
-export function createDetached(context: DetachedContext, time?: Time) {
+export function createDetached(context: ActContext, time?: Time) {
   const { pods, log, lead } = context;
   const queue = createQueue({
     workers: 1,
@@ -104,7 +84,7 @@ export function createDetached(context: DetachedContext, time?: Time) {
  * Gives the pod a controller if it has none. Otherwise deletes or reattaches it, unless a policy
  * will do that.
  */
-async function settleDetached(pod: Pod, context: DetachedContext): Promise<void> {
+async function settleDetached(pod: Pod, context: ActContext): Promise<void> {
   const ownerUid = adopterUid(pod, context);
   if (ownerUid !== undefined) {
     const adopted = await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
@@ -121,12 +101,12 @@ async function settleDetached(pod: Pod, context: DetachedContext): Promise<void>
   await tryTo('give back', pod, () => returnToReplicaSet(pod, context), context);
 }
 
-function hasReplicaSet(pod: Pod, { templatesOf }: DetachedContext): boolean {
+function hasReplicaSet(pod: Pod, { templatesOf }: ActContext): boolean {
   return templatesOf(pod.namespace).some(({ name }) => name === templateOfPod(pod));
 }
 
 /** The uid of the Deployment that is yet to become the pod's controller. */
-function adopterUid(pod: Pod | undefined, { workloadOf }: DetachedContext): string | undefined {
+function adopterUid(pod: Pod | undefined, { workloadOf }: ActContext): string | undefined {
   if (!pod?.isOrphan || pod.owner === null) return undefined;
   return workloadOf(pod.namespace, pod.owner)?.uid;
 }
@@ -136,7 +116,7 @@ function isActiveDetached(pod: Pod): boolean {
 }
 
 /** Whether a policy's reconcile will delete or reattach this detached pod. */
-function isReplacedByPolicy(pod: Pod, context: DetachedContext): boolean {
+function isReplacedByPolicy(pod: Pod, context: ActContext): boolean {
   if (context.isOff(pod.namespace)) return false;
   // No rollout needs a pod at zero replicas, so the pod does not wait for one.
   if (pod.owner !== null && context.workloadOf(pod.namespace, pod.owner)?.wanted === 0)
@@ -156,7 +136,7 @@ function isReplacedByPolicy(pod: Pod, context: DetachedContext): boolean {
   return policy !== null && canReconcile(policy) && !hasReason(policy, 'PolicyConflict');
 }
 
-function keepsFailing({ metadata }: ReloadPolicy, { cache, now }: DetachedContext): boolean {
+function keepsFailing({ metadata }: ReloadPolicy, { cache, now }: ActContext): boolean {
   return now() >= (cache.failingSince.get(metadata.uid) ?? Infinity) + TAKE_OVER_MS;
 }
 
@@ -166,7 +146,7 @@ function keepsFailing({ metadata }: ReloadPolicy, { cache, now }: DetachedContex
  */
 async function nextAction(
   { namespace, owner, templateHash }: Pod,
-  { kube, pods, workloadOf, now }: DetachedContext,
+  { kube, pods, workloadOf, now }: ActContext,
 ) {
   if (owner === null) return 'wait';
   const workload = workloadOf(namespace, owner);

@@ -5,7 +5,7 @@
  */
 
 import { withoutRenewed } from '../../lib/inject/pin.ts';
-import { type KubeObject, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { type Kube, type KubeObject, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
@@ -18,11 +18,6 @@ import type { ActContext } from './act-context.ts';
 
 /** The delay before a failed replacement is retried. No watch reports when it would be admitted. */
 const RETRY_MS: Millis = 5_000;
-
-export type RestartContext = Pick<
-  ActContext,
-  'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache' | 'workloadOf' | 'templatesOf' | 'isLabelled'
->;
 
 /**
  * A new leader normally sees the previous leader's changes within milliseconds. New pods wait at
@@ -55,7 +50,7 @@ function offerSlots(
   observed: Observed,
   { progress, isRenewalStopped }: Pick<Plan, 'progress' | 'isRenewalStopped'>,
   { slots, startsOn }: Restarts,
-  context: Pick<RestartContext, 'slots'>,
+  context: Pick<ActContext, 'slots'>,
 ): void {
   const { policy, contents, selected, references, names, revoked } = observed;
   const { situation, templates, succession, withoutCopy } = observed;
@@ -92,7 +87,7 @@ export async function restart(
   observed: Observed,
   planned: Pick<Plan, 'progress' | 'isRenewalStopped'>,
   restarts: Restarts,
-  context: RestartContext,
+  context: ActContext,
 ): Promise<Millis | null> {
   offerSlots(observed, planned, restarts, context);
   const { policy, selected } = observed;
@@ -120,7 +115,7 @@ export async function restart(
 function listSteps(
   observed: Observed,
   { replace, deleteDetached, deleteOrReattach, evictDetached, reattach }: Restarts,
-  context: RestartContext,
+  context: ActContext,
 ) {
   const ways = {
     detach: (pod: Pod) => detachPod(pod, context.kube, guardAgainstAdoption(pod, context)),
@@ -157,10 +152,7 @@ function listSteps(
   ];
 }
 
-export async function deletePod(
-  { namespace, name, uid }: Pod,
-  kube: RestartContext['kube'],
-): Promise<void> {
+export async function deletePod({ namespace, name, uid }: Pod, kube: Kube): Promise<void> {
   await kube.remove(pathOf(PODS, { namespace, name }), { preconditions: { uid } });
 }
 
@@ -174,7 +166,7 @@ export async function deletePod(
  */
 export async function detachPod(
   { namespace, name, uid, templateHash, controllerUid, hasUsersSafeToEvict }: Pod,
-  kube: RestartContext['kube'],
+  kube: Kube,
   controller: object | null = null,
 ): Promise<void> {
   const labels = { [TEMPLATE_HASH]: `${DETACHED_PREFIX}${templateHash}` };
@@ -194,7 +186,7 @@ export async function detachPod(
  */
 function guardAgainstAdoption(
   { namespace, owner, labels }: Pod,
-  { templatesOf, workloadOf }: RestartContext,
+  { templatesOf, workloadOf }: ActContext,
 ): object | null {
   const mayBeAdopted = templatesOf(namespace).some((template) => {
     if (template.owner?.kind !== 'DaemonSet') return false;
@@ -230,7 +222,7 @@ export function asController(deployment: Pod['owner'], uid: string): object {
 async function checkOwnerUnchanged(
   { namespace, owner }: Pod,
   { situation }: Observed,
-  kube: RestartContext['kube'],
+  kube: Kube,
 ): Promise<void> {
   const planned = situation.workloads.find(({ name }) => name === owner?.key);
   if (owner === null || planned?.ownPace !== 'Unbounded' || planned.generation === undefined)
@@ -255,7 +247,7 @@ const BUDGET_LAG_MS: Millis = 3_000;
  */
 export async function evictOrDelete(
   pod: Pod,
-  { kube, isLabelled, cache, now }: Pick<RestartContext, 'kube' | 'isLabelled' | 'cache' | 'now'>,
+  { kube, isLabelled, cache, now }: Pick<ActContext, 'kube' | 'isLabelled' | 'cache' | 'now'>,
   lastCheck?: () => Promise<void>,
 ): Promise<void> {
   if (isLabelled(pod.namespace)) {
@@ -282,7 +274,7 @@ export async function evictOrDelete(
 
 async function evictPod(
   { namespace, name, uid }: Pod,
-  kube: RestartContext['kube'],
+  kube: Kube,
   options?: CallOptions,
 ): Promise<void> {
   const body = {

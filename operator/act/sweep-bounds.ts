@@ -19,11 +19,6 @@ import { RETRY_MS } from './write-bounds.ts';
 
 const MAX_PODS_PER_SWEEP = 10;
 
-type SweepContext = Pick<
-  ActContext,
-  'kube' | 'pods' | 'policies' | 'isLabelled' | 'isOff' | 'webhook' | 'lead' | 'log' | 'now'
->;
-
 /**
  * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, or the
  * webhook is down. While the leader is down or failing, webhook/end-bounds.ts does that. This sweep
@@ -31,7 +26,7 @@ type SweepContext = Pick<
  */
 export function sweepBounds(
   allTemplates: () => readonly Template[],
-  context: SweepContext,
+  context: ActContext,
 ): Pick<Queue, 'stop'> {
   const { kube, policies, isLabelled, webhook, lead, log } = context;
   const queue = createQueue({

@@ -6,20 +6,8 @@ import type { Rights } from '../observe/installation/rights.ts';
 import type { ObserveCache, ObserveContext } from '../observe/observe-context.ts';
 import type { FailedLog, PodsOnCandidate } from './history/reload-status.ts';
 
-/** What `report/` needs of the leader. */
-export type ReportContext = Pick<
-  ObserveContext,
-  | 'sees'
-  | 'policies'
-  | 'reloads'
-  | 'requests'
-  | 'pods'
-  | 'link'
-  | 'slots'
-  | 'revisions'
-  | 'log'
-  | 'now'
-> & {
+/** What `report/` needs of the leader: all that `observe/` reads, and the right to write. */
+export type ReportContext = ObserveContext & {
   readonly kube: Kube;
   /**
    * The namespaces that the operator is configured to watch, and those in which it may read
@@ -45,7 +33,7 @@ export type ReportContext = Pick<
 };
 
 /** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
-export type ReportCache = Pick<ObserveCache, 'reloads' | 'content'> & {
+export type ReportCache = ObserveCache & {
   readonly unneededCopies: Expiring<{ readonly uid: string; readonly since: Millis }>;
   readonly failedLogs: Map<string, FailedLog>;
   readonly podsOnCandidate: Map<string, PodsOnCandidate>;

@@ -9,25 +9,21 @@ import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { ActContext } from '../act/act-context.ts';
 import type { ProbeLookup } from '../act/rollout-notes.ts';
-import type { ObserveContext } from '../observe/observe-context.ts';
 import type { Fleets } from '../observe/policies/fleets.ts';
 import type { Changes } from '../observe/sources/edit-times.ts';
 import type { Burst } from '../plan/holds/index.ts';
 import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';
-import type { ReportContext } from '../report/report-context.ts';
 import type { Stage } from '../report/traces/spans.ts';
 
 /**
  * The dependencies of a reconcile: all that its steps need.
  * `createLeadership` builds a new Context each time this replica becomes the leader.
  */
-export type Context = ObserveContext &
-  ReportContext &
-  ActContext & {
-    readonly cache: LeaderCache;
-    readonly fleets: Fleets;
-    readonly publishCa: (namespace: string, labels?: object) => Promise<string | null>;
-  };
+export type Context = ActContext & {
+  readonly cache: LeaderCache;
+  readonly fleets: Fleets;
+  readonly publishCa: (namespace: string, labels?: object) => Promise<string | null>;
+};
 
 /**
  * The leader's memory between reconciles. Losing it is safe: the policy's status has all that a

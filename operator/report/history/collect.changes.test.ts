@@ -17,7 +17,8 @@ import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
 import { createStables } from '../../../lib/sources/stable.ts';
 import { aStore, at, contentOf, keys, sourceOf } from '../../../lib/sources/testing/a-store.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
-import { ADMISSION_MS, type Collecting, createCollector } from './collect.ts';
+import type { ReportContext } from '../report-context.ts';
+import { ADMISSION_MS, createCollector } from './collect.ts';
 import { aPolicy, aReload } from './testing/a-shop.ts';
 
 const OLD_COPY = `web-${sourceOf('old', 'Secret').digest}`;
@@ -195,7 +196,7 @@ async function aNamespace(kind: SourceKind, ...texts: readonly string[]) {
     log: { info() {}, warn: ({ message }: Error) => assert.fail(message) },
     now: time.now,
   };
-  const collector = createCollector(context as unknown as Collecting, time);
+  const collector = createCollector(context as unknown as ReportContext, time);
   collector.schedule('shop');
   const owner = { namespace: 'shop', policy: 'web', isSecondOn: () => false };
   return {

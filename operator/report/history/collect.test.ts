@@ -12,7 +12,8 @@ import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { createExpiring } from '../../../lib/limits/limiters.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
-import { ADMISSION_MS, type Collecting, collectRevisions, createCollector } from './collect.ts';
+import type { ReportContext } from '../report-context.ts';
+import { ADMISSION_MS, collectRevisions, createCollector } from './collect.ts';
 import { aPolicy, aReload, madeOf, NOW } from './testing/a-shop.ts';
 
 const MINUTE = 60_000;
@@ -76,7 +77,7 @@ function aCollector() {
     log: { warn: (_: object, message: string) => warnings.push(message) },
     now: time.now,
   };
-  const collector = createCollector(context as unknown as Collecting, time);
+  const collector = createCollector(context as unknown as ReportContext, time);
   return {
     collector,
     warnings,
@@ -183,9 +184,9 @@ async function collected({
     slots: { offeredSources: () => [] },
     now: () => now,
   };
-  await collectRevisions(context as unknown as Collecting);
+  await collectRevisions(context as unknown as ReportContext);
   now = NOW;
-  await collectRevisions(context as unknown as Collecting);
+  await collectRevisions(context as unknown as ReportContext);
   return removed;
 }
 

@@ -52,28 +52,10 @@ const MIN_AGE_MS = 600_000;
 
 const KINDS = ['Secret', 'ConfigMap'] as const;
 
-export type Collecting = Pick<
-  ReportContext,
-  | 'kube'
-  | 'rights'
-  | 'sees'
-  | 'policies'
-  | 'reloads'
-  | 'pods'
-  | 'slots'
-  | 'quotas'
-  | 'cache'
-  | 'lead'
-  | 'log'
-  | 'now'
-> & {
-  readonly revisions: Pick<ReportContext['revisions'], 'isKept' | 'hasOtherKey' | 'noteDeletion'>;
-};
-
 /** Asks for another collection of the namespace, because a copy may be deleted after that time. */
 type Requeue = (namespace: string, afterMs: number) => void;
 
-export function createCollector(context: Collecting, time?: Time) {
+export function createCollector(context: ReportContext, time?: Time) {
   const queue = createQueue({
     workers: 2,
     time,
@@ -103,7 +85,7 @@ export function createCollector(context: Collecting, time?: Time) {
 
 /** Collects in all namespaces. Throws if the API server does not answer. */
 export async function collectRevisions(
-  context: Collecting,
+  context: ReportContext,
   requeue: Requeue = () => {},
 ): Promise<void> {
   forgetDeletedReloads(context);
@@ -118,7 +100,7 @@ export async function collectRevisions(
 
 async function collectNamespace(
   namespace: string,
-  context: Collecting,
+  context: ReportContext,
   requeue: Requeue = () => {},
 ): Promise<void> {
   for (const kind of KINDS)
@@ -134,7 +116,7 @@ type Collection = {
   readonly isSkipped?: (copy: StoredCopy) => boolean;
 };
 
-async function collectFrom(collection: Collection, context: Collecting): Promise<void> {
+async function collectFrom(collection: Collection, context: ReportContext): Promise<void> {
   const { kind, scope, isSkipped } = collection;
   const path = pathIn({ apiVersion: 'v1', plural: kinds[kind].plural }, scope);
   const options = {
@@ -160,7 +142,7 @@ async function collectFrom(collection: Collection, context: Collecting): Promise
 }
 
 /** Drops the cached status of Reloads that were deleted. */
-function forgetDeletedReloads({ reloads, cache }: Collecting): void {
+function forgetDeletedReloads({ reloads, cache }: ReportContext): void {
   const existingUids = new Set(reloads.list().map(({ metadata }) => metadata.uid));
   for (const uid of cache.reloads.written.keys())
     if (!existingUids.has(uid)) cache.reloads.written.delete(uid);
@@ -174,7 +156,7 @@ async function collectIn(
   namespace: string,
   copies: readonly StoredCopy[],
   collection: Collection,
-  context: Collecting,
+  context: ReportContext,
 ): Promise<void> {
   const { kind, requeue } = collection;
   const unneeded = noteUnneeded(namespace, kind, copies, context);
@@ -203,7 +185,7 @@ function noteUnneeded(
   namespace: string,
   kind: SourceKind,
   copies: readonly StoredCopy[],
-  context: Collecting,
+  context: ReportContext,
 ): readonly StoredCopy[] {
   const { unneededCopies } = context.cache;
   const isNeeded = neededByPolicies(namespace, kind, context);
@@ -224,7 +206,11 @@ function noteUnneeded(
 }
 
 /** How much longer a pod that is pinned to the copy may be on its way through admission. */
-function admissionLeftMs(kind: SourceKind, copy: StoredCopy, { cache, now }: Collecting): number {
+function admissionLeftMs(
+  kind: SourceKind,
+  copy: StoredCopy,
+  { cache, now }: ReportContext,
+): number {
   const since = cache.unneededCopies.get(keyOfCopy(kind, copy))?.since ?? now();
   return since + ADMISSION_MS - now();
 }
@@ -236,7 +222,7 @@ function admissionLeftMs(kind: SourceKind, copy: StoredCopy, { cache, now }: Col
 function withoutHistory(
   namespace: string,
   copies: readonly StoredCopy[],
-  context: Collecting,
+  context: ReportContext,
 ): readonly StoredCopy[] {
   const named = historyIn(namespace, context);
   const isHistory = (copy: StoredCopy) =>
@@ -255,7 +241,7 @@ async function deleteUnlessInUse(
   namespace: string,
   orphans: readonly StoredCopy[],
   { kind, requeue }: Collection,
-  context: Collecting,
+  context: ReportContext,
 ): Promise<void> {
   const refs = new Set(orphans.map(({ metadata }) => `${kind}/${metadata.name}`));
   const mounted = await mountedIn(namespace, refs, context);
@@ -285,7 +271,7 @@ async function deleteUnlessInUse(
 async function isOrphan(
   kind: SourceKind,
   object: SourceData,
-  context: Collecting,
+  context: ReportContext,
 ): Promise<boolean> {
   if (isStableCopy(object)) return await isLeftover(kind, object, context);
   if (!context.revisions.isKept(kind, object) && !isLeftByRestore(object, context)) return false;
@@ -299,7 +285,7 @@ async function isOrphan(
 }
 
 /** A restored copy cannot be checked against its digest, so it must have all our other marks. */
-function isLeftByRestore(copy: SourceData, context: Collecting): boolean {
+function isLeftByRestore(copy: SourceData, context: ReportContext): boolean {
   const { namespace, name, annotations } = copy.metadata;
   const source = annotations?.[SOURCE_ANNOTATION];
   if (source === undefined || !isPinOf(source, name) || copy.immutable !== true) return false;
@@ -313,7 +299,7 @@ function isLeftByRestore(copy: SourceData, context: Collecting): boolean {
 async function isLeftover(
   kind: SourceKind,
   copy: SourceData,
-  { kube, policies }: Collecting,
+  { kube, policies }: ReportContext,
 ): Promise<boolean> {
   const { namespace, name, labels, annotations } = copy.metadata;
   const sourceName = annotations?.[SOURCE_ANNOTATION];
@@ -337,7 +323,7 @@ function isStableCopy({ metadata }: StoredCopy): boolean {
   return metadata.labels?.[COPY_LABEL] === 'stable';
 }
 
-function isYoung(copy: StoredCopy, { now }: Collecting): boolean {
+function isYoung(copy: StoredCopy, { now }: ReportContext): boolean {
   return now() < createdAt(copy) + MIN_AGE_MS;
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Collecting } from './collect.ts';
+import type { ReportContext } from '../report-context.ts';
 import { mountedIn } from './copy-references.ts';
 
 test('mountedIn returns only the references that it was asked about', async () => {
@@ -10,7 +10,7 @@ test('mountedIn returns only the references that it was asked about', async () =
   };
   const among = new Set(['ConfigMap/orphan', 'ConfigMap/unused']);
   assert.deepEqual(
-    [...(await mountedIn('shop', among, { kube } as unknown as Collecting))],
+    [...(await mountedIn('shop', among, { kube } as unknown as ReportContext))],
     ['ConfigMap/orphan'],
   );
 });

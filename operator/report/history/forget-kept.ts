@@ -29,27 +29,13 @@ import {
   watchedReferencesIn,
 } from './copy-references.ts';
 
-type CleanupContext = Pick<
-  ReportContext,
-  | 'kube'
-  | 'sees'
-  | 'policies'
-  | 'reloads'
-  | 'requests'
-  | 'pods'
-  | 'revisions'
-  | 'lead'
-  | 'log'
-  | 'now'
->;
-
 /**
  * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left:
  * `mode: Leave` is set, and no pod depends on it. For the last policy of a namespace, it also
  * deletes the objects that earlier policies left behind. Returns false if it must be called again,
  * because a pod still refers to one of the objects.
  */
-export async function forgetKept(policy: ReloadPolicy, context: CleanupContext): Promise<boolean> {
+export async function forgetKept(policy: ReloadPolicy, context: ReportContext): Promise<boolean> {
   const { namespace, name, uid } = policy.metadata;
   const entries = context.policies.list(namespace);
   // Delete nothing if this version cannot read a policy, which might refer to any of the objects.
@@ -117,7 +103,7 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
 export async function deleteLeftoverSecrets(
   namespace: string,
   isLabelledAgain: () => boolean,
-  context: CleanupContext,
+  context: ReportContext,
 ): Promise<void> {
   const copies = await listLabelledObjects(namespace, context);
   const secrets = new Set(copies.filter((ref) => ref.startsWith('Secret/')));
@@ -136,7 +122,7 @@ type ObsoleteTest = (object: Reload | ReloadRequest) => boolean;
 async function deleteRequests(
   namespace: string,
   isObsolete: ObsoleteTest,
-  context: CleanupContext,
+  context: ReportContext,
 ): Promise<void> {
   for (const request of context.requests.list(namespace).filter(isObsolete)) {
     // The operator may delete only requests that have been answered.
@@ -148,7 +134,7 @@ async function deleteRequests(
 async function deleteReloads(
   namespace: string,
   isObsolete: ObsoleteTest,
-  context: CleanupContext,
+  context: ReportContext,
 ): Promise<void> {
   for (const { metadata, status } of context.reloads.list(namespace).filter(isObsolete)) {
     // The operator may delete only Reloads that have ended. A policy can leave in the middle of a
@@ -164,7 +150,7 @@ async function deleteReloads(
 }
 
 /** The name is not enough, because a user may have created an object with such a name. */
-function isOurs(kind: SourceKind, object: SourceData, context: CleanupContext): boolean {
+function isOurs(kind: SourceKind, object: SourceData, context: ReportContext): boolean {
   const { name: objectName, labels } = object.metadata;
   if (objectName === CA_CONFIG_MAP || context.revisions.isKept(kind, object)) return true;
   return (
@@ -175,7 +161,7 @@ function isOurs(kind: SourceKind, object: SourceData, context: CleanupContext): 
 /** All objects of the namespace that have COPY_LABEL, as `Kind/name`. */
 async function listLabelledObjects(
   namespace: string,
-  { kube, sees }: CleanupContext,
+  { kube, sees }: ReportContext,
 ): Promise<readonly string[]> {
   const names: string[] = [];
   const options = { query: { labelSelector: COPY_LABEL }, metadataOnly: true };

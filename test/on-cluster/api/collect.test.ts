@@ -8,12 +8,9 @@ import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { digestOf } from '../../../lib/sources/content.ts';
 import { createRevisions, keptName } from '../../../lib/sources/revisions.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/installation/rights.ts';
-import {
-  ADMISSION_MS,
-  type Collecting,
-  collectRevisions,
-} from '../../../operator/report/history/collect.ts';
+import { ADMISSION_MS, collectRevisions } from '../../../operator/report/history/collect.ts';
 import { aReload } from '../../../operator/report/history/testing/a-shop.ts';
+import type { ReportContext } from '../../../operator/report/report-context.ts';
 import { createLeaderCache } from '../../../operator/runtime/context.ts';
 import { HANG_MS, until } from '../../support/until.ts';
 
@@ -145,9 +142,9 @@ async function collect(reloads: readonly object[], end: number): Promise<void> {
     quotas: { list: () => [] },
     now: () => now,
   };
-  await collectRevisions(context as unknown as Collecting);
+  await collectRevisions(context as unknown as ReportContext);
   now = end;
-  await collectRevisions(context as unknown as Collecting);
+  await collectRevisions(context as unknown as ReportContext);
 }
 
 async function make(plural: string, name: string, body: object, labels: object): Promise<void> {
