@@ -5,7 +5,14 @@
  */
 
 import { withoutRenewed } from '../../lib/inject/pin.ts';
-import { type Kube, type KubeObject, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
+import {
+  findByName,
+  type Kube,
+  type KubeObject,
+  PODS,
+  pathIn,
+  pathOf,
+} from '../../lib/kube/client.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
@@ -117,38 +124,23 @@ function listSteps(
   { replace, deleteDetached, deleteOrReattach, evictDetached, reattach }: Restarts,
   context: ActContext,
 ) {
+  const { kube } = context;
+  const remove = (pod: Pod) => deletePod(pod, kube);
+  const giveBack = (pod: Pod) => returnToReplicaSet(pod, context);
+  const removeOrGiveBack = (pod: Pod) => remove(pod).catch(() => giveBack(pod));
+  const evict = (pod: Pod) => evictOrDelete(pod, context);
   const ways = {
-    detach: (pod: Pod) => detachPod(pod, context.kube, guardAgainstAdoption(pod, context)),
+    detach: (pod: Pod) => detachPod(pod, kube, guardAgainstAdoption(pod, context)),
     evict: (pod: Pod) =>
-      evictOrDelete(pod, context, () => checkOwnerUnchanged(pod, observed, context.kube)),
-    delete: (pod: Pod) => deletePod(pod, context.kube),
+      evictOrDelete(pod, context, () => checkOwnerUnchanged(pod, observed, kube)),
+    delete: remove,
   };
   return [
-    ...deleteDetached.map((uid) => ({
-      uid,
-      what: 'delete detached',
-      run: (pod: Pod) => deletePod(pod, context.kube),
-    })),
-    ...deleteOrReattach.map((uid) => ({
-      uid,
-      what: 'delete or give back',
-      run: (pod: Pod) => deletePod(pod, context.kube).catch(() => returnToReplicaSet(pod, context)),
-    })),
-    ...evictDetached.map((uid) => ({
-      uid,
-      what: 'evict detached',
-      run: (pod: Pod) => evictOrDelete(pod, context),
-    })),
-    ...replace.map((it) => ({
-      uid: it.uid,
-      what: it.way,
-      run: ways[it.way],
-    })),
-    ...reattach.map((uid) => ({
-      uid,
-      what: 'give back',
-      run: (pod: Pod) => returnToReplicaSet(pod, context),
-    })),
+    ...deleteDetached.map((uid) => ({ uid, what: 'delete detached', run: remove })),
+    ...deleteOrReattach.map((uid) => ({ uid, what: 'delete or give back', run: removeOrGiveBack })),
+    ...evictDetached.map((uid) => ({ uid, what: 'evict detached', run: evict })),
+    ...replace.map(({ uid, way }) => ({ uid, what: way, run: ways[way] })),
+    ...reattach.map((uid) => ({ uid, what: 'give back', run: giveBack })),
   ];
 }
 
@@ -229,10 +221,8 @@ async function checkOwnerUnchanged(
     return;
   // The operator may list workloads, but not get them.
   const resource = { apiVersion: 'apps/v1', plural: `${owner.kind.toLowerCase()}s` };
-  const { items } = await kube.list<KubeObject>(pathIn(resource, namespace), {
-    query: { fieldSelector: `metadata.name=${owner.name}` },
-  });
-  if (items[0]?.metadata.generation !== planned.generation)
+  const live = await findByName<KubeObject>(kube, pathIn(resource, namespace), owner.name);
+  if (live?.metadata.generation !== planned.generation)
     throw new KubeError(`${owner.key} has just changed`, { status: 409, reason: 'Conflict' });
 }
 
@@ -340,8 +330,8 @@ export async function returnToReplicaSet(
 
 /**
  * Deletes pods that fail to start, so that their workload creates new ones. An exemption lets the
- * new pods start without our sidecar or pin: see plan/exemptions.ts. Call this after the status is
- * written, because the webhook reads the exemptions from it.
+ * new pods start without our sidecar or pin: see plan/move/exemptions.ts. Call this after the
+ * status is written, because the webhook reads the exemptions from it.
  */
 export async function removeFailed(
   { selected }: Observed,
