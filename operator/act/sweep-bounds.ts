@@ -15,8 +15,8 @@ import { findStoredHold } from '../../lib/policy/stored-holds.ts';
 import { isWebhookAway } from '../observe/installation/observe-webhook.ts';
 import type { ActContext } from './act-context.ts';
 import { writeShield } from './shield-pods.ts';
-import { RETRY_MS } from './write-bounds.ts';
 
+const SWEEP_MS = 2_000;
 const MAX_PODS_PER_SWEEP = 10;
 
 /**
@@ -36,7 +36,7 @@ export function sweepBounds(
       for (const [namespace, inNamespace] of Map.groupBy(bounded, (set) => set.namespace))
         await sweep(namespace, inNamespace);
       await sweepShields();
-      queue.addAfter(key, RETRY_MS);
+      queue.addAfter(key, SWEEP_MS);
     },
     onError: (_, error) => warn(error),
   });

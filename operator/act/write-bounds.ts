@@ -15,11 +15,9 @@ import {
 } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/templates.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
-import type { Millis, Plan, SetChange } from '../../lib/model/situation.ts';
+import type { Plan, SetChange } from '../../lib/model/situation.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
-
-export const RETRY_MS: Millis = 2_000;
 
 /**
  * Writes the ReplicaSets in the order of the plan. A write that fails stops the later writes of its

@@ -7,9 +7,12 @@ import { checkHandles } from '../act/check-handles.ts';
 import { publish } from '../act/publish.ts';
 import { restart } from '../act/restart.ts';
 import { shieldPods } from '../act/shield-pods.ts';
-import { RETRY_MS, writeSets } from '../act/write-bounds.ts';
+import { writeSets } from '../act/write-bounds.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from './context.ts';
+
+/** The pause after a ReplicaSet could not be sized. */
+const SIZING_RETRY_MS: Millis = 2_000;
 
 /**
  * Sends assignments to sidecars, or replaces pods. Returns when to try again if the API server
@@ -45,7 +48,7 @@ export async function act(
   const tryAgainAt = await restart(observed, planned, restarts, context);
   // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.
   const unsized = await writeSets(observed, planned.sets, context);
-  const sizeAgainAt = unsized.size === 0 ? null : context.now() + RETRY_MS;
+  const sizeAgainAt = unsized.size === 0 ? null : context.now() + SIZING_RETRY_MS;
   cache.unmoved.set(uid, unsized.union(findUnreplacedOwners(observed, planned, context)));
   markFinished(uid, unsized, context);
   cache.failingSince.delete(uid);

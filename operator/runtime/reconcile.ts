@@ -8,7 +8,6 @@ import type { Millis } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
 import { record } from '../act/record.ts';
 import { nextRenewalAt } from '../act/renew-holds.ts';
-import { RETRY_MS } from '../act/write-bounds.ts';
 import { SecretsUnknownError } from '../observe/installation/rights.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { isTooEarlyToResume, plan } from '../plan/steps/index.ts';
@@ -25,6 +24,8 @@ import { awaitSecrets, holdUnreadable, stayOff } from './unreadable-state.ts';
  * tried again after this time.
  */
 const CLEANUP_RETRY_MS: Millis = 2_000;
+/** The pause while it is too early to resume after `kubectl reload on`. */
+const RESUME_RETRY_MS: Millis = 2_000;
 
 /**
  * Reconciles the policy `namespace/name`.
@@ -64,7 +65,7 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
   // 1. Observe the sources and the pods.
   const seen = await observe(key, context);
   if (seen === null) return null;
-  if (isTooEarlyToResume(seen.situation)) return context.now() + RETRY_MS;
+  if (isTooEarlyToResume(seen.situation)) return context.now() + RESUME_RETRY_MS;
   const observed = await withoutStaleRequests(withLogCommands(seen), context);
   const { now } = observed.situation;
 
