@@ -2,7 +2,6 @@
 
 import type { Millis, Plan } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
-import { policyIn } from '../../lib/policy/read-policy.ts';
 import { checkHandles } from '../act/check-handles.ts';
 import { publish } from '../act/publish.ts';
 import { restart } from '../act/restart.ts';
@@ -74,9 +73,8 @@ function findUnreplacedOwners(
 }
 
 /** `act` removes the mark. If it stays, the webhook stops relying on the leader for this policy. */
-export function markUnfinished(key: string, { policies, cache, now }: Context): void {
-  const uid = policyIn(policies.get(key))?.metadata.uid;
-  if (uid !== undefined && !cache.unfinishedSince.has(uid)) cache.unfinishedSince.set(uid, now());
+export function markUnfinished(uid: string, { cache, now }: Context): void {
+  if (!cache.unfinishedSince.has(uid)) cache.unfinishedSince.set(uid, now());
 }
 
 /** A refused write to a ReplicaSet counts only against its own Deployment. */

@@ -35,26 +35,28 @@ const RESUME_RETRY_MS: Millis = 2_000;
  */
 export async function reconcile(key: string, context: Context): Promise<Millis | null> {
   const entry = context.policies.get(key);
-  if (entry?.kind === 'policy' && context.isOff(entry.policy.metadata.namespace)) {
-    await stayOff(context.cache.newest(entry.policy), context);
+  if (entry?.kind !== 'policy') return null;
+  const { policy, stateFault } = entry;
+  const { namespace, uid } = policy.metadata;
+  if (context.isOff(namespace)) {
+    await stayOff(context.cache.newest(policy), context);
     return null;
   }
-  markUnfinished(key, context);
-  if (entry?.kind === 'policy' && entry.stateFault !== undefined) {
-    await holdUnreadable(entry.policy, entry.stateFault, context);
+  markUnfinished(uid, context);
+  if (stateFault !== undefined) {
+    await holdUnreadable(policy, stateFault, context);
     return null;
   }
   // Only the workload's shape says whether its pods may be replaced. The analysis ends with a
   // reconcile.
-  const needsShape = entry?.kind === 'policy' && isGenerated(entry.policy);
-  if (needsShape && context.isAnalysisPending(entry.policy.metadata.namespace)) return null;
+  if (isGenerated(policy) && context.isAnalysisPending(namespace)) return null;
   try {
     return await runSteps(key, context);
   } catch (error) {
-    if (!(error instanceof SecretsUnknownError) || entry?.kind !== 'policy') throw error;
-    return await awaitSecrets(context.cache.newest(entry.policy), error, context);
+    if (!(error instanceof SecretsUnknownError)) throw error;
+    return await awaitSecrets(context.cache.newest(policy), error, context);
   } finally {
-    if (entry?.kind === 'policy') context.fleets.release(entry.policy.metadata.uid);
+    context.fleets.release(uid);
   }
 }
 
