@@ -54,6 +54,17 @@ export function transitionsOf(
   return event === null ? [] : [event];
 }
 
+type EventContext = Pick<ReportContext, 'kube' | 'now' | 'lead'>;
+
+/** Writes an Event. Its reporter names the leadership. */
+export async function emitOn(
+  object: Parameters<typeof emitEvent>[1],
+  event: Event,
+  { kube, now, lead }: EventContext,
+): Promise<void> {
+  await emitEvent(kube, object, event, now(), `epoch-${lead.transitions()}`);
+}
+
 /**
  * Repeats the start of a rollout, and its failure, on each edited source. The editor of a ConfigMap
  * may not know that it has a policy.
@@ -62,7 +73,7 @@ export async function emitOnEditedSources(
   { policy, reading }: Observed,
   rollout: number,
   event: Event,
-  { kube, now, lead }: Pick<ReportContext, 'kube' | 'now' | 'lead'>,
+  context: EventContext,
 ): Promise<void> {
   const isStart = event.reason === 'RolloutStarted';
   if (reading.kind !== 'present' || !(isStart || event.type === 'Warning')) return;
@@ -74,16 +85,11 @@ export async function emitOnEditedSources(
       reading.observed.find((it) => it.kind === kind && withoutHash(it.name) === sourceName)
         ?.name ?? sourceName;
     // `kubectl describe` finds Events by the object's uid.
-    const source = await kube.get<KubeObject>(sourcePath(kind, namespace, name), {
-      metadataOnly: true,
-    });
+    const path = sourcePath(kind, namespace, name);
+    const source = await context.kube.get<KubeObject>(path, { metadataOnly: true });
     if (source === null) continue;
-    const involved = {
-      apiVersion: 'v1',
-      kind,
-      metadata: { namespace, name, uid: source.metadata.uid },
-    };
-    await emitEvent(kube, involved, { ...event, message }, now(), `epoch-${lead.transitions()}`);
+    const metadata = { namespace, name, uid: source.metadata.uid };
+    await emitOn({ apiVersion: 'v1', kind, metadata }, { ...event, message }, context);
   }
 }
 
@@ -94,7 +100,7 @@ export async function emitOnEditedSources(
 export async function emitOnWorkloads(
   { policy, situation, workloadOf }: Observed,
   event: Event,
-  { kube, now, lead }: Pick<ReportContext, 'kube' | 'now' | 'lead'>,
+  context: EventContext,
 ): Promise<void> {
   if (event.type !== 'Warning') return;
   const { namespace, name: policyName } = policy.metadata;
@@ -105,21 +111,8 @@ export async function emitOnWorkloads(
     const apiVersion = WORKLOADS.find((it) => it.kind === kind)?.apiVersion;
     if (apiVersion === undefined || uid === undefined) continue;
     const involved = { apiVersion, kind, metadata: { namespace, name, uid } };
-    await emitEvent(kube, involved, { ...event, message }, now(), `epoch-${lead.transitions()}`);
+    await emitOn(involved, { ...event, message }, context);
   }
-}
-
-/**
- * The Event for pods that have begun to fail outside of a rollout, or for a renewal that has begun
- * to wait for approval.
- */
-export function alarmEvents(
-  before: ReloadPolicyStatus | undefined,
-  { reasons, message = '' }: ReloadPolicyStatus,
-): readonly Event[] {
-  const reason = reasons?.[0]?.reason;
-  const isAlarming = reason === 'PodsFailing' || reason === 'RenewalUnapproved';
-  return isAlarming && before?.reasons?.[0]?.reason !== reason ? [warning(reason, message)] : [];
 }
 
 /** The actions that this reconcile acknowledged. */
@@ -312,11 +305,6 @@ const EVENT_TTL_MS: Millis = 3_600_000;
  */
 const MAX_EVENTS = 10;
 
-type EventContext = Pick<ReportContext, 'kube' | 'now'> & {
-  readonly cache: Pick<ReportContext['cache'], 'leftOutEvents'>;
-  readonly lead: Pick<ReportContext['lead'], 'transitions'>;
-};
-
 /**
  * Emits one Event on the policy for each reason why pods have no sidecar. The webhook wrote the
  * reason on the pod. An Event for each pod would be too many, because a ReplicaSet creates pods
@@ -325,8 +313,9 @@ type EventContext = Pick<ReportContext, 'kube' | 'now'> & {
 export async function emitLeftOut(
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  { kube, now, cache, lead }: EventContext,
+  context: ReportContext,
 ): Promise<void> {
+  const { now, cache } = context;
   const { uid } = policy.metadata;
   const emitted = new Map(
     [...(cache.leftOutEvents.get(uid) ?? [])].filter(([, at]) => now() < at + EVENT_TTL_MS),
@@ -335,46 +324,39 @@ export async function emitLeftOut(
     const reason = isTargetPod(pod) ? whyWithoutSidecar(policy, pod) : null;
     if (reason === null || emitted.has(reason) || emitted.size >= MAX_EVENTS) continue;
     const message = `pod ${pod.name} runs without the sidecar: ${reason}`;
-    await emitEvent(
-      kube,
-      policy,
-      { type: 'Warning', reason: 'InjectionRefused', message },
-      now(),
-      `epoch-${lead.transitions()}`,
-    );
+    await emitOn(policy, warning('InjectionRefused', message), context);
     emitted.set(reason, now());
     cache.leftOutEvents.set(uid, emitted);
   }
 }
 
-/** The Event for a new mistake in the annotations of a protected workload. */
-export function mistakeEvents(
-  before: ReloadPolicyStatus | undefined,
+/** The warnings that follow from a change of the policy's status. */
+export function statusEvents(
+  before: ReloadPolicyStatus,
   after: ReloadPolicyStatus,
 ): readonly Event[] {
-  const findMistake = (status: ReloadPolicyStatus | undefined) =>
-    status?.conditions?.find(({ reason }) => reason === 'InvalidDelivery');
-  const mistake = findMistake(after);
-  return mistake && !findMistake(before) ? [warning(mistake.reason, mistake.message)] : [];
+  return [
+    ...alarmEvents(before, after),
+    ...madeLiveEvents(before, after),
+    ...mistakeEvents(before, after),
+    ...skippedStageEvents(before, after),
+  ];
 }
 
-/** Warns of a rollout that has begun without an earlier stage of its fleet. */
-export function skippedStageEvents(
-  before: ReloadPolicyStatus | undefined,
-  after: ReloadPolicyStatus,
-): readonly Event[] {
-  const stage = after.memory?.fleet?.skippedStage ?? null;
-  if (stage === null || before?.rollout === after.rollout) return [];
-  const message = `rollout ${after.rollout} started without stage ${stage} of the fleet, which did not receive the change within fleet.maxWait`;
-  return [warning('StageSkipped', message)];
+/**
+ * The Event for pods that have begun to fail outside of a rollout, or for a renewal that has begun
+ * to wait for approval.
+ */
+function alarmEvents(before: ReloadPolicyStatus, after: ReloadPolicyStatus): Event[] {
+  const { reasons, message = '' } = after;
+  const reason = reasons?.[0]?.reason;
+  const isAlarming = reason === 'PodsFailing' || reason === 'RenewalUnapproved';
+  return isAlarming && before.reasons?.[0]?.reason !== reason ? [warning(reason, message)] : [];
 }
 
 /** Warns once of each source that loses its protection because it keeps changing. */
-export function madeLiveEvents(
-  before: ReloadPolicyStatus | undefined,
-  after: ReloadPolicyStatus,
-): readonly Event[] {
-  const listMadeLive = ({ deliveries = [] }: ReloadPolicyStatus = {}) =>
+function madeLiveEvents(before: ReloadPolicyStatus, after: ReloadPolicyStatus): Event[] {
+  const listMadeLive = ({ deliveries = [] }: ReloadPolicyStatus) =>
     deliveries.flatMap(({ kind, name, reason }) =>
       reason === 'KeepsChanging' ? `${kind}/${name}` : [],
     );
@@ -386,4 +368,20 @@ export function madeLiveEvents(
         `${source} is now read live, because ${DELIVERY_REASONS.KeepsChanging}; ${sayHowToUndoLive(source)}`,
       ),
     );
+}
+
+/** The Event for a new mistake in the annotations of a protected workload. */
+function mistakeEvents(before: ReloadPolicyStatus, after: ReloadPolicyStatus): Event[] {
+  const findMistake = ({ conditions }: ReloadPolicyStatus) =>
+    conditions?.find(({ reason }) => reason === 'InvalidDelivery');
+  const mistake = findMistake(after);
+  return mistake && !findMistake(before) ? [warning(mistake.reason, mistake.message)] : [];
+}
+
+/** Warns of a rollout that has begun without an earlier stage of its fleet. */
+function skippedStageEvents(before: ReloadPolicyStatus, after: ReloadPolicyStatus): Event[] {
+  const stage = after.memory?.fleet?.skippedStage ?? null;
+  if (stage === null || before.rollout === after.rollout) return [];
+  const message = `rollout ${after.rollout} started without stage ${stage} of the fleet, which did not receive the change within fleet.maxWait`;
+  return [warning('StageSkipped', message)];
 }

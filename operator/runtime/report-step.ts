@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
-import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import type { Plan } from '../../lib/model/situation.ts';
 import { toProse } from '../../lib/policy/prose.ts';
@@ -12,14 +11,12 @@ import type { Recorded } from '../act/record.ts';
 import { removeFailed } from '../act/restart.ts';
 import type { Observed } from '../observe/observe.ts';
 import {
-  alarmEvents,
   emitLeftOut,
+  emitOn,
   emitOnEditedSources,
   emitOnWorkloads,
-  madeLiveEvents,
-  mistakeEvents,
   newlyAcknowledged,
-  skippedStageEvents,
+  statusEvents,
   transitionsOf,
 } from '../report/events.ts';
 import { answerRequests } from '../report/history/answer-requests.ts';
@@ -109,7 +106,7 @@ async function emitEvents(
   status: ReloadPolicyStatus,
   context: Context,
 ): Promise<void> {
-  const { kube, log, now, lead } = context;
+  const { log } = context;
   const { policy, reading, situation } = observed;
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
@@ -129,17 +126,14 @@ async function emitEvents(
       ...it,
       message: toProse(it.message, progress, status.memory),
     })),
-    ...alarmEvents(policy.status, status),
-    ...madeLiveEvents(policy.status, status),
-    ...mistakeEvents(policy.status, status),
-    ...skippedStageEvents(policy.status, status),
+    ...statusEvents(policy.status ?? {}, status),
   ];
   // A new reason to wait gets no Event, so it is only logged.
   if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons))
     log.info(fields, 'the reason changed');
   for (const event of events) {
     log.info({ ...fields, event: event.reason }, event.message);
-    await emitEvent(kube, policy, event, now(), `epoch-${lead.transitions()}`);
+    await emitOn(policy, event, context);
     await emitOnEditedSources(observed, rollout, event, context);
     await emitOnWorkloads(observed, event, context);
   }
