@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
-import type { Plan } from '../../lib/model/situation.ts';
+import type { Plan, Progress } from '../../lib/model/situation.ts';
 import { toProse } from '../../lib/policy/prose.ts';
 import { editorOfRevision } from '../../lib/sources/read.ts';
 import type { Recorded } from '../act/record.ts';
@@ -38,7 +38,7 @@ export async function reportChange(
   // If the policy was deleted meanwhile, nothing would remove its metrics again.
   if (context.policies.get(keyOf(policy)) !== undefined)
     updateMetrics(observed, planned, status, context);
-  trace(observed, planned, context);
+  trace(observed, planned.progress, context);
   await emitEvents(observed, planned, status, context);
 }
 
@@ -61,7 +61,7 @@ export async function reportState(
 
 function trace(
   { policy, situation }: Observed,
-  planned: Plan,
+  after: Progress,
   { traces, cache, reloads }: Context,
 ): void {
   if (traces === null) return;
@@ -69,16 +69,8 @@ function trace(
   const reload = reloads.get(`${namespace}/${name}-${situation.progress?.rollout}`);
   const change = reload?.status?.change ?? reload?.spec.change;
   const stage = cache.stages.get(uid) ?? null;
-  traces.add(
-    rolloutSpans({
-      policy: policy.metadata,
-      situation,
-      after: planned.progress,
-      stage,
-      change,
-    }),
-  );
-  cache.stages.set(uid, stageOf(planned.progress, stage, situation.now));
+  traces.add(rolloutSpans({ policy: policy.metadata, situation, after, stage, change }));
+  cache.stages.set(uid, stageOf(after, stage, situation.now));
 }
 
 function updateMetrics(

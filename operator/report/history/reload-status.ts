@@ -52,17 +52,17 @@ export function buildReloadStatus(
   transition: Transition,
 ): ReloadStatus {
   const { rollout } = reload.spec;
-  const withTemplates = { ...currentStatus, ...releasedTemplates(reload, rollout, transition) };
+  const withTemplates = { ...currentStatus, ...releasedTemplates(reload, transition) };
   // The record of an ended rollout is final.
   if (currentStatus.outcome !== undefined)
-    return { ...withTemplates, ...undoneFields(reload, rollout, currentStatus, transition) };
+    return { ...withTemplates, ...undoneFields(reload, currentStatus, transition) };
   const running = {
     ...withTemplates,
     ...approvalFields(rollout, currentStatus, transition),
     ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
     ...acknowledgedIn(rollout, currentStatus, transition),
   };
-  return { ...running, ...finalRecordFields(reload, rollout, transition) };
+  return { ...running, ...finalRecordFields(reload, transition) };
 }
 
 /** The wave that is waiting for approval. */
@@ -86,12 +86,11 @@ function approvalFields(
  */
 function undoneFields(
   { spec }: Reload,
-  rollout: number,
   { outcome, undoneIn }: ReloadStatus,
   { after }: Transition,
 ): ReloadStatus {
   const canBeUndone = outcome === 'Succeeded' && undoneIn === undefined;
-  const hasLaterSuccess = after.rollout > rollout && after.outcome === 'Succeeded';
+  const hasLaterSuccess = after.rollout > spec.rollout && after.outcome === 'Succeeded';
   const isStillStable = spec.revision === after.stable;
   if (!canBeUndone || !hasLaterSuccess || isStillStable) return {};
 
@@ -103,11 +102,8 @@ function undoneFields(
 }
 
 /** The final fields of a record. Empty while its rollout runs. */
-function finalRecordFields(
-  { spec, status }: Reload,
-  rollout: number,
-  transition: Transition,
-): ReloadStatus {
+function finalRecordFields({ spec, status }: Reload, transition: Transition): ReloadStatus {
+  const { rollout } = spec;
   const { after, targetPods, receivers } = transition;
   // The policy has not reached this number. The Reload belongs to an earlier policy of the same
   // name.
@@ -116,7 +112,7 @@ function finalRecordFields(
   const isSuperseded =
     ownProgress === null || (ownProgress !== after && ownProgress.outcome === null);
   const end = isSuperseded
-    ? supersededFields(after, ownProgress, transition)
+    ? supersededFields(ownProgress, transition)
     : outcomeFields(ownProgress, transition);
   if (end.outcome === undefined) return {};
   const times = ownProgress && timeFields(ownProgress);
@@ -162,26 +158,22 @@ function timeFields(progress: Progress): Pick<ReloadStatus, 'waves' | 'startTime
 
 function outcomeFields(progress: Progress, { now, policy }: Transition): ReloadStatus {
   const { outcome, reasons } = progress;
+  if (outcome === null) return {};
   // After a success, further reasons describe the policy at that moment, and not the rollout.
   const own = reasons[0]?.reason === 'Succeeded' ? reasons.slice(0, 1) : reasons;
-  return outcome === null
-    ? {}
-    : {
-        outcome,
-        message: cut(toProse(sayReasons(own), progress, policy.status?.memory), MESSAGE_MAX),
-        completionTime: timeOf(now),
-      };
+  const message = cut(toProse(sayReasons(own), progress, policy.status?.memory), MESSAGE_MAX);
+  return { outcome, message, completionTime: timeOf(now) };
 }
 
 function supersededFields(
-  { rollout }: Progress,
   ownProgress: Progress | null,
-  { policy, now }: Transition,
+  { policy, after, now }: Transition,
 ): ReloadStatus {
   const failed = ownProgress?.failed
     ? `; it had failed: ${shortenDigests(ownProgress.failed.message)}`
     : '';
-  const message = cut(`superseded by ${policy.metadata.name}-${rollout}${failed}`, MESSAGE_MAX);
+  const successor = `${policy.metadata.name}-${after.rollout}`;
+  const message = cut(`superseded by ${successor}${failed}`, MESSAGE_MAX);
   return { outcome: 'Superseded', message, completionTime: timeOf(now) };
 }
 
@@ -251,11 +243,10 @@ function hasApplied({ running, pin }: TargetPod, revision: string): boolean {
 
 /** The pod templates that were released together with the revision. */
 function releasedTemplates(
-  { spec }: Reload,
-  rollout: number,
+  { spec: { rollout, revision } }: Reload,
   { after }: Transition,
 ): Pick<ReloadStatus, 'templates'> {
-  if (rollout !== after.rollout || after.candidate !== spec.revision) return {};
+  if (rollout !== after.rollout || after.candidate !== revision) return {};
   const templates = after.releases
     .filter((it) => it.rollout === rollout)
     .map(({ template }) => ({ name: template }));

@@ -52,7 +52,7 @@ const Message = z.object({
  * The last message of a rollout that a receiver accepted: `Due` (none yet), `Started`, `Wave2`
  * (awaits approval) or `Ended`. It is stored on the Reload.
  */
-export type Mark = string;
+type Mark = string;
 export const DUE: Mark = 'Due';
 
 type DueMessage = { readonly message: Message; readonly mark: Mark };
@@ -83,7 +83,7 @@ export function dueMessages(
     (step) => rankOf(step.mark) > rankOf(mark ?? DUE) && (only?.includes(step.kind) ?? true),
   );
   return due.map((step) => ({
-    message: messageOf(reload, rollout, step.kind, wave, cluster),
+    message: messageOf(reload, step.kind, wave, cluster),
     mark: step.mark,
   }));
 }
@@ -102,14 +102,13 @@ function waveToApprove(policy: ReloadPolicy | undefined, rollout: number): numbe
 
 function messageOf(
   reload: Reload,
-  rollout: number,
   kind: MessageKind,
   wave: number | null,
   cluster: string,
 ): Message {
   const { metadata, spec, status = {} } = reload;
   const { namespace, uid, creationTimestamp } = metadata;
-  const { policy, revision, from, changedBy } = spec;
+  const { policy, rollout, revision, from, changedBy } = spec;
   const change = status.change ?? spec.change;
   const isApproval = kind === 'AwaitingApproval' && wave !== null;
   const isAboutEnd = kind !== 'Started' && !isApproval;
