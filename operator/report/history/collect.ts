@@ -4,7 +4,6 @@
  * that are no longer needed. See docs/design/decisions/0020-copies-go-when-nobody-needs-them.md.
  */
 
-import { listInPages, pathIn } from '../../../lib/kube/client.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
@@ -22,13 +21,14 @@ import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-
 import { watchedNamespaces } from '../../observe/installation/rights.ts';
 import type { ReportContext } from '../report-context.ts';
 import {
-  COPIES_PER_PAGE,
-  historyIn,
+  copyNames,
+  listCopies,
   mountedIn,
   neededByPolicies,
   offeredIn,
   recordedIn,
   type StoredCopy,
+  sourcesNamedBy,
   undoneIn,
   watchedReferencesIn,
 } from './copy-references.ts';
@@ -101,7 +101,7 @@ export async function collectRevisions(
 async function collectNamespace(
   namespace: string,
   context: ReportContext,
-  requeue: Requeue = () => {},
+  requeue: Requeue,
 ): Promise<void> {
   for (const kind of KINDS)
     if (kind === 'ConfigMap' || context.sees.secrets(namespace))
@@ -118,18 +118,9 @@ type Collection = {
 
 async function collectFrom(collection: Collection, context: ReportContext): Promise<void> {
   const { kind, scope, isSkipped } = collection;
-  const path = pathIn({ apiVersion: 'v1', plural: kinds[kind].plural }, scope);
-  const options = {
-    query: { labelSelector: `${COPY_LABEL} in (revision,stable)` },
-    metadataOnly: true,
-  };
+  const selector = `${COPY_LABEL} in (revision,stable)`;
   try {
-    for await (const page of listInPages<StoredCopy>(
-      context.kube,
-      path,
-      COPIES_PER_PAGE,
-      options,
-    )) {
+    for await (const page of listCopies(context.kube, kind, scope, selector)) {
       const listed = page.items.filter((copy) => !isSkipped?.(copy));
       for (const [namespace, copies] of Map.groupBy(listed, ({ metadata }) => metadata.namespace))
         await collectIn(namespace, copies, collection, context);
@@ -224,9 +215,10 @@ function withoutHistory(
   copies: readonly StoredCopy[],
   context: ReportContext,
 ): readonly StoredCopy[] {
-  const named = historyIn(namespace, context);
+  const namedByReloads = new Set(copyNames(sourcesNamedBy([], context.reloads.list(namespace))));
   const isHistory = (copy: StoredCopy) =>
-    !isStableCopy(copy) && (named.has(`ConfigMap/${copy.metadata.name}`) || isYoung(copy, context));
+    !isStableCopy(copy) &&
+    (namedByReloads.has(`ConfigMap/${copy.metadata.name}`) || isYoung(copy, context));
   const others = copies.filter((copy) => !isHistory(copy));
   const excess = Math.max(0, ...context.quotas.list(namespace).map((it) => it.excessConfigMaps));
   const undone = undoneIn(namespace, context);

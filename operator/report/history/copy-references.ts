@@ -7,7 +7,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { alwaysReplacesPods, takesNoPods } from '../../../lib/inject/claim.ts';
-import { listInPages, PODS, POLICIES, pathIn } from '../../../lib/kube/client.ts';
+import { type Kube, listInPages, PODS, POLICIES, pathIn } from '../../../lib/kube/client.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { referencesIn } from '../../../lib/kube/pod-spec.ts';
 import type { RawPod } from '../../../lib/kube/pods.ts';
@@ -21,12 +21,24 @@ import {
   keptName,
   type SourceRef,
 } from '../../../lib/sources/revisions.ts';
-import type { SourceData } from '../../../lib/sources/source-kinds.ts';
+import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
 import type { ReportContext } from '../report-context.ts';
 
 export type StoredCopy = Pick<SourceData, 'metadata'>;
 
-export const COPIES_PER_PAGE = 500;
+const COPIES_PER_PAGE = 500;
+
+/** Lists the metadata of the copies that match a label selector. A null namespace means all. */
+export function listCopies(
+  kube: Pick<Kube, 'list'>,
+  kind: SourceKind,
+  namespace: string | null,
+  labelSelector: string,
+) {
+  const path = pathIn({ apiVersion: 'v1', plural: kinds[kind].plural }, namespace);
+  const options = { query: { labelSelector }, metadataOnly: true };
+  return listInPages<StoredCopy>(kube, path, COPIES_PER_PAGE, options);
+}
 
 /** The sources of all revisions in the policies' statuses and in the Reloads. */
 export function sourcesNamedBy(
@@ -91,14 +103,6 @@ export function offeredIn(
 ): ReadonlySet<string> {
   const pinning = policiesIn(policies.list(namespace)).filter((policy) => !takesNoPods(policy));
   return new Set(copyNames(pinning.flatMap(({ metadata }) => slots.offeredSources(metadata.uid))));
-}
-
-/** The copies that Reloads name. */
-export function historyIn(
-  namespace: string,
-  { reloads }: Pick<ReportContext, 'reloads'>,
-): ReadonlySet<string> {
-  return new Set(copyNames(sourcesNamedBy([], reloads.list(namespace))));
 }
 
 /**

@@ -9,7 +9,7 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { isLeaving } from '../../../lib/inject/claim.ts';
-import { listInPages, reloadsAt, requestsAt } from '../../../lib/kube/client.ts';
+import { reloadsAt, requestsAt } from '../../../lib/kube/client.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { reloadsOf } from '../../../lib/policy/policy-reloads.ts';
@@ -21,10 +21,9 @@ import { isOpen } from '../../observe/policies/actions-and-requests.ts';
 import type { ReportContext } from '../report-context.ts';
 import { writeAnswer } from './answer-requests.ts';
 import {
-  COPIES_PER_PAGE,
   copyNames,
+  listCopies,
   mountedIn,
-  type StoredCopy,
   sourcesNamedBy,
   watchedReferencesIn,
 } from './copy-references.ts';
@@ -164,17 +163,11 @@ async function listLabelledObjects(
   { kube, sees }: ReportContext,
 ): Promise<readonly string[]> {
   const names: string[] = [];
-  const options = { query: { labelSelector: COPY_LABEL }, metadataOnly: true };
   const readableKinds: readonly SourceKind[] = sees.secrets(namespace)
     ? ['ConfigMap', 'Secret']
     : ['ConfigMap'];
   for (const kind of readableKinds)
-    for await (const { items } of listInPages<StoredCopy>(
-      kube,
-      sourcePath(kind, namespace),
-      COPIES_PER_PAGE,
-      options,
-    ))
+    for await (const { items } of listCopies(kube, kind, namespace, COPY_LABEL))
       names.push(...items.map(({ metadata }) => `${kind}/${metadata.name}`));
   return names;
 }
