@@ -38,6 +38,9 @@ export type LeadershipOptions = Pick<
   readonly election: Pick<Election, 'isLeading' | 'raise'>;
 };
 
+/** The background workers get the same context as the reconciles. */
+export type LeaderContext = Context & Watches;
+
 /** `enqueue` queues the reconcile of one policy, and `enqueueAll` those of all policies. */
 export function createLeaderContext(
   options: LeadershipOptions,
@@ -96,7 +99,7 @@ export function createLeaderContext(
     leaderSince: Date.now(),
     now: Date.now,
   });
-  const context: Context = {
+  const context: LeaderContext = {
     ...options,
     ...watches,
     webhook,

@@ -28,10 +28,13 @@ import { createCollector } from '../../report/history/collect.ts';
 import { readAddress } from '../../report/messages/message.ts';
 import { createMessenger } from '../../report/messages/messenger.ts';
 import { countUnprotectedByNamespace } from '../../report/metrics/unprotected-workloads.ts';
-import type { Context } from '../context.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createDeferral } from './deferral.ts';
-import { createLeaderContext, type LeadershipOptions } from './leader-context.ts';
+import {
+  createLeaderContext,
+  type LeaderContext,
+  type LeadershipOptions,
+} from './leader-context.ts';
 import { createChangedPods, createLoop } from './loop.ts';
 import { isRoutine } from './report-bursts.ts';
 
@@ -104,7 +107,7 @@ export function createLeadership(options: LeadershipOptions) {
       policyGenerator.add(namespace);
       enqueueAll(namespace);
     },
-    deferMs: createDeferral(policyGenerator, { ...context, ...watches.protection }),
+    deferMs: createDeferral(policyGenerator, context),
     forgetPolicy,
     /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
     forgetPod: (pod: Pod) => {
@@ -186,15 +189,14 @@ export function createLeadership(options: LeadershipOptions) {
 }
 
 /** Starts the workers that run beside the reconciles. Each has a method `stop`. */
-function startWorkers(options: LeadershipOptions, context: Context) {
+function startWorkers(options: LeadershipOptions, context: LeaderContext) {
   const { watches, metrics } = options;
   const roleBinder = createRoleBinder(watches.bindings, options.copyLabels, context);
   context.metrics.boundWithoutLabel(() =>
     listBoundWithoutLabel(watches.bindings, context.rights.role),
   );
-  const protectionContext = { ...context, ...watches.protection };
-  const policyGenerator = createPolicyGenerator(protectionContext);
-  context.metrics.unprotected(() => countUnprotectedByNamespace(protectionContext));
+  const policyGenerator = createPolicyGenerator(context);
+  context.metrics.unprotected(() => countUnprotectedByNamespace(context));
   const revisionCollector = createCollector(context);
   const detachedPods = createDetached(context);
   const boundSweeper = sweepBounds(watches.templatesOf, context);

@@ -42,6 +42,22 @@ export function watchNamespaces(
   return namespaces;
 }
 
+/** A Namespace that the watch does not have counts as one without labels and annotations. */
+export function createNamespaceQueries(namespaces: WatchCache<WatchedNamespace>) {
+  const find = (name: string) => namespaces.get(name) ?? DEFAULT_NAMESPACE_STATE;
+  return {
+    /** The reason for a namespace's freeze, or null, by the namespace's name. */
+    freezes: { get: (name: string) => namespaces.get(name)?.freeze },
+    /** Whether the Namespace has opted in. */
+    isLabelled: (name: string) => find(name).isLabelled,
+    isOff: (name: string) => find(name).isOff,
+    isUnprotectedOnPurpose: (name: string) => find(name).isUnprotectedOnPurpose,
+    bindingClassIn: (name: string) => find(name).bindingClass,
+    fleetLabelsOf: (name: string) => find(name).fleet,
+    classesIn: (name: string) => namespaces.get(name) ?? { className: null, bindingClass: null },
+  };
+}
+
 function stripNamespace(raw: { readonly metadata: Metadata }, excluded: readonly string[] = []) {
   const isExcluded = excluded.includes(raw.metadata.name ?? '');
   const metadata: Metadata = isExcluded ? { ...raw.metadata, labels: {} } : raw.metadata;

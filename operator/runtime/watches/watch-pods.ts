@@ -19,6 +19,7 @@ import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { type OwnedPod, withOtherOwner } from '../../../lib/policy/other-owners.ts';
 import { isInRollout } from '../../../lib/policy/protection.ts';
+import { partsOf } from '../../link/authenticate.ts';
 import type { AnalysedKind } from './analysis-scope.ts';
 import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
 
@@ -78,7 +79,19 @@ export function watchPods(tools: WatchTools, analysis: Analysis, namespacesKnown
       for (const key of new Set([...policiesBefore, ...policiesAfter])) listener.policyTouched(key);
     },
   });
-  return { pods, podsByUid };
+  return {
+    pods,
+    podOf: (uid: string): Pod | undefined => podsByUid.get(uid),
+    /**
+     * The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has
+     * several sidecars.
+     */
+    podAt: (address: string): Pod | undefined => {
+      const { podUid, container } = partsOf(address);
+      const pod = podsByUid.get(podUid);
+      return container === null || pod?.sidecars?.includes(container) ? pod : undefined;
+    },
+  };
 }
 
 export function watchNodes(tools: WatchTools, pods: WatchCache<Pod>) {

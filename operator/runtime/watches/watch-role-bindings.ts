@@ -2,7 +2,7 @@
 
 import { namespaceOf } from '../../../lib/kube/cache.ts';
 import { pathIn } from '../../../lib/kube/client.ts';
-import type { createReflectors, WatchCache } from '../../../lib/kube/reflector-group.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import {
   type BoundRole,
   type RawRoleBinding,
@@ -10,22 +10,15 @@ import {
   stripRoleBinding,
 } from '../../../lib/kube/role-bindings.ts';
 import type { WatchedBindings } from '../../act/bind-roles.ts';
+import { boundRoles } from '../../observe/installation/rights.ts';
+import type { WatchedNamespace } from './watch-namespaces.ts';
+import type { WatchTools } from './watch-tools.ts';
 
-type BindingOptions = {
-  readonly reflectors: ReturnType<typeof createReflectors>;
-  readonly roles: readonly BoundRole[];
-  readonly namespaces: WatchCache<{ readonly name: string; readonly isLabelled: boolean }>;
-  readonly operatorNamespace: string;
-  readonly onChange: (namespace: string) => void;
-};
-
-export function watchRoleBindings({
-  reflectors,
-  roles,
-  namespaces,
-  operatorNamespace,
-  onChange,
-}: BindingOptions): WatchedBindings {
+export function watchRoleBindings(
+  { reflectors, rights, namespace: operatorNamespace }: WatchTools,
+  namespaces: WatchCache<WatchedNamespace>,
+  onChange: (namespace: string) => void,
+): WatchedBindings {
   const watchBindings = (role: BoundRole) =>
     reflectors.watch({
       name: ROLE_BINDINGS.plural,
@@ -37,7 +30,7 @@ export function watchRoleBindings({
       strip: (raw: RawRoleBinding) => stripRoleBinding(raw, role, operatorNamespace),
       onChange: ({ key }) => onChange(namespaceOf(key)),
     });
-  const bindingsByRole = new Map(roles.map((it) => [it.name, watchBindings(it)]));
+  const bindingsByRole = new Map(boundRoles(rights).map((it) => [it.name, watchBindings(it)]));
   return {
     get: ({ name }, namespace) => bindingsByRole.get(name)?.get(`${namespace}/${name}`),
     shouldBeBound: (name) =>

@@ -8,7 +8,7 @@ import type { KubeObject } from '../../../lib/kube/client.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { COPY_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
-import { boundRoles, watchedNamespaces } from '../../observe/installation/rights.ts';
+import { watchedNamespaces } from '../../observe/installation/rights.ts';
 import type { WatchedNamespace } from './watch-namespaces.ts';
 import { watchRoleBindings } from './watch-role-bindings.ts';
 import { createSecretWatches } from './watch-secrets.ts';
@@ -18,21 +18,11 @@ import type { WatchTools } from './watch-tools.ts';
  * The cache keeps one string for each ConfigMap and Secret: its resourceVersion. This prefix, as in
  * `+4711`, marks an object with COPY_LABEL, which is on every copy that the operator stores.
  */
-export const KEPT_PREFIX = '+';
+const KEPT_PREFIX = '+';
 
 export function watchSources(tools: WatchTools, namespaces: WatchCache<WatchedNamespace>) {
-  const {
-    kube,
-    log,
-    signal,
-    rights,
-    listener,
-    reflectors,
-    concerned,
-    inScopes,
-    enqueueOnChange,
-    namespace: operatorNamespace,
-  } = tools;
+  const { kube, log, signal, rights, listener, reflectors, concerned } = tools;
+  const { inScopes, enqueueOnChange } = tools;
   const versionHandlers = (kind: Source['kind']) => ({
     strip: ({ metadata }: KubeObject) =>
       (metadata.labels?.[COPY_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
@@ -58,13 +48,7 @@ export function watchSources(tools: WatchTools, namespaces: WatchCache<WatchedNa
       ...versionHandlers(kind),
     });
 
-  const bindings = watchRoleBindings({
-    reflectors,
-    roles: boundRoles(rights),
-    namespaces,
-    operatorNamespace,
-    onChange: (namespace) => onRightsChange(namespace),
-  });
+  const bindings = watchRoleBindings(tools, namespaces, (namespace) => onRightsChange(namespace));
   const secretsRole = rights.usesSecrets ? rights.role : null;
   /** Null if the operator's right to Secrets is fixed. */
   const boundSecrets =
@@ -87,4 +71,20 @@ export function watchSources(tools: WatchTools, namespaces: WatchCache<WatchedNa
     Secret: boundSecrets ?? watchVersions('Secret'),
   };
   return { versions, bindings, boundSecrets, onRightsChange };
+}
+
+export function createVersionQueries({ versions }: ReturnType<typeof watchSources>) {
+  return {
+    /** The object's resourceVersion, or null if it does not exist. */
+    versionOf: (kind: Source['kind'], namespace: string, name: string): string | null =>
+      versions[kind].get(`${namespace}/${name}`)?.replace(KEPT_PREFIX, '') ?? null,
+    /**
+     * Like `versionOf`, but null unless the object has COPY_LABEL, which is on every ConfigMap and
+     * Secret that the operator stores.
+     */
+    versionOfCopy: (kind: Source['kind'], namespace: string, name: string): string | null => {
+      const version = versions[kind].get(`${namespace}/${name}`);
+      return version?.startsWith(KEPT_PREFIX) ? version.slice(KEPT_PREFIX.length) : null;
+    },
+  };
 }

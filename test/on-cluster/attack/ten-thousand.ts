@@ -18,7 +18,7 @@ export const LONG = 'x'.repeat(2_000);
 /**
  * Makes 10,000 objects, and deletes them after each 500. `kind`: the path of the API group, and the
  * plural, such as `apis/apps/v1/deployments`. How much an object takes while it exists is tested in
- * operator/runtime/watches/watch-objects.memory.test.ts.
+ * operator/runtime/watches/watches.memory.test.ts.
  */
 export async function makeAndDelete(
   scene: Scene,
