@@ -22,6 +22,7 @@ import type { Stage } from '../report/traces/spans.ts';
 export type Context = ActContext & {
   readonly cache: LeaderCache;
   readonly fleets: Fleets;
+  /** Gives the namespace our CA. Returns null, or the reason why the write was refused. */
   readonly publishCa: (namespace: string, labels?: object) => Promise<string | null>;
 };
 

@@ -5,7 +5,6 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { namespaceOf } from '../../../lib/kube/cache.ts';
 import { type Kube, type KubeObject, PODS, pathOf } from '../../../lib/kube/client.ts';
 import { nullIf } from '../../../lib/kube/errors.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
@@ -17,23 +16,9 @@ import { createCaPublisher } from './ca.ts';
 import type { LeadershipOptions } from './leader-context.ts';
 import { createLeadership, type Leadership } from './leadership.ts';
 
-type LeadOptions = Pick<
-  LeadershipOptions,
-  | 'kube'
-  | 'namespace'
-  | 'rights'
-  | 'metrics'
-  | 'messages'
-  | 'egress'
-  | 'copyLabels'
-  | 'webhookPort'
-  | 'traces'
-  | 'log'
-> & {
+type LeadOptions = Omit<LeadershipOptions, keyof BeginOptions> & {
   /** The operator's own pod, which gets the leader label. With null, no pod is labelled. */
   readonly podName: string | null;
-  /** Returns null, or the reason why the write was refused. */
-  readonly publishCa: (namespace: string, labels?: object) => Promise<string | null>;
 };
 
 type BeginOptions = Pick<
@@ -63,22 +48,20 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
 
   return {
     listener: {
-      policyTouched: (key) => leadership?.enqueue(key),
-      policySelects: (key) => leadership?.rematchPods(namespaceOf(key)),
+      policyTouched: (key) => leadership?.policyTouched(key),
+      policySelects: (key) => leadership?.policySelects(key),
       policyGone: (key, uid) => {
+        // A former leader still has the policy's counters.
         const [namespace = '', policy = ''] = key.split('/');
         metrics.gone(namespace, policy);
-        leadership?.forgetPolicy(key, uid);
-        leadership?.rematchPods(namespace);
+        leadership?.policyGone(key, uid);
       },
-      protectionChanged: (namespace) => leadership?.generatePolicies(namespace),
-      copiesChanged: (namespace) => leadership?.collectCopies(namespace),
+      protectionChanged: (namespace) => leadership?.protectionChanged(namespace),
+      copiesChanged: (namespace) => leadership?.copiesChanged(namespace),
       rightsChanged: (namespace) => leadership?.rightsChanged(namespace),
-      podGone: (pod) => leadership?.forgetPod(pod),
+      podGone: (pod) => leadership?.podGone(pod),
       podDetached: (key) => leadership?.podDetached(key),
-      // A freeze on the operator's own namespace applies to the whole cluster.
-      freezeChanged: (namespace) =>
-        leadership?.enqueueAll(namespace === operatorNamespace ? null : namespace),
+      freezeChanged: (namespace) => leadership?.freezeChanged(namespace),
     } satisfies Listener,
     linkChanged: (address: string) => leadership?.linkChanged(address),
     acked: (pod: LinkPod, ack: Ack) => leadership?.acked(pod, ack),
@@ -187,9 +170,6 @@ async function labelPod(
   name: string,
   value: 'true' | null,
 ): Promise<void> {
-  await kube.patch(
-    pathOf(PODS, { namespace, name }),
-    { metadata: { labels: { [LEADER_LABEL]: value } } },
-    'merge',
-  );
+  const labels = { [LEADER_LABEL]: value };
+  await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { labels } }, 'merge');
 }

@@ -28,6 +28,7 @@ import { createCollector } from '../../report/history/collect.ts';
 import { readAddress } from '../../report/messages/message.ts';
 import { createMessenger } from '../../report/messages/messenger.ts';
 import { countUnprotectedByNamespace } from '../../report/metrics/unprotected-workloads.ts';
+import type { Listener } from '../watches/watch-tools.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createDeferral } from './deferral.ts';
 import {
@@ -54,7 +55,7 @@ const REST_MS_PER_POLICY = 5;
 const FLEET_CHECK_MS = 500;
 
 export function createLeadership(options: LeadershipOptions) {
-  const { log, watches, link, sources } = options;
+  const { log, metrics, watches, link, sources } = options;
   const enqueue = (key: string): void => loop.enqueue(key);
   const { context, epoch, gates, checks, webhook, markCaughtUp } = createLeaderContext(
     options,
@@ -67,11 +68,9 @@ export function createLeadership(options: LeadershipOptions) {
   link.lead(options.transitions);
   const loop = createLoop(context, forgetPolicy);
   enqueueAll(null);
-  const podChanged = createChangedPods((pod) =>
-    watches.policiesOf(pod).forEach((key) => enqueue(key)),
-  );
+  const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach(enqueue));
   const podReported = createChangedPods((pod) =>
-    watches.policiesOf(pod).forEach((key) => loop.enqueueAfterBurst(key)),
+    watches.policiesOf(pod).forEach(loop.enqueueAfterBurst),
   );
   /**
    * The namespaces whose pods must be matched to policies again. Edits in a row share one run,
@@ -86,38 +85,41 @@ export function createLeadership(options: LeadershipOptions) {
   });
   const workers = startWorkers(options, context);
   const { roleBinder, policyGenerator, revisionCollector, detachedPods, messenger } = workers;
+  metrics.boundWithoutLabel(() => listBoundWithoutLabel(watches.bindings, options.rights.role));
+  metrics.unprotected(() => countUnprotectedByNamespace(context));
 
-  return {
-    slots,
-    /** Queues a reconcile of the policy `namespace/name`. */
-    enqueue: (key: string) => {
+  const listener: Listener = {
+    policyTouched: (key) => {
       enqueue(key);
       messenger.schedule();
     },
-    enqueueAll,
-    /**
-     * Matches pods to policies again, after a policy of the namespace was created or deleted, or
-     * its selector changed.
-     */
-    rematchPods: rematchQueue.add,
-    /** Brings the generated policies of a namespace up to date. */
-    generatePolicies: policyGenerator.add,
-    rightsChanged: (namespace: string) => {
+    policySelects: (key) => rematchQueue.add(namespaceOf(key)),
+    policyGone: (key, uid) => {
+      forgetPolicy(key, uid);
+      rematchQueue.add(namespaceOf(key));
+    },
+    protectionChanged: policyGenerator.add,
+    copiesChanged: revisionCollector.schedule,
+    rightsChanged: (namespace) => {
       roleBinder.add(namespace);
       policyGenerator.add(namespace);
       enqueueAll(namespace);
     },
-    deferMs: createDeferral(policyGenerator, context),
-    forgetPolicy,
-    /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
-    forgetPod: (pod: Pod) => {
+    podGone: (pod) => {
+      // The last assignment must not reach the pod later.
       for (const { address } of sidecarsIn(pod)) link.forget(address);
       revisionCollector.podGone(pod);
     },
-    /** Deletes the copies that the namespace no longer needs. */
-    collectCopies: revisionCollector.schedule,
-    /** Tracks the detached pod `namespace/name` until it is deleted or back in its ReplicaSet. */
     podDetached: detachedPods.touch,
+    // A freeze on the operator's own namespace applies to the whole cluster.
+    freezeChanged: (namespace) => enqueueAll(namespace === options.namespace ? null : namespace),
+  };
+
+  return {
+    ...listener,
+    slots,
+    enqueueAll,
+    deferMs: createDeferral(policyGenerator, context),
     /** The pod watch has delivered every change that the previous leader made. */
     caughtUp: () => {
       markCaughtUp();
@@ -166,9 +168,10 @@ export function createLeadership(options: LeadershipOptions) {
    * edits do not wait for idle policies.
    */
   function enqueueAll(namespace: string | null): void {
-    for (const entry of watches.policies.list(namespace ?? undefined))
-      if (entry.kind === 'policy')
-        (isIdle(entry.policy, watches) ? loop.enqueueInBackground : enqueue)(keyOf(entry.policy));
+    for (const policy of policiesIn(watches.policies.list(namespace ?? undefined))) {
+      if (isIdle(policy, watches)) loop.enqueueInBackground(keyOf(policy));
+      else enqueue(keyOf(policy));
+    }
   }
 
   /**
@@ -190,32 +193,20 @@ export function createLeadership(options: LeadershipOptions) {
 
 /** Starts the workers that run beside the reconciles. Each has a method `stop`. */
 function startWorkers(options: LeadershipOptions, context: LeaderContext) {
-  const { watches, metrics } = options;
-  const roleBinder = createRoleBinder(watches.bindings, options.copyLabels, context);
-  context.metrics.boundWithoutLabel(() =>
-    listBoundWithoutLabel(watches.bindings, context.rights.role),
-  );
-  const policyGenerator = createPolicyGenerator(context);
-  context.metrics.unprotected(() => countUnprotectedByNamespace(context));
-  const revisionCollector = createCollector(context);
-  const detachedPods = createDetached(context);
-  const boundSweeper = sweepBounds(watches.templatesOf, context);
-  const controllerWaker = wakeControllers(context);
-  const messenger = createMessenger({
-    ...context,
-    messages: options.messages,
-    ask: withProxy(createHttpClient(machineClock), options.egress.proxy),
-    addressOf: readAddress,
-    onAnswer: metrics.messageSent,
-  });
   return {
-    roleBinder,
-    policyGenerator,
-    revisionCollector,
-    detachedPods,
-    boundSweeper,
-    controllerWaker,
-    messenger,
+    roleBinder: createRoleBinder(context.bindings, options.copyLabels, context),
+    policyGenerator: createPolicyGenerator(context),
+    revisionCollector: createCollector(context),
+    detachedPods: createDetached(context),
+    boundSweeper: sweepBounds(context.templatesOf, context),
+    controllerWaker: wakeControllers(context),
+    messenger: createMessenger({
+      ...context,
+      messages: options.messages,
+      ask: withProxy(createHttpClient(machineClock), options.egress.proxy),
+      addressOf: readAddress,
+      onAnswer: context.metrics.messageSent,
+    }),
   };
 }
 
