@@ -354,14 +354,13 @@ function policyCounters(metered: Metered) {
     reloaded: (
       namespace: string,
       policy: string,
-      isApplied: boolean,
       reason: Proof | 'refused',
       tookMs: number | null,
     ) => {
       // `count` is too slow for thousands of pods. `remove` knows these series without it.
       const labels = { namespace, policy, reason };
       total.inc(labels);
-      (isApplied ? success : failure).inc(labels);
+      (reason === 'refused' ? failure : success).inc(labels);
       if (tookMs !== null) duration.observe({ namespace, policy }, tookMs / 1000);
     },
     rolledOut: (namespace: string, policy: string, outcome: Outcome) =>

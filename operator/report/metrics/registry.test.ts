@@ -5,8 +5,8 @@ import { createMetrics, createWebhookMetrics } from './registry.ts';
 
 test('the reload metrics have namespace, policy and reason labels', async () => {
   const metrics = createMetrics();
-  metrics.reloaded('shop', 'web', true, 'Confirmed', 40);
-  metrics.reloaded('shop', 'web', false, 'refused', null);
+  metrics.reloaded('shop', 'web', 'Confirmed', 40);
+  metrics.reloaded('shop', 'web', 'refused', null);
   const text = await metrics.registry.metrics();
   assert.match(text, /reload_total\{namespace="shop",policy="web",reason="Confirmed"\} 1/);
   assert.match(text, /reload_success_total\{namespace="shop",policy="web",reason="Confirmed"\} 1/);
@@ -40,8 +40,8 @@ test('a policy has one current_config_version and one fleetreload_policy_phase, 
     'fleetreload_policy_reason{namespace="shop",policy="web",reason="UpToDate"} 1',
   ]);
 
-  metrics.reloaded('shop', 'web', true, 'Confirmed', 40);
-  metrics.reloaded('shop', 'web', false, 'refused', null);
+  metrics.reloaded('shop', 'web', 'Confirmed', 40);
+  metrics.reloaded('shop', 'web', 'refused', null);
   metrics.rolledOut('shop', 'web', 'Succeeded');
   for (const refused of [null, 'too late'])
     metrics.acknowledged('shop', 'web', { ...PAUSE, refused });

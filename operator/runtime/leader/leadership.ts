@@ -223,14 +223,8 @@ function countReload(
   const container = partsOf(address).container ?? SIDECAR_CONTAINER;
   const policy = policiesSelecting(pod, watches).find((it) => sidecarOf(it)(pod) === container);
   if (policy === undefined) return;
-  const isApplied = outcome.kind === 'applied';
-  metrics.reloaded(
-    namespace,
-    policy.metadata.name,
-    isApplied,
-    isApplied ? outcome.proof : 'refused',
-    tookMs,
-  );
+  const reason = outcome.kind === 'applied' ? outcome.proof : 'refused';
+  metrics.reloaded(namespace, policy.metadata.name, reason, tookMs);
 }
 
 /** The policy is Healthy, and its status has seen its spec and its sources as they are. */
