@@ -6,7 +6,11 @@ import { hasOptInLabel, isSwitchedOff, PROTECT_LABEL } from '../../../lib/kube/p
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
 import { freezeIn } from '../../../lib/policy/planned-policy.ts';
-import { bindingClassOf, classOfNamespace } from '../../../lib/policy/protection.ts';
+import {
+  bindingClassOf,
+  classOfNamespace,
+  type NamespaceClasses,
+} from '../../../lib/policy/protection.ts';
 import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
 
 export type WatchedNamespace = ReturnType<typeof stripNamespace>;
@@ -54,7 +58,7 @@ export function createNamespaceQueries(namespaces: WatchCache<WatchedNamespace>)
     isUnprotectedOnPurpose: (name: string) => find(name).isUnprotectedOnPurpose,
     bindingClassIn: (name: string) => find(name).bindingClass,
     fleetLabelsOf: (name: string) => find(name).fleet,
-    classesIn: (name: string) => namespaces.get(name) ?? { className: null, bindingClass: null },
+    classesIn: (name: string): NamespaceClasses => find(name),
   };
 }
 
