@@ -18,7 +18,6 @@ import {
   type Checked,
   compareEpochs,
   type Epoch,
-  type FileEntry,
   type FromOperator,
   type FromSidecar,
   type GateAnswer,
@@ -34,6 +33,7 @@ import { isSameTry } from './report.ts';
 import {
   type BytesOf,
   type FileList,
+  findWanted,
   frameOf,
   framesOf,
   type ListOf,
@@ -241,8 +241,7 @@ export function createSession(options: SessionOptions) {
       return void sendFiles(sent, framesOf(list.bytes));
     }
     if (sent.areFilesRequested) return counters.ignored('want');
-    const files =
-      list === null ? findByName(assign.files, frame.files) : findByIndex(list.files, frame.files);
+    const files = findWanted(frame.files, assign.files, list);
     if (!files) return end('not_its_file');
     sent.areFilesRequested = true;
     const mayCombineFiles = list !== null;
@@ -309,29 +308,6 @@ export function createSession(options: SessionOptions) {
     ask: (question: GateQuestion | Check) => sendFrame(question),
     end,
   };
-}
-
-type Wanted = Exclude<Want['files'], 'list'>;
-
-/** The wanted files, by name. Null if one is not in the assignment. */
-function findByName(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
-  const known = new Map(files.map((file) => [`${file.source}/${file.key}`, file]));
-  return findAll(wanted, (it) =>
-    typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`),
-  );
-}
-
-function findByIndex(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
-  return findAll(wanted, (it) => (typeof it === 'number' ? files[it] : undefined));
-}
-
-/** Null if a file is unknown, or is wanted twice: 5,000 times the largest file would be 5 GB. */
-function findAll(
-  wanted: Wanted,
-  find: (it: Wanted[number]) => FileEntry | undefined,
-): readonly FileEntry[] | null {
-  const found = new Set(wanted.flatMap((it) => find(it) ?? []));
-  return found.size === wanted.length ? [...found] : null;
 }
 
 /** Whether the sidecar refused the assignment's epoch as too old, and not its revision. */

@@ -8,7 +8,13 @@ import { hash } from 'node:crypto';
 import type { WebSocket } from 'ws';
 import { createLimiter, type Limit } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { type Assign, CHUNK_BYTES, type FileEntry, inOrder } from '../../lib/protocol/protocol.ts';
+import {
+  type Assign,
+  CHUNK_BYTES,
+  type FileEntry,
+  inOrder,
+  type Want,
+} from '../../lib/protocol/protocol.ts';
 
 export type BytesOf = (file: FileEntry) => Promise<Buffer> | Buffer;
 
@@ -122,6 +128,24 @@ export function isLong(files: readonly FileEntry[]): boolean {
     files.reduce((sum, { source, key }) => sum + source.length + key.length + NAME_FRAME_BYTES, 0) >
     MAX_NAMES_BYTES
   );
+}
+
+type Wanted = Exclude<Want['files'], 'list'>;
+
+/**
+ * The files that a sidecar wants: by index if it got a list, and otherwise by name. Null if a file
+ * is not in the assignment, or is wanted twice: 5,000 times the largest file would be 5 GB.
+ */
+export function findWanted(
+  wanted: Wanted,
+  named: readonly FileEntry[],
+  list: FileList | null,
+): readonly FileEntry[] | null {
+  const byName = new Map(list ? [] : named.map((file) => [`${file.source}/${file.key}`, file]));
+  const find = (it: Wanted[number]) =>
+    typeof it === 'number' ? list?.files[it] : byName.get(`${it.source}/${it.key}`);
+  const found = new Set(wanted.flatMap((it) => find(it) ?? []));
+  return found.size === wanted.length ? [...found] : null;
 }
 
 /** The assignment as it is sent. */
