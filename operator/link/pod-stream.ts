@@ -37,6 +37,7 @@ import {
   frameOf,
   framesOf,
   type ListOf,
+  type Pieces,
   piecesOf,
   type TransferTurn,
   transfer,
@@ -46,8 +47,22 @@ import type { LinkPod } from './token-review.ts';
 
 export type Session = ReturnType<typeof createSession>;
 
+/** The roster's callbacks for one stream. */
+export type StreamEvents = {
+  readonly hello: (hello: Hello) => void;
+  /**
+   * Called with the ack of the assignment in flight. Before the first assignment, it is called for
+   * the attempt that the hello named.
+   */
+  readonly ack: (ack: Ack) => void;
+  readonly serving: (serving: Serving) => void;
+  readonly checked: (checked: Checked) => void;
+  /** Called once, when the stream has ended. */
+  readonly left: () => void;
+};
+
 /** There are thousands of streams, so functions that they can share are passed in. */
-export type SessionOptions = {
+type SessionOptions = StreamEvents & {
   readonly pod: LinkPod;
   readonly stream: WebSocket;
   readonly clock: Clock;
@@ -59,17 +74,7 @@ export type SessionOptions = {
   readonly turn: TransferTurn;
   readonly listOf: ListOf;
   readonly encode: EncodeAssignment;
-  readonly hello: (hello: Hello) => void;
-  /**
-   * Called with the ack of the assignment in flight. Before the first assignment, it is called for
-   * the attempt that the hello named.
-   */
-  readonly ack: (ack: Ack) => void;
-  readonly serving: (serving: Serving) => void;
-  readonly checked: (checked: Checked) => void;
   readonly answer: (answer: GateAnswer) => void;
-  /** Called once, when the stream has ended. */
-  readonly left: () => void;
 };
 
 /** The pod must say hello within this time. */
@@ -109,74 +114,13 @@ type SentAssignment = {
 
 /** One stream's conversation with the pod that its token is bound to. */
 export function createSession(options: SessionOptions) {
-  const { pod, stream, clock, log, counters } = options;
+  const { clock, counters } = options;
+  const { send, end, hasEnded } = createChannel(options, handleFrame, handleEnd);
   let hellos = 0;
-  let lateFrames = 0;
   /** The attempt that the last hello reported as running. An earlier stream assigned it. */
   let earlierAttempt: Hello['trying'] = null;
   let inFlight: SentAssignment | null = null;
-  let endReason: Ending | 'closed' | 'error' | null = null;
   let cancelHello: Cancel | null = clock.after(HELLO_MS, () => end('no_hello'));
-
-  function end(ending: Ending, closeText: string = ENDINGS[ending].says): void {
-    if (endReason) return;
-    endReason = ending;
-    // In these three cases nobody would read a close frame.
-    if (ending === 'silent' || ending === 'slow' || ending === 'replaced') stream.terminate();
-    else {
-      stream.close(ENDINGS[ending].code, closeText);
-      // ws would wait for 30 s. A sidecar that reads nothing would keep its turn to be sent files
-      // for so long.
-      const cancelCut = clock.after(GOODBYE_MS, () => stream.terminate());
-      stream.once('close', cancelCut);
-    }
-    reportEnd(ending);
-  }
-
-  /** Counts the stream as ended at once, and not when the sidecar has answered. */
-  function reportEnd(reason: NonNullable<typeof endReason>): void {
-    endReason = reason;
-    cancelHelloTimeout();
-    inFlight = null;
-    counters.ended(reason);
-    options.left();
-  }
-
-  stream.on('error', (error) => {
-    if (endReason) return;
-    // ws reports a broken or too long frame, and closes the stream itself.
-    log.warn({ namespace: pod.namespace, pod: pod.name, error: error.message }, 'stream broke');
-    reportEnd('error');
-  });
-  stream.on('close', () => {
-    if (!endReason) reportEnd('closed');
-  });
-
-  /** Counts a frame of any kind against the limits. False if the stream has ended. */
-  function admitFrame(data: Buffer): boolean {
-    if (endReason) {
-      if (++lateFrames > MAX_LATE_FRAMES) stream.pause();
-      return false;
-    }
-    const exceededLimit = options.countFrame(pod, data.length);
-    if (exceededLimit !== null) end(exceededLimit);
-    return exceededLimit === null;
-  }
-
-  stream.on('ping', admitFrame).on('pong', admitFrame);
-  stream.on('message', (data: Buffer, isBinary: boolean) => {
-    if (!admitFrame(data)) return;
-    if (isBinary) return end('binary');
-    const parsed = parseFrame(data);
-    switch (parsed.kind) {
-      case 'unreadable':
-        return end('unreadable', parsed.message);
-      case 'other version':
-        return end('other_version', `protocol ${parsed.theirs} is not ours`.slice(0, 100));
-      case 'frame':
-        return handleFrame(parsed.frame);
-    }
-  });
 
   function handleFrame(frame: FromSidecar): void {
     if (hellos === 0 && frame.type !== 'hello')
@@ -201,6 +145,12 @@ export function createSession(options: SessionOptions) {
     }
   }
 
+  function handleEnd(): void {
+    cancelHelloTimeout();
+    inFlight = null;
+    options.left();
+  }
+
   /** Drops the timer for the hello, which would otherwise stay in memory as long as the stream. */
   function cancelHelloTimeout(): void {
     cancelHello?.();
@@ -217,14 +167,7 @@ export function createSession(options: SessionOptions) {
       return options.ack(frame);
     }
     // Only the first ack of the current assignment counts.
-    if (!sent || sent.isAcked) return counters.ignored('ack');
-    const isForCurrentAttempt =
-      isSameTry(sent.assign, frame) && isEpochOfAttempt(frame.epoch, sent);
-    if (!isForCurrentAttempt) return counters.ignored('ack');
-    // A refusal of an epoch applies to one frame only. The assignment may have been sent again
-    // since.
-    if (isEpochRefusal(frame) && compareEpochs(frame.epoch, sent.assign.epoch) !== 0)
-      return counters.ignored('ack');
+    if (!sent || sent.isAcked || !isAckOf(sent, frame)) return counters.ignored('ack');
     sent.isAcked = true;
     // All reports share the assignment's strings, so that reconciles compare them by pointer.
     options.ack({ ...frame, revision: sent.assign.revision, content: sent.assign.content });
@@ -248,10 +191,8 @@ export function createSession(options: SessionOptions) {
     void sendFiles(sent, piecesOf(files, bytesOf, mayCombineFiles));
   }
 
-  async function sendFiles(
-    sent: SentAssignment,
-    pieces: Parameters<typeof transfer>[1],
-  ): Promise<void> {
+  async function sendFiles(sent: SentAssignment, pieces: Pieces): Promise<void> {
+    const { pod, stream, log } = options;
     // A newer assignment stops the files of the old one: after its `assign`, all binary frames are
     // its own.
     const isCurrent = () => sent === inFlight && stream.readyState === stream.OPEN;
@@ -272,22 +213,15 @@ export function createSession(options: SessionOptions) {
     }
   }
 
-  function sendFrame(frame: FromOperator): void {
-    if (endReason) return;
-    if (stream.bufferedAmount > MAX_WAITING_BYTES) return end('slow');
-    const json = frame.type === 'assign' ? options.encode(frame) : JSON.stringify(frame);
-    stream.send(json, { binary: false });
-  }
-
   return {
     /** The pod has sent its hello. Nothing is sent before. */
-    isGreeted: () => hellos > 0 && !endReason,
+    isGreeted: () => hellos > 0 && !hasEnded(),
     /**
      * Returns false if the stream has ended. `since` is the epoch at which this attempt was first
      * sent: older acks are ignored.
      */
     sendAssign: (assign: Assign, since: Epoch, bytesOf: BytesOf): boolean => {
-      if (endReason) return false;
+      if (hasEnded()) return false;
       const { revision, content, attempt, epoch, files } = assign;
       const list = options.listOf(files);
       // The assignment is kept until the next one, without the bytes that it encloses.
@@ -300,14 +234,98 @@ export function createSession(options: SessionOptions) {
         areFilesRequested: false,
         isAcked: false,
       };
-      sendFrame(frameOf(assign, list));
-      return !endReason;
+      send(frameOf(assign, list));
+      return !hasEnded();
     },
     lastAssign: () => inFlight?.assign ?? null,
-    trust: (pem: string) => sendFrame({ type: 'ca', pem }),
-    ask: (question: GateQuestion | Check) => sendFrame(question),
+    trust: (pem: string) => send({ type: 'ca', pem }),
+    ask: (question: GateQuestion | Check) => send(question),
     end,
   };
+}
+
+/**
+ * Reads and writes the text frames of one stream, and ends the stream if it breaks a limit. It does
+ * not know what the frames mean. `onEnd` is called once, and no frame is passed on after it.
+ */
+function createChannel(
+  { pod, stream, clock, log, counters, countFrame, encode }: SessionOptions,
+  onFrame: (frame: FromSidecar) => void,
+  onEnd: () => void,
+) {
+  let hasEnded = false;
+  let lateFrames = 0;
+
+  stream.on('error', (error) => {
+    if (hasEnded) return;
+    // ws reports a broken or too long frame, and closes the stream itself.
+    log.warn({ namespace: pod.namespace, pod: pod.name, error: error.message }, 'stream broke');
+    reportEnd('error');
+  });
+  stream.on('close', () => {
+    if (!hasEnded) reportEnd('closed');
+  });
+  stream.on('ping', admitFrame).on('pong', admitFrame);
+  stream.on('message', (data: Buffer, isBinary: boolean) => {
+    if (!admitFrame(data)) return;
+    if (isBinary) return end('binary');
+    const parsed = parseFrame(data);
+    switch (parsed.kind) {
+      case 'unreadable':
+        return end('unreadable', parsed.message);
+      case 'other version':
+        return end('other_version', `protocol ${parsed.theirs} is not ours`.slice(0, 100));
+      case 'frame':
+        return onFrame(parsed.frame);
+    }
+  });
+  return { send, end, hasEnded: () => hasEnded };
+
+  /** Counts a frame of any kind against the limits. False if the stream has ended. */
+  function admitFrame(data: Buffer): boolean {
+    if (hasEnded) {
+      if (++lateFrames > MAX_LATE_FRAMES) stream.pause();
+      return false;
+    }
+    const exceededLimit = countFrame(pod, data.length);
+    if (exceededLimit !== null) end(exceededLimit);
+    return exceededLimit === null;
+  }
+
+  function send(frame: FromOperator): void {
+    if (hasEnded) return;
+    if (stream.bufferedAmount > MAX_WAITING_BYTES) return end('slow');
+    const json = frame.type === 'assign' ? encode(frame) : JSON.stringify(frame);
+    stream.send(json, { binary: false });
+  }
+
+  function end(ending: Ending, closeText: string = ENDINGS[ending].says): void {
+    if (hasEnded) return;
+    hasEnded = true;
+    // In these three cases nobody would read a close frame.
+    if (ending === 'silent' || ending === 'slow' || ending === 'replaced') stream.terminate();
+    else {
+      stream.close(ENDINGS[ending].code, closeText);
+      // ws would wait for 30 s. A sidecar that reads nothing would keep its turn to be sent files
+      // for so long.
+      const cancelCut = clock.after(GOODBYE_MS, () => stream.terminate());
+      stream.once('close', cancelCut);
+    }
+    reportEnd(ending);
+  }
+
+  /** Counts the stream as ended at once, and not when the sidecar has answered. */
+  function reportEnd(reason: Ending | 'closed' | 'error'): void {
+    hasEnded = true;
+    counters.ended(reason);
+    onEnd();
+  }
+}
+
+function isAckOf(sent: SentAssignment, ack: Ack): boolean {
+  if (!isSameTry(sent.assign, ack) || !isEpochOfAttempt(ack.epoch, sent)) return false;
+  // A refusal of an epoch applies to one frame only. The assignment may have been sent again since.
+  return !isEpochRefusal(ack) || compareEpochs(ack.epoch, sent.assign.epoch) === 0;
 }
 
 /** Whether the sidecar refused the assignment's epoch as too old, and not its revision. */

@@ -8,8 +8,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import type { Ack, Assign, Epoch, Hello } from '../../lib/protocol/protocol.ts';
-import type { Session } from './pod-stream.ts';
-import { type Assignment, createRoster, type StreamEvents } from './roster.ts';
+import type { Session, StreamEvents } from './pod-stream.ts';
+import { type Assignment, createRoster } from './roster.ts';
 import { aHello, anAssignment, aPod } from './testing/a-link.ts';
 
 const r1 = anAssignment('r1', { conf: 'one' }, { attempt: '1.1' });

@@ -29,7 +29,7 @@ import {
   requestCheck,
   sendCheck,
 } from './handle-check.ts';
-import type { Session } from './pod-stream.ts';
+import type { Session, StreamEvents } from './pod-stream.ts';
 import {
   afterAck,
   afterAssign,
@@ -67,15 +67,6 @@ export type Roster = ReturnType<typeof createRoster>;
 type FrameContext = RosterOptions & {
   readonly epochs: SeenEpochs;
   readonly logRoutine: LogRoutine;
-};
-
-/** The callbacks of one stream. */
-export type StreamEvents = {
-  readonly hello: (hello: Hello) => void;
-  readonly ack: (ack: Ack) => void;
-  readonly serving: (serving: Serving) => void;
-  readonly checked: (checked: Checked) => void;
-  readonly left: () => void;
 };
 
 export function createRoster(options: RosterOptions) {

@@ -18,6 +18,9 @@ import {
 
 export type BytesOf = (file: FileEntry) => Promise<Buffer> | Buffer;
 
+/** The binary frames of one transfer. */
+export type Pieces = Iterable<Buffer> | AsyncIterable<Buffer>;
+
 /** The timeout for sending one frame of 256 KiB. */
 const FRAME_TIMEOUT_MS = 10_000;
 
@@ -28,7 +31,7 @@ const FRAME_TIMEOUT_MS = 10_000;
  */
 export async function transfer(
   stream: WebSocket,
-  pieces: Iterable<Buffer> | AsyncIterable<Buffer>,
+  pieces: Pieces,
   clock: Pick<Clock, 'after'>,
   isCurrent: () => boolean,
   onStall: () => void,
