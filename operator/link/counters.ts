@@ -36,18 +36,6 @@ export type Counters = {
   readonly sentBytes: (bytes: number) => void;
 };
 
-export const NO_COUNTERS: Counters = {
-  streams: () => {},
-  accepted: () => {},
-  refused: () => {},
-  ended: () => {},
-  ignored: () => {},
-  outranked: () => {},
-  acked: () => {},
-  reviewed: () => {},
-  sentBytes: () => {},
-};
-
 /**
  * The reason why a connection got an HTTP error. The code is a metric's label, and `REFUSALS` has
  * the text.

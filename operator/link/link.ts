@@ -15,7 +15,7 @@ import {
 } from '../../lib/protocol/protocol.ts';
 import { type AcceptOptions, accept } from './accept.ts';
 import { type AuthenticateOptions, createAuthenticator, type WatchedPod } from './authenticate.ts';
-import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
+import type { Refusal } from './counters.ts';
 import { createAssignmentEncoder } from './encode-assignments.ts';
 import { createSession, GOODBYE_MS, MAX_WAITING_BYTES } from './pod-stream.ts';
 import { createRoster, type Roster, type RosterOptions } from './roster.ts';
@@ -24,12 +24,14 @@ import type { LinkPod } from './token-review.ts';
 
 export type Link = Awaited<ReturnType<typeof createLink>>;
 
-export type LinkOptions = Pick<AcceptOptions, 'host' | 'port' | 'serving' | 'groups' | 'limits'> &
+export type LinkOptions = Pick<
+  AcceptOptions,
+  'host' | 'port' | 'serving' | 'groups' | 'limits' | 'counters'
+> &
   Pick<RosterOptions, 'log' | 'redact' | 'onChange' | 'onAck'> &
   Pick<AuthenticateOptions, 'review' | 'readKeys'> & {
     /** Looks for a sidecar's pod in our own cache. `managed`: the pod has a sidecar of ours. */
     readonly podOf: (uid: string) => SeenPod | undefined;
-    readonly counters?: Counters | undefined;
     readonly clock?: Clock | undefined;
   };
 
@@ -46,7 +48,7 @@ const MAX_CONCURRENT_TRANSFERS = { total: 256, perNamespace: 64 };
  * It listens at once, and accepts no stream until `lead`.
  */
 export async function createLink(options: LinkOptions) {
-  const { log, podOf, clock = machineClock, counters = NO_COUNTERS } = options;
+  const { log, podOf, clock = machineClock, counters } = options;
   const isManaged = (uid: string) => podOf(uid)?.managed ?? false;
   const { isLeading, welcome, ask, ...roster } = createRoster({ ...options, clock, isManaged });
   const questions = createQuestions(ask, clock);
@@ -106,11 +108,10 @@ export async function createLink(options: LinkOptions) {
     else if (!podOf(pod.uid)) roster.forget(pod.uid);
   };
 
-  const authenticate = createAuthenticator({ ...options, clock, counters });
+  const authenticate = createAuthenticator({ ...options, clock });
   const acceptor = await accept({
     ...options,
     clock,
-    counters,
     isLeading,
     findRefusal,
     authenticate,

@@ -20,7 +20,7 @@ import {
   type Serving,
   type Try,
 } from '../../lib/protocol/protocol.ts';
-import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
+import type { Counters, Ending } from './counters.ts';
 import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
 import {
   type CheckedPod,
@@ -47,7 +47,7 @@ import type { LinkPod } from './token-review.ts';
 export type RosterOptions = {
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
-  readonly counters?: Pick<Counters, 'outranked' | 'acked'> | undefined;
+  readonly counters: Pick<Counters, 'outranked' | 'acked'>;
   /** Whether the pod has our sidecar. Default: true. */
   readonly isManaged?: ((uid: string) => boolean) | undefined;
   /**
@@ -70,7 +70,7 @@ type FrameContext = RosterOptions & {
 };
 
 export function createRoster(options: RosterOptions) {
-  const { clock, log, counters = NO_COUNTERS, isManaged = () => true, onChange } = options;
+  const { clock, log, counters, isManaged = () => true, onChange } = options;
   const pods = new Map<string, PodState>();
   const epochs = createSeenEpochs({ log, counters, isManaged });
   const context: FrameContext = { ...options, epochs, logRoutine: createRoutineLog(log, clock) };
@@ -357,7 +357,7 @@ function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameCont
   if (wasAwaited) state.unanswered = null;
   if (wasAwaited || isChanged) {
     logAck(context, pod, ack);
-    counters?.acked(ack.outcome.kind === 'applied' ? ack.outcome.proof : 'refused');
+    counters.acked(ack.outcome.kind === 'applied' ? ack.outcome.proof : 'refused');
     onAck?.(pod, ack);
   }
   if (isChanged) onChange(pod.uid);

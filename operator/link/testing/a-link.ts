@@ -22,11 +22,11 @@ import {
 } from '../../../lib/protocol/protocol.ts';
 import { until as pollUntil } from '../../../test/support/until.ts';
 import { claimsOf } from '../authenticate.ts';
-import { NO_COUNTERS } from '../counters.ts';
 import { createLink, type LinkOptions } from '../link.ts';
 import { GOODBYE_MS } from '../pod-stream.ts';
 import type { Assignment } from '../roster.ts';
 import type { LinkPod } from '../token-review.ts';
+import { NO_COUNTERS } from './no-counters.ts';
 
 /**
  * Starts a link that knows the pods with the uids `1` and `2`, and accepts `tokenOf(uid)` from

@@ -15,12 +15,13 @@ import type { WebSocket } from 'ws';
 import { createAllowance } from '../../../lib/limits/limiters.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import type { Ack, Hello } from '../../../lib/protocol/protocol.ts';
-import { ENDINGS, NO_COUNTERS } from '../../../operator/link/counters.ts';
+import { ENDINGS } from '../../../operator/link/counters.ts';
 import { createAssignmentEncoder } from '../../../operator/link/encode-assignments.ts';
 import { createSession } from '../../../operator/link/pod-stream.ts';
 import { isSameTry } from '../../../operator/link/report.ts';
 import { MAX_FRAME_BYTES } from '../../../operator/link/sidecar-frames.ts';
 import { aHello, anAssignment, aPod } from '../../../operator/link/testing/a-link.ts';
+import { NO_COUNTERS } from '../../../operator/link/testing/no-counters.ts';
 import { nearly } from './mutate.ts';
 import { FRAMES, fuzzConversations } from './rounds.ts';
 

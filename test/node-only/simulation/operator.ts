@@ -1,10 +1,10 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import type { Gates } from '../../../operator/gates/measuring.ts';
-import { NO_COUNTERS } from '../../../operator/link/counters.ts';
 import { createAssignmentEncoder } from '../../../operator/link/encode-assignments.ts';
 import { createSession } from '../../../operator/link/pod-stream.ts';
 import { createRoster, type Roster } from '../../../operator/link/roster.ts';
+import { NO_COUNTERS } from '../../../operator/link/testing/no-counters.ts';
 import { collectRevisions } from '../../../operator/report/history/collect.ts';
 import { reconcile } from '../../../operator/runtime/reconcile.ts';
 import { NAMESPACE, type Objects, POLICY, type Table } from './api.ts';
@@ -90,6 +90,7 @@ export function createOperator(context: Context, epoch: number): Operator {
   const roster = createRoster({
     clock: { now: context.wall },
     log: logOf(context, self),
+    counters: NO_COUNTERS,
     onChange: touch,
   });
   const gates = gatesOf(context, self);

@@ -22,6 +22,7 @@ import {
   managed,
   tokenOf,
 } from '../../../operator/link/testing/a-link.ts';
+import { NO_COUNTERS } from '../../../operator/link/testing/no-counters.ts';
 import { HUP } from '../../../sidecar/testing/operator-double.ts';
 import { aPod } from '../../../sidecar/testing/pod.ts';
 import { createFaultProxy } from '../../support/fault-proxy.ts';
@@ -120,6 +121,7 @@ async function anOperator(t: TestContext) {
     onBundle: (bundle) => link.trust(bundle),
   });
   const link = await createLink({
+    counters: NO_COUNTERS,
     host: '127.0.0.1',
     port: 0,
     serving: ca.serving,

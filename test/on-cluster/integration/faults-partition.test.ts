@@ -17,6 +17,7 @@ import {
   managed,
   tokenOf,
 } from '../../../operator/link/testing/a-link.ts';
+import { NO_COUNTERS } from '../../../operator/link/testing/no-counters.ts';
 import type { App } from '../../../sidecar/testing/app.ts';
 import { HUP } from '../../../sidecar/testing/operator-double.ts';
 import { aPod } from '../../../sidecar/testing/pod.ts';
@@ -66,6 +67,7 @@ async function aTargetPod(t: TestContext) {
   const known = aKnownPod(UID);
   const silent = () => {};
   const link = await createLink({
+    counters: NO_COUNTERS,
     host: '127.0.0.1',
     port: 0,
     serving: await issue(authority, ['localhost'], Date.now()),

@@ -18,6 +18,7 @@ import { issue } from '../../../lib/pki/certificates.ts';
 import { LINK_PATH, SUBPROTOCOL } from '../../../lib/protocol/protocol.ts';
 import { createLink, type Link } from '../../../operator/link/link.ts';
 import { aHello, anAssignment, aSidecar, refusal } from '../../../operator/link/testing/a-link.ts';
+import { NO_COUNTERS } from '../../../operator/link/testing/no-counters.ts';
 import { tokenReview } from '../../../operator/link/token-review.ts';
 import {
   type BoundPod,
@@ -46,6 +47,7 @@ before(async () => {
   await publishCa(kube, namespace, bundle);
   const quiet = () => {};
   link = await createLink({
+    counters: NO_COUNTERS,
     host: '127.0.0.1',
     port: 0,
     serving: await issue(authority, [serverName, 'localhost'], Date.now()),
