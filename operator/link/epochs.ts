@@ -15,7 +15,7 @@ import type { LinkPod } from './token-review.ts';
 
 export type SeenEpochs = ReturnType<typeof createSeenEpochs>;
 
-export type SeenEpochsOptions = {
+type SeenEpochsOptions = {
   readonly log: Pick<Log, 'warn'>;
   readonly counters: Pick<Counters, 'outranked'>;
   /** The pod has our sidecar. Other pods are not believed. */
@@ -73,7 +73,7 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
       counters.outranked(by);
       return true;
     },
-    highest: () => highest,
+    highestAboveOurs: () => (isAboveOurs(highest) ? highest : null),
   };
 }
 
@@ -156,18 +156,13 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
    * it tries again in a minute.
    */
   const checkPods = (): void => {
-    const highestReportedEpoch = link.outrankedBy();
-    if (
-      isStopped ||
-      highestReportedEpoch === null ||
-      raiseInFlight !== null ||
-      cancelRetry !== null
-    )
-      return;
+    const reported = link.outrankedBy();
+    const isBusy = raiseInFlight !== null || cancelRetry !== null;
+    if (isStopped || isBusy || reported === null) return;
     if (takeRateLimitToken()) {
       // Check again after the raise: a report that was ignored as too high may now be within 100 of
       // our value.
-      raiseAbove(highestReportedEpoch[0]).then(checkPods, (error: unknown) =>
+      raiseAbove(reported[0]).then(checkPods, (error: unknown) =>
         log.warn({ message: String(error) }, 'the Lease could not be raised yet'),
       );
       return;

@@ -69,13 +69,16 @@ type FrameContext = RosterOptions & {
   readonly logRoutine: LogRoutine;
 };
 
+/** The CAs that sidecars should trust. A hello names them by their digest. */
+type TrustedCa = { readonly pem: string; readonly digest: string };
+
 export function createRoster(options: RosterOptions) {
   const { clock, log, counters, isManaged = () => true, onChange } = options;
   const pods = new Map<string, PodState>();
   const epochs = createSeenEpochs({ log, counters, isManaged });
   const context: FrameContext = { ...options, epochs, logRoutine: createRoutineLog(log, clock) };
   const checkFits = createFitCheck();
-  let ca: { readonly pem: string; readonly digest: string } | null = null;
+  let ca: TrustedCa | null = null;
 
   const stateOf = (uid: string): PodState => {
     const known = pods.get(uid);
@@ -87,21 +90,6 @@ export function createRoster(options: RosterOptions) {
 
   const sendAssignment = (uid: string, pod: PodState) => {
     if (assignPod(pod, epochs, clock.now())) onChange(uid);
-  };
-
-  /** Ends the pod's stream. Since we end it, the pod does not count as disconnected. */
-  const endStream = (pod: PodState | undefined, ending: Ending) => {
-    const session = pod?.session;
-    if (pod) pod.session = null;
-    session?.end(ending);
-  };
-
-  const markDisconnected = ({ uid, namespace, name }: LinkPod, state: PodState) => {
-    state.session = null;
-    if (!state.report) return;
-    state.report = afterDisconnect(state.report, clock.now());
-    log.info({ namespace, pod: name }, 'pod away');
-    onChange(uid);
   };
 
   return {
@@ -138,7 +126,7 @@ export function createRoster(options: RosterOptions) {
     forget: (uid: string): void => {
       const pod = pods.get(uid);
       pods.delete(uid);
-      endStream(pod, 'forgotten');
+      if (pod) endStream(pod, 'forgotten');
     },
     /**
      * Accepts streams from now on. Epochs begin at (transitions, 1). A leader that raised its Lease
@@ -168,8 +156,7 @@ export function createRoster(options: RosterOptions) {
      * it and `lead` is called again. Claims of pods without our sidecar are ignored, and so are
      * epochs more than 100 above ours.
      */
-    outrankedBy: (): Epoch | null =>
-      epochs.isAboveOurs(epochs.highest()) ? epochs.highest() : null,
+    outrankedBy: epochs.highestAboveOurs,
     /**
      * Sends CAs to all pods, now and in future, so that sidecars trust the next CA before it signs.
      * One PEM or more.
@@ -189,16 +176,13 @@ export function createRoster(options: RosterOptions) {
     welcome: (pod: LinkPod, createSession: (events: StreamEvents) => Session): void => {
       const state = stateOf(pod.uid);
       endStream(state, 'replaced');
-      const sendCa = (trusted: Hello['trusts']) => {
-        if (ca !== null && trusted !== ca.digest) state.session?.trust(ca.pem);
-      };
       const session = createSession({
-        hello: (hello) => handleHello(pod, state, hello, sendCa, context),
+        hello: (hello) => handleHello(pod, state, hello, ca, context),
         ack: (ack) => handleAck(pod, state, ack, context),
         serving: (serving) => handleServing(pod, state, serving, context),
         checked: (checked) => handleChecked(pod, state, checked, context),
         left: () => {
-          if (state.session === session) markDisconnected(pod, state);
+          if (state.session === session) handleLeft(pod, state, context);
         },
       });
       state.session = session;
@@ -212,18 +196,20 @@ export type Assignment = Omit<Assign, 'type' | 'epoch'>;
 type PodState = CheckedPod & {
   /** What the sidecar runs, and what it refused. Undefined before its first hello. */
   report: Report | undefined;
-  session: Session | null;
   /** The highest epoch that its sidecar has seen. */
   seen: Epoch | null;
   /** The pod's assignment, and the epoch at which it was first sent. */
-  assigned: {
-    assignment: Assignment;
-    bytes: BytesOf;
-    since: Epoch | null;
-  } | null;
+  assigned: { assignment: Assignment; bytes: BytesOf; since: Epoch | null } | null;
   /** An attempt that was sent and has no ack yet. A hello may have reported its outcome already. */
   unanswered: Try | null;
 };
+
+/** Ends the pod's stream. Since we end it, the pod does not count as disconnected. */
+function endStream(state: PodState, ending: Ending): void {
+  const { session } = state;
+  state.session = null;
+  session?.end(ending);
+}
 
 /**
  * Sends the pod its assignment, once for each stream and attempt. Returns true if the report has
@@ -307,12 +293,12 @@ function assertFits(assign: Assign): void {
     );
 }
 
-/** Handles a sidecar's hello. `sendCa` sends the CA if the sidecar trusts another one. */
+/** `ca` is sent if the sidecar trusts another one. */
 function handleHello(
   pod: LinkPod,
   state: PodState,
   frame: Hello,
-  sendCa: (trusted: Hello['trusts']) => void,
+  ca: TrustedCa | null,
   context: FrameContext,
 ): void {
   const { clock, log, epochs, onChange } = context;
@@ -328,7 +314,7 @@ function handleHello(
       'pod connected',
     );
   const hasSeenHigherEpoch = epochs.record(pod, hello.epoch, 'hello');
-  sendCa(hello.trusts);
+  if (ca !== null && hello.trusts !== ca.digest) state.session?.trust(ca.pem);
   sendCheck(state);
   const isChangedByAssignment = assignPod(state, epochs, clock.now());
   if (isChangedByAssignment || isChanged || hasSeenHigherEpoch) onChange(pod.uid);
@@ -372,6 +358,14 @@ function handleServing(pod: LinkPod, state: PodState, frame: Serving, context: F
 function handleChecked(pod: LinkPod, state: PodState, frame: Checked, context: FrameContext): void {
   const redact = (message: string) => redacted(pod, { message }, context).message;
   if (recordAnswer(state, frame, redact)) context.onChange(pod.uid);
+}
+
+function handleLeft(pod: LinkPod, state: PodState, { clock, log, onChange }: FrameContext): void {
+  state.session = null;
+  if (!state.report) return;
+  state.report = afterDisconnect(state.report, clock.now());
+  log.info({ namespace: pod.namespace, pod: pod.name }, 'pod away');
+  onChange(pod.uid);
 }
 
 /** Every refusal must pass through here before it is stored, logged or reported. */
