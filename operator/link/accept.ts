@@ -80,7 +80,7 @@ export async function accept(options: AcceptOptions) {
 
   const refuse = (socket: Socket, reason: Refusal, pod?: LinkPod) => {
     counters.refused(reason);
-    logRefusal(reason, addressOf(socket), pod);
+    logRefusal(reason, ipOf(socket), pod);
     sendAnswer(socket, {
       status: REFUSALS[reason].status,
       reason,
@@ -89,9 +89,10 @@ export async function accept(options: AcceptOptions) {
   };
 
   const upgrade = async (request: RequestHead, socket: Socket) => {
-    const from = addressOf(socket);
-    const container = containerIn(request);
-    if (container === undefined) return refuse(socket, 'bad_request');
+    const from = ipOf(socket);
+    const linkRequest = parseLinkRequest(request);
+    if (linkRequest === null) return refuse(socket, 'bad_request');
+    const { container } = linkRequest;
     if (!options.isLeading()) return refuse(socket, 'not_leader');
     const verdict = await options.authenticate(request.headers.authorization);
     if (verdict.kind === 'refused') return refuse(socket, verdict.reason, verdict.pod);
@@ -141,30 +142,25 @@ export async function accept(options: AcceptOptions) {
   };
 }
 
-/**
- * The sidecar's container, from the request's path. Null if the path names none. Undefined if the
- * request is not for the link.
- */
-function containerIn({ method, url, headers }: RequestHead): string | null | undefined {
+/** Null if the request is not for the link. `container` is null if the path names none. */
+function parseLinkRequest({ method, url, headers }: RequestHead) {
   const offeredProtocols = (headers['sec-websocket-protocol'] ?? '')
     .split(',')
     .map((name) => name.trim());
   const isUpgrade = method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket';
   if (!isUpgrade || !offeredProtocols.includes(SUBPROTOCOL) || !url.startsWith(LINK_PATH))
-    return undefined;
+    return null;
   const rest = url.slice(LINK_PATH.length);
-  return rest === '' ? null : /^\/([-a-z0-9]{1,63})$/.exec(rest)?.[1];
+  if (rest === '') return { container: null };
+  const container = /^\/([-a-z0-9]{1,63})$/.exec(rest)?.[1];
+  return container === undefined ? null : { container };
 }
 
 /**
  * The client's IP address. A server that listens on all addresses sees IPv4 addresses with an IPv6
  * prefix.
  */
-function addressOf({
-  remoteAddress = '',
-}: {
-  readonly remoteAddress?: string | undefined;
-}): string {
+function ipOf({ remoteAddress = '' }: Socket): string {
   return remoteAddress.replace(/^::ffff:/, '');
 }
 
@@ -172,7 +168,7 @@ function addressOf({
  * Logs a refused connection. `pod` is given only if its token is valid: the claims of a bad token
  * are not logged.
  */
-export type LogRefusal = (reason: Refusal, from: string, pod?: LinkPod) => void;
+type LogRefusal = (reason: Refusal, from: string, pod?: LinkPod) => void;
 
 /**
  * Each address is logged once a minute for each reason, and the total is limited too. So an

@@ -133,7 +133,7 @@ function checkPod(pod: LinkPod, podOf: AuthenticateOptions['podOf']): AuthResult
 }
 
 /** A token's unverified claims. They only save a review that would certainly fail. */
-export type Claims = {
+type Claims = {
   readonly forUs: boolean;
   /** In ms since 1970. */
   readonly expiresAt: number;

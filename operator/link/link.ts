@@ -58,8 +58,8 @@ export async function createLink(options: LinkOptions) {
   const encode = createAssignmentEncoder();
   const rateLimits = createAllowance(clock);
   const openStreams = new Set<WebSocket>();
-  /** The IP address of each sidecar's stream, by uid. */
-  const addresses = new Map<string, { readonly stream: WebSocket; readonly from: string }>();
+  /** Each sidecar's newest stream, and the IP address that it comes from. */
+  const streamsByPod = new Map<string, { readonly stream: WebSocket; readonly from: string }>();
 
   /**
    * The reason to refuse an authenticated connection, or null.
@@ -69,7 +69,7 @@ export async function createLink(options: LinkOptions) {
   const findRefusal = (pod: LinkPod, remoteIp: string): Refusal | null => {
     // The sidecar named a container that its pod does not have.
     if (podOf(pod.uid) === undefined) return 'unknown_pod';
-    const existing = addresses.get(pod.uid);
+    const existing = streamsByPod.get(pod.uid);
     if (existing && existing.from !== remoteIp && podOf(pod.uid)?.ip !== remoteIp)
       return 'replayed';
     return rateLimits.mayDial(pod) ? null : 'busy';
@@ -78,11 +78,11 @@ export async function createLink(options: LinkOptions) {
   const handleStream = (stream: WebSocket, pod: LinkPod, remoteIp: string) => {
     openStreams.add(stream);
     counters.accepted();
-    addresses.set(pod.uid, { stream, from: remoteIp });
+    streamsByPod.set(pod.uid, { stream, from: remoteIp });
     counters.streams(openStreams.size);
     stream.once('close', () => {
       openStreams.delete(stream);
-      if (addresses.get(pod.uid)?.stream === stream) addresses.delete(pod.uid);
+      if (streamsByPod.get(pod.uid)?.stream === stream) streamsByPod.delete(pod.uid);
       counters.streams(openStreams.size);
     });
     welcome(pod, (events) => {

@@ -24,7 +24,7 @@ import { MAX_NAMED } from './send-files.ts';
  * A text frame from a sidecar. Sidecars are not trusted, so every field is checked, and texts are
  * cut and escaped.
  */
-export type ParsedFrame =
+type ParsedFrame =
   | { readonly kind: 'frame'; readonly frame: FromSidecar }
   | { readonly kind: 'other version'; readonly theirs: number }
   /** `message` names the field, and never quotes the frame. */
