@@ -51,7 +51,6 @@ export async function connectReplica(options: Options, signal: AbortSignal) {
   const endpoint = endpointIn(process.env);
   if (endpoint instanceof Problem) log.warn({ message: endpoint.message }, 'there are no traces');
   const traces = endpoint instanceof URL ? await createTraces(endpoint, machineClock, log) : null;
-  const clock = machineClock;
   return {
     options,
     signal,
@@ -59,7 +58,6 @@ export async function connectReplica(options: Options, signal: AbortSignal) {
     leaseKube,
     namespace,
     identity,
-    clock,
     log,
     metrics,
     traces,
@@ -71,7 +69,7 @@ export async function connectReplica(options: Options, signal: AbortSignal) {
 /**
  * Reads the CA, and issues this replica's certificate. `renewals` reports later changes of both.
  */
-export async function loadCertificates({ options, kube, namespace, clock, log, metrics }: Replica) {
+export async function loadCertificates({ options, kube, namespace, log, metrics }: Replica) {
   const renewals = new EventEmitter<{ serving: [Serving]; bundle: [string] }>();
   const ca = await createCa({
     kube,
@@ -79,7 +77,7 @@ export async function loadCertificates({ options, kube, namespace, clock, log, m
     caLifeMs: options.caLifeMs,
     lifeMs: options.servingLifeMs,
     dnsNames: [...serviceNames(options.service, namespace), 'localhost'],
-    clock,
+    clock: machineClock,
     log,
     onServing: (serving) => void renewals.emit('serving', serving),
     onBundle: (bundle) => void renewals.emit('bundle', bundle),
