@@ -41,43 +41,7 @@ export function createLeaderCache(now: () => Millis) {
   const contents = new Map<string, ReadonlyMap<string, RevisionContent>>();
   const writtenPolicies = new Map<string, ReloadPolicy>();
   const writeTimes = new Map<string, Millis>();
-  const byPolicy = {
-    /** Edits for which no rollout has started yet. */
-    bursts: new Map<string, Burst>(),
-    /** How often the sources changed. */
-    changes: new Map<string, Changes>(),
-    /** Whether the policy's windows are open, and until when that answer holds. */
-    windows: new Map<string, KnownWindows>(),
-    /** What this leader has last written to the `<source>-stable` objects. */
-    writtenStables: new Map<string, string>(),
-    /** Why the last write of `<source>-stable` was refused. */
-    stableRefusals: new Map<string, string>(),
-    /** Since when each reconcile has thrown an error. */
-    failingSince: new Map<string, number>(),
-    /** Since when reconciles have begun, and none has got as far as sizing ReplicaSets. */
-    unfinishedSince: new Map<string, number>(),
-    /** For each Deployment: since when the writes to its ReplicaSets have been refused. */
-    unsizedSince: new Map<string, ReadonlyMap<string, Millis>>(),
-    /** The held workloads for which the last plan could not be carried out. */
-    unmoved: new Map<string, ReadonlySet<string>>(),
-    /** For each pod's uid: why the API server refused the last try to replace the pod. */
-    unreplaced: new Map<string, ReadonlyMap<string, string>>(),
-    /** For each reason why a pod has no sidecar: the time of the last Event. */
-    leftOutEvents: new Map<string, ReadonlyMap<string, Millis>>(),
-    /**
-     * The pods that had the candidate when the last rollout ended or began to roll back, for the
-     * rollout's history.
-     */
-    podsOnCandidate: new Map<string, PodsOnCandidate>(),
-    /** The log of a container that failed in the last failed rollout, for the rollout's history. */
-    failedLogs: new Map<string, FailedLog>(),
-    /** Such a log, until it is encrypted. */
-    logsToEncrypt: new Map<string, { readonly rollout: number; readonly log: AppLog }>(),
-    /** The search for the probe that a canary failed in the last failed rollout. */
-    probeLookups: new Map<string, ProbeLookup>(),
-    /** The current stage of the rollout, for its trace. */
-    stages: new Map<string, Stage | null>(),
-  };
+  const byPolicy = createPolicyMaps();
   return {
     /** The files of one revision of a policy. */
     content: (uid: string, revision: string): RevisionContent | undefined =>
@@ -143,5 +107,46 @@ export function createLeaderCache(now: () => Millis) {
       for (const map of [contents, writtenPolicies, writeTimes, ...Object.values(byPolicy)])
         map.delete(uid);
     },
+  };
+}
+
+/** The maps that the steps of a reconcile read and write directly. */
+function createPolicyMaps() {
+  return {
+    /** Edits for which no rollout has started yet. */
+    bursts: new Map<string, Burst>(),
+    /** How often the sources changed. */
+    changes: new Map<string, Changes>(),
+    /** Whether the policy's windows are open, and until when that answer holds. */
+    windows: new Map<string, KnownWindows>(),
+    /** What this leader has last written to the `<source>-stable` objects. */
+    writtenStables: new Map<string, string>(),
+    /** Why the last write of `<source>-stable` was refused. */
+    stableRefusals: new Map<string, string>(),
+    /** Since when each reconcile has thrown an error. */
+    failingSince: new Map<string, number>(),
+    /** Since when reconciles have begun, and none has got as far as sizing ReplicaSets. */
+    unfinishedSince: new Map<string, number>(),
+    /** For each Deployment: since when the writes to its ReplicaSets have been refused. */
+    unsizedSince: new Map<string, ReadonlyMap<string, Millis>>(),
+    /** The held workloads for which the last plan could not be carried out. */
+    unmoved: new Map<string, ReadonlySet<string>>(),
+    /** For each pod's uid: why the API server refused the last try to replace the pod. */
+    unreplaced: new Map<string, ReadonlyMap<string, string>>(),
+    /** For each reason why a pod has no sidecar: the time of the last Event. */
+    leftOutEvents: new Map<string, ReadonlyMap<string, Millis>>(),
+    /**
+     * The pods that had the candidate when the last rollout ended or began to roll back, for the
+     * rollout's history.
+     */
+    podsOnCandidate: new Map<string, PodsOnCandidate>(),
+    /** The log of a container that failed in the last failed rollout, for the rollout's history. */
+    failedLogs: new Map<string, FailedLog>(),
+    /** Such a log, until it is encrypted. */
+    logsToEncrypt: new Map<string, { readonly rollout: number; readonly log: AppLog }>(),
+    /** The search for the probe that a canary failed in the last failed rollout. */
+    probeLookups: new Map<string, ProbeLookup>(),
+    /** The current stage of the rollout, for its trace. */
+    stages: new Map<string, Stage | null>(),
   };
 }
