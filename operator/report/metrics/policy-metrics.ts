@@ -288,32 +288,20 @@ function policyGauges(
   );
 }
 
-/** `reload_*` count the reloads of pods, and `fleetreload_rollouts_total` counts rollouts. */
+/** Returns a function that registers a counter with the labels of a policy. */
+function counterIn({ counter }: Metered) {
+  return (name: MetricName, labelNames: readonly string[], help: string) =>
+    counter(name, [...LABELS, ...labelNames], `${help} Leader only.`);
+}
+
 function policyCounters(metered: Metered) {
-  const counter = (name: MetricName, labelNames: readonly string[], help: string) =>
-    metered.counter(name, [...LABELS, ...labelNames], `${help} Leader only.`);
+  const counter = counterIn(metered);
   const verdicts = counter(
     'fleetreload_gate_verdicts_total',
     ['gate', 'verdict'],
     'Verdicts of measured gates, each counted once as it comes: pass, wait, fail, unknown or pause.',
   );
-  const total = counter(
-    'reload_total',
-    ['reason'],
-    'Reloads of pods that ended; reason is the proof, or refused.',
-  );
-  const success = counter(
-    'reload_success_total',
-    ['reason'],
-    'Reloads that a pod applied; reason is the proof.',
-  );
-  const failure = counter('reload_failure_total', ['reason'], 'Reloads that a pod refused.');
-  const duration = metered.histogram(
-    'reload_duration_seconds',
-    LABELS,
-    'From the handle fired to the proof, as the sidecar measured it. Leader only.',
-    [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
-  );
+  const reloads = reloadCounters(metered);
   const rollouts = counter(
     'fleetreload_rollouts_total',
     ['outcome'],
@@ -347,22 +335,7 @@ function policyCounters(metered: Metered) {
   };
 
   return {
-    /**
-     * A pod's reload ended. `reason` is the proof, or `refused`; `tookMs` is null if the app was
-     * not told to reload.
-     */
-    reloaded: (
-      namespace: string,
-      policy: string,
-      reason: Proof | 'refused',
-      tookMs: number | null,
-    ) => {
-      // `count` is too slow for thousands of pods. `remove` knows these series without it.
-      const labels = { namespace, policy, reason };
-      total.inc(labels);
-      (reason === 'refused' ? failure : success).inc(labels);
-      if (tookMs !== null) duration.observe({ namespace, policy }, tookMs / 1000);
-    },
+    reloaded: reloads.count,
     rolledOut: (namespace: string, policy: string, outcome: Outcome) =>
       count(rollouts, { namespace, policy, outcome }),
     acknowledged: (namespace: string, policy: string, { verb, refused }: Acknowledged) =>
@@ -395,6 +368,48 @@ function policyCounters(metered: Metered) {
     remove: (policy: Policy) => {
       for (const { metric, labels } of seriesOf(policy).values()) metric.remove(labels);
       seriesByPolicy.delete(`${policy.namespace}/${policy.policy}`);
+      reloads.remove(policy);
+    },
+  };
+}
+
+/**
+ * Counts the reloads of pods. Tracking each series is too slow for thousands of pods, so `remove`
+ * names all that a policy may have.
+ */
+function reloadCounters(metered: Metered) {
+  const counter = counterIn(metered);
+  const total = counter(
+    'reload_total',
+    ['reason'],
+    'Reloads of pods that ended; reason is the proof, or refused.',
+  );
+  const success = counter(
+    'reload_success_total',
+    ['reason'],
+    'Reloads that a pod applied; reason is the proof.',
+  );
+  const failure = counter('reload_failure_total', ['reason'], 'Reloads that a pod refused.');
+  const duration = metered.histogram(
+    'reload_duration_seconds',
+    LABELS,
+    'From the handle fired to the proof, as the sidecar measured it. Leader only.',
+    [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
+  );
+  return {
+    /** `reason` is the proof, or `refused`. `tookMs` is null if the app was not told to reload. */
+    count: (
+      namespace: string,
+      policy: string,
+      reason: Proof | 'refused',
+      tookMs: number | null,
+    ) => {
+      const labels = { namespace, policy, reason };
+      total.inc(labels);
+      (reason === 'refused' ? failure : success).inc(labels);
+      if (tookMs !== null) duration.observe({ namespace, policy }, tookMs / 1000);
+    },
+    remove: (policy: Policy) => {
       duration.remove(policy);
       for (const reason of [...PROOFS, 'refused'])
         for (const metric of [total, success, failure]) metric.remove({ ...policy, reason });
