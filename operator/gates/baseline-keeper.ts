@@ -43,6 +43,7 @@ export function createBaselineKeeper(
       if (plan === null) return void byUid.delete(uid);
       const entry = findOrCreate(policy, plan);
       const { rollout, isEarly } = plan;
+      // A rollout may need an early read, and then the final one. Neither is repeated.
       const isRead = entry.lastRead?.rollout === rollout && (isEarly || !entry.lastRead.isEarly);
       if (plan.pods.length === 0 || isRead) return;
       entry.lastRead = { rollout, isEarly };

@@ -65,7 +65,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
       const uid = uidOf(key);
       try {
         const wakeAt = await reconcile(key, context);
-        cache.failingSince.delete(uid ?? '');
+        if (uid !== null) cache.failingSince.delete(uid);
         metrics.reconciled('done', performance.now() - startedAt);
         if (wakeAt !== null) queue.addAfter(key, wakeAt - now());
       } catch (error) {
@@ -86,8 +86,8 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
       const fields = { namespace, policy, retryInMs: Math.round(retryDelayMs) };
       // A conflict and a short outage of the API server are normal, so they are not logged as
       // errors. A conflict that lasts is not normal.
-      const isLasting =
-        now() >= (cache.failingSince.get(uidOf(key) ?? '') ?? now()) + CONFLICT_GRACE_MS;
+      const failingSince = cache.failingSince.get(uidOf(key) ?? '') ?? Infinity;
+      const isLasting = now() >= failingSince + CONFLICT_GRACE_MS;
       if (isKube(error, 'Conflict') && !isLasting)
         log.debug(fields, 'status was changed concurrently: retrying');
       else if (isKube(error, 'NamespaceTerminating'))

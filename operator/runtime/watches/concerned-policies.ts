@@ -137,7 +137,8 @@ function awaitsObject({ status }: ReloadPolicy, kind: Source['kind'], name: stri
 }
 
 /**
- * Whether the change may end the policy's turn: see plan/turns.ts. The start of a rollout does not.
+ * Whether the change may end the policy's turn: see plan/holds/turns.ts. The start of a rollout
+ * does not.
  */
 function hasNewResult(before: ReloadPolicy, after: ReloadPolicy): boolean {
   const wasRolling = before.status?.candidateRevision !== undefined;

@@ -62,9 +62,10 @@ export function watchPods(tools: WatchTools, analysis: Analysis, namespacesKnown
     },
     onChange: (change) => {
       const { kind, object } = change;
-      if (kind === 'removed') analysis.forget(object.namespace, object.uid);
-      if (kind === 'removed') podsByUid.delete(object.uid);
-      else podsByUid.set(object.uid, object);
+      if (kind === 'removed') {
+        analysis.forget(object.namespace, object.uid);
+        podsByUid.delete(object.uid);
+      } else podsByUid.set(object.uid, object);
       if (kind === 'removed' || object.terminating || object.phase === 'ended')
         listener.podGone(object);
       if (kind !== 'removed' && object.isDetached) listener.podDetached(change.key);
