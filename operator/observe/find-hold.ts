@@ -3,18 +3,19 @@
  * before any pod gets it, comes last.
  */
 
-import type { Checker } from '../../crds/preflight.ts';
 import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Millis } from '../../lib/model/situation.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { compareWithStable } from '../../lib/preflight/content-faults.ts';
+import { choosePreflight } from '../plan/holds/index.ts';
 import { missingOptIn } from './installation/rights.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { OVER_BUDGET } from './revisions/contents.ts';
 import type { StoredRevisions } from './revisions/observe-revisions.ts';
-import { heldBy, heldByPreflight } from './sources/edits.ts';
+import { heldBy } from './sources/edits.ts';
 import type { Listed, LiveContent } from './sources/observe-sources.ts';
-import type { Workloads } from './workloads/observe-workloads.ts';
 
 /** What a reconcile has read, and the time after the last read. */
 export type Readings = {
@@ -26,12 +27,13 @@ export type Readings = {
 
 /** Finds the first problem that holds a rollout. Preflight runs only if there is no other. */
 export function findHold(
-  { listed, live, stored }: Readings,
+  readings: Readings,
   pods: readonly Pod[],
   { conflict, classFault }: Record<'conflict' | 'classFault', string | null>,
   context: ObserveContext,
 ) {
-  const { loaded, regroupedPolicy, reading, contents, traits } = stored;
+  const { listed, live, stored } = readings;
+  const { loaded, regroupedPolicy, reading } = stored;
   const holdBeforePreflight =
     heldBy('PolicyConflict', conflict) ??
     live.holdBeforeRead ??
@@ -39,36 +41,50 @@ export function findHold(
     heldBy('ClassUnusable', classFault) ??
     heldBy('RevisionGone', loaded.gone) ??
     heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
-  // The first reconcile after `kubectl reload on` only looks for content that pods run already.
-  const mayStartRollout =
-    listed.policy.spec.mode !== 'Observe' && !hasReason(listed.policy, 'SwitchedOff');
-  const runsPreflight = holdBeforePreflight === null && mayStartRollout;
-  if (!runsPreflight) {
+  const edit = holdBeforePreflight === null ? findEditToCheck(readings) : null;
+  // Preflight has two parts. The comparison with stable comes first, and the other checks run only
+  // if it finds no fault.
+  const comparisonFault = edit?.comparesWithStable
+    ? compareWithStable(edit.stable.sources, edit.content.sources, listed.policy.spec.preflight)
+    : null;
+  if (edit === null || comparisonFault !== null) {
     // A call without an edit makes preflight drop the edit that it was checking.
     context.checks.verdictOn(regroupedPolicy, null, pods);
-    return { held: holdBeforePreflight, isHeldByPreflight: false };
+    const held = holdBeforePreflight ?? heldBy('PreflightFailed', comparisonFault);
+    return { held, isHeldByPreflight: comparisonFault !== null };
   }
 
-  const edit = {
-    policy: regroupedPolicy,
-    reading,
-    contents,
-    pods,
-    guessedCheck: findGuessedCheck(listed.workloads),
-    isReleasing: live.hasNewTemplate || traits.isRenewal === true,
-  };
-  const held = heldByPreflight(edit, context.checks);
+  const verdict = context.checks.verdictOn(regroupedPolicy, edit.content, pods, edit.guess);
+  const held =
+    verdict.kind === 'running'
+      ? heldBy('PreflightRunning', 'preflight is checking the edit before any pod gets it')
+      : heldBy('PreflightFailed', verdict.kind === 'failed' ? verdict.message : null);
   return { held, isHeldByPreflight: held !== null };
 }
 
-/**
- * A workload with a single pod has no canary. So preflight runs the config check of the program
- * that was recognized in the pod, if that program's profile has one.
- */
-function findGuessedCheck({ deliveries, owners }: Workloads): Checker | undefined {
-  if (deliveries === null || owners[0]?.wanted !== 1) return undefined;
-  // With the delivery NextStart, an edit waits for the next pod. That pod would miss the edit if it
-  // were created during the check.
-  const isNextStart = deliveries.sources.some(({ delivery }) => delivery === 'NextStart');
-  return isNextStart ? undefined : findCheckCommand(deliveries);
+/** Null if the planner wants no preflight, or if there is no edit of a stable revision. */
+function findEditToCheck({ listed, live, stored }: Readings) {
+  const { regroupedPolicy, reading, contents, traits } = stored;
+  const { spec, status } = regroupedPolicy;
+  const { deliveries, owners } = listed.workloads;
+  const stable = contents.find(({ name }) => name === status?.stableRevision);
+  if (reading.kind !== 'present' || stable === undefined) return null;
+  const choice = choosePreflight({
+    revision: reading.revision.name,
+    stable: stable.name,
+    candidate: status?.candidateRevision,
+    quarantined: status?.quarantined ?? [],
+    earlier: rememberedIn(status).earlier,
+    workloads: owners,
+    isObserving: spec.mode === 'Observe',
+    wasOff: hasReason(listed.policy, 'SwitchedOff'),
+    isRenewal: traits.isRenewal === true,
+    hasNewTemplate: live.hasNewTemplate,
+    hasNextStart: deliveries?.sources.some(({ delivery }) => delivery === 'NextStart') ?? false,
+  });
+  if (choice === null) return null;
+  const { comparesWithStable, runsProfileCheck } = choice;
+  const command = runsProfileCheck && deliveries ? findCheckCommand(deliveries) : undefined;
+  const guess = command && { command, stable };
+  return { content: reading.revision, stable, comparesWithStable, guess };
 }

@@ -1,19 +1,15 @@
 /**
  * What a reconcile finds out about the content of an edit:
  * - Which `spec.change` it belongs to, and whether it must reach all pods together.
- * - Whether preflight holds it, and whether it brings back a change that a person undid.
+ * - Whether it is urgent, and whether it brings back a change that a person undid.
  */
 
-import type { Checker } from '../../../crds/preflight.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { stableIn } from '../../../crds/reload-policy-status.ts';
 import { sourcesOf } from '../../../crds/source.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { SourceFault } from '../../../lib/model/reasons.ts';
 import type { Progress } from '../../../lib/model/situation.ts';
-import { rememberedIn } from '../../../lib/policy/policy-status.ts';
-import { compareWithStable, findUndoneChange } from '../../../lib/preflight/content-faults.ts';
-import type { Checks } from '../../../lib/preflight/preflight.ts';
+import { findUndoneChange } from '../../../lib/preflight/content-faults.ts';
 import {
   findSource,
   type RevisionContent,
@@ -71,48 +67,6 @@ export function heldBy(reason: SourceFault, message: string | null) {
 }
 
 /**
- * `isReleasing` skips the comparison with stable. It is true for a new pod template, which may need
- * other keys, and also for a renewal.
- */
-type Edit = {
-  readonly policy: ReloadPolicy;
-  readonly reading: Reading;
-  readonly contents: readonly RevisionContent[];
-  readonly pods: readonly Pod[];
-  readonly isReleasing: boolean;
-  /** A profile's check command. The policy's own command takes its place. */
-  readonly guessedCheck?: Checker | undefined;
-};
-
-/**
- * Holds an edit that preflight is checking or has rejected. Only a new edit is checked. A revision
- * that is rolling out has passed, even if a newer operator would hold it.
- */
-export function heldByPreflight(
-  { policy, reading, contents, pods, isReleasing, guessedCheck }: Edit,
-  checks: Pick<Checks, 'verdictOn'>,
-) {
-  const { spec, status } = policy;
-  const stable = contents.find(({ name }) => name === status?.stableRevision);
-  const isNewContent = reading.kind === 'present' && !isKnown(reading.revision.name, status);
-  const edit = isNewContent && stable !== undefined ? reading.revision : null;
-  // Preflight has two parts. The comparison with stable comes first, and the other checks run only
-  // if it finds no fault.
-  const comparisonFault =
-    edit && stable && !isReleasing
-      ? compareWithStable(stable.sources, edit.sources, spec.preflight)
-      : null;
-  const guess = guessedCheck && stable && { command: guessedCheck, stable };
-  const verdict = checks.verdictOn(policy, comparisonFault === null ? edit : null, pods, guess);
-  if (verdict.kind === 'running')
-    return heldBy('PreflightRunning', 'preflight is checking the edit before any pod gets it');
-  return heldBy(
-    'PreflightFailed',
-    comparisonFault ?? (verdict.kind === 'failed' ? verdict.message : null),
-  );
-}
-
-/**
  * An undo leaves the sources unchanged, so the next edit may still contain the undone change.
  * Returns the keys or lines of such a change, if the live sources would bring it back to the pods.
  */
@@ -141,13 +95,6 @@ export function findBroughtBack(
     if (change !== null) return change;
   }
   return undefined;
-}
-
-function isKnown(revision: string, status: ReloadPolicy['status']): boolean {
-  const { stableRevision, candidateRevision, quarantined = [] } = status ?? {};
-  // What was stable before has passed preflight then.
-  const known = [...quarantined, ...rememberedIn(status).earlier].map((it) => it.revision);
-  return [stableRevision, candidateRevision, ...known].includes(revision);
 }
 
 /**

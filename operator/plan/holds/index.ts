@@ -3,6 +3,7 @@
 export { sayAwaitingArgo } from './argo-holds.ts';
 export { findTooFastSources, isLongBacklog, trackBacklog } from './backlog.ts';
 export { type Burst, burstOf } from './bursts.ts';
+export { choosePreflight } from './choose-preflight.ts';
 export { holdsOnlyTheEdit } from './fault-holds.ts';
 export { awaitsApproval, listAnswers, replacesPodsFor } from './fleet-holds.ts';
 export { createLimitJudge, isCounted } from './fleet-limit.ts';
