@@ -18,7 +18,7 @@ import {
 import type { Reading } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
-import { causeOf } from '../../plan/state/index.ts';
+import { listGuardedChanges } from '../../plan/state/index.ts';
 
 /** The spec that the status describes: its `observedGeneration` and its `change`. */
 export type Judged = { readonly generation: number; readonly change: string | undefined };
@@ -75,26 +75,26 @@ export function findBroughtBack(
   reading: Reading,
   contents: readonly RevisionContent[],
 ): string | undefined {
-  if (progress === null || reading.kind !== 'present' || reading.revision.name === progress.stable)
-    return undefined;
+  if (progress === null || reading.kind !== 'present') return undefined;
   const live = reading.revision.sources;
-  const undoTarget = causeOf(progress).bypassesSources ? progress.candidate : null;
-  const targetRevision = undoTarget ?? progress.stable;
   // Renewed sources are left out: a new certificate is not part of the change.
   const sourcesIn = (revision: string | null) =>
     contents
       .find(({ name }) => name === revision)
       ?.sources.filter(({ name }) => !live.some((it) => it.name === name && it.isRenewed));
-  for (const { base, revision } of progress.takenBack) {
-    const [before, undone] = [sourcesIn(base), sourcesIn(revision)];
-    if (before === undefined || undone === undefined) continue;
-    const podsHaveChange =
-      findUndoneChange(before, undone, sourcesIn(targetRevision) ?? []) !== null;
-    if (podsHaveChange) continue;
-    const change = findUndoneChange(before, undone, live);
-    if (change !== null) return change;
-  }
-  return undefined;
+  const findChangeIn = (
+    sources: readonly SourceContent[],
+    change: Progress['takenBack'][number],
+  ) => {
+    const [before, undone] = [sourcesIn(change.base), sourcesIn(change.revision)];
+    return before && undone ? findUndoneChange(before, undone, sources) : null;
+  };
+  const guarded = listGuardedChanges(
+    progress,
+    reading.revision.name,
+    (revision, change) => findChangeIn(sourcesIn(revision) ?? [], change) !== null,
+  );
+  return guarded.flatMap((change) => findChangeIn(live, change) ?? [])[0];
 }
 
 /**

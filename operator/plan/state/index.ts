@@ -71,4 +71,4 @@ export {
 } from './snapshot.ts';
 export { candidacyIn, loadState, storeState } from './stored-state.ts';
 export { digestSpecs, inServingSpecs, isSameTarget, targetOf } from './targets.ts';
-export { quarantineUndone, rememberTakenBack } from './undone-changes.ts';
+export { listGuardedChanges, quarantineUndone, rememberTakenBack } from './undone-changes.ts';

@@ -6,8 +6,9 @@
  *   approval.
  */
 
-import type { Revision } from '../../../lib/model/situation.ts';
+import type { Progress, Revision } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
+import { causeOf } from './causes.ts';
 import { addToQuarantine } from './quarantine.ts';
 import type { State } from './rollout.ts';
 import type { ActiveView } from './snapshot.ts';
@@ -43,4 +44,20 @@ export function rememberTakenBack(
     ...state,
     takenBack: [...state.takenBack, { revision, base }].slice(-MAX_TAKEN_BACK),
   };
+}
+
+type UndoneChange = Progress['takenBack'][number];
+
+/**
+ * The undone changes that the sources' revision `live` must not bring back unnoticed: those that
+ * the pods lack, or are about to lose by an undo. `contains` says whether a revision has a change.
+ */
+export function listGuardedChanges(
+  progress: Progress,
+  live: Revision,
+  contains: (revision: Revision | null, change: UndoneChange) => boolean,
+): readonly UndoneChange[] {
+  if (live === progress.stable) return [];
+  const undoTarget = causeOf(progress).bypassesSources ? progress.candidate : null;
+  return progress.takenBack.filter((change) => !contains(undoTarget ?? progress.stable, change));
 }
