@@ -12,6 +12,11 @@ import { progressOf } from '../../../lib/policy/policy-status.ts';
 import { findSource } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { isRevoked } from '../../../lib/sources/revisions.ts';
+import {
+  overridesChoice,
+  type RenewalTraits,
+  separatesRenewals,
+} from '../../plan/releases/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import type { Listed } from '../sources/observe-sources.ts';
 import { newestTemplates } from '../workloads/observe-workloads.ts';
@@ -24,7 +29,7 @@ import {
 import { regroup } from './derived-revisions.ts';
 import { withEarlierRefusal } from './earlier-stable.ts';
 import { findRevoked, findStableWithNewSecrets } from './old-secrets.ts';
-import { type RenewalTraits, renewalFirst } from './renewal-first.ts';
+import { renewalFirst } from './renewal-first.ts';
 
 type Loaded = Awaited<ReturnType<typeof loadRevisions>>;
 
@@ -100,10 +105,9 @@ function putRenewalFirst(
 ): StoredRevisions {
   const { reading, contents, progress, reloads } = stored;
   const isReadable = reading.kind === 'present' && read.kind === 'present';
-  // With NextStart there is only one next pod, and it has to get the renewal and the edit together.
-  const isNextStart =
-    workloads.deliveries?.harm != null && policy.spec.handle.restart !== undefined;
-  if (!isReadable || isNextStart) return { ...stored, traits: {} };
+  const harm = workloads.deliveries?.harm ?? null;
+  if (!isReadable || !separatesRenewals(harm, policy.spec.handle.restart !== undefined))
+    return { ...stored, traits: {} };
 
   // Few reconciles need the kept revisions, so they are listed on first use.
   let kept: ReturnType<typeof keptRevisions> | undefined;
@@ -117,10 +121,9 @@ function putRenewalFirst(
     workloads: workloads.owners,
     now,
   });
-  // While we were off, pods may have got the edit together with the renewal.
-  const mayHideFix = traits.hidesEdit === 'untried' && hasReason(policy, 'SwitchedOff');
-  // The renewal cannot go first, on top of a value that no pod may get.
-  if (mayHideFix || revision.sources.some((it) => isRevoked(stored.revoked, it)))
+  const wasOff = hasReason(policy, 'SwitchedOff');
+  const hasRevokedValue = revision.sources.some((it) => isRevoked(stored.revoked, it));
+  if (overridesChoice(traits, { wasOff, hasRevokedValue }))
     return { ...stored, traits: { includesRenewal: true } };
   const isNewContent = traits.isRenewal && !contents.some(({ name }) => name === revision.name);
   return {

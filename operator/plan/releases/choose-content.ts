@@ -10,9 +10,19 @@
  * the planner sees only the chosen content.
  */
 
+import type { Harm } from '../../../lib/model/delivery.ts';
 import { isByPerson } from '../../../lib/model/reasons.ts';
-import type { Failure, Millis, Owner, Progress, Target } from '../../../lib/model/situation.ts';
-import { digestSpecs } from '../state/index.ts';
+import type {
+  Failure,
+  Millis,
+  Owner,
+  PresentSource,
+  Progress,
+  Revision,
+  Situation,
+  Target,
+} from '../../../lib/model/situation.ts';
+import { causeOf, digestSpecs } from '../state/index.ts';
 import { hasOlderPods } from './release-stages.ts';
 
 /** A template that is younger than this came together with the live content. */
@@ -24,7 +34,88 @@ const MAX_TRIES = 2;
 /** The two parts of a revision, each as one digest: what people write, and what machines renew. */
 export type ContentParts = { readonly written: string; readonly renewed: string };
 
-export type ContentChoice = {
+export type RenewalTraits = Pick<
+  PresentSource,
+  'isRenewal' | 'includesRenewal' | 'hidesEdit' | 'isSpent' | 'renewsCandidate'
+>;
+
+/** The sources differ from stable, and a machine renews at least one of them. */
+type ContentFacts = Pick<Situation, 'workloads' | 'now'> & {
+  readonly progress: Progress;
+  readonly live: ContentParts & { readonly revision: Revision };
+  readonly stable: ContentParts;
+  /** Undefined if there is no candidate, or if its content is unknown. */
+  readonly candidate: ContentParts | undefined;
+  /** The parts of a revision in quarantine, if they are known. */
+  readonly partsOf: (revision: Revision) => ContentParts | undefined;
+  /** When each source that people write was last edited. */
+  readonly editTimes: readonly Millis[];
+};
+
+type NextContent =
+  | { readonly kind: 'live' | 'renewal'; readonly traits: RenewalTraits }
+  /** The edit takes the name of its last failed revision, so that it stays in quarantine. */
+  | { readonly kind: 'spent'; readonly traits: RenewalTraits; readonly name: Revision };
+
+/** With NextStart there is only one next pod, and it has to get a renewal and an edit together. */
+export function separatesRenewals(harm: Harm | null, alwaysReplacesPods: boolean): boolean {
+  return harm === null || !alwaysReplacesPods;
+}
+
+export function chooseNextContent(facts: ContentFacts): NextContent {
+  const { progress, live, stable, partsOf, editTimes, workloads, now } = facts;
+  // A person has undone the live content. Rolling out its renewal would supersede that undo.
+  if (progress.undone === live.revision) return { kind: 'live', traits: {} };
+  if (live.written === stable.written) return { kind: 'live', traits: { isRenewal: true } };
+  if (joinsEditAtZero(facts))
+    return { kind: 'live', traits: { includesRenewal: true, renewsCandidate: true } };
+
+  const failed = progress.quarantined.flatMap(({ revision, reason }) => {
+    const parts = revision === live.revision ? live : partsOf(revision);
+    return parts === undefined ? [] : { ...parts, revision, reason };
+  });
+  const lastTry = failed.findLast(({ written }) => written === live.written);
+  const isRenewalStuck = progress.pace !== 'Moving' && causeOf(progress).renews;
+  const kind = chooseContent({
+    live,
+    stable: { ...stable, specs: progress.stableSpecs ?? undefined },
+    failed,
+    isLiveRollingOut: progress.candidate === live.revision && keepsItsTurn(progress),
+    isEditedWhileStuck: isRenewalStuck && editTimes.some((at) => at > (progress.startedAt ?? 0)),
+    workloads,
+    now,
+  });
+  switch (kind) {
+    case 'live':
+      return { kind, traits: { includesRenewal: live.renewed !== stable.renewed } };
+    case 'spent':
+      return { kind, traits: { isSpent: true }, name: lastTry?.revision ?? live.revision };
+    case 'renewal':
+      return { kind, traits: { isRenewal: true, hidesEdit: lastTry ? 'failed' : 'untried' } };
+  }
+}
+
+/** Whether the live content rolls out after all, in place of the chosen content. */
+export function overridesChoice(
+  { hidesEdit }: RenewalTraits,
+  { wasOff, hasRevokedValue }: Readonly<Record<'wasOff' | 'hasRevokedValue', boolean>>,
+): boolean {
+  // While we were off, pods may have got the edit together with the renewal.
+  const mayHideFix = hidesEdit === 'untried' && wasOff;
+  // The renewal cannot go first, on top of a value that no pod may get.
+  return mayHideFix || hasRevokedValue;
+}
+
+/** The next pods are to start on the edit that is waiting for them, so the renewal joins it. */
+function joinsEditAtZero({ progress, live, candidate, workloads }: ContentFacts): boolean {
+  const wantsPods = workloads.some(({ wanted }) => wanted > 0);
+  const isEditWaiting = progress.isAtZero && progress.failed === null && !wantsPods;
+  return (
+    isEditWaiting && progress.candidate !== live.revision && candidate?.written === live.written
+  );
+}
+
+type ContentChoice = {
   /** What the sources have now. The written part differs from that of stable. */
   readonly live: ContentParts;
   readonly stable: ContentParts & Pick<Target, 'specs'>;
@@ -47,7 +138,7 @@ export type ContentChoice = {
  */
 type Content = 'renewal' | 'live' | 'spent';
 
-export function chooseContent(choice: ContentChoice): Content {
+function chooseContent(choice: ContentChoice): Content {
   if (mustRollOutTogether(choice)) return 'live';
   const isRenewalUntried = isRenewed(choice) && !findRenewalFailure(choice);
   if (isRenewalUntried) return 'renewal';
@@ -60,7 +151,7 @@ export function chooseContent(choice: ContentChoice): Content {
  * does. A held or overdue one lets the renewal go first, unless the edit may be a fix: its first
  * wave is waiting for pods that were already failing, and the renewal would wait for them, too.
  */
-export function keepsItsTurn(progress: Progress): boolean {
+function keepsItsTurn(progress: Progress): boolean {
   const { pace, failed, waves, bakeStartedAt, unhealthy } = progress;
   if (pace === 'Moving') return true;
   const isFillingFirstWave = waves.length === 1 && bakeStartedAt === null;

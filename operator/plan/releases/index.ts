@@ -18,7 +18,13 @@ export {
   isReportOnly,
   staysOnCandidateAfter,
 } from './can-roll-back.ts';
-export { type ContentParts, chooseContent, keepsItsTurn } from './choose-content.ts';
+export {
+  type ContentParts,
+  chooseNextContent,
+  overridesChoice,
+  type RenewalTraits,
+  separatesRenewals,
+} from './choose-content.ts';
 export { findReleases } from './find-releases.ts';
 export { isOneWay, NO_WAVES } from './no-waves.ts';
 export { hasNeverServed, isEmptyDeployment } from './nothing-to-protect.ts';
