@@ -7,8 +7,6 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOf } from '../../../crds/source.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Millis } from '../../../lib/model/policy.ts';
-import { INITIAL_PROGRESS, isQuarantined, type Progress } from '../../../lib/model/progress.ts';
 import {
   findSource,
   type RevisionContent,
@@ -40,15 +38,10 @@ type EarlierStable = {
   readonly stillValid?: readonly SourceRef[];
 };
 
-const RESTORED_FAILURE = {
-  reason: 'GateFailed',
-  message: 'it was refused before the policy was restored or created again',
-} as const;
-
 /**
  * Looks for the earlier content of the sources that `stable` lacks: in `<source>-stable`, or else
- * in the copies that pods are pinned to. plan/new-workload.ts decides whether a new workload gets
- * the result. Returns a problem if Ready pods are pinned to content that cannot be read.
+ * in the copies that pods are pinned to. plan/steps/new-workload.ts decides whether a new workload
+ * gets the result. Returns a problem if Ready pods are pinned to content that cannot be read.
  */
 export async function findEarlierStable(
   policy: ReloadPolicy,
@@ -132,25 +125,6 @@ async function loadWithRevoked(
     sources.push(original);
   }
   return revisionOf(sources);
-}
-
-/** Puts the live content into quarantine again, if it was there before. */
-export function withEarlierRefusal(
-  progress: Progress | null,
-  earlier: EarlierStable | null,
-  reading: Reading,
-  at: Millis,
-): Progress | null {
-  const hold = earlier?.hold;
-  if (!hold || reading.kind !== 'present') return progress;
-  const before = progress ?? INITIAL_PROGRESS;
-  const revision = reading.revision.name;
-  if (isQuarantined(before, revision)) return progress;
-  // A quarantine entry can name only one pod spec digest. If the record has several, the entry
-  // names none, rather than limiting the refusal to one of them.
-  const specs = hold.specs.length === 1 && { specs: hold.specs[0] };
-  const entry = { ...RESTORED_FAILURE, ...specs, revision, at, rollout: 0 };
-  return { ...before, quarantined: [...before.quarantined, entry] };
 }
 
 /**

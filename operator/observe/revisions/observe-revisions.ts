@@ -17,6 +17,7 @@ import {
   type RenewalTraits,
   separatesRenewals,
 } from '../../plan/releases/index.ts';
+import { restoreRefusal } from '../../plan/state/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import type { Listed } from '../sources/observe-sources.ts';
 import { newestTemplates } from '../workloads/observe-workloads.ts';
@@ -27,7 +28,6 @@ import {
   wantedByWorkloads,
 } from './contents.ts';
 import { regroup } from './derived-revisions.ts';
-import { withEarlierRefusal } from './earlier-stable.ts';
 import { findRevoked, findStableWithNewSecrets } from './old-secrets.ts';
 import { renewalFirst } from './renewal-first.ts';
 
@@ -70,6 +70,11 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
   const restored = (earlierSources ?? []).filter(
     (it) => !findSource(loaded.earlier?.stillValid, it),
   );
+  const refusal = loaded.earlier?.hold;
+  const progress =
+    refusal && reading.kind === 'present'
+      ? restoreRefusal(recorded, reading.revision.name, refusal.specs, context.now())
+      : recorded;
   return {
     reloads,
     openRequests,
@@ -84,7 +89,7 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
     /** The policy, whose status uses the revision names of `contents`. */
     regroupedPolicy,
     /** The planner's state after the last reconcile. */
-    progress: withEarlierRefusal(recorded, loaded.earlier, reading, context.now()),
+    progress,
   };
 }
 

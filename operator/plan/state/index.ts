@@ -32,6 +32,7 @@ export {
   MESSAGE_MAX,
   reasonOfFailure,
   recallFailure,
+  restoreRefusal,
 } from './quarantine.ts';
 export {
   type ActiveRollout,

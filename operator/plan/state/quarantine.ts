@@ -2,8 +2,11 @@
  * Records failed targets in the quarantine, and turns their failures into reasons for the status.
  */
 
+import { INITIAL_PROGRESS, isQuarantined } from '../../../lib/model/progress.ts';
 import type {
   Failure,
+  Millis,
+  Progress,
   Quarantined,
   Reason,
   Revision,
@@ -81,4 +84,28 @@ export function cutFailure({ reason, message, handle, pods, gates }: Failure): F
     ...(pods && { pods }),
     ...(gates && { gates }),
   };
+}
+
+const RESTORED_FAILURE = {
+  reason: 'GateFailed',
+  message: 'it was refused before the policy was restored or created again',
+} as const;
+
+/**
+ * Puts a revision into quarantine again, after its policy has lost its status. `refusedSpecs` are
+ * the digests of the pod specs in which it was refused.
+ */
+export function restoreRefusal(
+  progress: Progress | null,
+  revision: Revision,
+  refusedSpecs: readonly string[],
+  at: Millis,
+): Progress {
+  const before = progress ?? INITIAL_PROGRESS;
+  if (isQuarantined(before, revision)) return before;
+  // A quarantine entry can name only one pod spec digest. If the record has several, the entry
+  // names none, rather than limiting the refusal to one of them.
+  const specs = refusedSpecs.length === 1 && { specs: refusedSpecs[0] };
+  const entry = { ...RESTORED_FAILURE, ...specs, revision, at, rollout: 0 };
+  return { ...before, quarantined: [...before.quarantined, entry] };
 }
