@@ -27,7 +27,13 @@ import { findSource } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
-import { type OtherPolicy, stopsOthers, whoseTurn } from '../../plan/holds/index.ts';
+import {
+  claimsTurn,
+  isStoppable,
+  type OtherPolicy,
+  stopsOthers,
+  whoseTurn,
+} from '../../plan/holds/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { editedSources } from '../sources/edits.ts';
 
@@ -108,8 +114,8 @@ async function sourcesOfSelectingPolicies(
 const CLAIM_MS: Millis = 5_000;
 
 /**
- * Policies that share a source take turns with an edit of it: see plan/turns.ts. Returns null if
- * this policy need not wait. The turn is claimed in memory, because reconciles run concurrently,
+ * Policies that share a source take turns with an edit of it: see plan/holds/turns.ts. Returns null
+ * if this policy need not wait. The turn is claimed in memory, because reconciles run concurrently,
  * and each writes its status only later.
  */
 export function waitForTurn(
@@ -135,8 +141,7 @@ export function waitForTurn(
     createDescriber(namespace, edited, claimants, context),
   );
   const turn = whoseTurn(others, now);
-  // A policy without pods can prove nothing, so it leaves the turn to the others.
-  if (turn !== null || policy.status?.pods?.total === 0) return turn;
+  if (turn !== null || !claimsTurn(policy.status?.pods?.total)) return turn;
   for (const key of keys) turns.set(key, uid, now + CLAIM_MS);
   return null;
 }
@@ -158,8 +163,7 @@ function findRefuser(
   context: TurnContext,
   now: Millis,
 ): string | undefined {
-  // The old value of a Secret may have stopped working, whoever has changed it.
-  if (edited.some(({ kind }) => kind === 'Secret')) return undefined;
+  if (!isStoppable(edited)) return undefined;
   const hasFailures = ({ status }: ReloadPolicy) =>
     status?.memory?.progress?.failed != null || (status?.quarantined?.length ?? 0) > 0;
   return listOthers(policy, context)

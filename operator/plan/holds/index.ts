@@ -15,4 +15,11 @@ export { finishesFirst } from './next-revision.ts';
 export { currentNoRoom, keepsOnlyPod, noRoomTimes, recordNoRoom } from './no-room.ts';
 export { holdForPair } from './pacing.ts';
 export { sayPaused } from './paused-workloads.ts';
-export { type OtherPolicy, stopsOthers, whoseTurn } from './turns.ts';
+export {
+  claimsTurn,
+  isStoppable,
+  needsTurn,
+  type OtherPolicy,
+  stopsOthers,
+  whoseTurn,
+} from './turns.ts';

@@ -43,6 +43,21 @@ type EditState =
   /** It has not begun, has been held for long, or has no pods. Nobody waits for it. */
   | 'away';
 
+/** A policy that cannot begin must not take the turn, and a renewal needs none. */
+export function needsTurn(
+  edit: Readonly<Record<'isHeld' | 'isPaused' | 'isRenewal', boolean>>,
+): boolean {
+  return !edit.isHeld && !edit.isPaused && !edit.isRenewal;
+}
+
+/**
+ * Whether a policy that need not wait makes the others wait. A policy without pods can prove
+ * nothing, so it leaves the turn to them. `pods` is undefined if they were never counted.
+ */
+export function claimsTurn(pods: number | undefined): boolean {
+  return pods !== 0;
+}
+
 /** Returns the policy to wait for, or null if this policy may begin. */
 export function whoseTurn(others: Iterable<OtherPolicy>, now: Millis): Situation['turn'] {
   // The name of the first policy in each state.
@@ -56,6 +71,14 @@ export function whoseTurn(others: Iterable<OtherPolicy>, now: Millis): Situation
   if (first.refused !== undefined) return { kind: 'refused', policy: first.refused };
   if (first.begun !== undefined) return { kind: 'begun', policy: first.begun };
   return first.claimed === undefined ? null : { kind: 'claimed', policy: first.claimed };
+}
+
+/**
+ * Whether `stopsOthers` applies to an edit of these sources. The old value of a Secret may have
+ * stopped working, whoever has changed it.
+ */
+export function isStoppable(edited: readonly { readonly kind: 'ConfigMap' | 'Secret' }[]): boolean {
+  return edited.every(({ kind }) => kind !== 'Secret');
 }
 
 /** Whether the policy's refusal stops the others, even if the edit has passed in a third one. */
