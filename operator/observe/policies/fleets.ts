@@ -16,7 +16,7 @@ import {
 import type { Millis, Plan, Situation } from '../../../lib/model/situation.ts';
 import { type FleetLabels, readMembership } from '../../../lib/policy/fleet-membership.ts';
 import type { ClassLookup } from '../../../lib/policy/read-policy.ts';
-import { createChangeJudge, createLimitJudge } from '../../plan/holds/index.ts';
+import { createFleetJudge } from '../../plan/holds/index.ts';
 
 export type Fleets = ReturnType<typeof createFleets>;
 
@@ -95,17 +95,7 @@ function createJudge(
     const isStalled = claim === undefined && context.isStalled(policy);
     members.push(toMember(policy, isStalled ? { ...record, waits: null, isHeld: true } : record));
   }
-  const snapshot = { members, rules, leaderSince: context.leaderSince, now: context.now() };
-  const judgeChange = createChangeJudge(snapshot);
-  const hasRoom = createLimitJudge(snapshot, (member) =>
-    member.record.changes.every((change) => judgeChange(member, change).kind === 'go'),
-  );
-  const pods = members.reduce((sum, member) => sum + member.pods, 0);
-  return (member: FleetMember) => ({
-    answers: member.record.changes.map((change) => judgeChange(member, change)),
-    hasRoom: hasRoom(member),
-    pods,
-  });
+  return createFleetJudge({ members, rules, leaderSince: context.leaderSince, now: context.now() });
 }
 
 /** The summary stays the same while the member only moves through the queue. */

@@ -1,17 +1,12 @@
 /** Adds the changes that have just arrived in a policy's sources to its fleet record. */
 
-import {
-  type FleetRecord,
-  type FleetSituation,
-  hasFailed,
-  isUnderWay,
-  type SharedChange,
-} from '../../../lib/model/fleet.ts';
+import type { FleetRecord, FleetSituation } from '../../../lib/model/fleet.ts';
 import type { Millis, Progress } from '../../../lib/model/situation.ts';
 import type { Membership } from '../../../lib/policy/fleet-membership.ts';
 import type { RevisionContent, SourceContent } from '../../../lib/sources/content.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import { recordArrivals } from '../../plan/steps/index.ts';
 
 type Arrivals = {
   readonly membership: Membership;
@@ -69,29 +64,14 @@ function addChanges(
   { live, annotations, digestInFleet, now }: Arrivals,
 ): FleetRecord {
   if (live === null) return record;
-  let changes = record.changes.filter(({ source }) => listed.includes(source));
-  const sources: Record<string, string> = {};
-  for (const content of live.sources) {
-    const source = keyOfSource(content);
-    if (!listed.includes(source)) continue;
-    const { digest } = content;
-    const annotation = annotations?.get(source) ?? record.sources[source] ?? '';
-    sources[source] = annotation;
-    if (digest === null || stable === undefined || stable.get(source) === digest) continue;
-
-    // An annotation that has stayed belongs to an earlier change.
-    const isNamed = annotation !== '' && annotation !== (record.sources[source] ?? annotation);
-    const known = changes.find((it) => it.source === source && it.digest === digest);
-    const name = isNamed ? annotation : (known?.name ?? null);
-    if (known !== undefined && (isUnderWay(known) || hasFailed(known))) {
-      // The first name stays. A later commit reaches the namespaces at different times.
-      changes = changes.with(changes.indexOf(known), { ...known, name: known.name ?? name });
-      continue;
-    }
-    const id = digestInFleet(record.name, content);
-    const arrival = { revision: live.name, state: 'Waiting', arrivedAt: now, since: now } as const;
-    const arrived: SharedChange = { source, digest, id, name, ...arrival };
-    changes = [...changes.filter((it) => it !== known), arrived];
-  }
-  return { ...record, changes, sources };
+  const changes = record.changes.filter(({ source }) => listed.includes(source));
+  const sources = live.sources
+    .map((content) => ({
+      source: keyOfSource(content),
+      digest: content.digest,
+      annotation: annotations?.get(keyOfSource(content)),
+      computeId: () => digestInFleet(record.name, content),
+    }))
+    .filter(({ source }) => listed.includes(source));
+  return recordArrivals({ ...record, changes }, { revision: live.name, sources }, stable, now);
 }

@@ -6,10 +6,24 @@
 
 import { type FleetMember, type FleetRecord, isUnderWay } from '../../../lib/model/fleet.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
-import { type FleetSnapshot, STRAGGLER_MS } from './fleet-order.ts';
+import { createChangeJudge, type FleetSnapshot, STRAGGLER_MS } from './fleet-order.ts';
+
+/** The returned function gives a member all that the rest of its fleet says. */
+export function createFleetJudge(snapshot: FleetSnapshot) {
+  const judgeChange = createChangeJudge(snapshot);
+  const hasRoom = createLimitJudge(snapshot, (member) =>
+    member.record.changes.every((change) => judgeChange(member, change).kind === 'go'),
+  );
+  const pods = snapshot.members.reduce((sum, member) => sum + member.pods, 0);
+  return (member: FleetMember) => ({
+    answers: member.record.changes.map((change) => judgeChange(member, change)),
+    hasRoom: hasRoom(member),
+    pods,
+  });
+}
 
 /** The returned function says whether there is room for a member, which need not be queued yet. */
-export function createLimitJudge(
+function createLimitJudge(
   { members, rules, now }: FleetSnapshot,
   hasItsTurn: (member: FleetMember) => boolean,
 ) {

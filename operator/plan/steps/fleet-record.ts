@@ -12,7 +12,7 @@ import {
 } from '../../../lib/model/fleet.ts';
 import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
 import { findFleetRule, isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
-import type { Millis, Reason } from '../../../lib/model/situation.ts';
+import type { Millis, Reason, Revision } from '../../../lib/model/situation.ts';
 import {
   awaitsApproval,
   currentHold,
@@ -163,4 +163,58 @@ function hasJustBegun({ rollout, situation }: View): boolean {
 
 function hasJustAcceptedRequest({ state, situation }: View): boolean {
   return state.request !== null && state.request !== situation.progress?.request;
+}
+
+/** The content of the sources that the fleet lists. */
+type SharedContent = {
+  /** The revision of all the policy's sources. */
+  readonly revision: Revision;
+  readonly sources: readonly {
+    readonly source: string;
+    readonly digest: string | null;
+    /** The annotation `fleetreload.dev/change`. Undefined if it must not be read now. */
+    readonly annotation: string | undefined;
+    /** Digests the content with the fleet's key. Only a new change needs that. */
+    readonly computeId: () => string;
+  }[];
+};
+
+/**
+ * Adds the changes that have just arrived. `stable` has the digests of the stable revision, by
+ * source. The reconcile calls this before the plan, because the fleet is asked about each change.
+ */
+export function recordArrivals(
+  record: FleetRecord,
+  live: SharedContent,
+  stable: ReadonlyMap<string, string | null> | undefined,
+  now: Millis,
+): FleetRecord {
+  let { changes } = record;
+  const sources: Record<string, string> = {};
+  for (const content of live.sources) {
+    const { source, digest } = content;
+    const annotation = content.annotation ?? record.sources[source] ?? '';
+    sources[source] = annotation;
+    if (digest === null || stable === undefined || stable.get(source) === digest) continue;
+
+    // An annotation that has stayed belongs to an earlier change.
+    const isNamed = annotation !== '' && annotation !== (record.sources[source] ?? annotation);
+    const known = changes.find((it) => it.source === source && it.digest === digest);
+    const name = isNamed ? annotation : (known?.name ?? null);
+    if (known !== undefined && (isUnderWay(known) || hasFailed(known))) {
+      // The first name stays. A later commit reaches the namespaces at different times.
+      changes = changes.with(changes.indexOf(known), { ...known, name: known.name ?? name });
+      continue;
+    }
+    const id = content.computeId();
+    const arrival = {
+      revision: live.revision,
+      state: 'Waiting',
+      arrivedAt: now,
+      since: now,
+    } as const;
+    const arrived: SharedChange = { source, digest, id, name, ...arrival };
+    changes = [...changes.filter((it) => it !== known), arrived];
+  }
+  return { ...record, changes, sources };
 }
