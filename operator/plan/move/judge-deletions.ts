@@ -15,6 +15,25 @@ import type { Deletion, Plan, UnwantedPod } from '../../../lib/model/situation.t
 import { hasTemplateFailed, isAwaitingEdit, isUnbounded } from '../releases/index.ts';
 import type { View } from '../state/index.ts';
 
+type PodPlacement = {
+  /** The DaemonSet's selectors do not match the pod's node. */
+  readonly isOnWrongNode: boolean;
+  /** The workload has pods on more nodes than it wants. */
+  readonly hasTooManyNodes: boolean;
+  /** The pod's ordinal is outside the StatefulSet's range. */
+  readonly isScaledDown: boolean;
+  readonly hasOldTemplate: boolean;
+};
+
+/** Why a controller would delete the pod, or null. The reconcile asks while it lists the pods. */
+export function whyUnwanted(pod: PodPlacement): UnwantedPod['why'] | null {
+  // The count alone is not enough: a DaemonSet does not count a node with a NoSchedule taint, but
+  // keeps its pod there. So the node's labels must have stopped matching, too.
+  if (pod.isOnWrongNode && pod.hasTooManyNodes) return 'misplaced';
+  if (pod.isScaledDown) return 'scaledDown';
+  return pod.hasOldTemplate ? 'outdated' : null;
+}
+
 /** Says which pods a StatefulSet or DaemonSet may delete. The webhook refuses the other deletes. */
 export function judgeDeletions(view: View): Plan['deletions'] {
   const { unwanted = [], releases, rollout } = view;
