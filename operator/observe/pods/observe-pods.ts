@@ -1,4 +1,4 @@
-/** Converts the selected pods for the planner, and decides whether they reload or are replaced. */
+/** Converts the selected pods for the planner, and asks it whether they reload or are replaced. */
 
 import { signalTarget } from '../../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -185,7 +185,7 @@ function judgeRestartOn(
   };
   const running = [...new Set(pods.map(runningOf))].filter((it) => it !== undefined);
   const hasOldPins = pods.some((pod) => hasOldPin(policy, pod));
-  const isReplacing = hasOldPins || isReplacedNow(restartOn, { ...input, running });
+  const isReplacing = isReplacedNow(restartOn, { ...input, running, hasOldPins });
   if (isReplacing || reading.kind !== 'present') return { isReplacing, isReplacingNext: false };
 
   const withNextRevision = { ...input, running: [...running, reading.revision.name] };

@@ -16,7 +16,7 @@ import type { Millis, RemovedPod, Revision, TargetPod } from '../../../lib/model
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { indexReferences, pinnedName, type SourceRef } from '../../../lib/sources/revisions.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
-import { isSince } from '../../plan/pods/index.ts';
+import { isSince, mayReplaceDespite, RELEASE_STARTUP_MS } from '../../plan/pods/index.ts';
 import { templateOfPod } from '../workloads/observe-workloads.ts';
 
 export type PodInput = {
@@ -168,12 +168,6 @@ export function reloadedPod(
     },
   };
 }
-
-/**
- * The timeout of a handle is for a reload. A pod of a release has to start, and gets as long as a
- * pod that is replaced.
- */
-const RELEASE_STARTUP_MS: Millis = 300_000;
 
 /**
  * Converts a pod of a release (a new pod template) under a policy that reloads. The pod starts with
@@ -353,12 +347,11 @@ function needsUnpin({ refersTo = [] }: Pod, { madeLive = [], harm }: PodInput): 
 function whyBlocked(pod: Pod, workload: Workload, input: PodInput): string | null {
   const { harm, newestTemplateOf } = input;
   if (harm == null) return sayPendingRelease(pod, workload, newestTemplateOf);
-  // A new template is the owner's own request for a restart, and a crashing pod is down already.
   const hasNewTemplate = templateOfPod(pod) !== newestTemplateOf(workload.owner.key);
   const isCrashing =
     pod.readySince === undefined && pod.trouble !== undefined && pod.lostAt === undefined;
-  const mayStop = isCrashing || (hasNewTemplate && harm !== 'OnDelete');
-  if (mayStop) return sayPendingRelease(pod, workload, newestTemplateOf);
+  if (mayReplaceDespite(harm, { isCrashing, hasNewTemplate }))
+    return sayPendingRelease(pod, workload, newestTemplateOf);
   return `that could harm ${workload.owner.key}: ${HARMS[harm]}. Delete the pod when it is safe`;
 }
 

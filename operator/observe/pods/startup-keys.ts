@@ -22,12 +22,13 @@ type RestartInput = {
   readonly selected: readonly Pod[];
   /** The revisions that pods run. */
   readonly running: readonly Revision[];
+  readonly hasOldPins?: boolean;
 };
 
 /** For `handle.restartOn`: true if pods are replaced now, false if they reload. */
 export function isReplacedNow(
   restartOn: RestartOn,
-  { contents, progress, selected, running }: RestartInput,
+  { contents, progress, selected, running, hasOldPins = false }: RestartInput,
 ): boolean {
   const startupKeysOf = startReader(restartOn, selected);
   return replacesNow({
@@ -38,6 +39,7 @@ export function isReplacedNow(
     progress,
     running,
     hasDetached: selected.some((pod) => pod.isDetached && isAlive(pod)),
+    hasOldPins,
   });
 }
 

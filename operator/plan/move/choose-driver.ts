@@ -19,13 +19,22 @@ type RevisionsInUse = {
   readonly running: readonly Revision[];
   /** A detached pod waits for its successor. */
   readonly hasDetached: boolean;
+  /** A pod was pinned under an earlier delivery, and has no sidecar that could reload it. */
+  readonly hasOldPins?: boolean;
 };
 
 /**
  * With `handle.restartOn`, pods are replaced while the revisions in use differ in a key that apps
  * read only at startup. Otherwise they reload.
  */
-export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
+export function replacesNow({
+  startOf,
+  progress,
+  running,
+  hasDetached,
+  hasOldPins,
+}: RevisionsInUse): boolean {
+  if (hasOldPins) return true;
   // A replacement is under way, and only the replace driver can finish it.
   if (hasDetached) return true;
   const inUse = [...new Set([progress?.stable, progress?.candidate, ...running])];

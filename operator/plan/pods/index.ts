@@ -11,7 +11,7 @@ export {
 } from './attempts.ts';
 export { cureProvedAt, hasStableRecovered, isCure, isStableDown } from './cure.ts';
 export { countMissing, MAX_MISSING, missingPods } from './missing.ts';
-export { isNextStart, mayAwaitPerson, sayNextStart } from './next-start.ts';
+export { isNextStart, mayAwaitPerson, mayReplaceDespite, sayNextStart } from './next-start.ts';
 export { mayGetContentFirst, returnsOnOldTemplate } from './old-template.ts';
 export {
   countRestarts,
@@ -71,6 +71,7 @@ export {
   isLate,
   isSince,
   isStarted,
+  RELEASE_STARTUP_MS,
   reloadsInPlace,
   servingDetached,
   startDeadlines,

@@ -9,6 +9,7 @@
  * replace pods.
  */
 
+import type { Harm } from '../../../lib/model/delivery.ts';
 import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
 import { type ActiveSnapshot, currentRestart, type Facts, type Snapshot } from '../state/index.ts';
@@ -50,4 +51,15 @@ export function mayAwaitPerson(snapshot: Snapshot, pod: TargetPod): boolean {
   if (!reloadsInPlace(pod)) return !hasLostReadiness(pod);
   const wasUnreadyBeforeReload = (pod.unreadySince ?? 0) <= (pod.running?.at ?? 0);
   return wasUnreadyBeforeReload;
+}
+
+/**
+ * Whether we may replace a pod despite the harm. A new template is the owner's own request for a
+ * restart, and a crashing pod is down already. `pin.blocked` carries the answer to the plan.
+ */
+export function mayReplaceDespite(
+  harm: Harm,
+  pod: Readonly<Record<'isCrashing' | 'hasNewTemplate', boolean>>,
+): boolean {
+  return pod.isCrashing || (pod.hasNewTemplate && harm !== 'OnDelete');
 }

@@ -120,3 +120,9 @@ export function isInWaves({ role }: TargetPod): boolean {
 export function isLate({ bornAt }: TargetPod, { startedAt }: Rollout): boolean {
   return startedAt !== null && bornAt > startedAt;
 }
+
+/**
+ * The timeout of a handle is for a reload. A pod of a release has to start, and gets at least as
+ * long as a pod that is replaced.
+ */
+export const RELEASE_STARTUP_MS: Millis = 300_000;
