@@ -79,7 +79,7 @@ async function harmFor(kind: WorkloadKind, spec: object, labels: object, status 
   const policy = {
     metadata,
     status,
-    spec: { sources: [], targets: { workload: { kind, name: 'web' } } },
+    spec: { sources: [], handle: {}, targets: { workload: { kind, name: 'web' } } },
   };
   const deliveries = await deliveriesOfPolicy(policy as unknown as ReloadPolicy, {
     shapeOf: () => readConfigShape({}),
@@ -102,7 +102,7 @@ for (const [bindingClass, digest, expected, what] of [
     const sources = [{ kind: 'Secret', name: 'db', digest }];
     const policy = {
       metadata,
-      spec: { targets: { workload: { kind: 'Deployment', name: 'web' } } },
+      spec: { handle: {}, targets: { workload: { kind: 'Deployment', name: 'web' } } },
       status: { stableRevision: 'r1', revisions: [{ name: 'r1', sources }] },
     };
     const podSpec = {

@@ -105,17 +105,16 @@ export async function observeDeliveries(
   return { ...deliveries, canRunTwice: canRunTwice(deliveries, shape) };
 }
 
-/**
- * A source that was made Live stays so. Another one joins only between two rollouts, and only if
- * the pods have no sidecar, which would go on serving its files.
- */
+/** The sources that were made Live earlier, and those that the planner finds too fast now. */
 function listTooFast(policy: ReloadPolicy): readonly string[] {
   const { deliveries = [], candidateRevision } = policy.status ?? {};
-  const found = findTooFastSources(rememberedIn(policy.status).backlog);
-  const joins = (source: string) =>
-    found.includes(source) && candidateRevision === undefined && alwaysReplacesPods(policy);
+  const found = findTooFastSources({
+    backlog: rememberedIn(policy.status).backlog,
+    hasCandidate: candidateRevision !== undefined,
+    alwaysReplacesPods: alwaysReplacesPods(policy),
+  });
   return deliveries
-    .filter((it) => it.reason === 'KeepsChanging' || joins(keyOfSource(it)))
+    .filter((it) => it.reason === 'KeepsChanging' || found.includes(keyOfSource(it)))
     .map(keyOfSource);
 }
 

@@ -105,9 +105,23 @@ export function isLongBacklog(backlog: Backlog | null): backlog is Backlog {
   return backlog !== null && backlog.edits >= MIN_EDITS;
 }
 
-/** The sources that change faster than they roll out. choose-deliveries.ts may make them Live. */
-export function findTooFastSources(backlog: Backlog | null): readonly string[] {
-  if (!isLongBacklog(backlog)) return [];
+type WriterFacts = {
+  readonly backlog: Backlog | null;
+  readonly hasCandidate: boolean;
+  /** The policy's handle is `restart`, so its pods have no sidecar. */
+  readonly alwaysReplacesPods: boolean;
+};
+
+/**
+ * The sources that change faster than they roll out. choose-deliveries.ts may make them Live. That
+ * happens only between two rollouts, and never under a sidecar, which would keep serving its files.
+ */
+export function findTooFastSources({
+  backlog,
+  hasCandidate,
+  alwaysReplacesPods,
+}: WriterFacts): readonly string[] {
+  if (!isLongBacklog(backlog) || hasCandidate || !alwaysReplacesPods) return [];
   return backlog.sources.flatMap(({ source, rollouts }) =>
     rollouts >= MIN_ROLLOUTS ? source : [],
   );
