@@ -1,7 +1,7 @@
 /**
  * Detects, by uid, that a workload was deleted and created again under the same name. The stable
- * revision then belonged to the old workload, and plan/new-workload.ts may let the new one start on
- * the live content. A "template" is a ReplicaSet or a ControllerRevision.
+ * revision then belonged to the old workload, and plan/steps/new-workload.ts may let the new one
+ * start on the live content. A "template" is a ReplicaSet or a ControllerRevision.
  */
 
 import type { Memory } from '../../../crds/memory.ts';
