@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isUsage } from '../lib/process/process.ts';
-import { ALL_RIGHTS } from './observe/installation/rights.ts';
+import { ALL_RIGHTS } from './observe/testing/all-rights.ts';
 import { parseOptions, parseWebhookOptions } from './options.ts';
 
 const wrong: [args: string[], expected: RegExp][] = [

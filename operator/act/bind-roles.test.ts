@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { ALL_RIGHTS, SEES_ALL } from '../observe/installation/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../observe/testing/all-rights.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { createRoleBinder } from './bind-roles.ts';
 

@@ -19,8 +19,8 @@ import {
   type SourceRef,
 } from '../../lib/sources/revisions.ts';
 import { sourceOf } from '../../lib/sources/testing/a-store.ts';
-import { SEES_ALL } from '../observe/installation/rights.ts';
 import { createDiscovery } from '../observe/sources/discover.ts';
+import { SEES_ALL } from '../observe/testing/all-rights.ts';
 import type { Offer } from '../webhook/slots/offer.ts';
 import { createLeaderCache } from './context.ts';
 import { NOW, REVERTED, setUp, statusEntryOf } from './testing/a-leader.ts';

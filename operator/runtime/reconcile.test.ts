@@ -13,7 +13,8 @@ import { rememberedIn, revisionInStatus } from '../../lib/policy/policy-status.t
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { StableOwner } from '../../lib/sources/stable.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
-import { SEES_ALL, SecretsUnknownError } from '../observe/installation/rights.ts';
+import { SecretsUnknownError } from '../observe/installation/rights.ts';
+import { SEES_ALL } from '../observe/testing/all-rights.ts';
 import type { Offer } from '../webhook/slots/offer.ts';
 import { createSlots } from '../webhook/slots/slots.ts';
 import { createLoop } from './leader/loop.ts';

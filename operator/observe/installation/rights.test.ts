@@ -6,7 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../report/history/testing/a-shop.ts';
-import { missingRight, SEES_ALL, type Sees } from './rights.ts';
+import { SEES_ALL } from '../testing/all-rights.ts';
+import { missingRight, type Sees } from './rights.ts';
 
 const WITH_SECRET = {
   sources: [

@@ -75,20 +75,6 @@ export function boundRoles({ role, externalRole }: Rights): readonly BoundRole[]
   return [role, externalRole].filter((it) => it !== null);
 }
 
-export const ALL_RIGHTS: Rights = Object.freeze({
-  namespaces: null,
-  excludedNamespaces: [],
-  usesSecrets: true,
-  role: null,
-  externalRole: null,
-});
-export const SEES_ALL: Sees = Object.freeze({
-  policiesSince: () => 0,
-  secrets: () => true,
-  boundNamespaces: () => [],
-  nodes: true,
-});
-
 /**
  * The namespaces that are always watched for that kind. `[null]` means one watch over all
  * namespaces.

@@ -16,7 +16,7 @@ import { createRevisions } from '../../../lib/sources/revisions.ts';
 import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
 import { createStables } from '../../../lib/sources/stable.ts';
 import { aStore, at, contentOf, keys, sourceOf } from '../../../lib/sources/testing/a-store.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../observe/testing/all-rights.ts';
 import type { ReportContext } from '../report-context.ts';
 import { ADMISSION_MS, createCollector } from './collect.ts';
 import { aPolicy, aReload } from './testing/a-shop.ts';

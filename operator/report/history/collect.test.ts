@@ -11,7 +11,7 @@ import { KubeError } from '../../../lib/kube/errors.ts';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { createExpiring } from '../../../lib/limits/limiters.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../observe/testing/all-rights.ts';
 import type { ReportContext } from '../report-context.ts';
 import { ADMISSION_MS, collectRevisions, createCollector } from './collect.ts';
 import { aPolicy, aReload, madeOf, NOW } from './testing/a-shop.ts';

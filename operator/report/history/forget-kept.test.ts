@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
-import { SEES_ALL } from '../../observe/installation/rights.ts';
+import { SEES_ALL } from '../../observe/testing/all-rights.ts';
 import { forgetKept } from './forget-kept.ts';
 import { aPolicy, aReload, aRequest, madeOf } from './testing/a-shop.ts';
 

@@ -7,7 +7,7 @@ import { KubeError } from '../../../lib/kube/errors.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { contentOf } from '../../../lib/sources/testing/a-store.ts';
 import { Problem } from '../../../lib/text/problem.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../observe/installation/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../observe/testing/all-rights.ts';
 import { WITHOUT_FLEETS } from '../../observe/testing/no-fleets.ts';
 import { type Context, createLeaderCache } from '../context.ts';
 import { reconcile } from '../reconcile.ts';

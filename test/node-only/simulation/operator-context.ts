@@ -6,7 +6,7 @@ import { createRevisions } from '../../../lib/sources/revisions.ts';
 import { createStables } from '../../../lib/sources/stable.ts';
 import type { Gates } from '../../../operator/gates/measuring.ts';
 import type { Report } from '../../../operator/link/report.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/installation/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/testing/all-rights.ts';
 import { WITHOUT_FLEETS } from '../../../operator/observe/testing/no-fleets.ts';
 import {
   createLeaderCache,

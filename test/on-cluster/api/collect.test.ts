@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { digestOf } from '../../../lib/sources/content.ts';
 import { createRevisions, keptName } from '../../../lib/sources/revisions.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/installation/rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/testing/all-rights.ts';
 import { ADMISSION_MS, collectRevisions } from '../../../operator/report/history/collect.ts';
 import { aReload } from '../../../operator/report/history/testing/a-shop.ts';
 import type { ReportContext } from '../../../operator/report/report-context.ts';

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { API_VERSION } from '../../../crds/kind.ts';
 import { type Kube, pathOf } from '../../../lib/kube/client.ts';
 import { createLog } from '../../../lib/process/process.ts';
-import { ALL_RIGHTS } from '../../../operator/observe/installation/rights.ts';
+import { ALL_RIGHTS } from '../../../operator/observe/testing/all-rights.ts';
 import { createWatches, type Watches } from '../../../operator/runtime/watches/watches.ts';
 import { type Cluster, createCluster } from '../../support/cluster.ts';
 import { applyDefinitions } from '../../support/definitions.ts';
