@@ -100,13 +100,12 @@ export function findSource<T extends Named>(
   return sources?.find((it) => it.kind === kind && it.name === name);
 }
 
-export function pathOfSource({
-  kind,
-  name,
-}: {
-  readonly kind: SourceKind;
-  readonly name: string;
-}): SourcePath {
+/** Whether `sources` have the same ConfigMap or Secret, with the same content. */
+export function containsContent(sources: readonly Named[] | undefined, source: Named): boolean {
+  return findSource(sources, source)?.digest === source.digest;
+}
+
+export function pathOfSource({ kind, name }: Named): SourcePath {
   return kind === 'ConfigMap' ? `configmaps/${name}` : `secrets/${name}`;
 }
 

@@ -13,7 +13,7 @@ import { templateName } from '../../../lib/kube/templates.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
 import type { Millis, RemovedPod, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import type { RevisionContent } from '../../../lib/sources/content.ts';
+import { findSource, type RevisionContent } from '../../../lib/sources/content.ts';
 import { indexReferences, pinnedName, type SourceRef } from '../../../lib/sources/revisions.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
 import { isSince, mayReplaceDespite, RELEASE_STARTUP_MS } from '../../plan/pods/index.ts';
@@ -310,9 +310,7 @@ function podRevisions(
   const matchesPod = (source: SourceRef) => {
     const { kind, name, digest } = source;
     // If stable does not have this source, the live object counts for every revision.
-    const inStable = isLive(source)
-      ? stableSources.find((it) => it.kind === kind && it.name === name)
-      : undefined;
+    const inStable = isLive(source) ? findSource(stableSources, source) : undefined;
     return (
       (inStable === undefined || inStable.digest === digest) &&
       pinsOf(source).every((ref) => ref === `${kind}/${pinnedName(name, digest)}`)

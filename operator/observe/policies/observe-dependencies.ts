@@ -5,7 +5,7 @@ import { hasReason } from '../../../lib/inject/claim.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Dependency, Progress } from '../../../lib/model/situation.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
-import { findSource } from '../../../lib/sources/content.ts';
+import { containsContent } from '../../../lib/sources/content.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { isTargetPod, selectedPods } from '../pods/selected-pods.ts';
@@ -25,10 +25,11 @@ export function observeDependencies(
   if (progress?.candidate == null || progress.releases.every(({ isPassed }) => isPassed)) return [];
   const { namespace, uid } = policy.metadata;
   const stable = sourcesIn(policy, progress.stable);
-  const edits = sourcesIn(policy, progress.candidate).filter((it) => !contains(stable, it));
+  const edits = sourcesIn(policy, progress.candidate).filter((it) => !containsContent(stable, it));
   const hasEdit = (other: ReloadPolicy) => {
     const { candidateRevision, stableRevision } = other.status ?? {};
-    return edits.some((it) => contains(sourcesIn(other, candidateRevision ?? stableRevision), it));
+    const sources = sourcesIn(other, candidateRevision ?? stableRevision);
+    return edits.some((it) => containsContent(sources, it));
   };
   const isOnlyReplica = ({ owner }: Pod) =>
     owner !== null && context.workloadOf(namespace, owner)?.wanted === 1;
@@ -62,8 +63,4 @@ export function describeDependency(name: string, pods: readonly Pod[]): Dependen
 
 function sourcesIn({ status }: ReloadPolicy, revision?: string | null): readonly SourceRef[] {
   return status?.revisions?.find(({ name }) => name === revision)?.sources ?? [];
-}
-
-function contains(sources: readonly SourceRef[], source: SourceRef): boolean {
-  return findSource(sources, source)?.digest === source.digest;
 }

@@ -23,7 +23,7 @@ import type { Millis, Situation } from '../../../lib/model/situation.ts';
 import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
 import { progressOf } from '../../../lib/policy/policy-status.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
-import { findSource } from '../../../lib/sources/content.ts';
+import { containsContent, findSource } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
@@ -151,9 +151,7 @@ export function findCandidateRefuser(policy: ReloadPolicy, context: TurnContext,
   const { revisions, candidateRevision } = policy.status ?? {};
   const stable = stableIn(policy.status)?.sources;
   const candidate = revisions?.find(({ name }) => name === candidateRevision)?.sources ?? [];
-  const edited = candidate.filter(
-    (it) => it.digest != null && findSource(stable, it)?.digest !== it.digest,
-  );
+  const edited = candidate.filter((it) => it.digest != null && !containsContent(stable, it));
   return edited.length === 0 ? undefined : findRefuser(policy, edited, context, now);
 }
 
@@ -201,8 +199,7 @@ function createDescriber(
       other.status?.revisions?.find((it) => it.name === revision)?.sources ??
       (kept ??= keptRevisions(other, historyOf(name))).get(revision);
     const containsEdit = (revision?: string | null) =>
-      revision != null &&
-      edited.some((source) => findSource(sourcesIn(revision), source)?.digest === source.digest);
+      revision != null && edited.some((source) => containsContent(sourcesIn(revision), source));
     const { stableRevision, candidateRevision, quarantined = [], pods } = other.status ?? {};
     const tried = [stableRevision, candidateRevision, ...quarantined.map((it) => it.revision)];
     const hasClaimed = claimants.includes(uid);

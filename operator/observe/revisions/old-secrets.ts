@@ -6,6 +6,7 @@ import { stableIn } from '../../../crds/reload-policy-status.ts';
 import type { Progress, Revision, Situation } from '../../../lib/model/situation.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import {
+  containsContent,
   findSource,
   type RevisionContent,
   revisionName,
@@ -67,7 +68,7 @@ function describeOldSecret(
   const hasJustGone =
     read.kind !== 'unknown' && isAmong(observedSources) && !isAmong(read.observed);
   return {
-    isLive: findSource(live, source)?.digest === source.digest,
+    isLive: containsContent(live, source),
     wasRevoked: recorded !== undefined && recorded.deleted === undefined,
     isRestored: read.kind === 'present' && restored.includes(source),
     hasUrgentEdit: !isUrgencyBanned && hasUrgentEdit(source, policy, read),

@@ -11,6 +11,7 @@ import type { SourceFault } from '../../../lib/model/reasons.ts';
 import type { Progress } from '../../../lib/model/situation.ts';
 import { findUndoneChange } from '../../../lib/preflight/content-faults.ts';
 import {
+  containsContent,
   findSource,
   type RevisionContent,
   type SourceContent,
@@ -108,7 +109,7 @@ export function editedSources(
   const stable = stableIn(status);
   if (reading.kind !== 'present' || stable === undefined) return [];
   return reading.revision.sources.filter(
-    (it) => it.digest !== null && findSource(stable.sources, it)?.digest !== it.digest,
+    (it) => it.digest !== null && !containsContent(stable.sources, it),
   );
 }
 
