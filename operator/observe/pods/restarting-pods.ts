@@ -12,7 +12,7 @@ import type { Pod } from '../../../lib/kube/pods.ts';
 import { templateName } from '../../../lib/kube/templates.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
-import type { Millis, RemovedPod, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, Pin, RemovedPod, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { findSource, type RevisionContent } from '../../../lib/sources/content.ts';
 import { indexReferences, pinnedName, type SourceRef } from '../../../lib/sources/revisions.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
@@ -43,10 +43,11 @@ export type PodInput = {
   readonly now: Millis;
 };
 
+type ReplacedPod = TargetPod & { readonly pin: Pin };
+
 /** Converts a pod that gets a new revision by being replaced. */
-export function restartingPod(pod: Pod, input: PodInput): TargetPod {
+export function restartingPod(pod: Pod, input: PodInput): ReplacedPod {
   const {
-    owner,
     slot,
     unpinnable,
     readySince,
@@ -55,7 +56,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     startupMs = 0,
     firstReadyAt = null,
   } = pod;
-  const workload = owner === null ? undefined : input.workloadOf(owner.key);
+  const workload = findWorkload(pod, input);
   const readyAt = readySince === undefined ? null : readySince + (workload?.minReadyMs ?? 0);
   const exits = pod.containers.reduce((most, it) => Math.max(most, countExits(it)), 0);
   return {
@@ -102,6 +103,10 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
   };
 }
 
+function findWorkload({ owner }: Pod, { workloadOf }: PodInput): Workload | undefined {
+  return owner === null ? undefined : workloadOf(owner.key);
+}
+
 function isPinnedOrPinnable({ slot, unpinnable, labels }: Pod, { isLabelled }: PodInput): boolean {
   if (slot !== undefined) return true;
   return unpinnable === undefined && hasOptedIn(labels, isLabelled);
@@ -143,10 +148,9 @@ export function reloadedPod(
   pod: Pod,
   { hasSidecar, running, startedAt }: Reloaded,
   input: PodInput,
-): TargetPod {
+): ReplacedPod {
   const converted = restartingPod(pod, input);
   const { pin } = converted;
-  if (pin === undefined) return converted;
   // A new pod without a sidecar missed the webhook, and stays managed. An older pod, or one that
   // the webhook left out, is unmanaged.
   const isLeftOut =
@@ -157,10 +161,9 @@ export function reloadedPod(
   // A running pod that has not reported to this leader may have reloaded since its creation. An
   // unknown revision is no reason to replace it.
   const assumedRevisions = isStarting || pinnedRevisions?.length ? pinnedRevisions : null;
-  const isManaged = pod.owner !== null && input.workloadOf(pod.owner.key) !== undefined;
   return {
     ...converted,
-    managed: isManaged,
+    managed: findWorkload(pod, input) !== undefined,
     pin: {
       ...pin,
       sidecar: isStarting ? 'starting' : 'running',
@@ -176,11 +179,9 @@ export function reloadedPod(
  */
 export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): TargetPod {
   const { pin, ...converted } = reloadedPod(pod, reloaded, input);
-  const startupMs = Math.max(pin?.startupMs ?? 0, RELEASE_STARTUP_MS);
-  return {
-    ...converted,
-    ...(pin && { pin: { ...pin, isPinned: reloaded.hasSidecar, mayBeOlder: false, startupMs } }),
-  };
+  const startupMs = Math.max(pin.startupMs, RELEASE_STARTUP_MS);
+  const isPinned = reloaded.hasSidecar;
+  return { ...converted, pin: { ...pin, isPinned, mayBeOlder: false, startupMs } };
 }
 
 /**
@@ -189,7 +190,7 @@ export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): Tar
  */
 export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
   const converted = restartingPod(pod, input);
-  const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner.key);
+  const workload = findWorkload(pod, input);
   const sidecarInTemplate = workload?.hasSidecar
     ? `${workload.owner.key} has the sidecar in its own template: remove it there`
     : null;
@@ -198,14 +199,14 @@ export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetP
       ? 'no controller recreates it: delete the pod yourself'
       : sidecarInTemplate;
   // Whatever such a pod reads equals stable, and no webhook is expected to pin its successor.
-  const pin = converted.pin && {
+  const pin = {
     ...converted.pin,
     on: null,
     isPinned: true,
     unpinnable: null,
     blocked: whyCannotLeave ?? converted.pin.blocked,
   };
-  return { ...converted, managed, ...(pin && { pin }) };
+  return { ...converted, managed, pin };
 }
 
 /** Adds the pod's workload, its template, its number in a StatefulSet, and whether it is lost. */
