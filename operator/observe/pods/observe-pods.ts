@@ -147,7 +147,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
       ...ofPinMode,
-      ...describeGeneratedPolicy(input),
+      ...(input.isGenerated && { isGenerated: true }),
+      ...(input.harm && { harm: input.harm }),
       ...(isObserving && { isObserving }),
     } satisfies Partial<Situation>,
   };
@@ -243,13 +244,6 @@ function isLeavingNow(
   });
 }
 
-function describeGeneratedPolicy(input: PodInput): Pick<Situation, 'isGenerated' | 'harm'> {
-  return {
-    ...(input.isGenerated && { isGenerated: true }),
-    ...(input.harm && { harm: input.harm }),
-  };
-}
-
 /** Collects what the conversion of every pod needs. */
 function buildPodInput(
   { policy, progress, workloads, reading, contents, now, hasRevoked }: ReconcileInput,
@@ -260,14 +254,12 @@ function buildPodInput(
   const spreadKeys = [...new Set(policy.spec.waves.flatMap(({ spread }) => spread ?? []))];
   const newest = newestTemplates(templates);
   const isLiveStable = progress?.candidate == null && reading.kind === 'present';
+  const stableSources = contents.find(({ name }) => name === progress?.stable)?.sources;
   const madeLive = (workloads.deliveries?.sources ?? [])
     .filter(({ reason }) => reason === 'KeepsChanging')
     .map(({ source }) => parseSourceKey(source))
     // While stable still has the source, a pod's successor would get a copy again.
-    .filter(
-      (source) =>
-        !findSource(contents.find(({ name }) => name === progress?.stable)?.sources, source),
-    );
+    .filter((source) => !findSource(stableSources, source));
   return {
     contents,
     isLabelled: context.isLabelled(namespace),

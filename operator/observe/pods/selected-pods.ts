@@ -139,7 +139,7 @@ export function sidecarPod(
     ...(isAwaySinceLoss(pod, report) && { isLost: true }),
     running: report ? readRunning(report, revisionNameOf) : null,
     asked: report?.asked ? readAsked(report.asked, revisionNameOf) : null,
-    refused: report?.refused ? readRefusal(report.refused, revisionNameOf(report.refused)) : null,
+    refused: report?.refused ? readRefused(report.refused, revisionNameOf) : null,
   };
 }
 
@@ -198,6 +198,10 @@ function readAsked(
 ): TargetPod['asked'] {
   const revision = revisionNameOf(asked) ?? asked.revision;
   return { revision, attempt: asked.attempt, at: asked.at };
+}
+
+function readRefused(refused: NonNullable<Report['refused']>, revisionNameOf: Naming) {
+  return { ...refused, revision: revisionNameOf(refused) ?? refused.revision };
 }
 
 export const HOSTNAME = 'kubernetes.io/hostname';
@@ -274,9 +278,4 @@ export function sidecarsIn(
 /** A sidecar with the default container name uses the pod's uid as its address. */
 function addressIn({ uid }: Pod, container: string): string {
   return container === SIDECAR_CONTAINER ? uid : linkAddress(uid, container);
-}
-
-/** `revision` is the operator's name for the refused content, if it has one. */
-function readRefusal(refusal: NonNullable<Report['refused']>, revision: string | null | undefined) {
-  return { ...refusal, revision: revision ?? refusal.revision };
 }

@@ -1,7 +1,7 @@
 /**
  * Collects the input for lib/delivery/choose-deliveries.ts. A "delivery" is the way in which an
  * edit of one source reaches the pods of a generated policy, such as Watch or Restart. This file
- * also adapts pods that were created under an earlier delivery, and finds a profile's counters.
+ * also finds a profile's counters.
  * A workload's "shape" is the part of its pod template that says how it uses its sources.
  */
 
@@ -18,7 +18,6 @@ import { profilesOfClass, recognizePrograms } from '../../../lib/delivery/recogn
 import { alwaysReplacesPods, isGenerated } from '../../../lib/inject/claim.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { matchesNodeLabels } from '../../../lib/kube/selector.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
 import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
@@ -141,17 +140,6 @@ function expectedPods(
 /** The pod has a pin and no sidecar, so it gets an edit only by being replaced. */
 export function isOnlyPinned(pod: Pod): boolean {
   return pod.slot !== undefined && !pod.managed && isAlive(pod);
-}
-
-/**
- * After a change from Watch to Restart, running pods still have the sidecar. They count as pods
- * without a pin: they run stable, and the next edit replaces them. So the returned copy has no
- * slot, and refers to the live sources of its template instead of our copies.
- */
-export function asUnpinnedPod(pod: Pod, template: Template | undefined): Pod {
-  if (template?.usages === undefined) return pod;
-  const { slot: _, ...unpinned } = pod;
-  return { ...unpinned, refersTo: Object.keys(template.usages) };
 }
 
 /** The counters that a profile names for a program of the workload. */

@@ -17,14 +17,11 @@ import {
 } from '../../../lib/kube/workload-id.ts';
 import { isScaledAway, type Workload } from '../../../lib/kube/workloads.ts';
 import type { Millis, Owner } from '../../../lib/model/situation.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import { digestSpecs } from '../../plan/state/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { selectedPods, withOtherWorkloads } from '../pods/selected-pods.ts';
-import {
-  asUnpinnedPod,
-  deliveriesOfPolicy,
-  type ObservedDeliveries,
-} from './observe-deliveries.ts';
+import { deliveriesOfPolicy, type ObservedDeliveries } from './observe-deliveries.ts';
 import { observeSuccession, type Succession, withoutLeftovers } from './succession.ts';
 
 /** The pods that a policy selects, and their workloads. */
@@ -96,7 +93,7 @@ export async function observeWorkloads(
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
   const specs = digestSpecs(owners);
   // A generated policy that now replaces pods may still have pods with the sidecar of an earlier
-  // delivery. See `asUnpinnedPod`.
+  // delivery. See `asUnpinnedPods`.
   const hasIdleSidecars = deliveries !== null && alwaysReplacesPods(policy);
   return {
     selected: hasIdleSidecars ? asUnpinnedPods(present.pods, templates) : present.pods,
@@ -145,20 +142,27 @@ function createBoundTest(
   { metadata: { namespace, uid } }: ReloadPolicy,
   context: ObserveContext,
 ): OwnerInput['isBounded'] {
-  const policies = context.policies
-    .list(namespace)
-    .flatMap((entry) => (entry.kind === 'policy' ? context.cache.newest(entry.policy) : []));
+  const policies = policiesIn(context.policies.list(namespace)).map((it) =>
+    context.cache.newest(it),
+  );
   return (newest) => {
     const bounding = boundingPolicy(newest, policies, context.isLabelled(namespace));
     return bounding?.metadata.uid === uid;
   };
 }
 
+/**
+ * After a change from Watch to Restart, running pods still have the sidecar. They count as pods
+ * without a pin: they run stable, and the next edit replaces them. So the returned copy of such a
+ * pod has no slot, and refers to the live sources of its template instead of our copies.
+ */
 function asUnpinnedPods(pods: readonly Pod[], templates: readonly Template[]): readonly Pod[] {
   return pods.map((pod) => {
     if (!pod.managed) return pod;
-    const template = templates.find(({ name }) => name === templateOfPod(pod));
-    return asUnpinnedPod(pod, template);
+    const usages = templates.find(({ name }) => name === templateOfPod(pod))?.usages;
+    if (usages === undefined) return pod;
+    const { slot: _, ...unpinned } = pod;
+    return { ...unpinned, refersTo: Object.keys(usages) };
   });
 }
 
