@@ -92,7 +92,7 @@ export function createDiscovery(
       /** The source behind a reference: a pinned pod refers to a copy with another name. */
       const sourceIn = (ref: string) =>
         sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
-      const { refs, required, readAtStartup } = await collectReferences(
+      const { refs, required, readAtStartup } = await classifyReferences(
         pods,
         newPodReferences,
         sourceIn,
@@ -170,29 +170,17 @@ export function createDiscovery(
       // Long names are cut, so two sources may share a prefix. The first source keeps it.
       if (!pinned.has(prefix)) pinned.set(prefix, `${source.kind}/${source.name}`);
     }
-    for await (const references of inBatches([
-      newPodReferences,
-      ...new Set(pods.map(({ refersTo = [] }) => refersTo)),
-    ]))
-      await addPinnedEarlier(pinned, namespace, references);
-    return pinned;
-  }
-
-  /**
-   * Adds the sources whose copies an earlier policy pinned the pods to. `pinned` maps the prefix of
-   * a copy to its source, such as `ConfigMap/web`.
-   */
-  async function addPinnedEarlier(
-    pinned: Map<string, string>,
-    namespace: string,
-    refs: Iterable<string>,
-  ): Promise<void> {
-    for (const ref of refs) {
-      const [kind, pin] = ref.split('/') as [Source['kind'], string];
-      if (!isPin(pin) || pinned.has(withoutDigest(ref)) || isHidden(kind, namespace)) continue;
-      const name = absentIn(pin) ?? (await findCopiedSource(kind, namespace, pin));
-      if (name !== null && isPinOf(name, pin)) pinned.set(withoutDigest(ref), `${kind}/${name}`);
+    // An earlier policy may have pinned the pods to copies of other sources.
+    const lists = new Set(pods.map(({ refersTo = [] }) => refersTo));
+    for await (const references of inBatches([newPodReferences, ...lists])) {
+      for (const ref of references) {
+        const [kind, pin] = ref.split('/') as [Source['kind'], string];
+        if (!isPin(pin) || pinned.has(withoutDigest(ref)) || isHidden(kind, namespace)) continue;
+        const name = absentIn(pin) ?? (await findCopiedSource(kind, namespace, pin));
+        if (name !== null && isPinOf(name, pin)) pinned.set(withoutDigest(ref), `${kind}/${name}`);
+      }
     }
+    return pinned;
   }
 
   /** The name of the source that the object is a copy of, or null. */
@@ -250,7 +238,7 @@ export function listStableSources(policy: ReloadPolicy | undefined): ReadonlySet
 }
 
 /** What the pods refer to, what they cannot start without, and what they read only at startup. */
-async function collectReferences(
+async function classifyReferences(
   pods: readonly Pod[],
   newPodReferences: ReadonlySet<string>,
   sourceIn: (ref: string) => string,

@@ -25,7 +25,7 @@ import { selectedPods } from '../pods/selected-pods.ts';
 import { reloadedIn, sourcesOfYounger } from '../policies/other-policies.ts';
 import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';
 
-type Listed = {
+type SourceList = {
   /** The policy, with all sources that it rolls out in `spec.sources`. */
   readonly policy: ReloadPolicy;
   /** The objects that the pods refer to. Null if the policy names its sources. */
@@ -40,17 +40,12 @@ export async function withSources(
   workloads: Pick<Workloads, 'selected' | 'templates' | 'deliveries'>,
   names: Names,
   context: ObserveContext,
-): Promise<Listed> {
+): Promise<SourceList> {
   if (policy.spec.handle.restart === undefined)
     return { policy, found: null, tooManyMessage: null };
-  const pods = selectedPods(policy, context.pods.list(policy.metadata.namespace));
-  if (policy.spec.sources.length > 0)
-    return {
-      policy: await withNamedSources(policy, pods, context),
-      found: null,
-      tooManyMessage: null,
-    };
-  return await withDiscoveredSources(policy, workloads, names, context);
+  if (policy.spec.sources.length === 0)
+    return await withDiscoveredSources(policy, workloads, names, context);
+  return { policy: await withNamedSources(policy, context), found: null, tooManyMessage: null };
 }
 
 /**
@@ -59,10 +54,10 @@ export async function withSources(
  */
 async function withNamedSources(
   policy: ReloadPolicy,
-  pods: readonly Pod[],
   context: ObserveContext,
 ): Promise<ReloadPolicy> {
   const { namespace } = policy.metadata;
+  const pods = selectedPods(policy, context.pods.list(namespace));
   const own = sourcesOf(policy.spec.sources);
   const younger = await sourcesOfYounger(policy, pods, context);
   // A younger policy's mistake must not hold this policy. So its sources are optional, and Secrets
@@ -85,7 +80,7 @@ async function withDiscoveredSources(
   { selected, templates, deliveries }: Pick<Workloads, 'selected' | 'templates' | 'deliveries'>,
   names: Names,
   context: ObserveContext,
-): Promise<Listed> {
+): Promise<SourceList> {
   const { namespace, uid } = policy.metadata;
   const pods = withoutAddedSources(
     selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null),
@@ -93,7 +88,7 @@ async function withDiscoveredSources(
   const predicted = pods.length === 0 ? predictReferences(policy, deliveries, context) : [];
   const newPodReferences = new Set([...context.slots.expected(uid), ...predicted]);
   const found = collectReferences(pods, newPodReferences);
-  const tooMany = (count: string): Listed => ({
+  const tooMany = (count: string): SourceList => ({
     // The policy keeps the sources that it had: the API server refuses a status with more.
     policy: withSourceList(policy, sourcesOfPolicy(policy)),
     found,
@@ -103,20 +98,19 @@ async function withDiscoveredSources(
 
   const workloadUids = findWorkloadUids(namespace, pods, context);
   const isDelivered = findDelivered(policy, deliveries, names);
+  const newest = [...newestTemplates(templates).values()];
   const discovered = await context.discovery.sourcesFor(policy, {
     pods,
     newPodReferences,
     workloadUids,
     names,
-    templates: [...newestTemplates(templates).values()],
+    templates: newest,
     isDelivered,
   });
   const reloadedByOthers = await reloadedIn(pods, namespace, context);
 
   const inNewestTemplates = new Set(
-    [...newestTemplates(templates).values()].flatMap(({ usages = {} }) =>
-      Object.keys(usages).map((it) => sourceFor(names, it)),
-    ),
+    newest.flatMap(({ usages = {} }) => Object.keys(usages).map((it) => sourceFor(names, it))),
   );
   // A source that only the pods of another template read has no delivery of its own. We roll it
   // out, unless `harm` forbids replacing pods. Then it stays live, because the app may reread it.
