@@ -9,7 +9,7 @@ import { byAge, reloadsOf } from '../../lib/policy/policy-reloads.ts';
 import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
 import type { Observed } from '../observe/observe.ts';
 import { whyNotKept } from '../observe/policies/actions-and-requests.ts';
-import { findUndoTarget } from '../observe/revisions/contents.ts';
+import { findUndoTarget } from '../observe/revisions/wanted-revisions.ts';
 import { viewOf, whyRefused } from '../plan/steps/index.ts';
 
 type Subject = Pick<Observed, 'policy' | 'situation'>;

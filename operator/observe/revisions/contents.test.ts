@@ -14,7 +14,8 @@ import type { Reading } from '../../../lib/sources/read.ts';
 import { contentOf } from '../../../lib/sources/testing/a-store.ts';
 import { Problem } from '../../../lib/text/problem.ts';
 import { type Context, createLeaderCache } from '../../runtime/context.ts';
-import { loadContents, type Wanted } from './contents.ts';
+import { loadContents } from './contents.ts';
+import type { Wanted } from './wanted-revisions.ts';
 
 const [r1, r2, r3] = [contentOf('one'), contentOf('two'), contentOf('three')];
 const refs = ({ sources }: RevisionContent) =>

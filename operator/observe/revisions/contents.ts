@@ -5,27 +5,17 @@
  * *kept* revision is stored in immutable copies, so that pods can go back to it.
  */
 
-import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
-import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
-import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import type { Revision } from '../../../lib/model/situation.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
-import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../../lib/sources/source-cache.ts';
 import { Problem } from '../../../lib/text/problem.ts';
 import type { ObserveContext } from '../observe-context.ts';
-import { addressesIn } from '../pods/selected-pods.ts';
-import { nextRequests, readRevisionRequests } from '../policies/actions-and-requests.ts';
-import { type Workloads } from '../workloads/observe-workloads.ts';
 import { ownerOf } from './derived-revisions.ts';
 import { findEarlierStable } from './earlier-stable.ts';
-import { withStableSecrets } from './old-secrets.ts';
-
-/** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
-export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
+import type { Wanted } from './wanted-revisions.ts';
 
 /**
  * Loads stable, the candidate and the `wanted` revisions, and adds the sources' revision. The
@@ -200,110 +190,6 @@ function findEqual(
   contents: readonly RevisionContent[],
 ): RevisionContent | undefined {
   return contents.find((it) => it.content === content);
-}
-
-/**
- * Returns the next open ReloadRequests, the retry or undo among them, and the kept revision that an
- * undo needs.
- */
-export function observeRequests(
-  policy: ReloadPolicy,
-  reloads: readonly Reload[],
-  context: Pick<ObserveContext, 'requests'>,
-) {
-  const openRequests = nextRequests(policy, context.requests.list(policy.metadata.namespace));
-  const requests = readRevisionRequests(openRequests, policy, reloads);
-  const [first] = requests;
-  const undo = first?.kind === 'goTo' ? findUndoTarget(first, policy, reloads) : null;
-  return {
-    openRequests,
-    requests: undo ? requests.with(0, undo.request) : requests,
-    wanted: new Map(undo ? [[undo.request.revision, undo.sources]] : []),
-  };
-}
-
-/**
- * An undo restores only ConfigMaps, so its target may be a new revision. Null if it needs no
- * content.
- */
-export function findUndoTarget(
-  request: RevisionRequest,
-  policy: ReloadPolicy,
-  reloads: readonly Reload[],
-) {
-  const { stableRevision, candidateRevision, quarantined = [] } = policy.status ?? {};
-  // A refused revision must keep its name, so that it is refused again.
-  const known = [stableRevision, candidateRevision, ...quarantined.map((it) => it.revision)];
-  const earlier = keptRevisions(policy, reloads).get(request.revision);
-  if (earlier === undefined || known.includes(request.revision)) return null;
-  const { name, sources } = withStableSecrets(policy, earlier);
-  const missing =
-    name === stableRevision
-      ? `${request.revision} differs from the stable revision only in Secrets, and an undo restores only ConfigMaps. To go back, write the old value into the Secret`
-      : null;
-  return { request: { ...request, revision: name, missing }, sources };
-}
-
-/**
- * At most this many running revisions are loaded, because each sidecar may report another one. A
- * pod on any other revision is replaced, not reloaded.
- */
-const MAX_RUNNING = 8;
-
-/** The kept revisions that the workloads' pods run. */
-export function wantedByWorkloads(
-  policy: ReloadPolicy,
-  workloads: Workloads,
-  reloads: readonly Reload[],
-  context: Pick<ObserveContext, 'link'>,
-): Wanted {
-  const running = listRunningRevisions(policy, workloads, context);
-  if (running.length === 0) return new Map();
-
-  const kept = keptRevisions(policy, reloads);
-  const names = new Set(running.filter((name) => kept.has(name)).slice(0, MAX_RUNNING));
-  return new Map([...kept].filter(([name]) => names.has(name)));
-}
-
-/**
- * If the sources are edited: the ConfigMaps before and after each change that a person has undone.
- * `findBroughtBack` in edits.ts compares the edit with them.
- */
-export function observeUndoneChanges(
-  policy: ReloadPolicy,
-  reloads: readonly Reload[],
-  read: Reading,
-) {
-  const hasEdit = read.kind === 'present' && read.revision.name !== policy.status?.stableRevision;
-  const changes = hasEdit ? rememberedIn(policy.status).takenBack : [];
-  const wanted = new Map<Revision, readonly SourceRef[]>();
-  if (changes.length === 0) return { takenBack: [], wanted };
-
-  const kept = keptRevisions(policy, reloads);
-  const want = (revision: Revision) => {
-    const earlier = kept.get(revision);
-    if (earlier === undefined) return revision;
-    const { name, sources } = withStableSecrets(policy, earlier);
-    wanted.set(name, sources);
-    return name;
-  };
-  const takenBack = changes.map((it) => ({ base: want(it.base), revision: want(it.revision) }));
-  return { takenBack, wanted };
-}
-
-/**
- * Only `restartOn` needs these: whether an edit replaces a pod depends on the revision that the pod
- * runs.
- */
-function listRunningRevisions(
-  policy: ReloadPolicy,
-  { selected }: Workloads,
-  { link }: Pick<ObserveContext, 'link'>,
-): readonly Revision[] {
-  if (policy.spec.handle.restartOn === undefined) return [];
-  const addresses = [...addressesIn(selected, policy).values()];
-  const running = addresses.flatMap((address) => link.report(address)?.running?.revision ?? []);
-  return [...new Set(running)];
 }
 
 /**

@@ -21,15 +21,11 @@ import { restoreRefusal } from '../../plan/state/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import type { Listed } from '../sources/observe-sources.ts';
 import { newestTemplates } from '../workloads/observe-workloads.ts';
-import {
-  loadContents,
-  observeRequests,
-  observeUndoneChanges,
-  wantedByWorkloads,
-} from './contents.ts';
+import { loadContents } from './contents.ts';
 import { regroup } from './derived-revisions.ts';
 import { findRevoked, findStableWithNewSecrets } from './old-secrets.ts';
 import { renewalFirst } from './renewal-first.ts';
+import { observeRequests, observeUndoneChanges, wantedByWorkloads } from './wanted-revisions.ts';
 
 type Loaded = Awaited<ReturnType<typeof loadRevisions>>;
 
