@@ -41,6 +41,7 @@ export type Reading =
       readonly kind: 'present';
       readonly revision: RevisionContent;
       readonly observed: readonly ObservedSource[];
+      /** The field manager of the last edit, such as `argocd-controller`. */
       readonly changedBy: string | null;
       /** The different values of the sources' annotation `fleetreload.dev/change`. */
       readonly changes?: readonly string[];
@@ -75,8 +76,8 @@ type ReadOptions = {
 /** Reads sources. `policy` is the policy's key, `NAMESPACE/NAME`. */
 export type SourceReader = ReturnType<typeof sourceReader>;
 
-/** One entry for each source. Null means that the object does not exist. */
-type SourceObjects = readonly (ReadObject | null)[];
+/** `object` is null if it does not exist. */
+type FoundSource = { readonly source: Source; readonly object: ReadObject | null };
 
 /** Only changed objects are read again. */
 export function sourceReader(
@@ -105,8 +106,9 @@ export function sourceReader(
           ...source,
           name: object ?? source.name,
         }));
-        const found = await objects.read(policy, byObjectName, isFresh);
-        return await buildReading(namespaceOf(policy), sources, found);
+        const read = await objects.read(policy, byObjectName, isFresh);
+        const found = sources.map((source, i) => ({ source, object: read[i] ?? null }));
+        return await buildReading(namespaceOf(policy), found);
       } catch (error) {
         // A read error is never a change.
         if (error instanceof KubeError) return { kind: 'unknown', message: error.message };
@@ -116,31 +118,18 @@ export function sourceReader(
   };
 
   /** The same objects are digested once, however many reconciles and policies look at them. */
-  function cachedRevision(namespace: string, sources: readonly Source[], found: SourceObjects) {
-    const key = hash(
-      'sha256',
-      JSON.stringify([namespace, sources, found.map((object) => object?.resourceVersion)]),
-    );
-    return revisions(key, async () => buildRevision(namespace, sources, found, digestKeys));
+  function cachedRevision(namespace: string, found: readonly FoundSource[]) {
+    const versions = found.map(({ source, object }) => [source, object?.resourceVersion]);
+    const key = hash('sha256', JSON.stringify([namespace, versions]));
+    return revisions(key, async () => buildRevision(namespace, found, digestKeys));
   }
 
-  async function buildReading(
-    namespace: string,
-    sources: readonly Source[],
-    objects: SourceObjects,
-  ): Promise<Reading> {
-    const found = sources.map((source, i) => ({ source, object: objects[i] ?? null }));
-    const observed = found.flatMap(({ source, object }) =>
-      object === null
-        ? []
-        : [
-            {
-              kind: source.kind,
-              name: source.object ?? source.name,
-              resourceVersion: object.resourceVersion,
-            },
-          ],
-    );
+  async function buildReading(namespace: string, found: readonly FoundSource[]): Promise<Reading> {
+    const observed = found.flatMap(({ source, object }) => {
+      if (object === null) return [];
+      const { resourceVersion } = object;
+      return { kind: source.kind, name: source.object ?? source.name, resourceVersion };
+    });
     const held = (reason: SourceFault, message: string): Reading => ({
       kind: 'held',
       reason,
@@ -169,25 +158,26 @@ export function sourceReader(
       return held('SourceTooLarge', message);
     }
 
-    const revision = await cachedRevision(namespace, sources, objects);
+    const revision = await cachedRevision(namespace, found);
     if (revision instanceof Problem) return held('SourceTooLarge', revision.message);
-    const changes = [...new Set(objects.flatMap((object) => object?.change || []))];
-    return {
-      kind: 'present',
-      revision,
-      observed,
-      changes,
-      changeBySource: new Map(
-        found.map(({ source, object }) => [keyOfSource(source), object?.change ?? '']),
-      ),
-      changedBy: changedBy(objects),
-      editedAt: editTimes(sources, objects),
-      urgentMarks: new Map(
-        found.map(({ source, object }) => [keyOfSource(source), object?.urgentMark]),
-      ),
-      renewed: sources.filter((_, i) => objects[i]?.isRenewed).map(keyOfSource),
-    };
+    return { kind: 'present', revision, observed, ...readMetadata(found) };
   }
+}
+
+/** What the objects say besides their content. */
+function readMetadata(found: readonly FoundSource[]) {
+  const bySource = found.map(({ source, object }) => ({ key: keyOfSource(source), ...object }));
+  const editTimes = bySource.flatMap(({ key, lastEdit }) =>
+    lastEdit?.time === undefined ? [] : [[key, Date.parse(lastEdit.time)] as const],
+  );
+  return {
+    changes: [...new Set(bySource.flatMap(({ change }) => change || []))],
+    changeBySource: new Map(bySource.map(({ key, change = '' }) => [key, change])),
+    changedBy: latestEdit(bySource.flatMap(({ lastEdit }) => lastEdit ?? []))?.manager ?? null,
+    editedAt: new Map(editTimes),
+    urgentMarks: new Map(bySource.map(({ key, urgentMark }) => [key, urgentMark])),
+    renewed: bySource.filter(({ isRenewed }) => isRenewed).map(({ key }) => key),
+  };
 }
 
 /**
@@ -196,24 +186,22 @@ export function sourceReader(
  */
 function buildRevision(
   namespace: string,
-  sources: readonly Source[],
-  objects: SourceObjects,
+  found: readonly FoundSource[],
   digestKeys: DigestKeys,
 ): RevisionContent | Problem {
-  const selected = sources.map(({ keys }, i) => selectFiles(objects[i]?.files ?? [], keys));
-  const size = selected.reduce((sum, files) => sum + sizeOfValues(files), 0);
+  const selected = found.map((it) => ({ ...it, files: selectFiles(it) }));
+  const size = selected.reduce((sum, { files }) => sum + sizeOfValues(files), 0);
   if (size > MAX_REVISION_BYTES)
     return new Problem(
       `the sources have ${size} bytes together, and a revision is at most ${MAX_REVISION_BYTES}`,
     );
-  const keys = selected.reduce((sum, { length }) => sum + length, 0);
+  const keys = selected.reduce((sum, { files }) => sum + files.length, 0);
   if (keys > MAX_REVISION_FILES)
     return new Problem(
       `the sources have ${keys} keys together, and a revision is at most ${MAX_REVISION_FILES}`,
     );
   return revisionOf(
-    sources.map(({ kind, name }, i): SourceContent => {
-      const [object = null, files = []] = [objects[i], selected[i]];
+    selected.map(({ source: { kind, name }, object, files }): SourceContent => {
       if (object === null) return { kind, name, digest: null, files };
       return {
         kind,
@@ -227,7 +215,8 @@ function buildRevision(
   );
 }
 
-function selectFiles(files: readonly SourceFile[], keys: Source['keys']): readonly SourceFile[] {
+function selectFiles({ source: { keys }, object }: FoundSource): readonly SourceFile[] {
+  const files = object?.files ?? [];
   if (keys === null) return files;
   const wanted = new Set(keys);
   return files.filter(({ key }) => wanted.has(key));
@@ -238,24 +227,4 @@ export function editorOfRevision(reading: Reading, revision: string | null): str
   return reading.kind === 'present' && reading.revision.name === revision
     ? reading.changedBy
     : null;
-}
-
-/**
- * Returns the field manager of the last edit, such as `kubectl-client-side-apply` or
- * `argocd-controller`.
- */
-function changedBy(objects: SourceObjects): string | null {
-  return latestEdit(objects.flatMap((object) => object?.lastEdit ?? []))?.manager ?? null;
-}
-
-function editTimes(
-  sources: readonly Source[],
-  objects: SourceObjects,
-): ReadonlyMap<string, number> {
-  return new Map(
-    sources.flatMap((source, i) => {
-      const time = objects[i]?.lastEdit?.time;
-      return time === undefined ? [] : [[keyOfSource(source), Date.parse(time)] as const];
-    }),
-  );
 }
