@@ -36,7 +36,12 @@ import {
   sourcePath,
   type VersionOf,
 } from './source-kinds.ts';
-import { formatRecord, type LiveHold, parseRecord, RECORD_ANNOTATION } from './stable-record.ts';
+import {
+  type LiveHold,
+  parseRecord,
+  RECORD_ANNOTATION,
+  type StableRecord,
+} from './stable-record.ts';
 
 /**
  * This annotation has an HMAC of the policy's name and the content of all its sources. It reveals a
@@ -158,14 +163,15 @@ export function createStables(
   ): Promise<Problem | null> {
     const signature = signSources(owner, sources, digestKeys(owner.namespace, 'signature'));
     lastReads.delete(keyOf(owner));
-    writtenVersions.set(keyOf(owner), new Map());
+    const versions = new Map<string, string>();
+    writtenVersions.set(keyOf(owner), versions);
     let problem: Problem | null = null;
     // A problem with one source does not stop the others.
     for (const source of sources) {
       const liveSource = findSource(live.sources, source);
       const labels = liveSource?.labels ?? source.labels ?? {};
       const revoked = findSource(live.revoked, source)?.digest ?? undefined;
-      const record = {
+      const record: StableRecord = {
         stable: source.digest,
         live: liveSource?.digest ?? null,
         hold: live.hold,
@@ -173,28 +179,22 @@ export function createStables(
       };
       const annotations = {
         [SIGNATURE_ANNOTATION]: signature,
-        [RECORD_ANNOTATION]: formatRecord(record),
+        [RECORD_ANNOTATION]: JSON.stringify(record),
         [KEY_ANNOTATION]: keyPrint(digestKeys, owner.namespace),
         [SOURCE_ANNOTATION]: source.name,
       };
-      for (const name of namesToWrite(owner, source))
+      const labelled = { ...source, labels };
+      for (const name of namesToWrite(owner, source)) {
         try {
-          const stored = await writeObject(
-            storage,
-            owner,
-            { ...source, labels },
-            name,
-            annotations,
-          );
+          const stored = await writeObject(storage, owner, labelled, name, annotations);
           if (stored instanceof Problem) problem = stored;
           else if (stored !== null)
-            writtenVersions
-              .get(keyOf(owner))
-              ?.set(`${source.kind}/${name}`, stored.metadata.resourceVersion);
+            versions.set(`${source.kind}/${name}`, stored.metadata.resourceVersion);
         } catch (error) {
           if (!isRefused(error)) throw error;
           problem = new Problem(`${source.kind} ${name} could not be written: ${error.message}`);
         }
+      }
     }
     return problem;
   }
