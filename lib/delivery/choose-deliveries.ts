@@ -151,7 +151,7 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
 
   // The missing Secret may be a certificate that has yet to be issued. A pinned pod would refer to
   // a copy that never exists, so the kubelet could not add the files later.
-  const isOptionalMount = use.isOptional && !use.isVariable && !use.hasSubPath;
+  const isOptionalMount = use.isOptional && isUpdatedByKubelet(use);
   if (isOptionalMount && isMissingSecret(use, facts))
     return { delivery: 'Live', reason: 'Missing' };
 
@@ -186,13 +186,8 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
   if (use.isRestartedByReloader && mayRestart)
     return { delivery: 'Restart', reason: 'ReloaderAnnotation' };
 
-  if (isMountedCertificate(use, facts)) return { delivery: 'Live', reason: 'Certificate' };
-  // A rollback would restore a revoked key. But an image's name must not evade a binding class.
-  if (isMountedTrust(use, facts))
-    return facts.liveBan
-      ? { delivery: 'Watch', reason: 'ProgramWatches' }
-      : { delivery: 'Live', reason: 'Certificate' };
-  if (isLeftToKubelet(use, facts)) return { delivery: 'Live', reason: 'KeepsChanging' };
+  const forMount = isUpdatedByKubelet(use) ? chooseForMount(use, facts) : null;
+  if (forMount !== null) return forMount;
   if (harm === null) return { delivery: 'Restart', reason: 'Replaceable' };
 
   // A signal would need a shared process namespace, so only an annotation chooses one.
@@ -202,24 +197,23 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
 }
 
 /** The kubelet never updates a variable or a subPath, so those keep their rollouts. */
-function isLeftToKubelet(
-  { source, isVariable, hasSubPath }: SourceUse,
-  { tooFast = [], liveBan = null }: Facts,
-): boolean {
-  return tooFast.includes(source) && liveBan === null && !isVariable && !hasSubPath;
+function isUpdatedByKubelet({ isVariable, hasSubPath }: SourceUse): boolean {
+  return !isVariable && !hasSubPath;
 }
 
-function isMountedCertificate(
-  { source, isVariable, hasSubPath }: SourceUse,
-  { categories }: Facts,
-): boolean {
-  const category = categories.get(source);
+/** The rows of the table that leave a source to the kubelet. Null if none of them matches. */
+function chooseForMount(use: SourceUse, facts: Facts): Choice | null {
+  const { categories, programs, tooFast = [], liveBan = null } = facts;
+  const category = categories.get(use.source);
   const expires = category === 'certificate' || category === 'renewed';
-  return expires && !isVariable && !hasSubPath;
-}
-
-function isMountedTrust(use: SourceUse, { programs }: Facts): boolean {
-  return programs.some((it) => readsAsTrusted(it, use)) && !use.isVariable && !use.hasSubPath;
+  if (expires) return { delivery: 'Live', reason: 'Certificate' };
+  // A rollback would restore a revoked key. But an image's name must not evade a binding class.
+  if (programs.some((it) => readsAsTrusted(it, use)))
+    return liveBan
+      ? { delivery: 'Watch', reason: 'ProgramWatches' }
+      : { delivery: 'Live', reason: 'Certificate' };
+  const mayBeLive = liveBan === null && tooFast.includes(use.source);
+  return mayBeLive ? { delivery: 'Live', reason: 'KeepsChanging' } : null;
 }
 
 /** Why replacing the workload's pods for an edit would do harm, or null if none is known. */
