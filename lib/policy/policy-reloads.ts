@@ -9,6 +9,7 @@ import { sourcesOfPolicy } from '../../crds/source.ts';
 import type { Revision } from '../model/situation.ts';
 import { revisionName } from '../sources/content.ts';
 import type { SourceRef } from '../sources/revisions.ts';
+import { keyOfSource } from '../sources/source-cache.ts';
 import { pickFields } from '../text/json.ts';
 import { CACHED_METADATA } from './read-policy.ts';
 
@@ -89,22 +90,21 @@ export function keptRevisions(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
 ): ReadonlyMap<Revision, Sources> {
-  const recorded = reloadsOf(policy, reloads)
-    .toSorted((a, b) => b.spec.rollout - a.spec.rollout)
-    .flatMap(
-      ({ spec: { revision, sources, from, fromSources } }): (readonly [Revision, Sources])[] => [
-        ...(sources ? [[revision, sources] as const] : []),
-        ...(from && fromSources ? [[from, fromSources] as const] : []),
-      ],
-    );
-  const own = new Set(sourcesOfPolicy(policy).map(({ kind, name }) => `${kind}/${name}`));
-  const isOwn = ({ kind, name }: SourceRef) => own.has(`${kind}/${name}`);
-  const inUse = (policy.status?.revisions ?? []).map(
-    ({ name, sources }) => [name, sources] as const,
-  );
+  const own = new Set(sourcesOfPolicy(policy).map(keyOfSource));
+  const isOwn = (source: SourceRef) => own.has(keyOfSource(source));
   const isGenuine = (name: Revision, sources: Sources) =>
     sources.length > 0 && sources.every(isOwn) && revisionName(sources) === name;
-  return new Map([...inUse, ...recorded.filter(([name, sources]) => isGenuine(name, sources))]);
+
+  const kept = new Map<Revision, Sources>();
+  for (const { name, sources } of policy.status?.revisions ?? []) kept.set(name, sources);
+  const newestFirst = reloadsOf(policy, reloads).toSorted(
+    (a, b) => b.spec.rollout - a.spec.rollout,
+  );
+  for (const { revision, sources, from, fromSources } of newestFirst.map(({ spec }) => spec)) {
+    if (sources && isGenuine(revision, sources)) kept.set(revision, sources);
+    if (from && fromSources && isGenuine(from, fromSources)) kept.set(from, fromSources);
+  }
+  return kept;
 }
 
 const CACHED_STATUS = [
