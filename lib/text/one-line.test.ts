@@ -38,6 +38,11 @@ for (const [message, expected] of [
     'GET 127.0.0.1:80/ answered no JSON (…) for 3s, not "r2"',
   ],
   ['GET 127.0.0.1:80/ answered "hunter2 that was cut', 'GET 127.0.0.1:80/ answered …'],
+  ['127.0.0.1:8500 answered status 9: bad key hunter2', '127.0.0.1:8500 answered status 9'],
+  [
+    'compare m-2: sample 1: the answer[0] is "hunter2" in place of "x", which m-1 answers',
+    'compare m-2: sample 1',
+  ],
   ['no process named nginx runs', 'no process named nginx runs'],
   [
     'POST 127.0.0.1:80/reload did not answer within 5s',

@@ -84,17 +84,21 @@ export function mayQuote({ spec, status }: Quoted): boolean {
   );
 }
 
-const BODY_AFTER_STATUS = /( answered \d{3}): .*$/s;
-/** `answered "…"`, `answered in "…"` or `answered no JSON ("…"`. The last quote may be cut off. */
-const QUOTED_ANSWER = /( answered (?:in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs;
+/** All that follows the status of a response, or the number of a model's sample. */
+const TEXT_AFTER_NUMBER = /( answered (?:status )?\d+|\bsample \d+): .*$/s;
+/** Such as `answered "…"` or `answered no JSON ("…"`. The last quote may be cut off. */
+const QUOTED_ANSWER = /( answered (?:a body in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs;
 
 /**
  * Removes the app's own words from a sidecar's message:
  * `POST 127.0.0.1:80/reload answered 500: bad password x` ends at the 500. A sidecar quotes the app
  * unless a source is a Secret. It does not know about the pod's other Secrets.
+ *
+ * This is the one place that depends on our own wording. So the test of each message that quotes an
+ * app must also pass it through this function.
  */
 export function withoutQuotes(message: string): string {
-  return message.replace(BODY_AFTER_STATUS, '$1').replace(QUOTED_ANSWER, '$1…');
+  return message.replace(TEXT_AFTER_NUMBER, '$1').replace(QUOTED_ANSWER, '$1…');
 }
 
 /**

@@ -6,6 +6,7 @@ import net, { type AddressInfo, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
+import { withoutQuotes } from '../../lib/text/one-line.ts';
 import { holdClock } from '../../test/support/held-clock.ts';
 import { skipUnlessIpv6 } from '../../test/support/skip-unless.ts';
 import { testCa } from '../testing/certificate.ts';
@@ -260,6 +261,9 @@ for (const [title, headers, body, shown] of UNPROVED) {
         check.message.startsWith(`GET 127.0.0.1:${port}/version answered ${shown}`),
       JSON.stringify(check),
     );
+    // For a pod with a Secret, the operator must find each quote of the app.
+    const quotesLeft = withoutQuotes(check.message).match(/"[^"]*"?/g);
+    assert.deepEqual(quotesLeft, ['"r2"'], 'only the expected value is left');
   });
 }
 

@@ -9,6 +9,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { withoutQuotes } from '../../../lib/text/one-line.ts';
 import { holdClock } from '../../../test/support/held-clock.ts';
 import { until } from '../../../test/support/until.ts';
 import { appAt } from '../../testing/model-app.ts';
@@ -75,6 +76,7 @@ test('a version whose answers differ from the serving version is refused, naming
   const message =
     'fraud-1 is still serving: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
   assert.deepEqual(await app.precheck('2'), { kind: 'failed', message, appReached: false });
+  assert.equal(withoutQuotes(message), 'fraud-1 is still serving: compare fraud-2: sample 1');
   assert.equal(server.answerOf('fraud-2'), null, 'it is unloaded again');
   assert.deepEqual(await app.precheck('3'), { kind: 'seen', before: null });
 });
