@@ -31,7 +31,7 @@ export type ActContext = ReportContext & {
   };
 };
 
-/** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
+/** A part of the leader's memory between reconciles. runtime/context.ts describes each field. */
 type ActCache = {
   readonly uncountedDeletes: Expiring<boolean>;
   readonly wrote: (policy: ReloadPolicy, at: Millis) => void;

@@ -93,7 +93,7 @@ export type ObserveContext = {
   };
 };
 
-/** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
+/** A part of the leader's memory between reconciles. runtime/context.ts describes each field. */
 export type ObserveCache = {
   readonly content: (uid: string, revision: string) => RevisionContent | undefined;
   readonly contentsOf: (uid: string) => readonly RevisionContent[];

@@ -32,7 +32,7 @@ export type ReportContext = ObserveContext & {
   };
 };
 
-/** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
+/** A part of the leader's memory between reconciles. runtime/context.ts describes each field. */
 export type ReportCache = ObserveCache & {
   readonly unneededCopies: Expiring<{ readonly uid: string; readonly since: Millis }>;
   readonly failedLogs: Map<string, FailedLog>;

@@ -18,7 +18,7 @@ type SlotsOptions = {
   readonly now: () => number;
   /** Queues a reconcile of the policy. Returns false if there is no such policy. */
   readonly requestReconcile?: (policyUid: string) => boolean;
-  /** By policy uid. `createLeaderCache` describes them. */
+  /** By policy uid. runtime/context.ts describes them. */
   readonly failingSince?: ReadonlyMap<string, number>;
   readonly unfinishedSince?: ReadonlyMap<string, number>;
   readonly unsizedSince?: ReadonlyMap<string, ReadonlyMap<string, number>>;
