@@ -26,7 +26,7 @@ export type State = {
   | 'takenBack' // Changes that people have undone. An edit that brings one back needs an approval.
   | 'backlog' // Edits that come faster than they roll out.
   | 'podFailures' // The pods that the latest failure names.
-  | 'gateFailures' // The gates that caused it.
+  | 'gateFailures' // The gates that have failed in the latest rollout.
   | 'signals' // What the gates have read from the app.
   | 'renewedAt' // When the last renewal began.
   | 'usedMarks' // The values of the annotation `urgent` that were used already.

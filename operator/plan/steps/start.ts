@@ -61,6 +61,7 @@ export function startRollout(view: View, state: State, start: Start): State {
     quarantined: quarantineDuring(start, state),
     releases: recordOpened(state, rollout, taken),
     renewedAt: beginsRenewalInterval(view, start) ? view.now : state.renewedAt,
+    gateFailures: [],
     request: null,
   };
 
