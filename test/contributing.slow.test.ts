@@ -26,6 +26,7 @@ const COPIED = [
   'external',
   'cli',
   'lib',
+  'hack/demo/quick-policy.ts',
   'hack/generate',
   'hack/images',
   'docs',
