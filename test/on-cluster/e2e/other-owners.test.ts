@@ -3,7 +3,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { isReady, type Pod } from '../../support/containers.ts';
+import type { Pod } from '../../support/containers.ts';
 import {
   configOf,
   createShop,
@@ -80,14 +80,14 @@ story(
     await shop.wait('the quota counts', async () => (await readUsed()) !== '');
     const spec = { hard: { 'requests.cpu': await readUsed() } };
     await shop.run('patch', 'quota/cpu', '-p', JSON.stringify({ spec }));
-    const pod = shop
-      .pods()
-      .filter(isReady)
-      .find(({ metadata }) => metadata.name.startsWith('web'));
+    // The policy is made for the first pod. The second pod may come late enough to get a sidecar.
+    const pod = shop.pods().find((it) => it.metadata.name.startsWith('web') && !hasSidecar(it));
+    const namesBefore = shop.pods().map(({ metadata }) => metadata.name);
     await shop.run('delete', 'pod', pod?.metadata.name ?? '');
     await shop.wait('a successor', () => shop.seen.size === 4);
     await shop.isWhole(3);
-    assert.ok(!shop.pods().some(hasSidecar));
+    const successors = shop.pods().filter(({ metadata }) => !namesBefore.includes(metadata.name));
+    assert.deepEqual(successors.map(hasSidecar), [false]);
   },
 );
 
