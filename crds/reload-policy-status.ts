@@ -243,9 +243,7 @@ export const ReloadPolicyStatus = z.object({
     .array(Gate)
     .max(GATES_MAX)
     .optional()
-    .describe(
-      'The results of the measured gates in this bake. They may be up to 10 seconds old.',
-    ),
+    .describe('The results of the measured gates in this bake. They may be up to 10 seconds old.'),
   revisions: z
     .array(Revision)
     .max(4)

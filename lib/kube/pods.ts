@@ -116,7 +116,6 @@ export function stripPod(
   const { addedContainers: added = [] } = config;
   const { deletionTimestamp } = metadata;
   const terminating = deletionTimestamp !== undefined;
-  const wasLostAt = before?.lostAt ?? before?.wasLostAt;
 
   const pod: Pod = {
     uid: metadata.uid,
@@ -141,7 +140,7 @@ export function stripPod(
     ...readHealth(spec, status, added, before),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, sidecars, status),
-    ...(wasLostAt !== undefined && { wasLostAt }),
+    ...keepLastLostAt(before),
   };
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : withAwaitedKeys(pod, spec);
 }
@@ -177,6 +176,11 @@ function findInitializing(
   );
   if (lastStarted === undefined || lastStarted.ready || sidecars.has(lastStarted.name)) return {};
   return { initializing: containerOf(lastStarted, byName(before && [before])) };
+}
+
+function keepLastLostAt(before?: Pod): Pick<Pod, 'wasLostAt'> {
+  const wasLostAt = before?.lostAt ?? before?.wasLostAt;
+  return wasLostAt === undefined ? {} : { wasLostAt };
 }
 
 /**

@@ -21,7 +21,7 @@ import { isAlive } from '../pods/selected-pods.ts';
 import { type DeliveryContext, isOnlyPinned, observeDeliveries } from './observe-deliveries.ts';
 
 /** The part of the watches that decides about generated policies. */
-export type Protection = {
+type Protection = {
   readonly classesIn: (namespace: string) => NamespaceClasses;
   /** The Namespace has the label with the value `false`. */
   readonly isUnprotectedOnPurpose: (namespace: string) => boolean;
