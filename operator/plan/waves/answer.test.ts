@@ -126,3 +126,14 @@ test('the first starts of three containers are no crash loop, so a slow start is
   assert.equal(readAnswer(view, { ...booting, firstStarts: 3 }, 'r2').kind, 'awaited');
   assert.equal(readAnswer(view, booting, 'r2').kind, 'failed');
 });
+
+// A bake does not wait for a pod that is still booting, as after a scale-up from zero.
+for (const [unreadySince, kind, title] of [
+  [T - 3_000, 'awaited', 'may finish its start'],
+  [T + 2_000, 'failed', 'fails if it has been Ready'],
+] as const)
+  test(`an unready pod that got its first files before the bake ${title}`, () => {
+    const running = { revision: 'r2', at: T, proof: 'Booted' } as const;
+    const answer = answerAt(T + 15_000, { running, startedAt: [T], unreadySince });
+    assert.equal(answer.kind, kind);
+  });

@@ -114,8 +114,9 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   if (mayBeUnreportedRestart)
     return { kind: 'awaited', until: kubeletDeadline, message: `${notReady} any more` };
 
-  // A bake begins only when the pods of the wave are Ready.
-  const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
+  // A bake begins only when the pods of the wave are Ready, except those that are still booting.
+  const hadAppliedWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
+  const wasReadyWhenBakeBegan = hadAppliedWhenBakeBegan && !isInFirstStart(pod);
   // Only its readiness probe makes a running container unready.
   const isByProbe = restarts.length === 0 && hasReloaded(pod);
   if (isByProbe && (wasReadyWhenBakeBegan || isUnconfirmed(pod)))
@@ -126,6 +127,12 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
 
   const extraMs = needsTimeToStart(snapshot, pod, running) ? START_MS : 0;
   return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', notReady);
+}
+
+/** The pod has been unready since before its app started. Both times are by the node's clock. */
+function isInFirstStart({ running, unreadySince, startedAt, endedAt }: TargetPod): boolean {
+  if (running?.proof !== 'Booted' || unreadySince === null || endedAt.length > 0) return false;
+  return startedAt.every((start) => unreadySince <= start);
 }
 
 /**
