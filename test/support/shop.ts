@@ -111,7 +111,12 @@ export async function createShop({ namespace, cluster, t }: Stage, classSpec: ob
   const setClass = (spec: object) =>
     apply({ apiVersion: API, kind: 'ReloadClass', metadata: { name: namespace }, spec });
   await setClass(classSpec);
-  t.after(() => kubectl(['delete', 'reloadclass', namespace, '--ignore-not-found']));
+  t.after(() =>
+    kubectl(['delete', 'reloadclass', namespace, '--ignore-not-found']).catch((error: unknown) => {
+      // A story that uninstalls us has deleted the CRD, and the class with it.
+      if (!String(error).includes("doesn't have a resource type")) throw error;
+    }),
+  );
   await run('annotate', 'namespace', namespace, `fleetreload.dev/class=${namespace}`);
   const seen = new Map<string, Pod>();
   const allPods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) =>
