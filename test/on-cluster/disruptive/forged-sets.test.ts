@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { Agent, request } from 'undici';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../../lib/kube/replica-sets.ts';
+import { CONFIGURATION } from '../../support/injected-pods.ts';
+import { kubectl } from '../../support/kubectl.ts';
 import { all, createReleasedFleet, ORDERS } from '../../support/released-fleet.ts';
 import { story } from '../../support/story.ts';
 
@@ -33,7 +35,11 @@ story(
     });
     const dispatcher = new Agent({ connect: { rejectUnauthorized: false } });
     t.after(() => dispatcher.close());
-    const url = `https://${operator.webhooks()[0]?.status?.podIP}:9443/hold`;
+    // The attacker knows the secret path.
+    const entry = '.webhooks[?(@.name=="hold.webhook.fleetreload.dev")]';
+    const output = `jsonpath={${entry}.clientConfig.service.path}`;
+    const path = await kubectl(['get', CONFIGURATION, 'fleet-reload', '-o', output]);
+    const url = `https://${operator.webhooks()[0]?.status?.podIP}:9443${path}`;
     let bounded = 0;
     const send = async () => {
       for (let i = 0; i < REVIEWS_PER_SENDER; i++) {
