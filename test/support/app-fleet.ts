@@ -17,6 +17,8 @@ export type AppFleet = {
   readonly watches?: boolean;
   /** `handle.timeout`. The operator gives up on a silent sidecar 5 s after this time. */
   readonly timeout?: string;
+  /** The pods have a readiness probe, so a reload bakes until that could have failed. */
+  readonly isProbed?: boolean;
 };
 
 /**
@@ -31,6 +33,7 @@ export function appFleet({
   source,
   watches = false,
   timeout = '6s',
+  isProbed = true,
 }: AppFleet): Kind {
   const secret = source === 'Secret';
   return {
@@ -51,7 +54,7 @@ spec:
   waves: ${waves}
   maxUnavailable: ${maxUnavailable}
 `,
-      pods: podsOf(replicas, reloadMs, secret, watches),
+      pods: podsOf({ replicas, reloadMs, source, watches, isProbed }),
     },
     source: (content, annotations) => ({
       apiVersion: 'v1',
@@ -95,7 +98,12 @@ function versionAt(ip: string, timeoutMs = 5000): Promise<string> {
   });
 }
 
-function podsOf(replicas: number, reloadMs: number, secret: boolean, watches: boolean): string {
+type Pods = Required<Pick<AppFleet, 'replicas' | 'reloadMs' | 'source' | 'watches' | 'isProbed'>>;
+
+const READINESS_PROBE = `{ httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, timeoutSeconds: ${PROBE_TIMEOUT_SECONDS}, failureThreshold: 1 }`;
+
+function podsOf({ replicas, reloadMs, source, watches, isProbed }: Pods): string {
+  const secret = source === 'Secret';
   const folder = secret ? 'secrets' : 'configmaps';
   const script = readFileSync(`${import.meta.dirname}/reload-app.ts`, 'utf8').replaceAll(
     /^/gm,
@@ -139,7 +147,7 @@ spec:
           command: [node, /srv/app.ts]
           env: [{ name: RELOAD_MS, value: "${reloadMs}" }, { name: WATCHES, value: "${watches}" }]
           resources: ${JSON.stringify(SOME_CPU)}
-          readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, timeoutSeconds: ${PROBE_TIMEOUT_SECONDS}, failureThreshold: 1 }
+          ${isProbed ? `readinessProbe: ${READINESS_PROBE}` : ''}
           securityContext: *locked
           volumeMounts:
             - { name: web-config, mountPath: /config, subPath: files, readOnly: true }

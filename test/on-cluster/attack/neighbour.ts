@@ -31,6 +31,8 @@ const FLEET = appFleet({
   maxUnavailable: 1,
   reloadMs: 0,
   source: 'ConfigMap',
+  // With a probe, each edit would bake for 8 s, and most edits would come after a short attack.
+  isProbed: false,
 });
 
 /** The neighbour in the cluster whose kubeconfig is named by that variable. */
@@ -76,6 +78,8 @@ export async function findNeighbour(variable: string): Promise<Neighbour> {
 // As a program: installs the operator and the neighbour, once for all attacks.
 if (import.meta.main) {
   const cluster = await createCluster();
-  await createFleet(NAMESPACE, FLEET, cluster, await installOperator(cluster, USUAL_LEASE));
+  const operator = await installOperator(cluster, USUAL_LEASE);
+  const fleet = await createFleet(NAMESPACE, FLEET, cluster, operator);
+  await fleet.serves('v1');
   await cluster.close();
 }
