@@ -36,6 +36,11 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'A DaemonSet without the label begins to roll while our delete of a pod is in flight.',
   },
   {
+    name: 'scale-up-without-status',
+    breaks: ['capacity'],
+    fault: 'A Deployment without stable pods grows only when its reconciles have failed for 30 s.',
+  },
+  {
     name: 'rename-under-one-policy',
     breaks: ['blast', 'status'],
     fault: 'A ConfigMap that two workloads of a policy rename one after the other gets no waves.',

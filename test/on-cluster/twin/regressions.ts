@@ -142,12 +142,15 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
 
   // Detached pods do not pile up while we cannot delete them.
   'deletes-refused': { story: 'replicas=12 strategy=surge1 : refuse=deletes 1 edit 40' },
-  // While reconciles fail, a hold blocks neither the next template nor a scale-down.
+  // While reconciles fail, a hold blocks neither the next template nor a scaling.
   'template-without-status': {
     story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 picky-image',
   },
   'zero-without-status': {
     story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 1 edit 6 scale=0 25',
+  },
+  'scale-up-without-status': {
+    story: 'replicas=1 strategy=surge1 bake=30 : release+image 8 refuse=status 1 scale=4 60',
   },
   'release-without-status': { story: 'replicas=2 : refuse=status 1 release+picky-image' },
   // The first pods of a workload do not wait for a policy that cannot reconcile.
