@@ -22,6 +22,7 @@ import {
   runsStable,
   servingDetached,
   wasRemovedWithCandidate,
+  withUnaffectedPods,
 } from '../pods/index.ts';
 import { countReady, openReleases } from '../releases/index.ts';
 import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
@@ -35,7 +36,7 @@ type DetachedOutcome = 'keep' | 'delete' | 'deleteOrReattach' | 'evict' | 'reatt
 export function endDetachedPods(
   view: View,
 ): Pick<Restarts, 'deleteDetached' | 'deleteOrReattach' | 'evictDetached' | 'reattach'> {
-  const podsByOwner = byOwner(view.pods);
+  const podsByOwner = byOwner(withUnaffectedPods(view));
   const decided = view.owners
     .filter(({ detached }) => detached.length > 0)
     .flatMap((owner) => decideForWorkload(view, owner, podsByOwner(owner)));

@@ -24,6 +24,7 @@ import {
   isSince,
   isYetToServe,
   runsStable,
+  withUnaffectedPods,
 } from '../pods/index.ts';
 import { hasUnpassedTemplate } from '../releases/index.ts';
 import type { View } from '../state/index.ts';
@@ -73,7 +74,7 @@ function applyLimits(
   const replaceable = due.filter((pod) => pod.pin?.blocked == null && !isKept(pod));
   if (replaceable.length === 0) return [];
   const dueOf = byOwner(replaceable);
-  const podsOf = byOwner(view.pods);
+  const podsOf = byOwner(withUnaffectedPods(view));
   const releasesOf = Map.groupBy(view.releases, ({ owner }) => owner.name);
   return view.owners.flatMap((owner) => {
     // The functions below get a view with only the pods and the release of this workload.

@@ -5,7 +5,7 @@
 
 import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames, sentence } from '../../../lib/model/words.ts';
-import { isDown, maxUnavailablePods, runsCandidate } from '../pods/index.ts';
+import { isDown, maxUnavailablePods, runsCandidate, withUnaffectedPods } from '../pods/index.ts';
 import type { Snapshot } from '../state/index.ts';
 import { exhaustedBudgetName } from './limits.ts';
 
@@ -77,7 +77,7 @@ function sayUnhealthyNeighbours(
   // caused that failure, so the canary is no reason to pause the deadline.
   const isCandidateAtFault = (pod: TargetPod) =>
     runsCandidate(pod, snapshot) && !pod.isStillFailing && !pod.isLost;
-  const unhealthy = snapshot.pods.filter(
+  const unhealthy = withUnaffectedPods(snapshot).filter(
     (pod) => waitingOwners.has(pod.owner) && isDown(pod, snapshot) && !isCandidateAtFault(pod),
   );
   return unhealthy.map(({ name, owner, pin }) => {

@@ -77,6 +77,7 @@ export {
   startDeadlines,
   startedPods,
   timeoutMs,
+  withUnaffectedPods,
 } from './state.ts';
 export { findAwaitedSuccessors } from './successors.ts';
 export { missedItsPin, PIN_RETRY_MS, type Unpinned, unpinnedSince } from './unpinned.ts';

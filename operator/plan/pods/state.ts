@@ -18,7 +18,7 @@ import type {
   Situation,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import type { Facts, Rollout } from '../state/index.ts';
+import type { Facts, Rollout, Snapshot } from '../state/index.ts';
 
 /**
  * The extra time for an ack to arrive, after the policy's `timeout`. A sidecar that was killed
@@ -100,6 +100,17 @@ export function byOwner<T extends TargetPod>(
     groups ??= Map.groupBy(candidates, ({ owner }) => owner);
     return groups.get(name) ?? [];
   };
+}
+
+/**
+ * The pods that take part in the rollout, followed by those that it does not affect (see
+ * waves/participants.ts). An unaffected pod is in no wave, but counts for its workload's capacity.
+ */
+export function withUnaffectedPods(snapshot: Snapshot): readonly TargetPod[] {
+  const { pods, situation, replacesPods } = snapshot;
+  if (!replacesPods) return pods;
+  const takingPart = new Set(pods.map(({ uid }) => uid));
+  return [...pods, ...situation.pods.filter(({ uid }) => !takingPart.has(uid))];
 }
 
 /** The workload's detached pods that are still Ready. */

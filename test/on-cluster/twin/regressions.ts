@@ -179,6 +179,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'rename-under-one-policy': {
     story: 'workloads=2 apart=12 replicas=2 policy=restart prune=0 : bad-rename 15 revert',
   },
+  // A pod that reads no source of its policy is down, so its StatefulSet loses no second pod.
+  'unaffected-pod-is-down': {
+    story:
+      'kind=StatefulSet workloads=2 policy=restart minReady=3 reads=env bad=crash : bad-rename 3 undo rest revert',
+  },
   // A bad release reaches one pod of each workload, also if only one of them is then undone.
   'release-of-two-policies': {
     story: 'workloads=2 replicas=2 : bad-release+image 20 undo 8 revert',
