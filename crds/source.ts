@@ -104,10 +104,11 @@ export type Sourced = {
   readonly spec: { readonly sources: z.output<typeof Sources> };
   readonly status?:
     | {
-        readonly revisions?: readonly { readonly sources: readonly RevisionSource[] }[] | undefined;
+        readonly revisions?: readonly Revision[] | undefined;
       }
     | undefined;
 };
+type Revision = { readonly name?: string; readonly sources: readonly RevisionSource[] };
 type RevisionSource = Pick<Source, 'kind' | 'name'> & { readonly digest?: string | undefined };
 
 /**

@@ -146,3 +146,13 @@ for (const [policy, templates, source, objects, why] of [
       objects.length === 0 ? {} : { [`ConfigMap/${source}`]: refs(...objects) },
     );
   });
+
+test('a source that joins its origin again leaves no entry of its own', () => {
+  const sources = ['web', OLD].map((name) => ({ kind: 'ConfigMap' as const, name, digest: 'a' }));
+  const names = { [`ConfigMap/${OLD}`]: refs(OLD, NEW), 'ConfigMap/web': refs(NEW) };
+  const status = { stableRevision: 'r1', revisions: [{ name: 'r1', sources }], memory: { names } };
+  const templates = [...history('a', NEW, OLD), ...history('b', NEW, OLD)];
+  assert.deepEqual(followNames({ spec: { sources: [] }, status }, templates), {
+    'ConfigMap/web': refs(OLD, NEW),
+  });
+});

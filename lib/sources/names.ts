@@ -16,7 +16,12 @@ import type { Template } from '../kube/templates.ts';
 export type Names = NonNullable<Memory['names']>;
 
 type PolicyWithNames = Sourced & {
-  readonly status?: { readonly memory?: Pick<Memory, 'names'> | undefined } | undefined;
+  readonly status?:
+    | {
+        readonly memory?: Pick<Memory, 'names'> | undefined;
+        readonly stableRevision?: string | undefined;
+      }
+    | undefined;
 };
 
 /** Kubernetes keeps ten old templates by default. */
@@ -33,7 +38,7 @@ type Lineage = { readonly objects: readonly [string, ...string[]]; readonly sinc
  * policy's workloads.
  * 1. Each source begins with the objects that it had before.
  * 2. Each object of a newest template is traced through the older templates (its lineage), which
- *    tells its source.
+ *    tells its source. A source that has split off may join its origin again.
  * 3. That source then has the object in use first, and the older objects after it.
  */
 export function followNames(policy: PolicyWithNames, templates: readonly Template[]): Names {
@@ -53,6 +58,12 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
       .find((it) => known.has(it)) ?? withoutHash(objects[0]);
   // A source that no template uses keeps its object.
   const names = previousObjects(sources, before);
+  const usedSources = new Set(lineages.map(sourceOf));
+  for (const source of hasExplicitSources ? [] : findRejoining(policy, usedSources)) {
+    // `sourceOf` now leads this source's lineages to its origin.
+    known.delete(source);
+    delete names[source];
+  }
   const inUse = new Set(lineages.map(({ objects }) => objects[0]));
   for (const [source, ownLineages] of Map.groupBy(lineages, sourceOf)) {
     // A policy that lists its sources follows no others.
@@ -74,6 +85,42 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
     else delete names[source];
   }
   return names;
+}
+
+/**
+ * While two workloads use different objects, `web-7c8d9bk4t2` is a source beside its origin `web`.
+ * It joins `web` again when no template uses `web` any more. Both must have the same stable
+ * content: otherwise a rollback would give one workload the content of the other.
+ */
+function findRejoining({ status }: PolicyWithNames, usedSources: ReadonlySet<string>) {
+  const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
+  const digests = new Map(stable?.sources.map((it) => [`${it.kind}/${it.name}`, it.digest]));
+  return [...usedSources].filter((source) => {
+    const [origin, digest] = [withoutHash(source), digests.get(source)];
+    return !usedSources.has(origin) && digest !== undefined && digest === digests.get(origin);
+  });
+}
+
+/**
+ * When the last pod has left the source `web`, a source `web-7c8d9bk4t2` takes over that name: see
+ * `sourcesOf`. It must then read its own object, because the object of `web` may be deleted.
+ * `templates`: the newest template of each workload.
+ */
+export function withTakenOverNames(
+  names: Names,
+  sources: readonly Source[],
+  templates: readonly Template[],
+): Names {
+  const inUse = new Set(templates.flatMap(({ usages = {} }) => Object.keys(usages)));
+  const result = { ...names };
+  for (const { kind, name, object } of sources) {
+    const own = `${kind}/${object}`;
+    const isAbandoned = !inUse.has(`${kind}/${objectFor(names, { kind, name })}`);
+    if (object === undefined || !inUse.has(own) || !isAbandoned) continue;
+    result[`${kind}/${name}`] = names[own] ?? [own];
+    delete result[own];
+  }
+  return result;
 }
 
 function previousObjects(sources: readonly Source[], before: Names) {

@@ -8,6 +8,7 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import {
   entriesOf,
+  parseSourceKey,
   SOURCES_MAX,
   type Source,
   sourcesOf,
@@ -19,6 +20,7 @@ import type { Pod } from '../../../lib/kube/pods.ts';
 import { distinctOwners, workloadId } from '../../../lib/kube/workload-id.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
 import { type Names, sourceFor } from '../../../lib/sources/names.ts';
+import { isPin, pinPrefixOf, withoutDigest } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { selectedPods } from '../pods/selected-pods.ts';
@@ -200,13 +202,25 @@ function withSourceList(policy: ReloadPolicy, sources: readonly Source[]): Reloa
 
 /**
  * Renames the pods' references from objects to sources: kustomize's `ConfigMap/web-7c8d9bk4t2`
- * becomes `ConfigMap/web`.
+ * becomes `ConfigMap/web`. The same goes for a copy from the time when the object was a source of
+ * its own. A pod with that copy would otherwise fit every revision, and never be replaced.
  */
 export function withSourceNames(pods: readonly Pod[], names: Names): readonly Pod[] {
   if (Object.keys(names).length === 0) return pods;
+  const prefixOf = (key: string) => pinPrefixOf(parseSourceKey(key));
+  const newPrefixes = new Map(
+    Object.entries(names).flatMap(([source, objects]) =>
+      objects.map((object) => [prefixOf(object), prefixOf(source)]),
+    ),
+  );
+  const renameObject = (object: string) => {
+    const prefix = withoutDigest(object);
+    const newPrefix = isPin(object) ? newPrefixes.get(prefix) : undefined;
+    return newPrefix ? newPrefix + object.slice(prefix.length) : sourceFor(names, object);
+  };
   // A variable is written `ConfigMap/NAME/KEY`.
   const rename = (refs: readonly string[]) =>
-    refs.map((ref) => ref.replace(/^[^/]+\/[^/]+/, (object) => sourceFor(names, object)));
+    refs.map((ref) => ref.replace(/^[^/]+\/[^/]+/, renameObject));
   return pods.map((pod) => ({
     ...pod,
     ...(pod.refersTo && { refersTo: rename(pod.refersTo) }),

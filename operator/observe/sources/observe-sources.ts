@@ -8,11 +8,20 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOf } from '../../../crds/source.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
-import { followNames, namesOfSources, objectFor } from '../../../lib/sources/names.ts';
+import {
+  followNames,
+  namesOfSources,
+  objectFor,
+  withTakenOverNames,
+} from '../../../lib/sources/names.ts';
 import { missingRight } from '../installation/rights.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { withOwnDigests } from '../revisions/derived-revisions.ts';
-import { isChangingTemplate, observeWorkloads } from '../workloads/observe-workloads.ts';
+import {
+  isChangingTemplate,
+  newestTemplates,
+  observeWorkloads,
+} from '../workloads/observe-workloads.ts';
 import { heldBy, isNewChange } from './edits.ts';
 import { withSourceNames, withSources } from './list-sources.ts';
 
@@ -25,11 +34,14 @@ export type LiveContent = Awaited<ReturnType<typeof readLiveContent>>;
 /** The returned `policy` names its sources, also if they were discovered. */
 export async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: ObserveContext) {
   const seen = await observeWorkloads(ownPolicy, context);
-  const allNames = followNames(ownPolicy, seen.templates);
+  const followed = followNames(ownPolicy, seen.templates);
   const pods = await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context);
+  const { policy, found, tooManyMessage } = await withSources(ownPolicy, seen, followed, context);
+  const listed = sourcesOf(policy.spec.sources);
+  const newest = [...newestTemplates(seen.templates).values()];
+  const allNames = withTakenOverNames(followed, listed, newest);
   const workloads = { ...seen, selected: withSourceNames(pods, allNames) };
-  const { policy, found, tooManyMessage } = await withSources(ownPolicy, seen, allNames, context);
-  const sources = sourcesOf(policy.spec.sources).map((source) => ({
+  const sources = listed.map((source) => ({
     ...source,
     object: objectFor(allNames, source),
   }));

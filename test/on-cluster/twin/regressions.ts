@@ -184,6 +184,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=StatefulSet workloads=2 policy=restart minReady=3 reads=env bad=crash : bad-rename 3 undo rest revert',
   },
+  // A source that the undo of one workload has split is one source again after the revert.
+  'revert-of-split-rename': {
+    story:
+      'kind=StatefulSet workloads=2 policy=restart reads=env bad=crash : bad-rename 3 undo rest revert rest edit',
+  },
   // A bad release reaches one pod of each workload, also if only one of them is then undone.
   'release-of-two-policies': {
     story: 'workloads=2 replicas=2 : bad-release+image 20 undo 8 revert',

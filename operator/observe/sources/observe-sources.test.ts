@@ -1,0 +1,132 @@
+/**
+ * Two workloads under one policy can name different objects for a while, such as `web-<old hash>`
+ * and `web-<new hash>`. The source `web` is then split in two. These tests are about what the
+ * policy reads when both workloads name the same object again.
+ */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { aPolicy } from '../../../lib/inject/testing/shapes.ts';
+import { stripTemplate } from '../../../lib/kube/templates.ts';
+import { workloadId } from '../../../lib/kube/workload-id.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import { createDiscovery } from './discover.ts';
+import { listWorkloadsAndSources } from './observe-sources.ts';
+
+const [OLD, NEW] = ['web-7c8d9bk4t2', 'web-g5h6f2m9t8'];
+const [V0, V1] = ['0123456789abcdef', 'fedcba9876543210'];
+
+type Cluster = {
+  /** By workload: the ConfigMap of each template, oldest first. */
+  readonly templates: Readonly<Record<string, readonly string[]>>;
+  /** By workload: the ConfigMap or copy that its pod refers to. */
+  readonly pods: Readonly<Record<string, string>>;
+  /** By source: its digest in the stable revision. */
+  readonly stable: Readonly<Record<string, string>>;
+  /** The object of the source `web` after the last reconcile. */
+  readonly object: string;
+};
+
+/** Returns the object of each source, and the references of the pods as the planner sees them. */
+async function observe({ templates, pods, stable, object }: Cluster) {
+  const sources = Object.entries(stable).map(([name, digest]) => ({
+    kind: 'ConfigMap',
+    name,
+    digest,
+  }));
+  const status = {
+    stableRevision: 'r1',
+    revisions: [{ name: 'r1', sources }],
+    memory: { names: { 'ConfigMap/web': [`ConfigMap/${object}`] } },
+  };
+  const targets = { selector: { matchLabels: { app: 'web' } } };
+  const policy = { ...aPolicy({ sources: [], targets, handle: { restart: {} } }), status };
+  const allPods = Object.entries(pods).map(([name, reference]) => ({
+    name,
+    uid: name,
+    labels: { app: 'web' },
+    phase: 'Running',
+    owner: workloadId('StatefulSet', name),
+    templateHash: null,
+    refersTo: [`ConfigMap/${reference}`],
+  }));
+  const allTemplates = Object.entries(templates).flatMap(([owner, objects]) =>
+    objects.map((name, i) => ({
+      ...stripTemplate({
+        metadata: { name: `${owner}-${i}`, uid: '', resourceVersion: '' },
+        spec: { template: { spec: { containers: [{ envFrom: [{ configMapRef: { name } }] }] } } },
+        revision: i + 1,
+      } as never),
+      labels: { app: 'web' },
+      owner: workloadId('StatefulSet', owner),
+    })),
+  );
+  const kube = { get: async () => ({ metadata: {} }) };
+  const context = {
+    pods: { list: () => allPods },
+    templatesOf: () => allTemplates,
+    workloadOf: () => undefined,
+    policies: { list: () => [] },
+    scales: { workloadFor: async () => null },
+    nodes: { lostAt: () => null },
+    slots: { expected: () => [] },
+    revisions: { withOwnDigest: async (_: string, reference: string) => reference },
+    discovery: createDiscovery(kube as never, () => '1', { secrets: () => true }),
+    isLabelled: () => true,
+    now: () => 0,
+  } as unknown as ObserveContext;
+  const listed = await listWorkloadsAndSources(policy as never, context);
+  return {
+    objects: Object.fromEntries(listed.sources.map((it) => [it.name, it.object])),
+    references: listed.workloads.selected.flatMap(({ refersTo }) => refersTo),
+  };
+}
+
+/** Both workloads were renamed to NEW, which failed. `a` was undone, and then `b` was reverted. */
+const REVERTED: Cluster = {
+  templates: { a: [NEW, OLD], b: [NEW, OLD] },
+  pods: { a: OLD, b: `web-${V0}` },
+  stable: { web: V0, [OLD]: V0 },
+  object: NEW,
+};
+
+/** `a` was renamed to NEW, and `b` has followed it later. */
+const FOLLOWED: Cluster = {
+  templates: { a: [OLD, NEW], b: [OLD, NEW] },
+  pods: { a: `${NEW}-${V1}`, b: `web-${V0}` },
+  stable: { web: V0, [NEW]: V1 },
+  object: OLD,
+};
+
+test('a revert after the undo of one workload makes one source of the two', async () => {
+  assert.deepEqual((await observe(REVERTED)).objects, { web: OLD });
+});
+
+test('a pod that was pinned during the split counts as pinned to the source', async () => {
+  // Otherwise the pod would fit every revision, and no edit would replace it.
+  const { references } = await observe({ ...REVERTED, pods: { a: `${OLD}-${V0}` } });
+  assert.deepEqual(references, [`ConfigMap/web-${V0}`]);
+});
+
+test('the sources stay apart while a workload names the other object', async () => {
+  const { objects } = await observe({ ...REVERTED, templates: { a: [NEW, OLD], b: [OLD, NEW] } });
+  assert.deepEqual(objects, { web: NEW, [OLD]: OLD });
+});
+
+test('the sources stay apart if a rollback would give a workload the other content', async () => {
+  assert.deepEqual((await observe(FOLLOWED)).objects, { web: OLD, [NEW]: NEW });
+});
+
+test('the object that no template names is not read after its last pod has gone', async () => {
+  const pinned = `${NEW}-${V1}`;
+  assert.deepEqual(await observe({ ...FOLLOWED, pods: { a: pinned, b: pinned } }), {
+    objects: { web: NEW },
+    references: [`ConfigMap/web-${V1}`, `ConfigMap/web-${V1}`],
+  });
+});
+
+test('a workload that is scaled to zero keeps the object of its source', async () => {
+  const templates = { a: [OLD, NEW], b: [OLD] };
+  const { objects } = await observe({ ...FOLLOWED, templates, pods: { a: `${NEW}-${V1}` } });
+  assert.deepEqual(objects, { web: OLD });
+});
