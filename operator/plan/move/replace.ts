@@ -23,6 +23,7 @@ import {
   MAX_MISSING,
   reportsDeadline,
   runsCandidate,
+  withUnaffectedPods,
 } from '../pods/index.ts';
 import type { Snapshot, View } from '../state/index.ts';
 import { MIN_POD_AGE_MS, wasJustCreatedInWave } from '../waves/index.ts';
@@ -169,7 +170,7 @@ export function replacementTimes(snapshot: Snapshot): readonly (Millis | null)[]
     pods.some(hasUnknownFiles) ? reportsDeadline(snapshot) : null,
     ...findRollingUpdates(snapshot).map(({ until }) => until),
     ...noRoomTimes(snapshot),
-    ...pods.flatMap(timesOf),
+    ...withUnaffectedPods(snapshot).flatMap(timesOf),
   ];
 }
 

@@ -53,6 +53,16 @@ test('a StatefulSet loses no second pod while an unaffected successor is startin
   await assertSucceeds(fleet);
 });
 
+test('the next pod goes as soon as an unaffected successor has passed minReadySeconds', async () => {
+  const fleet = await aFleetWithUnaffectedSuccessors('StatefulSet');
+  fleet.workload = { ...fleet.workload, minReadyMs: 20_000 };
+  await fleet.runs(30);
+  fleet.text = 'good 2';
+  assert.ok(await fleet.runs(30, () => fleet.serving.length === 2));
+  assert.ok(await fleet.runs(15, () => fleet.serving.length === 3));
+  assert.ok(await fleet.runs(22, () => fleet.serving.length === 2));
+});
+
 test('an edit waits for an unaffected pod that is down, says so, and then goes on', async () => {
   const fleet = await aFleetWithUnaffectedSuccessors('StatefulSet');
   const uid = await breakLastPod(fleet);
