@@ -147,3 +147,13 @@ test('adding a source is an edit if a sidecar delivers the files', () =>
     ),
     null,
   ));
+
+test('a source that takes over the name of another keeps its own stable content', () => {
+  const stable = { web: '1', 'web-g5h6f2m9t8': '2' };
+  const stableIfWebReads = (object: string) =>
+    regroup(aPolicy(stable), readingOf({ web: '3' }), [aRevision(stable)], {
+      listed: [{ kind: 'ConfigMap', name: 'web', object }],
+    })?.policy.status.stableRevision;
+  assert.equal(stableIfWebReads('web-g5h6f2m9t8'), aRevision({ web: '2' }).name);
+  assert.equal(stableIfWebReads('web-7c8d9bk4t2'), aRevision({ web: '1' }).name);
+});

@@ -5,6 +5,7 @@
  */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Source } from '../../../crds/source.ts';
 import { sharedWithOlder } from '../../../lib/inject/claim.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { revisionInStatus } from '../../../lib/policy/policy-status.ts';
@@ -21,6 +22,12 @@ import { isPin } from '../../../lib/sources/revisions.ts';
 import type { StableOwner } from '../../../lib/sources/stable.ts';
 import type { ObserveContext } from '../observe-context.ts';
 
+type RegroupOptions = {
+  readonly earlier?: readonly SourceContent[] | undefined;
+  /** The current sources, each with the object that it reads. */
+  readonly listed?: readonly Pick<Source, 'kind' | 'name' | 'object'>[];
+};
+
 /**
  * Rebuilds stable and the candidate with the current list of sources, for a policy that replaces
  * pods. For example, if stable has only source A and the policy gains B, the new stable has A's
@@ -31,7 +38,7 @@ export function regroup(
   policy: ReloadPolicy,
   reading: Reading,
   contents: readonly RevisionContent[],
-  earlier: readonly SourceContent[] = [],
+  { earlier = [], listed = [] }: RegroupOptions = {},
 ) {
   const { status, spec } = policy;
   const active = contents.filter(
@@ -43,8 +50,14 @@ export function regroup(
   const { sources } = reading.revision;
   if (areSameSources(sources, stable.sources)) return null;
 
+  // An object may have been a source of its own. Its content then moves with it to the new name.
+  const movedIn = (old: RevisionContent) =>
+    listed.flatMap(({ kind, name, object = name }) => {
+      const content = findSource(old.sources, { kind, name: object });
+      return content === undefined ? [] : [{ ...content, name }];
+    });
   const rebuild = (old: RevisionContent) =>
-    revisionOf(withKnownContent(sources, [...old.sources, ...earlier]));
+    revisionOf(withKnownContent(sources, [...movedIn(old), ...old.sources, ...earlier]));
   const byOldName = new Map(active.map((old) => [old.name, rebuild(old)]));
   // Revisions that now have equal content become one.
   const byContent = new Map([...byOldName.values()].map((it) => [it.content, it]));
