@@ -36,9 +36,9 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'A DaemonSet without the label begins to roll while our delete of a pod is in flight.',
   },
   {
-    name: 'scale-up-without-status',
+    name: 'scale-up-without-leader',
     breaks: ['capacity'],
-    fault: 'A Deployment without stable pods grows only when its reconciles have failed for 30 s.',
+    fault: 'A Deployment without stable pods grows only after 30 s without a working leader.',
   },
   {
     name: 'rename-under-one-policy',

@@ -28,7 +28,7 @@ import {
   type StoredHold,
 } from '../../lib/policy/stored-holds.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { readOwner, readSets } from './read-owner.ts';
+import { isAtZero, readOwner, readSets } from './read-owner.ts';
 import { type AskFailing, isReportedFailing, policyUidIn } from './slots/ask-slot.ts';
 
 type EndBoundsOptions = {
@@ -148,10 +148,14 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
     const deployment = await readOwner(kube, set);
     if (deployment === 'unknown') return !hasExpired(hold, now());
     if (deployment === 'gone') return false;
+    // After a scale from zero, only the leader could raise the stable set.
+    if (deployment.wanted > 0 && (await isAtZero(kube, deployment, LIST_TIMEOUT_MS))) return false;
+    if (hold !== undefined && !holdsTemplate(hold, deployment.template, now())) return false;
+    // No other scale-up may spread a template that has failed, or waits for a person.
+    if (hold?.expiresAt === null) return true;
     const sets = await readSets(kube, deployment, LIST_TIMEOUT_MS);
-    if (sets !== 'unknown' && blocksScaleUp(sets, deployment.wanted)) return false;
-    if (hold !== undefined) return holdsTemplate(hold, deployment.template, now());
     if (sets === 'unknown') return true;
+    if (hold !== undefined) return !blocksScaleUp(sets, deployment.wanted);
     return sets.some(
       ({ bound, digest }) => bound?.role === 'refused' && digest === deployment.template,
     );

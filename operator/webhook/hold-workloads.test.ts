@@ -289,15 +289,18 @@ for (const leader of ['away', 'failing'] as const) {
   });
 }
 
+const ONLY_CANARY = ['1 0 stable.1', '2 1 candidate.1'];
+const MOVING = { policies: holdingV2(HOLD_LEASE_MS) };
 const PAUSED = holdingV2(0).map((it) => ({ ...it, spec: { ...it.spec, paused: true } }));
 
 for (const [sets, change, unbound, why] of [
   [IN_WAVE, { policies: [POLICY] }, BOTH, 'a template that no reconcile has recorded is not held'],
   [['1 0 stable.0', '2 0 refused.0'], {}, BOTH, 'no bound keeps a Deployment at zero pods'],
   [['1 0 stable.0', '2 0 refused.0'], { replicas: 0 }, [], 'a scale to zero ends no hold'],
-  [['1 0 stable.1', '2 1 candidate.1'], {}, BOTH, 'no bound keeps a scale-up from adding pods'],
-  [['1 0 stable.1', '2 1 candidate.1'], { replicas: 1 }, [], 'an only canary stays held'],
-  [IN_WAVE, { replicas: 9 }, [], 'a scale-up that the stable set can follow ends no hold'],
+  [ONLY_CANARY, MOVING, BOTH, 'a moving rollout does not keep a scale-up from adding pods'],
+  [ONLY_CANARY, { ...MOVING, replicas: 1 }, [], 'an only canary stays held'],
+  [ONLY_CANARY, {}, [], 'a scale-up does not spread a template that failed or waits for a person'],
+  [IN_WAVE, { ...MOVING, replicas: 9 }, [], 'a scale-up with stable pods ends no hold'],
   [REFUSED, { policies: [POLICY] }, [], 'a refused template needs no stored hold'],
   [REFUSED, { policies: [POLICY], image: 'v3' }, BOTH, 'a fix ends a refusal that is not stored'],
   [IN_WAVE, { policies: PAUSED }, [], 'a person can still pause the policy'],

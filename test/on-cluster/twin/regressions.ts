@@ -142,15 +142,12 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
 
   // Detached pods do not pile up while we cannot delete them.
   'deletes-refused': { story: 'replicas=12 strategy=surge1 : refuse=deletes 1 edit 40' },
-  // While reconciles fail, a hold blocks neither the next template nor a scaling.
+  // While reconciles fail, a hold blocks neither the next template nor a scale-down.
   'template-without-status': {
     story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 3 picky-image',
   },
   'zero-without-status': {
     story: 'kind=StatefulSet bake=30 : release+image 8 refuse=status 1 edit 6 scale=0 25',
-  },
-  'scale-up-without-status': {
-    story: 'replicas=1 strategy=surge1 bake=30 : release+image 8 refuse=status 1 scale=4 60',
   },
   'release-without-status': { story: 'replicas=2 : refuse=status 1 release+picky-image' },
   // The first pods of a workload do not wait for a policy that cannot reconcile.
@@ -251,6 +248,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   },
   'day-with-autoscaler': {
     story: 'replicas=2 hpa=1 : bad-edit scale=4 rest release+image scale=2',
+  },
+
+  // A Deployment whose only pod is a canary can be scaled up without a leader.
+  'scale-up-without-leader': {
+    story: 'replicas=1 bake=30 : meet release+image 8 operator=0 3 scale=4 50 operator=2',
   },
 
   // A new image gets the config that came with it, also while a part is away.
