@@ -6,14 +6,14 @@
 import type { Expect } from '../../crds/access.ts';
 import { atPath, parseJson, toText } from '../text/json.ts';
 import { summaryLine } from '../text/one-line.ts';
+import { appendQuote, type Quote } from '../text/quote.ts';
 
 export const ANY_2XX: Expect = { status: null, jsonPath: null, matches: null };
 
 export type Answered = { readonly status: number; readonly body: string };
 
 export type JudgeOptions = {
-  /** Returns the app's text if it may be quoted, else null. */
-  readonly quote: (text: string) => string | null;
+  readonly quote: Quote;
   readonly match: (value: string) => Promise<MatchResult>;
 };
 
@@ -53,8 +53,7 @@ export async function checkAnswer(
 function describeWrongStatus({ status, body }: Answered, { quote }: JudgeOptions): string {
   if (status === 401) return 'answered 401, which asks for a login: name its Secret in auth';
   if (status >= 300 && status < 400) return `answered ${status}: redirects are not followed`;
-  const quoted = summaryLine(quote(body) ?? '');
-  return quoted === '' ? `answered ${status}` : `answered ${status}: ${quoted}`;
+  return appendQuote(`answered ${status}`, body, quote);
 }
 
 /**

@@ -6,7 +6,7 @@
 
 import type { TokenCache } from '../../lib/http/oauth2.ts';
 import type { SourcePath, Verify } from '../../lib/protocol/protocol.ts';
-import type { Quote } from '../log/json-log.ts';
+import type { Quote } from '../../lib/text/quote.ts';
 import type { AppProcesses, DiskRevision } from '../state/journal.ts';
 import type { WorkResult } from '../state/work.ts';
 import type { Fields } from './frame-fields.ts';

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Verify } from '../../lib/protocol/protocol.ts';
 import { atPath, parseJson, toText } from '../../lib/text/json.ts';
 import { seconds, summaryLine } from '../../lib/text/one-line.ts';
-import type { Quote } from '../log/json-log.ts';
+import type { Quote } from '../../lib/text/quote.ts';
 import { type AppProcesses, isSameProcess, type Process } from '../state/journal.ts';
 import { type Failure, failed, type Work, type WorkResult } from '../state/work.ts';
 import { runnerFor } from './index.ts';

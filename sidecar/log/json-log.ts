@@ -1,9 +1,10 @@
 /**
- * The sidecar's log. It uses no library, to keep the sidecar small. `Quote` keeps Secrets out of
- * messages.
+ * The sidecar's log. It uses no library, to keep the sidecar small. `createQuote` keeps Secrets
+ * out of messages.
  */
 
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
+import type { Quote } from '../../lib/text/quote.ts';
 
 export type Log = (
   level: 'info' | 'warn' | 'error',
@@ -29,12 +30,6 @@ export function createJsonLog(write: (line: string) => void): Log {
     );
   };
 }
-
-/**
- * Filters text from the app before it goes into a message. Returns null if the text must not be
- * shown.
- */
-export type Quote = (text: string) => string | null;
 
 /**
  * An app's error may contain a part of a Secret in any form, and no filter can find every form.

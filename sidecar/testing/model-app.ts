@@ -19,6 +19,7 @@ type ContextOptions = {
   /** The volume for models. */
   readonly models?: string;
   readonly logins?: string;
+  readonly quote?: HandleContext['quote'];
 };
 
 /**
@@ -37,6 +38,7 @@ export function appAt(
     proc = '/nowhere',
     models = '/nowhere',
     logins = '',
+    quote = (text) => text,
   }: ContextOptions = {},
 ) {
   const handle = readHandle(
@@ -67,7 +69,7 @@ export function appAt(
         text ?? JSON.stringify({ name: 'fraud', version: revision, ...pointer }),
       now,
       wallClock: () => 7,
-      quote: (appText: string) => appText,
+      quote,
       logins,
       proc,
       models,

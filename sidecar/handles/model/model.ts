@@ -222,8 +222,8 @@ function createConnection(
   };
   return {
     send,
-    grpc: (path, message) =>
-      callGrpc(handle.grpcPort, path, message, remainingMs(), context.signal),
+    grpc: (path, message) => callGrpc(handle.grpcPort, path, message, remainingMs(), context),
+    quote: context.quote,
     pause: async () => {
       await sleep(PAUSE_MS);
       throwIfStopped(context, deadline);

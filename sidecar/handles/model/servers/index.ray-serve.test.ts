@@ -142,3 +142,10 @@ test('an application that was deployed without a config is not taken away', asyn
     /application scoring was not deployed from a config, and would be removed$/,
   );
 });
+
+test("the replicas' error is left out if the app may not be quoted", async (t) => {
+  const port = await listening(t, aServe('1').answer);
+  const app = appAt(port, { server: 'RayServe', samples: undefined }, { quote: () => null });
+  const message = 'swap fraud-9: Ray Serve says DEPLOY_FAILED of fraud-9';
+  assert.deepEqual(await app.fire('9'), { kind: 'failed', message, appReached: true });
+});

@@ -5,6 +5,7 @@
  */
 
 import type { ServerName } from '../../../../crds/access.ts';
+import { appendQuote } from '../../../../lib/text/quote.ts';
 import type { Fields } from '../../frame-fields.ts';
 import { idOf, isVersionOf, type Model } from '../pointer.ts';
 import {
@@ -226,10 +227,10 @@ const RayServe: ModelServer = {
       const failed = [application, deployment].find(
         ({ status }) => status === 'DEPLOY_FAILED' || status === 'UNHEALTHY',
       );
-      if (failed !== undefined)
-        throw new Error(
-          `Ray Serve says ${textIn(failed['status'])} of ${id}: ${textIn(failed['message'])}`,
-        );
+      if (failed !== undefined) {
+        const message = `Ray Serve says ${textIn(failed['status'])} of ${id}`;
+        throw new Error(appendQuote(message, textIn(failed['message']), connection.quote));
+      }
       const isHealthy = application['status'] === 'RUNNING' && deployment['status'] === 'HEALTHY';
       if (isHealthy && textIn(version) === model.version) return;
       await connection.pause();

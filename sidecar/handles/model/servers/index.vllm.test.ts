@@ -27,6 +27,7 @@ test('an adapter is loaded from its uri, asked by its own name, and unloaded', a
     send,
     grpc: async () => {},
     pause: async () => {},
+    quote: () => null,
     known: [],
     steps: null,
   };

@@ -5,6 +5,7 @@
  */
 
 import { isObject } from '../../../../lib/text/json.ts';
+import type { Quote } from '../../../../lib/text/quote.ts';
 import { idOf, type Model } from '../pointer.ts';
 
 /** One request to the server. */
@@ -40,6 +41,8 @@ export type Connection = {
   readonly send: Send;
   /** Makes a unary gRPC call. Throws unless the status is OK. */
   readonly grpc: (path: string, message: Buffer) => Promise<void>;
+  /** The server's own words enter an error only through this function. */
+  readonly quote: Quote;
   /** Waits before the next poll. Throws after the timeout. */
   readonly pause: () => Promise<void>;
   /** The versions that the pod has or had, newest first. */

@@ -149,3 +149,21 @@ test('an unreachable gRPC port is named in the error', async (t) => {
     /^load fraud-1: HandleReloadConfigRequest at port 1 could not be called: /,
   );
 });
+
+for (const [step, message, appReached] of [
+  ['precheck', 'load fraud-9: TensorFlow Serving says NOT_FOUND', false],
+  ['fire', 'swap fraud-9: HandleReloadConfigRequest at port PORT answered status 9', true],
+] as const)
+  test(`the server's error in ${step} is left out if the app may not be quoted`, async (t) => {
+    const { port, grpcPort } = await aServer(t);
+    const app = appAt(
+      port,
+      { server: 'TensorFlow', grpcPort },
+      { pointer: { uri: '/models/fraud' }, quote: () => null },
+    );
+    assert.deepEqual(await app[step]('9'), {
+      kind: 'failed',
+      message: message.replace('PORT', String(grpcPort)),
+      appReached,
+    });
+  });

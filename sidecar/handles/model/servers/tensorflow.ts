@@ -4,7 +4,8 @@
  */
 
 import { once } from 'node:events';
-import { errorSummary, seconds, summaryLine } from '../../../../lib/text/one-line.ts';
+import { errorSummary, seconds } from '../../../../lib/text/one-line.ts';
+import { appendQuote, type Quote } from '../../../../lib/text/quote.ts';
 import { idOf, type Model } from '../pointer.ts';
 import { type Connection, get, type ModelServer, post, record, records, textIn } from './server.ts';
 
@@ -36,8 +37,10 @@ export const TensorFlow: ModelServer = {
       const [versionStatus] = records(record(body)['model_version_status']);
       if (versionStatus?.['state'] === 'AVAILABLE') return;
       const { error_code, error_message } = record(versionStatus?.['status']);
-      if (error_code !== undefined && error_code !== 'OK')
-        throw new Error(`TensorFlow Serving says ${textIn(error_code)}: ${textIn(error_message)}`);
+      if (error_code !== undefined && error_code !== 'OK') {
+        const message = `TensorFlow Serving says ${textIn(error_code)}`;
+        throw new Error(appendQuote(message, textIn(error_message), connection.quote));
+      }
       await connection.pause();
     }
   },
@@ -152,7 +155,7 @@ export async function callGrpc(
   path: string,
   message: Buffer,
   timeoutMs: number,
-  signal: AbortSignal,
+  { signal, quote }: { readonly signal: AbortSignal; readonly quote: Quote },
 ): Promise<void> {
   const http2 = await import('node:http2');
   const failure = (what: string) =>
@@ -195,5 +198,5 @@ export async function callGrpc(
   }
   const { 'grpc-status': status, 'grpc-message': text } = headers;
   if (status !== '0')
-    throw failure(`answered status ${String(status)}: ${summaryLine(textIn(text), 200)}`);
+    throw failure(appendQuote(`answered status ${String(status)}`, textIn(text), quote));
 }
