@@ -40,10 +40,10 @@ export async function checkAnswer(
     case 'matches':
       return null;
     case 'differs': {
-      const quoted = quote(value);
+      const quoted = quote(`"${summaryLine(value, 60)}"`);
       return quoted === null
         ? 'answered with a body that does not match'
-        : `answered "${summaryLine(quoted, 60)}", which does not match`;
+        : `answered ${quoted}, which does not match`;
     }
     case 'too long':
       return `answered ${value.length} characters, too many for this expression: use jsonPath, or a shorter one`;

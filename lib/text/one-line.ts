@@ -84,23 +84,6 @@ export function mayQuote({ spec, status }: Quoted): boolean {
   );
 }
 
-/** All that follows the status of a response, or the number of a model's sample. */
-const TEXT_AFTER_NUMBER = /( answered (?:status )?\d+|\bsample \d+): .*$/s;
-/** Such as `answered "…"` or `answered no JSON ("…"`. The last quote may be cut off. */
-const QUOTED_ANSWER = /( answered (?:a body in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs;
-
-/**
- * Removes the app's own words from a sidecar's message:
- * `POST 127.0.0.1:80/reload answered 500: bad password x` ends at the 500. A sidecar quotes the app
- * unless a source is a Secret. It does not know about the pod's other Secrets.
- *
- * This is the one place that depends on our own wording. So the test of each message that quotes an
- * app must also pass it through this function.
- */
-export function withoutQuotes(message: string): string {
-  return message.replace(TEXT_AFTER_NUMBER, '$1').replace(QUOTED_ANSWER, '$1…');
-}
-
 /**
  * Like `firstLine`, for the output of an app. A first line that ends with a colon, such as
  * `yaml: unmarshal errors:`, is joined with the next line.

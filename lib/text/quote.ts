@@ -2,7 +2,10 @@
 
 import { summaryLine } from './one-line.ts';
 
-/** Returns the app's text for use in a message, or null if the text must not be shown. */
+/**
+ * Returns the app's text for use in a message, or null if the text must not be shown. Shorten the
+ * text first, because the result may have marks at both ends.
+ */
 export type Quote = (text: string) => string | null;
 
 /** Returns `message: first line of the app's text`, or only `message` if nothing can be quoted. */
@@ -10,4 +13,23 @@ export function appendQuote(message: string, text: string, quote: Quote): string
   const line = summaryLine(text);
   const quoted = line === '' ? null : quote(line);
   return quoted === null ? message : `${message}: ${quoted}`;
+}
+
+/**
+ * Encloses the app's text in marks: `answered 500: ⟦bad password⟧`. A sidecar does not know all
+ * Secrets of its pod, so the operator must be able to find that text. The app's own marks are
+ * removed, because they could end the quote early.
+ */
+export function markQuote(text: string): string {
+  return `⟦${withoutMarks(text)}⟧`;
+}
+
+/** Returns the message as people read it, with its quotes. */
+export function withoutMarks(message: string): string {
+  return message.replace(/[⟦⟧]/g, '');
+}
+
+/** Replaces each marked quote with `…`. In a message that was cut, the closing mark may be lost. */
+export function withoutQuotes(message: string): string {
+  return message.replace(/⟦[^⟧]*⟧?/g, '…');
 }

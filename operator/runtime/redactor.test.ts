@@ -21,7 +21,7 @@ test('an answer is quoted only if the pod has a known policy, and neither pod no
     };
     return createRedactor(watches as unknown as Parameters<typeof createRedactor>[0], {
       now: () => 0,
-    })('u', 'POST :80/ answered 500: hunter2');
+    })('u', 'POST :80/ answered 500: ⟦hunter2⟧');
   };
   const [plain, secret] = [
     policy({ configMap: { name: 'web' } }),
@@ -30,11 +30,11 @@ test('an answer is quoted only if the pod has a known policy, and neither pod no
   assert.equal(redacted(plain), 'POST :80/ answered 500: hunter2');
   assert.equal(
     redactedFor({ refersTo: ['Secret/db'] }, plain),
-    'POST :80/ answered 500',
+    'POST :80/ answered 500: …',
     'a Secret that no policy names',
   );
   for (const selecting of [[secret], [plain, secret], []])
-    assert.equal(redacted(...selecting), 'POST :80/ answered 500');
+    assert.equal(redacted(...selecting), 'POST :80/ answered 500: …');
 });
 
 test('with a thousand policies, only the first hundred refusals of a flood in one namespace are quoted', () => {
@@ -49,7 +49,7 @@ test('with a thousand policies, only the first hundred refusals of a flood in on
     now: () => 0,
   });
   const isQuoted = (namespace: string) =>
-    redact(namespace, 'POST :80/ answered 500: why').endsWith('why');
+    redact(namespace, 'POST :80/ answered 500: ⟦why⟧').endsWith('why');
   // A namespace may make a burst of 100,000 comparisons, and each refusal costs one for each
   // policy.
   assert.equal(Array<string>(500).fill('flood').filter(isQuoted).length, 100);

@@ -8,7 +8,8 @@ import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { createBuckets } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
+import { mayQuote } from '../../lib/text/one-line.ts';
+import { withoutMarks, withoutQuotes } from '../../lib/text/quote.ts';
 import type { Watches } from './watches/watches.ts';
 
 /**
@@ -38,6 +39,6 @@ export function createRedactor(
   };
   return (address, message) => {
     const pod = podAt(address);
-    return pod !== undefined && mayQuoteApp(pod) ? message : withoutQuotes(message);
+    return pod !== undefined && mayQuoteApp(pod) ? withoutMarks(message) : withoutQuotes(message);
   };
 }

@@ -6,7 +6,7 @@ import net, { type AddressInfo, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
-import { withoutQuotes } from '../../lib/text/one-line.ts';
+import { markQuote, withoutMarks, withoutQuotes } from '../../lib/text/quote.ts';
 import { holdClock } from '../../test/support/held-clock.ts';
 import { skipUnlessIpv6 } from '../../test/support/skip-unless.ts';
 import { testCa } from '../testing/certificate.ts';
@@ -258,7 +258,7 @@ for (const [title, headers, body, shown] of UNPROVED) {
     const check = await verifyAt(port);
     assert.ok(
       check.kind === 'not yet' &&
-        check.message.startsWith(`GET 127.0.0.1:${port}/version answered ${shown}`),
+        withoutMarks(check.message).startsWith(`GET 127.0.0.1:${port}/version answered ${shown}`),
       JSON.stringify(check),
     );
     // For a pod with a Secret, the operator must find each quote of the app.
@@ -295,6 +295,7 @@ function verifyAt(port: number) {
   } as const;
   return checkOverHttp(verify, 'r2', 100, {
     ...CONTEXT,
+    quote: markQuote,
     timeoutMs: 30_000,
     signal: new AbortController().signal,
   });

@@ -253,8 +253,8 @@ function valueIn(
   if (jsonPath === null) return reportText(text, quote);
   const value = parseJson(text);
   if (value === undefined) {
-    const quotable = quote(text);
-    return { value: null, shown: quotable === null ? 'no JSON' : `no JSON (${quoted(quotable)})` };
+    const quotable = quote(quoted(text));
+    return { value: null, shown: quotable === null ? 'no JSON' : `no JSON (${quotable})` };
   }
   const found = atPath(value, jsonPath);
   if (found === undefined) return { value: null, shown: `nothing at ${jsonPath}` };
@@ -267,8 +267,7 @@ function reportText(text: string, quote: Quote): Reported {
 }
 
 function quoteOr(text: string, quote: Quote, otherwise: string): string {
-  const quotable = quote(text);
-  return quotable === null ? otherwise : quoted(quotable);
+  return quote(quoted(text)) ?? otherwise;
 }
 
 function quoted(text: string): string {

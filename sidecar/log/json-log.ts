@@ -4,7 +4,7 @@
  */
 
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
-import type { Quote } from '../../lib/text/quote.ts';
+import { markQuote, type Quote, withoutMarks } from '../../lib/text/quote.ts';
 
 export type Log = (
   level: 'info' | 'warn' | 'error',
@@ -24,7 +24,8 @@ type LogEvent = 'Connected' | 'Disconnected' | 'Assigned' | 'Applied' | 'Refused
  */
 export function createJsonLog(write: (line: string) => void): Log {
   return (level, msg, fields = {}) => {
-    const line = JSON.stringify({ ts: new Date().toISOString(), level, msg, ...fields });
+    const entry = { ts: new Date().toISOString(), level, msg, ...fields };
+    const line = withoutMarks(JSON.stringify(entry));
     write(
       `${line.replace(/[\u007f-\u009f\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)}\n`,
     );
@@ -37,5 +38,5 @@ export function createJsonLog(write: (line: string) => void): Log {
  */
 export function createQuote(sources: Iterable<SourcePath>): Quote {
   const hasSecret = [...sources].some((source) => source.startsWith('secrets/'));
-  return hasSecret ? () => null : (text) => text;
+  return hasSecret ? () => null : markQuote;
 }

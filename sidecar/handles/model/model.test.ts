@@ -9,7 +9,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withoutQuotes } from '../../../lib/text/one-line.ts';
+import { markQuote } from '../../../lib/text/quote.ts';
 import { holdClock } from '../../../test/support/held-clock.ts';
 import { until } from '../../../test/support/until.ts';
 import { appAt } from '../../testing/model-app.ts';
@@ -71,12 +71,11 @@ test("a load that hangs is refused within the operator's extra two seconds after
 test('a version whose answers differ from the serving version is refused, naming the difference', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5, 'fraud-3': 1.05 }, ['fraud-1']);
   // The unload after a refusal has a short timeout of its own.
-  const app = appAt(server.port, { tolerance: '0.1' }, { now: holdClock(t).now });
+  const app = appAt(server.port, { tolerance: '0.1' }, { now: holdClock(t).now, quote: markQuote });
   await app.fire('1');
   const message =
-    'fraud-1 is still serving: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
+    'fraud-1 is still serving: compare fraud-2: sample 1: ⟦the answer[0].data[0] is 5 in place of 1⟧, which fraud-1 answers';
   assert.deepEqual(await app.precheck('2'), { kind: 'failed', message, appReached: false });
-  assert.equal(withoutQuotes(message), 'fraud-1 is still serving: compare fraud-2: sample 1');
   assert.equal(server.answerOf('fraud-2'), null, 'it is unloaded again');
   assert.deepEqual(await app.precheck('3'), { kind: 'seen', before: null });
 });
