@@ -116,8 +116,10 @@ export function withTakenOverNames(
   for (const { kind, name, object } of sources) {
     const own = `${kind}/${object}`;
     const isAbandoned = !inUse.has(`${kind}/${objectFor(names, { kind, name })}`);
-    if (object === undefined || !inUse.has(own) || !isAbandoned) continue;
-    result[`${kind}/${name}`] = names[own] ?? [own];
+    // An edit may have renamed the object since the split. The pods' copies still have its name.
+    const [current = own, ...older] = names[own] ?? [];
+    if (object === undefined || !inUse.has(current) || !isAbandoned) continue;
+    result[`${kind}/${name}`] = [...new Set([current, own, ...older])].slice(0, MAX_OBJECTS);
     delete result[own];
   }
   return result;

@@ -157,3 +157,19 @@ test('a source that takes over the name of another keeps its own stable content'
   assert.equal(stableIfWebReads('web-g5h6f2m9t8'), aRevision({ web: '2' }).name);
   assert.equal(stableIfWebReads('web-7c8d9bk4t2'), aRevision({ web: '1' }).name);
 });
+
+for (const [title, object] of [
+  ['in place', 'web-g5h6f2m9t8'],
+  ['under a new hash', 'web-2b4c5d6f7g'],
+] as const)
+  test(`an edit ${title} stays refused when its source takes over the name of another`, () => {
+    const split = 'web-g5h6f2m9t8';
+    const stable = { web: '1', [split]: '2' };
+    const policy = aPolicy(stable, null, { ...stable, [split]: '3' });
+    const spec = { ...policy.spec, sources: [{ configMap: { name: split, optional: false } }] };
+    const status = regroup({ ...policy, spec }, readingOf({ web: '3' }), [aRevision(stable)], {
+      listed: [{ kind: 'ConfigMap', name: 'web', object }],
+    })?.policy.status;
+    assert.equal(status?.stableRevision, aRevision({ web: '2' }).name);
+    assert.equal(status?.quarantined?.[0]?.revision, aRevision({ web: '3' }).name);
+  });

@@ -5,7 +5,7 @@
  */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Source } from '../../../crds/source.ts';
+import { type Source, sourcesOf } from '../../../crds/source.ts';
 import { sharedWithOlder } from '../../../lib/inject/claim.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { revisionInStatus } from '../../../lib/policy/policy-status.ts';
@@ -22,10 +22,12 @@ import { isPin } from '../../../lib/sources/revisions.ts';
 import type { StableOwner } from '../../../lib/sources/stable.ts';
 import type { ObserveContext } from '../observe-context.ts';
 
+type SourceObject = Pick<Source, 'kind' | 'name' | 'object'>;
+
 type RegroupOptions = {
   readonly earlier?: readonly SourceContent[] | undefined;
   /** The current sources, each with the object that it reads. */
-  readonly listed?: readonly Pick<Source, 'kind' | 'name' | 'object'>[];
+  readonly listed?: readonly SourceObject[];
 };
 
 /**
@@ -51,13 +53,14 @@ export function regroup(
   if (areSameSources(sources, stable.sources)) return null;
 
   // An object may have been a source of its own. Its content then moves with it to the new name.
-  const movedIn = (old: RevisionContent) =>
-    listed.flatMap(({ kind, name, object = name }) => {
-      const content = findSource(old.sources, { kind, name: object });
-      return content === undefined ? [] : [{ ...content, name }];
-    });
+  const objects = [...sourcesOf(spec.sources), ...listed];
   const rebuild = (old: RevisionContent) =>
-    revisionOf(withKnownContent(sources, [...movedIn(old), ...old.sources, ...earlier]));
+    revisionOf(
+      sources.map((source) => {
+        const known = findSource([...old.sources, ...earlier], withNameIn(old, source, objects));
+        return { ...(known ?? source), name: source.name };
+      }),
+    );
   const byOldName = new Map(active.map((old) => [old.name, rebuild(old)]));
   // Revisions that now have equal content become one.
   const byContent = new Map([...byOldName.values()].map((it) => [it.content, it]));
@@ -65,7 +68,8 @@ export function regroup(
   const liveRevision = merged(reading.revision);
 
   // The sources' revision is renamed too, because it may be rolling out or in quarantine.
-  const oldLiveName = revisionName(withKnownContent(stable.sources, sources));
+  const underOldNames = sources.map((source) => withNameIn(stable, source, objects));
+  const oldLiveName = revisionName(withKnownContent(stable.sources, underOldNames));
   const newNames = new Map([[oldLiveName, liveRevision.name]]);
   for (const [oldName, revision] of byOldName) newNames.set(oldName, merged(revision).name);
 
@@ -78,6 +82,18 @@ export function regroup(
     reading: { ...reading, revision: liveRevision },
     contents: [...rebuilt, ...others],
   };
+}
+
+/** Returns the source under the name that it had in `old`: that of its object, or else its own. */
+function withNameIn(
+  old: RevisionContent,
+  source: SourceContent,
+  objects: readonly SourceObject[],
+): SourceContent {
+  const renamed = objects
+    .filter(({ kind, name }) => kind === source.kind && name === source.name)
+    .flatMap(({ object }) => (object === undefined ? [] : [{ ...source, name: object }]));
+  return renamed.find((it) => findSource(old.sources, it)) ?? source;
 }
 
 function areSameSources(a: readonly SourceContent[], b: readonly SourceContent[]): boolean {

@@ -25,10 +25,12 @@ type Cluster = {
   readonly stable: Readonly<Record<string, string>>;
   /** The object of the source `web` after the last reconcile. */
   readonly object: string;
+  /** The same for the source NEW, if it was renamed after the split. */
+  readonly splitObject?: string;
 };
 
 /** Returns the object of each source, and the references of the pods as the planner sees them. */
-async function observe({ templates, pods, stable, object }: Cluster) {
+async function observe({ templates, pods, stable, object, splitObject }: Cluster) {
   const sources = Object.entries(stable).map(([name, digest]) => ({
     kind: 'ConfigMap',
     name,
@@ -37,7 +39,12 @@ async function observe({ templates, pods, stable, object }: Cluster) {
   const status = {
     stableRevision: 'r1',
     revisions: [{ name: 'r1', sources }],
-    memory: { names: { 'ConfigMap/web': [`ConfigMap/${object}`] } },
+    memory: {
+      names: {
+        'ConfigMap/web': [`ConfigMap/${object}`],
+        ...(splitObject && { [`ConfigMap/${NEW}`]: [`ConfigMap/${splitObject}`] }),
+      },
+    },
   };
   const targets = { selector: { matchLabels: { app: 'web' } } };
   const policy = { ...aPolicy({ sources: [], targets, handle: { restart: {} } }), status };
@@ -129,4 +136,13 @@ test('a workload that is scaled to zero keeps the object of its source', async (
   const templates = { a: [OLD, NEW], b: [OLD] };
   const { objects } = await observe({ ...FOLLOWED, templates, pods: { a: `${NEW}-${V1}` } });
   assert.deepEqual(objects, { web: OLD });
+});
+
+test('a split source that was edited keeps its object when the other workload is deleted', async () => {
+  const edited = 'web-2b4c5d6f7g';
+  const cluster = { templates: { a: [OLD, NEW, edited] }, pods: { a: `${NEW}-${V1}` } };
+  assert.deepEqual(await observe({ ...FOLLOWED, ...cluster, splitObject: edited }), {
+    objects: { web: edited },
+    references: [`ConfigMap/web-${V1}`],
+  });
 });
