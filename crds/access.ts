@@ -21,16 +21,13 @@ export type Access = {
   readonly expect: Expect;
 };
 
-/**
- * An older sidecar drops its stream if it does not know `type`. So OAuth2 and Certificate travel as
- * Bearer, with one more field. That sidecar then finds no token, and asks for a restart of its pod.
- */
-export type Login = {
-  readonly type: (typeof FIXED_LOGINS)[number];
-  readonly secret: string;
-  readonly oauth2?: OAuth2;
-  readonly isCertificate?: true;
-};
+/** A login whose Secret goes into a header as it is. */
+export type FixedLogin = { readonly type: (typeof FIXED_LOGINS)[number]; readonly secret: string };
+
+export type Login =
+  | FixedLogin
+  | { readonly type: 'Certificate'; readonly secret: string }
+  | { readonly type: 'OAuth2'; readonly secret: string; readonly oauth2: OAuth2 };
 
 export type OAuth2 = {
   readonly scopes: readonly string[];
@@ -106,11 +103,10 @@ export function accessToWire({ scheme, ca, auth, expect }: AccessSpec): Access {
 }
 
 export function loginToWire({ type, secret: { name: secret }, oauth2 = {} }: LoginSpec): Login {
-  if (type === 'Certificate') return { type: 'Bearer', secret, isCertificate: true };
   if (type !== 'OAuth2') return { type, secret };
   const { scopes = [], endpointParams: params = [], ca } = oauth2;
   const endpointParams = Object.fromEntries(params.map(({ name, value }) => [name, value]));
-  return { type: 'Bearer', secret, oauth2: { scopes, endpointParams, ca: caOf(ca) } };
+  return { type, secret, oauth2: { scopes, endpointParams, ca: caOf(ca) } };
 }
 
 export function expectToWire({
@@ -124,16 +120,12 @@ export function expectToWire({
 /** Returns the keys that must be mounted for this request: its CA and its login. */
 export function keysOf(spec: AccessSpec): readonly MountedKey[] {
   const { ca, auth } = accessToWire(spec);
-  const cas = [ca, auth?.oauth2?.ca ?? null].filter((key) => key !== null);
+  const cas = [ca, auth?.type === 'OAuth2' ? auth.oauth2.ca : null].filter((key) => key !== null);
   return [...cas, ...(auth === null ? [] : loginKeys(auth))];
 }
 
-export function loginKeys({ type, secret, oauth2, isCertificate }: Login): readonly MountedKey[] {
-  const headerType = oauth2 === undefined ? type : 'OAuth2';
-  return LOGIN_KEYS[isCertificate ? 'Certificate' : headerType].map((key) => ({
-    source: `secrets/${secret}`,
-    key,
-  }));
+export function loginKeys({ type, secret }: Login): readonly MountedKey[] {
+  return LOGIN_KEYS[type].map((key) => ({ source: `secrets/${secret}`, key }));
 }
 
 function caOf(ca: AccessSpec['ca']): MountedKey | null {

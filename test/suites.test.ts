@@ -66,7 +66,6 @@ test('a wrong name runs nothing, and the message says what to run', (t) => {
   const run = stubParts(t);
   for (const [NAME, ONLY, message] of [
     ['programs', 'envoy', /Run: make suite NAME=apps ONLY='programs envoy'/],
-    ['coverage', '', /Run: make suite NAME=simulate ONLY='real-charts'/],
     ['extended', 'matirx', /Its parts are: extended matrix/],
     ['twins', '', /There is no suite twins/],
   ] as const) {

@@ -71,7 +71,6 @@ hint=${2:-}
 name=${hint:-${NAME:-}} only=${ONLY:-}
 # The scripts of the cluster have a NAME of their own.
 unset NAME ONLY MAKEFLAGS
-[ "$name" != coverage ] || name=real-charts
 
 parts=''
 for row in "${SUITES[@]}"; do

@@ -6,17 +6,14 @@
 import { createHmac, hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Access } from '../../crds/access.ts';
+import type { FixedLogin } from '../../crds/access.ts';
 
 /**
  * Returns the value of an `Authorization` header. It is a secret: never log it.
  * `values` has the values of the keys from `loginKeys`: [user, password] for Basic, [token] for
  * Bearer.
  */
-export function authorization(
-  type: NonNullable<Access['auth']>['type'],
-  values: readonly string[],
-): string {
+export function authorization(type: FixedLogin['type'], values: readonly string[]): string {
   return type === 'Basic'
     ? `Basic ${Buffer.from(values.join(':')).toString('base64')}`
     : `Bearer ${values.join('')}`;

@@ -54,10 +54,11 @@ export async function prepareLogin(
   values: readonly string[],
   { namespace, read, post, tokens = createTokenCache() }: LoginDependencies,
 ): Promise<PreparedLogin | Problem> {
-  const { type, secret, oauth2 } = login;
-  if (login.isCertificate) return withCertificate(secret, values);
-  if (oauth2 === undefined) return withHeader(secret, authorization(type, values));
+  const { type, secret } = login;
+  if (type === 'Certificate') return withCertificate(secret, values);
+  if (type !== 'OAuth2') return withHeader(secret, authorization(type, values));
 
+  const { oauth2 } = login;
   const ca = await read(oauth2.ca === null ? [] : [oauth2.ca]);
   if (ca instanceof Problem) return ca;
   const [clientId = '', clientSecret = '', tokenUrl = ''] = values;

@@ -308,10 +308,7 @@ export type GateAnswer = {
 /** What a `GateAnswer` found: a wrong answer of the app, or a failed login. */
 export type GateFault = string | { readonly message: string; readonly login: LoginFault };
 
-/**
- * Asks whether the handle could be fired, without firing it. An older sidecar ignores this frame.
- * An older operator never sends it, and so gets no `Checked`.
- */
+/** Asks whether the handle could be fired, without firing it. */
 export type Check = Pick<Assign, 'handle' | 'containerId'> & {
   readonly type: 'check';
   /** A digest of `handle`. The answers repeat it. */

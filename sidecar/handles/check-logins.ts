@@ -24,8 +24,8 @@ export async function checkLogins(handle: Handle, context: HandleContext): Promi
   if (problem) return failedLogin('unavailable', problem.message);
 
   // A password or a fixed token is not tried, because the edit itself may be what makes it valid.
-  const { oauth2, isCertificate } = verify?.access?.auth ?? {};
-  if (verify === null || !(oauth2 ?? isCertificate)) return null;
+  const type = verify?.access?.auth?.type;
+  if (verify === null || (type !== 'OAuth2' && type !== 'Certificate')) return null;
   const timeoutMs = context.timeoutMs * TRIAL_SHARE_OF_TIMEOUT;
   const answer = await askApp({ ...verify, method: 'GET', headers: [] }, { ...context, timeoutMs });
   return answer.kind === 'failed' && answer.login ? answer : null;

@@ -3,7 +3,7 @@
  * Each one throws an error that names the invalid field, and never shows its value.
  */
 
-import { type Expect, FIXED_LOGINS, type OAuth2, SCHEMES } from '../../crds/access.ts';
+import { type Expect, LOGINS, type OAuth2, SCHEMES } from '../../crds/access.ts';
 import { ANY_2XX } from '../../lib/http/expect.ts';
 import type { Access, MountedKey, SourcePath } from '../../lib/protocol/protocol.ts';
 import { isObject } from '../../lib/text/json.ts';
@@ -93,13 +93,12 @@ export function readKeyReference(value: unknown, name: string): MountedKey | nul
 /** Parses the reference to a login, such as `{ type: 'Bearer', secret: 'reload-token' }`. */
 export function readAuth(value: unknown): Access['auth'] {
   if (value === null) return null;
-  const { type, secret, oauth2, isCertificate } = object(value, 'auth');
-  return {
-    type: oneOf(type, 'type', FIXED_LOGINS),
-    secret: string(secret, 'secret', 253),
-    ...(oauth2 !== undefined && { oauth2: readOAuth2(oauth2) }),
-    ...(isCertificate === true && { isCertificate }),
-  };
+  const fields = object(value, 'auth');
+  const type = oneOf(fields['type'], 'type', LOGINS);
+  const secret = string(fields['secret'], 'secret', 253);
+  return type === 'OAuth2'
+    ? { type, secret, oauth2: readOAuth2(fields['oauth2']) }
+    : { type, secret };
 }
 
 function readOAuth2(value: unknown): OAuth2 {

@@ -8,7 +8,7 @@ import fs from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loginKeys, signingKeys } from '../../../crds/access.ts';
+import { FIXED_LOGINS, loginKeys, signingKeys } from '../../../crds/access.ts';
 import { authorization, signS3Request } from '../../../lib/http/auth-headers.ts';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { Problem } from '../../../lib/text/problem.ts';
@@ -32,6 +32,7 @@ import {
   integer,
   list,
   object,
+  oneOf,
   readAuth,
   readKeyReference,
   string,
@@ -45,6 +46,7 @@ export type FetchSpec = ReturnType<typeof readFetch>;
 /** Parses `handle.model.fetch` of a frame. */
 export function readFetch(fields: Fields) {
   const bucket = fields['bucket'] == null ? null : object(fields['bucket'], 'bucket');
+  const auth = readAuth(fields['auth']);
   return {
     /** The name of the pod's volume, for messages. */
     volume: string(fields['volume'], 'volume', 63),
@@ -53,7 +55,7 @@ export function readFetch(fields: Fields) {
     /** The maximum size of one version, in bytes. */
     most: integer(fields['most'], 'most', 1, Number.MAX_SAFE_INTEGER),
     ca: readKeyReference(fields['ca'], 'ca'),
-    auth: readAuth(fields['auth']),
+    auth: auth && { type: oneOf(auth.type, 'type', FIXED_LOGINS), secret: auth.secret },
     /** If set, requests are signed for an S3 bucket with the keys in this Secret. */
     bucket: bucket && {
       region: string(bucket['region'], 'region', 64),
