@@ -24,6 +24,11 @@ export function markQuote(text: string): string {
   return `⟦${withoutMarks(text)}⟧`;
 }
 
+/** Restores the closing mark of a message that was cut, so that our own words can follow it. */
+export function closeQuote(message: string): string {
+  return message.lastIndexOf('⟦') > message.lastIndexOf('⟧') ? `${message}⟧` : message;
+}
+
 /** Returns the message as people read it, with its quotes. */
 export function withoutMarks(message: string): string {
   return message.replace(/[⟦⟧]/g, '');

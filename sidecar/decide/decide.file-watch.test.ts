@@ -85,6 +85,15 @@ describe('an app that watches its files', () => {
     assert.deepEqual(outcomes(fleet), ['r2 refused EROFS: read-only file system; back on r1']);
   });
 
+  test('is reported as back, even if its own words were cut', () => {
+    const fleet = aWatchingPod(exitsOnBad);
+    fleet.post(assigned('r2', '2.1', fleet.handle));
+    finishUntil(fleet, 'verify');
+    fleet.finish(refuse('it answered ⟦a long te…', true));
+    fleet.settle();
+    assert.deepEqual(outcomes(fleet), ['r2 refused it answered ⟦a long te…⟧; back on r1']);
+  });
+
   test('gets the last good revision once for each new attempt, even if it rejects that too', () => {
     const fleet = aWatchingPod(exitsOnBad);
     fleet.post(assigned('bad', '2.1', fleet.handle));

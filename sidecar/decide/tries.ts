@@ -7,6 +7,7 @@
 
 import type { Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
 import { pickFields } from '../../lib/text/json.ts';
+import { closeQuote } from '../../lib/text/quote.ts';
 import { runnerFor } from '../handles/index.ts';
 import {
   type FailedTry,
@@ -122,7 +123,8 @@ export function endAsRefused(
   now: number,
 ): Decision {
   const { assign, firedAt } = currentTry;
-  const message = after === null ? currentTry.message : `${currentTry.message}; ${after}`;
+  const message =
+    after === null ? currentTry.message : `${closeQuote(currentTry.message)}; ${after}`;
   const { content, revision, attempt } = assign;
   const journal: Journal = {
     ...state.journal,
