@@ -33,7 +33,7 @@ export type InjectOptions = {
  * The command waits up to 10 s until the app may start, and prints what it waits for.
  * An HTTP probe would need a port. That port would be open to other pods, and may be taken on the
  * host's network. A postStart hook is faster, but a restarted kubelet forgets it and starts the
- * app: see decision 0120. The command has no V8 flags. With `--jitless`, Node cannot use the
+ * app: see decision 0017. The command has no V8 flags. With `--jitless`, Node cannot use the
  * compiled code of its own modules.
  */
 const STARTUP_PROBE = {

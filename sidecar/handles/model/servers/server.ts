@@ -41,7 +41,7 @@ export type Connection = {
   readonly send: Send;
   /** Makes a unary gRPC call. Throws unless the status is OK. */
   readonly grpc: (path: string, message: Buffer) => Promise<void>;
-  /** The server's own words enter an error only through this function. */
+  /** Filters the server's error messages. Names of models and status codes need no filter. */
   readonly quote: Quote;
   /** Waits before the next poll. Throws after the timeout. */
   readonly pause: () => Promise<void>;
