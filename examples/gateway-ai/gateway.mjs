@@ -1,4 +1,7 @@
-/** Plays an AI gateway: clients ask for a model by its name at port 4000, and an admin with a token changes the models at port 4001. */
+/**
+ * Plays an AI gateway: clients ask for a model by its name at port 4000, and an admin with a token
+ * changes the models at port 4001.
+ */
 
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

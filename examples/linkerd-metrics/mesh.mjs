@@ -1,4 +1,7 @@
-/** Plays the clients of a pod and its Linkerd proxy: it orders something every 100 ms, and counts the answers as the proxy does. */
+/**
+ * Plays the clients of a pod and its Linkerd proxy: it orders something every 100 ms, and counts
+ * the answers as the proxy does.
+ */
 
 import { createServer } from 'node:http';
 

@@ -1,4 +1,7 @@
-/** A shop that asks a warehouse for each order. POST /reload has it read its config anew: it is Ready with every one. */
+/**
+ * A shop that asks a warehouse for each order. POST /reload has it read its config anew: it is
+ * Ready with every one.
+ */
 
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

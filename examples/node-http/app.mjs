@@ -1,4 +1,7 @@
-/** Passes requests on to a backend. POST /reload has it read its config anew, and GET /health/config says how well that went. */
+/**
+ * Passes requests on to a backend. POST /reload has it read its config anew, and GET /health/config
+ * says how well that went.
+ */
 
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

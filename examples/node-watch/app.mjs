@@ -1,4 +1,7 @@
-/** Greets whoever asks, and watches the folder of its config. What it cannot use it leaves, and goes on with what it has. */
+/**
+ * Greets whoever asks, and watches the folder of its config. What it cannot use it leaves, and goes
+ * on with what it has.
+ */
 
 import { existsSync, readFileSync, realpathSync, watch } from 'node:fs';
 import { createServer } from 'node:http';
@@ -7,7 +10,8 @@ const CONFIG = '/config';
 
 let running = read();
 
-// All files of a mounted ConfigMap change at once, when `..data` is replaced. So do those of the sidecar.
+// All files of a mounted ConfigMap change at once, when `..data` is replaced. So do those of the
+// sidecar.
 watch(CONFIG, (_event, name) => {
   if (name !== '..data') return;
   try {

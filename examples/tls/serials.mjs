@@ -1,4 +1,7 @@
-/** serials.mjs NAME: which certificate each pod behind NAME serves on port 8443, by its serial number, and how many serve it. */
+/**
+ * serials.mjs NAME: which certificate each pod behind NAME serves on port 8443, by its serial
+ * number, and how many serve it.
+ */
 
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:tls';

@@ -1,7 +1,9 @@
 /**
  * Runs the benchmarks, and prints each result beside the promised value.
  *
- *     node hack/bench/main.ts [plan] [errors] [sidecar] [fleet] [writes] [scale] [tenants] [link] [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared] [peers]
+ *     node hack/bench/main.ts [plan] [errors] [sidecar] [fleet] [writes] [scale] [tenants] [link]
+ *       [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared]
+ *       [peers]
  *
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0
  * skips that part), LINK_SIZES=10000 BASELINE=folder (`link`), SHARED_SIZES='1 100' (`shared`),

@@ -1,7 +1,10 @@
 import fc from 'fast-check';
 import { aCorruption } from './mutate.ts';
 
-/* Encodes valid and invalid RFC 6455 frames by hand, because a library would not send the invalid ones. */
+/*
+ * Encodes valid and invalid RFC 6455 frames by hand, because a library would not send the invalid
+ * ones.
+ */
 
 /** The sender. A client masks its frames, and a server does not. */
 export type Speaker = 'client' | 'server';

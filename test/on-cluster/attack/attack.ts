@@ -50,7 +50,7 @@ export type Tenant = {
 /**
  * Registers an attack as a test, one per file. The title names the attack and its expected result.
  *
- *     attack('a tenant writes windows that never open: the policy is refused, and the operator goes on', async ({ tenant }) => { … });
+ *     attack('windows that never open are refused', async ({ tenant }) => { … });
  *
  * Afterwards the operator must be unharmed: no process has restarted, and the same replica leads.
  * A neighbour's edits may take at most twice as long as those of the control. The control is the
