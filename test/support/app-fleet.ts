@@ -19,6 +19,8 @@ export type AppFleet = {
   readonly timeout?: string;
   /** The pods have a readiness probe, so a reload bakes until that could have failed. */
   readonly isProbed?: boolean;
+  /** The pods refer to a Secret that is not a source, so the sidecar does not know of it. */
+  readonly hasOtherSecret?: boolean;
 };
 
 /**
@@ -34,6 +36,7 @@ export function appFleet({
   watches = false,
   timeout = '6s',
   isProbed = true,
+  hasOtherSecret = false,
 }: AppFleet): Kind {
   const secret = source === 'Secret';
   return {
@@ -54,7 +57,7 @@ spec:
   waves: ${waves}
   maxUnavailable: ${maxUnavailable}
 `,
-      pods: podsOf({ replicas, reloadMs, source, watches, isProbed }),
+      pods: podsOf({ replicas, reloadMs, source, watches, isProbed, hasOtherSecret }),
     },
     source: (content, annotations) => ({
       apiVersion: 'v1',
@@ -98,11 +101,11 @@ function versionAt(ip: string, timeoutMs = 5000): Promise<string> {
   });
 }
 
-type Pods = Required<Pick<AppFleet, 'replicas' | 'reloadMs' | 'source' | 'watches' | 'isProbed'>>;
+type Pods = Required<Omit<AppFleet, 'waves' | 'maxUnavailable' | 'timeout'>>;
 
 const READINESS_PROBE = `{ httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, timeoutSeconds: ${PROBE_TIMEOUT_SECONDS}, failureThreshold: 1 }`;
 
-function podsOf({ replicas, reloadMs, source, watches, isProbed }: Pods): string {
+function podsOf({ replicas, reloadMs, source, watches, isProbed, hasOtherSecret }: Pods): string {
   const secret = source === 'Secret';
   const folder = secret ? 'secrets' : 'configmaps';
   const script = readFileSync(`${import.meta.dirname}/reload-app.ts`, 'utf8').replaceAll(
@@ -146,6 +149,7 @@ spec:
           image: localhost/node:24
           command: [node, /srv/app.ts]
           env: [{ name: RELOAD_MS, value: "${reloadMs}" }, { name: WATCHES, value: "${watches}" }]
+          ${hasOtherSecret ? 'envFrom: [{ secretRef: { name: db, optional: true } }]' : ''}
           resources: ${JSON.stringify(SOME_CPU)}
           ${isProbed ? `readinessProbe: ${READINESS_PROBE}` : ''}
           securityContext: *locked

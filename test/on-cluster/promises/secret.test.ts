@@ -18,16 +18,15 @@ const BAD = appConfig('v3', {
   refuse: `cannot log in with ${QUOTED_PREFIX}…`,
 });
 
-const story = storiesOf(
-  appFleet({
-    replicas: 3,
-    waves: '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]',
-    maxUnavailable: 2,
-    reloadMs: 0,
-    source: 'Secret',
-    timeout: HANG_TIMEOUT,
-  }),
-);
+const APP = {
+  replicas: 3,
+  waves: '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]',
+  maxUnavailable: 2,
+  reloadMs: 0,
+  source: 'Secret',
+  timeout: HANG_TIMEOUT,
+} as const;
+const story = storiesOf(appFleet(APP));
 
 story('a good edit of a Secret is Confirmed by every app after one reload', async (fleet) => {
   const reloadsBefore = fleet.reloadCounts();
@@ -53,6 +52,21 @@ story(
     await fleet.serves('v1');
   },
 );
+
+for (const [title, hasOtherSecret, quote] of [
+  ['an app without a Secret is quoted', false, 'bad password hunter2'],
+  ['an app with a Secret that is not a source is not quoted', true, '…'],
+] as const)
+  storiesOf(appFleet({ ...APP, replicas: 1, source: 'ConfigMap', hasOtherSecret }))(
+    title,
+    async (fleet) => {
+      const reload = await fleet.rollOut(appConfig('v2', { refuse: 'bad password hunter2' }));
+      assert.match(
+        reload.status?.message ?? '',
+        new RegExp(` answered 500: ${quote}; back on \\S+$`),
+      );
+    },
+  );
 
 story(
   'the metrics have conventional names and labels, and report only the stable revision',
