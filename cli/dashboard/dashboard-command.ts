@@ -4,13 +4,14 @@
 
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
+import { reasonOf } from '../../lib/text/one-line.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';
 import { observePods } from '../cluster/pods.ts';
 import { multiClusterCommand } from '../commands/command.ts';
 import { groupChanges, viewGroups } from '../show/change-groups.ts';
 import type { Screen } from '../show/screen.ts';
-import { done, type Outcome, toProblem } from '../terminal/outcome.ts';
+import { done, type Outcome, refused, toProblem } from '../terminal/outcome.ts';
 import { createDashboard } from './dashboard.ts';
 import { createOverview, overviewOf } from './overview.ts';
 import type { Dashboard, ServeOptions } from './server.ts';
@@ -88,10 +89,18 @@ async function untilCtrlC(
 ): Promise<Outcome> {
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stop.abort());
-  const { url } = await start({ port, canAct: actions ?? false, signal: stop.signal });
-  screen.write(`${url}\nOpen this address in a browser on this machine. Ctrl-C ends the page.\n`);
-  if (!stop.signal.aborted) await once(stop.signal, 'abort');
-  return done('');
+  try {
+    const { url } = await start({ port, canAct: actions ?? false, signal: stop.signal });
+    screen.write(`${url}\nOpen this address in a browser on this machine. Ctrl-C ends the page.\n`);
+    if (!stop.signal.aborted) await once(stop.signal, 'abort');
+    return done('');
+  } catch (error) {
+    if (reasonOf(error) !== 'EADDRINUSE') throw error;
+    return refused(`port ${port} is in use: choose another --port, or leave that option out`);
+  } finally {
+    // The watches start before the server, and would keep the process alive.
+    stop.abort();
+  }
 }
 
 function parsePort(text: string): number {
