@@ -86,9 +86,12 @@ export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadP
   });
   if (policy !== null) return policy;
   const names = (await listPolicies(cluster).catch(() => [])).flatMap(listAcceptedNames);
-  throw new Error(
-    `there is no ReloadPolicy ${name.includes('/') ? 'for ' : ''}${name} in the namespace ${cluster.namespace}${suggestName(name, names)}`,
-  );
+  const { namespace } = cluster;
+  const suggestion = suggestName(name, names);
+  if (!name.includes('/'))
+    throw new Error(`there is no ReloadPolicy ${name} in the namespace ${namespace}${suggestion}`);
+  const advice = suggestion || `: see what is protected with kubectl reload status -n ${namespace}`;
+  throw new Error(`there is no ReloadPolicy for ${name} in the namespace ${namespace}${advice}`);
 }
 
 function listAcceptedNames({ metadata, spec }: ReloadPolicy): readonly string[] {

@@ -82,6 +82,7 @@ async function listInCluster(call: ClusterCall<ListOptions>): Promise<Outcome> {
     const changes = showsChanges ? renderGroups(viewGroups(groupChanges(policies)), wide) : '';
     return done(changes === '' ? table : `${table}\n${changes}`);
   }
+  if (!everywhere) await requireNamespace(cluster);
   const where = everywhere ? '' : ` in the namespace ${cluster.namespace}`;
   return done('', `there is no ReloadPolicy${where}`);
 }

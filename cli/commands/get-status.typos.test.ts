@@ -19,6 +19,8 @@ const kube = {
 for (const [line, namespace, message] of [
   ['get chekout', 'shop', /did you mean checkout\?$/],
   ['get deployment/chekout', 'shop', /did you mean deployment\/checkout\?$/],
+  ['get deployment/db', 'shop', /: see what is protected with kubectl reload status -n shop$/],
+  ['get', 'shpo', /^there is no namespace shpo$/],
   ['status', 'shpo', /^there is no namespace shpo$/],
 ] as const)
   test(`a typing mistake is pointed out: ${line} -n ${namespace}`, async () => {
