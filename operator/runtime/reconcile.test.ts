@@ -40,6 +40,16 @@ test('the end of a rollout emits its Event even if the first write to its Reload
   assert.deepEqual(events, ['CalledBack', 'RolledBack']);
 });
 
+test('a Warning Event is logged as a warning, and a Normal one is not', async () => {
+  const warned: unknown[] = [];
+  const warn = ({ event }: { event?: string }) => void warned.push(event);
+  const { reconcileOnce, events } = setUp(REVERTED, { log: { debug() {}, info() {}, warn } });
+  await reconcileOnce();
+  await reconcileOnce();
+  assert.deepEqual(events, ['CalledBack', 'RolledBack']);
+  assert.deepEqual(warned, ['RolledBack']);
+});
+
 test('a recorded step has its Event, metric and span, though acting on it fails', async () => {
   const spans: unknown[] = [];
   let offer = () => {};

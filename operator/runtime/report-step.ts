@@ -124,7 +124,8 @@ async function emitEvents(
   if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons))
     log.info(fields, 'the reason changed');
   for (const event of events) {
-    log.info({ ...fields, event: event.reason }, event.message);
+    const level = event.type === 'Warning' ? 'warn' : 'info';
+    log[level]({ ...fields, event: event.reason }, event.message);
     await emitOn(policy, event, context);
     await emitOnEditedSources(observed, rollout, event, context);
     await emitOnWorkloads(observed, event, context);
