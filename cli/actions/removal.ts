@@ -279,7 +279,7 @@ async function unlabelNamespaces(kube: Kube): Promise<readonly RemovalStep[]> {
     const annotations = removalPatch(metadata.annotations);
     if (Object.keys({ ...labels, ...annotations }).length === 0) return [];
     return {
-      description: 'Namespaces with our labels',
+      description: 'Namespaces whose Fleet Reload labels are removed',
       run: () => patchMetadata(kube, NAMESPACES, metadata, { labels, annotations }),
     };
   });

@@ -45,7 +45,9 @@ function sayChecks(view: ActiveView): string {
   const hasSeenErrors = rollout.waves.some(({ finding }) => finding === 'MoreErrors');
   return [
     `${pods} stayed Ready for ${baked}`,
-    ...(wasRolloutBlind(view) && !hasSeenErrors ? ['no gate could see whether requests fail'] : []),
+    ...(wasRolloutBlind(view) && !hasSeenErrors
+      ? ['no gate saw enough requests to tell whether they fail']
+      : []),
     ...sayGatesOfWaves(rollout.waves),
     ...sayUnfinishedGates(view),
   ].join('; ');
