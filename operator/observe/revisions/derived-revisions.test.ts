@@ -152,7 +152,7 @@ test('a source that takes over the name of another keeps its own stable content'
   const stable = { web: '1', 'web-g5h6f2m9t8': '2' };
   const stableIfWebReads = (object: string) =>
     regroup(aPolicy(stable), readingOf({ web: '3' }), [aRevision(stable)], {
-      listed: [{ kind: 'ConfigMap', name: 'web', object }],
+      names: { 'ConfigMap/web': [`ConfigMap/${object}`] },
     })?.policy.status.stableRevision;
   assert.equal(stableIfWebReads('web-g5h6f2m9t8'), aRevision({ web: '2' }).name);
   assert.equal(stableIfWebReads('web-7c8d9bk4t2'), aRevision({ web: '1' }).name);
@@ -168,8 +168,20 @@ for (const [title, object] of [
     const policy = aPolicy(stable, null, { ...stable, [split]: '3' });
     const spec = { ...policy.spec, sources: [{ configMap: { name: split, optional: false } }] };
     const status = regroup({ ...policy, spec }, readingOf({ web: '3' }), [aRevision(stable)], {
-      listed: [{ kind: 'ConfigMap', name: 'web', object }],
+      names: { 'ConfigMap/web': [`ConfigMap/${object}`, `ConfigMap/${split}`] },
     })?.policy.status;
     assert.equal(status?.stableRevision, aRevision({ web: '2' }).name);
     assert.equal(status?.quarantined?.[0]?.revision, aRevision({ web: '3' }).name);
   });
+
+test('the source of a workload that is scaled to zero keeps its stable content', () => {
+  // Only the other workload has pods, so only its object is in the spec.
+  const split = 'web-g5h6f2m9t8';
+  const stable = { web: '1', [split]: '2' };
+  const policy = aPolicy(stable);
+  const spec = { ...policy.spec, sources: [{ configMap: { name: split, optional: false } }] };
+  const status = regroup({ ...policy, spec }, readingOf({ web: '1' }), [aRevision(stable)], {
+    names: { 'ConfigMap/web': ['ConfigMap/web-7c8d9bk4t2'] },
+  })?.policy.status;
+  assert.equal(status?.stableRevision, aRevision({ web: '1' }).name);
+});

@@ -5,7 +5,7 @@
  */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { type Source, sourcesOf } from '../../../crds/source.ts';
+import { sourcesOf } from '../../../crds/source.ts';
 import { sharedWithOlder } from '../../../lib/inject/claim.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { revisionInStatus } from '../../../lib/policy/policy-status.ts';
@@ -17,17 +17,16 @@ import {
   revisionOf,
   type SourceContent,
 } from '../../../lib/sources/content.ts';
+import { type Names, objectFor, sourceFor } from '../../../lib/sources/names.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { isPin } from '../../../lib/sources/revisions.ts';
 import type { StableOwner } from '../../../lib/sources/stable.ts';
 import type { ObserveContext } from '../observe-context.ts';
 
-type SourceObject = Pick<Source, 'kind' | 'name' | 'object'>;
-
 type RegroupOptions = {
   readonly earlier?: readonly SourceContent[] | undefined;
-  /** The current sources, each with the object that it reads. */
-  readonly listed?: readonly SourceObject[];
+  /** The objects that stand for each current source. */
+  readonly names?: Names;
 };
 
 /**
@@ -40,7 +39,7 @@ export function regroup(
   policy: ReloadPolicy,
   reading: Reading,
   contents: readonly RevisionContent[],
-  { earlier = [], listed = [] }: RegroupOptions = {},
+  { earlier = [], names = {} }: RegroupOptions = {},
 ) {
   const { status, spec } = policy;
   const active = contents.filter(
@@ -53,11 +52,13 @@ export function regroup(
   if (areSameSources(sources, stable.sources)) return null;
 
   // An object may have been a source of its own. Its content then moves with it to the new name.
-  const objects = [...sourcesOf(spec.sources), ...listed];
   const rebuild = (old: RevisionContent) =>
     revisionOf(
       sources.map((source) => {
-        const known = findSource([...old.sources, ...earlier], withNameIn(old, source, objects));
+        const known = findSource(
+          [...old.sources, ...earlier],
+          withNameIn(old, source, policy, names),
+        );
         return { ...(known ?? source), name: source.name };
       }),
     );
@@ -68,7 +69,7 @@ export function regroup(
   const liveRevision = merged(reading.revision);
 
   // The sources' revision is renamed too, because it may be rolling out or in quarantine.
-  const underOldNames = sources.map((source) => withNameIn(stable, source, objects));
+  const underOldNames = sources.map((source) => withNameIn(stable, source, policy, names));
   const oldLiveName = revisionName(withKnownContent(stable.sources, underOldNames));
   const newNames = new Map([[oldLiveName, liveRevision.name]]);
   for (const [oldName, revision] of byOldName) newNames.set(oldName, merged(revision).name);
@@ -88,11 +89,15 @@ export function regroup(
 function withNameIn(
   old: RevisionContent,
   source: SourceContent,
-  objects: readonly SourceObject[],
+  { spec }: ReloadPolicy,
+  names: Names,
 ): SourceContent {
-  const renamed = objects
-    .filter(({ kind, name }) => kind === source.kind && name === source.name)
-    .flatMap(({ object }) => (object === undefined ? [] : [{ ...source, name: object }]));
+  const { kind, name } = source;
+  // The spec's object is another workload's, if this source's own workload is scaled to zero.
+  const inSpec = sourcesOf(spec.sources)
+    .flatMap((it) => (it.kind === kind ? (it.object ?? []) : []))
+    .filter((object) => sourceFor(names, `${kind}/${object}`) === `${kind}/${name}`);
+  const renamed = [...inSpec, objectFor(names, source)].map((it) => ({ ...source, name: it }));
   return renamed.find((it) => findSource(old.sources, it)) ?? source;
 }
 
