@@ -10,6 +10,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
+import { markQuote } from '../../lib/text/quote.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import {
   type DiskRevision,
@@ -19,7 +20,7 @@ import {
   writeJournal,
 } from '../state/journal.ts';
 import { aVolume, injectedVolumes, mountedSources } from '../testing/volume.ts';
-import { bootstrap, recoverJournal } from './boot.ts';
+import { awaitFiles, bootstrap, recoverJournal, TIMEOUT_MS } from './boot.ts';
 
 const journalOf = (onDisk: DiskRevision): Journal => ({
   ...EMPTY_JOURNAL,
@@ -139,6 +140,23 @@ describe('the bootstrap volume', () => {
     ]);
     assert.equal(bootstrap(lenient.folders, mounted, new Date()).files.length, 1);
   });
+});
+
+test('the reason for a wait does not quote the app, because the kubelet puts it in an Event', (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { folders, root } = aVolume(t);
+  const message = `POST answered 500: ${markQuote('bad password hunter2')}`;
+  const refused = { content: 'c', revision: 'r2', attempt: '1.1', message, firedAt: null, at: 5 };
+  const explainWait = awaitFiles({
+    folders,
+    bootstrapRoot: path.join(root, 'missing'),
+    liveRoot: null,
+    state: () => ({ journal: { ...EMPTY_JOURNAL, refused }, next: null, ticket: 0 }),
+    post: () => assert.fail('the bootstrap volume has no files'),
+    log: ignoreLog,
+  });
+  t.mock.timers.tick(TIMEOUT_MS);
+  assert.match(explainWait(), /, and r2 was refused: POST answered 500: …$/);
 });
 
 /** Moves `what` elsewhere, and leaves a symlink to it in its place. */

@@ -8,6 +8,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { contentOf, type FileEntry, type SourcePath } from '../../lib/protocol/protocol.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
+import { withoutQuotes } from '../../lib/text/quote.ts';
 import type { SidecarEvent } from '../decide/decide.ts';
 import { digestOf, eachPiece, type Folder, openFolder, sizeOf } from '../files/folder.ts';
 import { describeMissingSource, findKeyError, isByHand, isRequired } from '../files/layout.ts';
@@ -70,7 +71,7 @@ type AwaitFilesOptions = {
 /**
  * Waits for the pod's first files: an assignment, or after TIMEOUT_MS the bootstrap volume.
  * The pod cannot start until one of them provides files. Returns a function that gives the reason
- * for the wait.
+ * for the wait. The kubelet puts that reason into an Event, so it never quotes the app.
  */
 export function awaitFiles(options: AwaitFilesOptions): () => string {
   const { folders, bootstrapRoot, liveRoot, state: getState, post, log } = options;
@@ -88,7 +89,7 @@ export function awaitFiles(options: AwaitFilesOptions): () => string {
         return post({ kind: 'bootstrapped', onDisk });
       } catch (error) {
         const whyNoAssignment = refused
-          ? `${refused.revision} was refused: ${refused.message}`
+          ? `${refused.revision} was refused: ${withoutQuotes(refused.message)}`
           : 'the operator has assigned none';
         message = `${errorSummary(error)}, and ${whyNoAssignment}`;
       }
