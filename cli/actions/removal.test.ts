@@ -162,6 +162,17 @@ test('without --yes it changes nothing, and says what it would do', async () => 
   );
 });
 
+for (const [title, quarantined, warning] of [
+  ['is unfinished', [], /^To do: finish or revert the edit of policy shop\/web, since new pods/],
+  ['was refused before off', [{ revision: 'r2' }], /^To do: fix the sources of policy shop\/web/],
+] as const)
+  test(`it warns of an edit that ${title}`, async () => {
+    const status = { phase: 'Paused', stableRevision: 'r1', sourceRevision: 'r2', quarantined };
+    const policy = '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web';
+    const { stderr } = await uninstallFrom({ ...CLUSTER, [policy]: { metadata: {}, status } }, []);
+    assert.match(stderr[0] ?? '', warning);
+  });
+
 test('uninstall removes the webhook first and the CRDs last, and keeps unrelated objects', async () => {
   const { objects, writes, exitCode, stderr } = await uninstall('--yes');
   assert.deepEqual([exitCode, stderr.length], [0, 2]);

@@ -6,7 +6,7 @@
 
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { hasReason } from '../../lib/inject/claim.ts';
+import { hasReason, hasRefusedEdit, hasUnfinishedEdit } from '../../lib/inject/claim.ts';
 import {
   type Kube,
   type KubeObject,
@@ -76,7 +76,7 @@ const DELETION_TIMEOUT_MS = 60_000;
 
 /** The phases, in order. Call a phase only after the steps of the previous phase have run. */
 export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[] = [
-  warnOfFailedEdits,
+  warnOfEdits,
   async (kube) =>
     (await warnOfRefusedTemplates(kube, null)).map(({ message }) => ({ description: message })),
   // From here on, new pods start without our webhook.
@@ -96,14 +96,21 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
     })),
 ];
 
-/** After the uninstall, new pods read the live sources, even if their content failed. */
-async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
+/** After the uninstall, new pods read the live sources, even if their content has not passed. */
+async function warnOfEdits(kube: Kube): Promise<readonly RemovalStep[]> {
   const policies = await listObjects<ReloadPolicy>(kube, POLICIES);
-  return policies
-    .filter((it) => it.status?.phase === 'Degraded' || hasReason(it, 'HeldByUndo'))
-    .map(({ metadata: { namespace, name }, status }) => ({
-      description: `fix the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
-    }));
+  return policies.flatMap((policy) => {
+    const { metadata, status } = policy;
+    const name = `policy ${metadata.namespace}/${metadata.name}`;
+    if (status?.phase === 'Degraded' || hasReason(policy, 'HeldByUndo') || hasRefusedEdit(policy))
+      return {
+        description: `fix the sources of ${name}, since new pods start on them, and they failed before: ${status?.message}`,
+      };
+    if (!hasUnfinishedEdit(policy)) return [];
+    return {
+      description: `finish or revert the edit of ${name}, since new pods start on it without a canary: ${status?.message}`,
+    };
+  });
 }
 
 /**

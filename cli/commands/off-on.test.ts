@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { createProgram } from '../program.ts';
 import type { Outcome } from '../terminal/outcome.ts';
@@ -14,6 +15,13 @@ const OPERATOR = {
 const DETACHED = {
   metadata: { name: 'web-1', namespace: 'shop', labels: { 'pod-template-hash': 'detached-v1' } },
   spec: { containers: [] },
+};
+const [R1, R2] = ['0123456789abcdef', 'fedcba9876543210'];
+const REFUSAL = {
+  revision: R2,
+  failureTime: '2026-01-01T00:00:00Z',
+  reason: 'PodRefused',
+  message: 'it ended',
 };
 
 /** The user may not read the Lease, unless the test gives one. `lists` has objects by plural. */
@@ -60,6 +68,22 @@ for (const [line, exitCode, writes, why] of [
   test(`${line} ${why}`, async () => {
     const result = await run(line);
     assert.deepEqual([result.exitCode, result.writes], [exitCode, writes]);
+  });
+
+for (const [title, status, warning] of [
+  ['is at its canary', { sourceRevision: R2, candidateRevision: R2 }, 'an unfinished edit'],
+  ['waits for its turn', { sourceRevision: R2 }, 'an unfinished edit'],
+  ['was refused', { sourceRevision: R2, quarantined: [REFUSAL] }, 'a refused edit'],
+  ['is stable', { sourceRevision: R1 }, null],
+] as const)
+  test(`off ${warning ? 'warns' : 'does not warn'} of an edit that ${title}`, async () => {
+    const policy = { ...aPolicy({}), status: { stableRevision: R1, ...status } };
+    const { stdout } = await run('off shop --dry-run', { reloadpolicies: [policy] });
+    const warnings = [...stdout.matchAll(/^! \S+ has (.+?)\. New pods will read it/gm)];
+    assert.deepEqual(
+      warnings.map(([, text]) => text),
+      warning ? [warning] : [],
+    );
   });
 
 test('off gives a detached pod back to its ReplicaSet', async () => {

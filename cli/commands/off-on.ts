@@ -6,7 +6,7 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
+import { hasReason, hasRefusedEdit, hasUnfinishedEdit } from '../../lib/inject/claim.ts';
 import { NAMESPACES, pathOf } from '../../lib/kube/client.ts';
 import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/kube/pod-marks.ts';
 import { reattachPods } from '../actions/removal.ts';
@@ -25,11 +25,11 @@ export const off = clusterCommand<ScopeOptions & { readonly dryRun?: true }>(
     usage: 'off [namespace]',
     summary: 'Switch Fleet Reload off, even if it is broken',
     description:
-      'get plain Kubernetes until you run on. New pods read your own objects, and nothing holds back a pod template. That includes refused changes, which the command lists first. Policies and history stay',
+      'get plain Kubernetes until you run on. New pods read your own objects, and nothing holds back a pod template. That includes refused changes and unfinished edits, which the command lists first. Policies and history stay',
     example: 'kubectl reload off shop',
     options: [
       new Option('-A, --all-namespaces', 'all namespaces that use Fleet Reload now'),
-      new Option('--dry-run', 'only list the refused changes, and the workloads to restart'),
+      new Option('--dry-run', 'only list those changes, and the workloads to restart'),
     ],
   },
   async (call) => {
@@ -55,7 +55,7 @@ export const off = clusterCommand<ScopeOptions & { readonly dryRun?: true }>(
       warn,
     );
     print(
-      done([...policies.flatMap(warnOfRefusal), ...stale.map(describeStaleWorkload)].join('\n')),
+      done([...policies.flatMap(warnOfChanges), ...stale.map(describeStaleWorkload)].join('\n')),
     );
     if (options.dryRun) return done(`Fleet Reload would be off in ${sayNames(inUse)}`);
 
@@ -156,11 +156,12 @@ function listPoliciesInScope({ kube }: Cluster, scope: string | null) {
   return listPolicies({ kube, namespace: scope ?? '' }, { everywhere: scope === null });
 }
 
-function warnOfRefusal(policy: ReloadPolicy): readonly string[] {
+function warnOfChanges(policy: ReloadPolicy): readonly string[] {
   const { namespace, name } = policy.metadata;
   const see = `See: kubectl reload get ${name} -n ${namespace}`;
   return [
     hasRefusedEdit(policy) && 'a refused edit. New pods will read it',
+    hasUnfinishedEdit(policy) && 'an unfinished edit. New pods will read it without a canary',
     hasReason(policy, 'TemplateRefused') &&
       'a refused pod template. Kubernetes can roll it out at any moment',
   ].flatMap((text) =>

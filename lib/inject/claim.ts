@@ -294,3 +294,10 @@ export function hasRefusedEdit(policy: ReloadPolicy): boolean {
   const isRefused = isQuarantined || hasReason(policy, 'PreflightFailed', 'AwaitingDecision');
   return isRefused && sourceRevision !== stableRevision;
 }
+
+/** The sources have content that is neither stable nor refused: it rolls out, or it waits. */
+export function hasUnfinishedEdit(policy: ReloadPolicy): boolean {
+  const { stableRevision, sourceRevision = stableRevision } = policy.status ?? {};
+  const isEdited = stableRevision !== undefined && sourceRevision !== stableRevision;
+  return isEdited && !hasRefusedEdit(policy);
+}

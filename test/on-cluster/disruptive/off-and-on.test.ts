@@ -126,8 +126,12 @@ async function assertFirstLine(namespace: string, expected: RegExp): Promise<voi
 story('off during a release: Kubernetes finishes it, and a fix stays after on', async (stage) => {
   const app = await createApp(stage, 'release');
   const { namespace } = app;
+  assert.doesNotMatch(await reload('off', namespace, '--dry-run'), /unfinished edit/);
   await app.bakeRelease();
-  assert.match(await reload('off', namespace), /kubectl rollout restart deployment\/web/);
+  assert.match(
+    await reload('off', namespace),
+    /has an unfinished edit.*kubectl rollout restart deployment\/web/s,
+  );
   await app.answers('green 2', 'green 2');
   await assertFirstLine(namespace, /is off in/);
   assert.equal((await plugin(['wait', 'web', '-n', namespace])).status, 5);
