@@ -163,7 +163,7 @@ test('without --yes it changes nothing, and says what it would do', async () => 
 });
 
 for (const [title, quarantined, warning] of [
-  ['is unfinished', [], /^To do: finish or revert the edit of policy shop\/web, since new pods/],
+  ['is unfinished', [], /^To do: check the unfinished edit of policy shop\/web, since new pods/],
   ['was refused before off', [{ revision: 'r2' }], /^To do: fix the sources of policy shop\/web/],
 ] as const)
   test(`it warns of an edit that ${title}`, async () => {

@@ -108,7 +108,7 @@ async function warnOfEdits(kube: Kube): Promise<readonly RemovalStep[]> {
       };
     if (!hasUnfinishedEdit(policy)) return [];
     return {
-      description: `finish or revert the edit of ${name}, since new pods start on it without a canary: ${status?.message}`,
+      description: `check the unfinished edit of ${name}, since new pods start on it without a canary: ${status?.message}`,
     };
   });
 }

@@ -159,14 +159,15 @@ function listPoliciesInScope({ kube }: Cluster, scope: string | null) {
 function warnOfChanges(policy: ReloadPolicy): readonly string[] {
   const { namespace, name } = policy.metadata;
   const see = `See: kubectl reload get ${name} -n ${namespace}`;
+  const unless = 'unless you fix or revert it';
   return [
-    hasRefusedEdit(policy) && 'a refused edit. New pods will read it',
-    hasUnfinishedEdit(policy) && 'an unfinished edit. New pods will read it without a canary',
+    hasRefusedEdit(policy) && `a refused edit. New pods will read it, ${unless}`,
+    // An unfinished edit may replace a revoked Secret, so a revert is no safe advice.
+    hasUnfinishedEdit(policy) &&
+      'an unfinished edit. New pods will read it without a canary. Check it before you restart pods',
     hasReason(policy, 'TemplateRefused') &&
-      'a refused pod template. Kubernetes can roll it out at any moment',
-  ].flatMap((text) =>
-    text ? `! ${namespace}/${name} has ${text}, unless you fix or revert it. ${see}` : [],
-  );
+      `a refused pod template. Kubernetes can roll it out at any moment, ${unless}`,
+  ].flatMap((text) => (text ? `! ${namespace}/${name} has ${text}. ${see}` : []));
 }
 
 /** One refused write does not stop the others. Returns null if all have succeeded. */
