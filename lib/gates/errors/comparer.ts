@@ -76,7 +76,7 @@ export function createComparer(baselines: Baselines) {
 
 function isUnread({ withStable, withBaseline, bothWithBaseline: both }: History): boolean {
   const comparisons = [withStable, withBaseline, both.canary, both.stable];
-  return comparisons.every(({ seen }) => seen.intervals === 0);
+  return comparisons.every(({ seen, silentIntervals }) => seen.intervals + silentIntervals === 0);
 }
 
 async function compareWithStable(

@@ -29,6 +29,7 @@ import {
 } from './sequential-test.ts';
 import { listSignals } from './signals/list-signals.ts';
 import { isSameSignal, type Side, type Signal } from './signals/signal-kind.ts';
+import { followSilence } from './silence.ts';
 
 export type Comparison = {
   readonly intervals: number;
@@ -38,6 +39,8 @@ export type Comparison = {
   readonly streaks: readonly Streak[];
   /** The evidence for an early pass. */
   readonly seen: Seen;
+  /** Unless this is 0, the bake does not end early: see silence.ts. */
+  readonly silentIntervals: number;
   readonly notes: Notes;
 };
 
@@ -52,6 +55,7 @@ export const NEW_COMPARISON: Comparison = {
   tests: [],
   streaks: [],
   seen: NOTHING_SEEN,
+  silentIntervals: 0,
   notes: NO_NOTES,
 };
 
@@ -74,10 +78,18 @@ export function addRound(before: Comparison, round: Round): Comparison {
   // Failure counters have a `key`, and are left out. Their own tests delay an early pass.
   const regular = signals.filter(({ key }) => key === undefined);
   const seen = addSeen(before.seen, countSignals([...known, ...regular], sides));
+  const silentIntervals = followSilence(before.silentIntervals, sides.canary, sides.stable);
   const notes = addNotes(before.notes, sides.canary, sides.stable, intervals === 0);
   if (intervals === 0) {
     const empty = signals.map((signal) => ({ signal, total: sumCounts([]), intervals: 0 }));
-    return { intervals: 1, tests, streaks: extendStreaks(empty, sides), seen, notes };
+    return {
+      intervals: 1,
+      tests,
+      streaks: extendStreaks(empty, sides),
+      seen,
+      silentIntervals,
+      notes,
+    };
   }
   const untested = signals.filter((it) => !tests.some(({ signal }) => isSameSignal(signal, it)));
   return {
@@ -89,6 +101,7 @@ export function addRound(before: Comparison, round: Round): Comparison {
     }),
     streaks: extendStreaks(streaks, sides),
     seen,
+    silentIntervals,
     notes,
   };
 }
@@ -140,6 +153,8 @@ function chooseSources({ canary, stable, fresh = NO_SAMPLE }: Round): Sides {
     shapes: sample.shapes,
     otherShapes: sample.otherShapes,
     counters: sample.counters,
+    logged: sample.logged,
+    counted: sample.counted,
   });
   return { canary: sideOf(canary), stable: sideOf(stable), fresh: sideOf(fresh) };
 }

@@ -7,7 +7,8 @@
  * of errors between two sides says nothing if neither side has any.
  *
  * Without errors, a canary with 4 requests a second passes after two intervals, and any other after
- * four. Each error puts the pass off.
+ * four. Each error puts the pass off. So does a canary that shows nothing beside busy pods: see
+ * silence.ts.
  */
 
 import { type Counts, sumCounts } from './sequential-test.ts';

@@ -436,3 +436,89 @@ test("a healthy workload does not hide another workload's finding", async () => 
   assert.equal(finding, 'MoreErrors');
   assert.match(message, /^tolerated: worker-7 logged/);
 });
+
+/** Lines of Postfix 3.7. It calls a client without a reverse name `unknown`. */
+const smtpd = (text: string) => `Jan 04 06:34:34 mail postfix/smtpd[166]: ${text}\n`;
+const session = (outcome: string) =>
+  smtpd('connect from unknown[10.100.4.13]') +
+  smtpd(outcome) +
+  smtpd('disconnect from unknown[10.100.4.13] helo=1 mail=1 rcpt=1 quit=1 commands=4');
+const MAILS = session('A8F009F43F6: client=unknown[10.100.4.13]').repeat(27);
+
+/** The canary logs `intervals` one after another, and then repeats the last one. */
+function logsInTurn(intervals: readonly string[], onStable: string) {
+  let reads = 0;
+  return (pod: string) =>
+    pod === 'web-7' ? (intervals[reads++] ?? intervals.at(-1) ?? '') : onStable;
+}
+
+const JOBS = 'job done\n'.repeat(30);
+const PATTERN = { pattern: 'reject: RCPT' };
+
+for (const [why, intervals, onStable, errors, passesAfter] of [
+  ['the canary is silent beside busy peers', [''], MAILS, {}, null],
+  ['the canary is silent beside peers in an unknown format', [''], JOBS, {}, null],
+  ['the canary is silent beside peers that log errors', [''], 'ERROR a\n'.repeat(30), {}, null],
+  ['the canary logs a few lines, and then none', ['started\n'.repeat(4), ''], JOBS, {}, null],
+  ['the canary works for one interval', [JOBS, ''], JOBS, {}, null],
+  ['the canary logs only a heartbeat', ['INFO alive\n'.repeat(5)], JOBS, {}, null],
+  ['the canary answers only its probes', ['GET /healthz 200 \n'.repeat(30)], JOBS, {}, null],
+  ['the canary logs again after a long silence', ['', '', JOBS], JOBS, {}, null],
+  ['a silent canary matches no pattern', [''], MAILS, PATTERN, null],
+  ['a busy canary matches no pattern', [MAILS], MAILS, PATTERN, 4],
+  ['the canary is as busy as its peers', [MAILS], MAILS, {}, 2],
+  ['the canary has half the traffic', [JOBS], JOBS + JOBS, {}, 2],
+  ['the load balancer adds the canary after one interval', ['', JOBS], JOBS, {}, 2],
+  ['all pods are silent', [''], '', {}, 2],
+  ['the peers log a line now and then', [''], 'job done\n', {}, 2],
+] as const)
+  test(`the bake ${passesAfter === null ? 'stays whole' : 'ends early'} if ${why}`, async () => {
+    const passes = [];
+    for (let rounds = 1; rounds < 12; rounds++) {
+      const log = logsInTurn(intervals, onStable);
+      if ((await measure(rounds, { errors, log })).hasSeenEnough) passes.push(rounds);
+    }
+    assert.equal(passes[0] ?? null, passesAfter);
+  });
+
+test('the verdict names a silent canary, and refuses nothing', async () => {
+  const { state, message } = await measure(11, { log: logs('', MAILS) });
+  assert.deepEqual(
+    [state, message],
+    ['not judged', 'not judged: web-7 fell silent while other pods were busy'],
+  );
+});
+
+/** The counter rises by 100 at each read, but on the canary by `onCanary`. Null: it has no page. */
+function risingPage(name: string, onCanary: number | null): RequestListener {
+  const reads = new Map<string, number>();
+  return ({ url = '' }, response) => {
+    const read = (reads.get(url) ?? 0) + 1;
+    reads.set(url, read);
+    const rise = url === '/web-7' ? onCanary : 100;
+    if (rise === null) response.writeHead(503).end();
+    else response.end(`${name} ${9 + rise * read}\ngo_memstats_frees_total ${9000 * read}\n`);
+  };
+}
+
+const REQUESTS = 'http_requests_total{code="200"}';
+const OWN_ERRORS = { errors: { counter: { errors: 'mails_failed_total' } } };
+const WITHOUT_LOGS = {
+  log: () => {
+    throw new KubeError('pods/log is forbidden', { status: 403, reason: 'Forbidden' });
+  },
+};
+
+for (const [why, name, onCanary, given, endsEarly] of [
+  ["the canary's unknown counter stands still", 'mails_sent_total', 0, {}, false],
+  ["the canary's unknown counter rises", 'mails_sent_total', 80, {}, true],
+  ["only the user's error counter is named", 'mails_sent_total', 0, OWN_ERRORS, false],
+  ['no log may be read, and the canary counts no request', REQUESTS, 0, WITHOUT_LOGS, false],
+  ['no log may be read, and the canary serves no page', REQUESTS, null, WITHOUT_LOGS, false],
+  ['the canary counts requests, and logs none', REQUESTS, 100, { log: logs('', JOBS) }, true],
+  ['only the runtime of the peers is busy', 'jvm_classes_loaded_total', 0, {}, true],
+] as const)
+  test(`the bake ${endsEarly ? 'ends early' : 'stays whole'} if ${why}`, async (t) => {
+    const { port } = await aServer(t, risingPage(name, onCanary));
+    assert.equal((await measure(6, { ...given, port })).hasSeenEnough === true, endsEarly);
+  });

@@ -85,7 +85,8 @@ export function judgeComparison(
     comparison,
     circumstances,
   );
-  return hasSeenEnough(comparison.seen) ? { ...verdict, hasSeenEnough: true } : verdict;
+  const mayPassEarly = comparison.silentIntervals === 0 && hasSeenEnough(comparison.seen);
+  return mayPassEarly ? { ...verdict, hasSeenEnough: true } : verdict;
 }
 
 /**
@@ -104,7 +105,7 @@ function judgeWithoutFault(
   const hasRequests = decidingTests.some(({ signal }) => signal.per === 'requests');
   if (idle !== undefined && !hasRequests) return notJudged(sayFault(idle, circumstances));
   const [main] = decidingTests;
-  if (main === undefined) return notJudged(sayNoData(comparison));
+  if (main === undefined) return notJudged(sayNoData(comparison, circumstances));
 
   // Do not report "like before" for pods that are failing most of their requests.
   const { errors, requests } = recentCounts(main).canary;

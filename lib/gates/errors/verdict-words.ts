@@ -10,6 +10,7 @@ import type { Tally } from './samples/sample.ts';
 import { MIN_REQUESTS, type Test } from './sequential-test.ts';
 import { type Count, rateOf, type Signal } from './signals/signal-kind.ts';
 import { findMedianBucket } from './signals/slow-answers.ts';
+import { hasFallenSilent } from './silence.ts';
 
 /** The pods that were compared. `before`: no pod is left on stable, so a baseline stands in. */
 export type PodNames = {
@@ -97,8 +98,13 @@ function sayAmount({ signal, total: { canary } }: Test): string {
   return `${pluralize(requests, 'request')}${failed}`;
 }
 
-export function sayNoData({ intervals, tests, notes }: Comparison): string {
+export function sayNoData(
+  { intervals, tests, silentIntervals, notes }: Comparison,
+  names: PodNames,
+): string {
   if (intervals < 2) return 'the pods are warming up';
+  if (hasFallenSilent(silentIntervals) && names.stable !== 'before')
+    return `${nameCanary(names)} fell silent while other pods were busy`;
   const requests = tests[0]?.total.canary.requests ?? 0;
   if (requests > 0) return `only ${pluralize(requests, 'request')} to compare`;
   return notes.logLines < MIN_REQUESTS

@@ -13,7 +13,7 @@ import { isKube } from '../../../kube/errors.ts';
 import { openLog } from '../../../kube/pod-log.ts';
 import type { FoundPage, GateContext } from '../../gate.ts';
 import { increase, NO_SAMPLE, type Sample, sumContainers, sumSamples } from '../samples/sample.ts';
-import { sampleLog } from '../samples/sample-log.ts';
+import { countEntries, sampleLog } from '../samples/sample-log.ts';
 import { sampleCounts, sampleOwnCounters, samplePage } from '../samples/sample-page.ts';
 import type { ChosenPod } from './choose-pods.ts';
 import { type LogLines, MAX_LOG_BYTES, MAX_LOG_LINES, parseLog, parseStart } from './log-lines.ts';
@@ -229,6 +229,9 @@ function createLogReader(
     if (log === null) return NO_SAMPLE;
     if (compiledPattern === undefined) return sampleLog(log.lines, log.seconds);
     const matches = log.lines.filter((line) => compiledPattern?.matcher(line).find()).length;
-    return sampleCounts('gates.errors.pattern', matches, undefined, log.seconds);
+    return {
+      ...sampleCounts('gates.errors.pattern', matches, undefined, log.seconds),
+      logged: countEntries(log.lines, log.seconds),
+    };
   }
 }

@@ -1,7 +1,10 @@
-/** Finds the counters that say failure on a metrics page of any program. The page is untrusted. */
+/**
+ * Reads the counters on a metrics page of any program: those that say failure, and the sum of all.
+ * The page is untrusted.
+ */
 
 import { hasFailureWord } from './failure-words.ts';
-import { addTo, type Failures } from './sample.ts';
+import { addTo, type Failures, type Sample } from './sample.ts';
 import { GOOD, groupStatus, PROBE } from './statuses.ts';
 
 export type Series = { readonly name: string; readonly labels: string; readonly value: number };
@@ -11,6 +14,8 @@ const COUNTER_TYPE = /^# TYPE ([\w:]{1,200}) counter/gm;
 const GAUGE_TYPE = /^# TYPE ([\w:]{1,200}) gauge/gm;
 /** These count time or size, and not events. */
 const AMOUNT = /(?:seconds|_ms|bytes|_time)(?:_total)?$/;
+/** These also rise in an idle app. */
+const RUNTIME = /^(?:go|process|promhttp|jvm|python|nodejs|dotnet)_/;
 /** An edit may add a filter, which drops data on purpose. */
 const ON_PURPOSE = /filter|relabel|sampl(?:ing|er)/;
 /**
@@ -24,21 +29,30 @@ const OUTCOME_LABEL =
 const STATUS_LABEL = /code(?![cr])|status/i;
 const FAILED_FLAG = /^(?:(?:success(?:ful)?|ok)="(?:false|0)"|(?:error|failed)="(?:true|1)")$/;
 
-/**
- * The totals of the counters that are above zero. Only the label that says failure is kept, so a
- * pod's own address in a label does not make its series differ from those of other pods.
- */
-export function sumFailureSeries(page: string, series: readonly Series[]): Failures {
+export function sumCounters(
+  page: string,
+  series: readonly Series[],
+): Pick<Sample, 'counters' | 'counted'> {
   const namesOf = (type: RegExp) => new Set(page.matchAll(type).map(([, name]) => name));
   const [counters, gauges] = [namesOf(COUNTER_TYPE), namesOf(GAUGE_TYPE)];
   const countsEvents = (name: string) =>
     (counters.has(name) || /_(?:total|count)$/.test(name)) &&
     !gauges.has(name) &&
     !AMOUNT.test(name);
+  const events = series.filter(({ name, value }) => value > 0 && countsEvents(name));
+  const count = events
+    .filter(({ name, labels }) => !RUNTIME.test(name) && !PROBE.test(labels))
+    .reduce((sum, { value }) => sum + value, 0);
+  return { counters: sumFailureSeries(events), counted: { count, seconds: 0 } };
+}
 
+/**
+ * Only the label that says failure is kept, so a pod's own address in a label does not make its
+ * series differ from those of other pods.
+ */
+function sumFailureSeries(series: readonly Series[]): Failures {
   const counts = new Map<string, number>();
   for (const { name, labels, value } of series) {
-    if (value === 0 || !countsEvents(name)) continue;
     const label = findFailureLabel(labels);
     if (label === undefined && !hasFailureWord(name)) continue;
     if (PROBE.test(labels) || isOnPurpose(name, labels)) continue;

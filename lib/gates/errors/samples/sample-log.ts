@@ -6,7 +6,7 @@
 
 import { firstMatch, type LineLevel, levelOf } from './log-levels.ts';
 import { saysFailure, shapeOf } from './log-shapes.ts';
-import { addTo, type Lines, NO_SAMPLE, type Sample, type Tally } from './sample.ts';
+import { type Activity, addTo, type Lines, NO_SAMPLE, type Sample, type Tally } from './sample.ts';
 import { GOOD, groupStatus, PROBE } from './statuses.ts';
 
 /** Formats of access logs. The group is the answer's status. The first row that matches counts. */
@@ -83,7 +83,13 @@ export function sampleLog(rawLines: readonly string[], seconds: number): Sample 
     tallies: [tallyAnswers(entries, seconds)],
     lines: countLevels(entries, seconds),
     ...countShapes(entries, seconds),
+    logged: countEntries(rawLines, seconds),
   };
+}
+
+export function countEntries(lines: readonly string[], seconds: number): Activity {
+  const entries = lines.filter((line) => !CONTINUATION.test(line) && !PROBE.test(line));
+  return { count: entries.length, seconds };
 }
 
 function countShapes(

@@ -4,7 +4,7 @@
  * untrusted input, so each regular expression must run in linear time.
  */
 
-import { type Series, sumFailureSeries } from './failure-series.ts';
+import { type Series, sumCounters } from './failure-series.ts';
 import { firstMatch } from './log-levels.ts';
 import { addTo, NO_SAMPLE, NO_TALLY, type Sample, type Tally } from './sample.ts';
 import { ACCESS_LOG_RANK } from './sample-log.ts';
@@ -142,7 +142,7 @@ export function samplePage(page: string): Sample {
   return {
     ...NO_SAMPLE,
     tallies: [...tallyEach(COUNTERS, readAnswers), ...tallyEach(HISTOGRAMS, readDurations)],
-    counters: sumFailureSeries(page, allSeries),
+    ...sumCounters(page, allSeries),
   };
 }
 
@@ -177,7 +177,11 @@ export type OwnCounters = {
 export function sampleOwnCounters(page: string, counters: OwnCounters): Sample {
   const series = readSeries(page);
   const errors = sumSelected(series, counters.errors) ?? 0;
-  if (counters.requests === undefined) return sampleCounts(counters.errors ?? '', errors);
+  if (counters.requests === undefined)
+    return {
+      ...sampleCounts(counters.errors ?? '', errors),
+      counted: sumCounters(page, series).counted,
+    };
   const requests = sumSelected(series, counters.requests);
   // A counter that is missing may have been renamed, so it is not read as zero.
   const isDeclared = page.includes(`# TYPE ${counters.requests.split('{')[0]} `);

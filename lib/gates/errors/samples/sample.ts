@@ -14,7 +14,14 @@ export type Sample = {
   readonly otherShapes: ReadonlyMap<string, number>;
   /** The counters that say failure, by their name and the labels that say so. */
   readonly counters: Failures;
+  /** All log entries, in any format, except for probes. */
+  readonly logged: Activity;
+  /** All events that the app's counters have counted, by any name. */
+  readonly counted: Activity;
 };
+
+/** `seconds` is the sum over the pods. It is 0 if nothing was read, and for totals. */
+export type Activity = { readonly count: number; readonly seconds: number };
 
 /** Failures in a format that we do not know. */
 export type Failures = {
@@ -68,6 +75,8 @@ export const NO_SAMPLE: Sample = {
   shapes: NO_FAILURES,
   otherShapes: new Map(),
   counters: NO_FAILURES,
+  logged: { count: 0, seconds: 0 },
+  counted: { count: 0, seconds: 0 },
 };
 
 export function countAnswers({ answers }: Tally): number {
@@ -105,12 +114,14 @@ export function sumSamples(samples: readonly Sample[]): Sample {
       .map(({ otherShapes }) => otherShapes)
       .reduce(addMaps, NO_SAMPLE.otherShapes),
     counters: samples.map(({ counters }) => counters).reduce(addFailures, NO_FAILURES),
+    logged: samples.map(({ logged }) => logged).reduce(addActivity, NO_SAMPLE.logged),
+    counted: samples.map(({ counted }) => counted).reduce(addActivity, NO_SAMPLE.counted),
   };
 }
 
 /** The logs of one pod's containers cover the same time, so that time counts once. */
 export function sumContainers(logs: readonly Sample[]): Sample {
-  const { tallies, lines, shapes, otherShapes } = sumSamples(logs);
+  const { tallies, lines, shapes, otherShapes, logged } = sumSamples(logs);
   const seconds = lines.seconds / Math.max(1, logs.filter((it) => it !== NO_SAMPLE).length);
   return {
     ...NO_SAMPLE,
@@ -118,6 +129,7 @@ export function sumContainers(logs: readonly Sample[]): Sample {
     lines: { ...lines, seconds },
     shapes: shapes.seconds === 0 ? shapes : { ...shapes, seconds },
     otherShapes,
+    logged: { ...logged, seconds },
   };
 }
 
@@ -133,6 +145,7 @@ export function increase(before: Sample, after: Sample, seconds: number): Sample
     tallies,
     lines: hasErrorCounter ? { ...after.lines, errors, seconds } : NO_SAMPLE.lines,
     counters: { ...NO_FAILURES, counts: findRises(before.counters, after.counters), seconds },
+    counted: { count: Math.max(0, after.counted.count - before.counted.count), seconds },
   };
 }
 
@@ -173,6 +186,10 @@ function addLines(a: Lines, b: Lines): Lines {
     calm: a.calm + b.calm,
     seconds: a.seconds + b.seconds,
   };
+}
+
+function addActivity(a: Activity, b: Activity): Activity {
+  return { count: a.count + b.count, seconds: a.seconds + b.seconds };
 }
 
 function addFailures(a: Failures, b: Failures): Failures {
