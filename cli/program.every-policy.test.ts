@@ -141,7 +141,12 @@ const CASES: readonly (readonly [
   ['unfreeze shop', atRest, /^shop /, /^shop /],
   ['off shop', atRest, /is off in shop/, /is off in shop/],
   ['on shop', atRest, /^there is nothing to switch on/, /^there is nothing to switch on/],
-  ['doctor', atRest, /✓ policy web\n/, /it has not been reconciled yet/],
+  [
+    'doctor',
+    atRest,
+    /✓ policy web|\? policy web.*: nothing confirms a reload/,
+    /it has not been reconciled yet/,
+  ],
   ['doctor web-1', atRest, /✓ a policy selects the pod/, /✓ a policy selects the pod/],
   [`lint -f ${FILE}`, atRest, LINT_SUMMARY, LINT_SUMMARY],
   [

@@ -948,16 +948,16 @@ spec:
                         - rule: "!has(self.samples) || (self.server != 'RayServe' && (!has(self.steps) || has(self.steps.infer)))"
                           message: handle.model.samples is not supported for RayServe, and requires steps.infer when server is HTTP
                     verify:
-                      description: How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed.
+                      description: How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed, and kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The model and restart handles need no verify.
                       type: object
                       properties:
                         workers:
-                          description: Checks that a master process, such as nginx or haproxy, starts new workers after the signal. Requires handle.signal.
+                          description: "Checks that a master process, such as nginx or haproxy, starts new workers after the signal. This proves that the master reacted, but not that it read the files: some programs give new workers the old config. Requires handle.signal."
                           type: string
                           enum:
                             - Renewed
                         http:
-                          description: Polls an HTTP endpoint that reports the app's current config, until the response matches or the timeout expires.
+                          description: "Polls an HTTP endpoint that reports the app's current config, until the response matches or the timeout expires. The response must depend on the loaded config: a URL that passes for any config, such as a health check, proves nothing."
                           type: object
                           required:
                             - port
@@ -984,7 +984,7 @@ spec:
                                 - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                   message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                             equals:
-                              description: "The expected response: either the content of a file in the revision, or the revision name. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete."
+                              description: "The expected response: either the content of a file in the revision, or the revision name. A match proves that the app has read this one value, if the value changes with each edit. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete."
                               type: object
                               properties:
                                 source:

@@ -3,10 +3,11 @@
  * of revisions. At the end are the warnings about a policy that several commands show.
  */
 
-import { gatesIn } from '../../crds/gates/gates.ts';
+import { confirmsEdits } from '../../crds/handles/handle.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
+import { isGenerated, takesNoPods } from '../../lib/inject/claim.ts';
 import {
   CLASSES,
   type KubeObject,
@@ -254,38 +255,29 @@ export function expandRevision(typed: string, revisions: Iterable<string>): stri
   return only !== undefined && another === undefined ? only : typed;
 }
 
-/**
- * Whether `handle.verify`, or a gate other than `errors`, checks the apps after an edit. Without
- * such a check, an app could answer 200 to a reload and still ignore the edit.
- */
-export function provesEdits({
-  handle,
-  gates,
-}: Pick<ReloadPolicy['spec'], 'handle' | 'gates'>): boolean {
-  return (
-    handle.verify !== undefined ||
-    gatesIn(gates, (_kind, _entry, name) => name).some((name) => name !== 'errors')
-  );
+/** The warning of a policy that tells its apps to reload, and does not learn whether they did. */
+export function warnOfUnconfirmed(policy: ReloadPolicy): readonly string[] {
+  if (takesNoPods(policy) || confirmsEdits(policy.spec.handle)) return [];
+  return [`nothing confirms a reload: ${adviseVerify(policy)}`];
 }
 
 /**
  * A warning such as `3 told, 0 proved: set handle.verify`: three apps were told to reload, and
  * nothing checked that they did. Null if edits are checked, or if no pod is unconfirmed.
  */
-export function describeUnproved({
-  spec,
-  status,
-}: Pick<ReloadPolicy, 'spec' | 'status'>): string | null {
-  // A restarted pod always runs the edit. It is unconfirmed only until it becomes Ready.
-  if (spec.handle.restart !== undefined) return null;
-  const { applied = 0, confirmed = 0 } = status?.pods ?? {};
-  return provesEdits(spec) || applied <= confirmed
-    ? null
-    : `${applied} told, ${confirmed} proved: set handle.verify`;
+export function describeUnproved(policy: ReloadPolicy): string | null {
+  const { applied = 0, confirmed = 0 } = policy.status?.pods ?? {};
+  if (confirmsEdits(policy.spec.handle) || applied <= confirmed) return null;
+  return `${applied} told, ${confirmed} proved: ${adviseVerify(policy)}`;
+}
+
+/** The operator would overwrite an edit of a generated policy. */
+function adviseVerify(policy: ReloadPolicy): string {
+  return isGenerated(policy) ? 'write a policy with handle.verify' : 'set handle.verify';
 }
 
 /** Warns if the pods are not protected, and if nothing checks that the apps load an edit. */
-export function describeWarnings(policy: Pick<ReloadPolicy, 'spec' | 'status'>): readonly string[] {
+export function describeWarnings(policy: ReloadPolicy): readonly string[] {
   const gap = policy.status?.conditions?.find(
     ({ type, status }) => type === 'Protected' && status === 'False',
   );

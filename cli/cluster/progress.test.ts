@@ -110,7 +110,7 @@ for (const [status, versions, kind, why] of [
 /** Three pods have the new files, but no app has confirmed that it reloaded them. */
 const applied = { ...counts, applied: 3, confirmed: 0 };
 
-test('apps with unconfirmed reloads are counted, unless a gate checks them', () => {
+test('apps with unconfirmed reloads are counted, whatever the gates', () => {
   const ready = {
     ...healthy,
     observedGeneration: 1,
@@ -130,7 +130,7 @@ test('apps with unconfirmed reloads are counted, unless a gate checks them', () 
   );
   assert.equal(
     unproved({ gates: { http: [{ name: 'up', port: 80, path: '/', expect: { matches: 'ok' } }] } }),
-    null,
+    '3 told, 0 proved: set handle.verify',
   );
 });
 

@@ -11,9 +11,10 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
+import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
 import { createProgram } from '../program.ts';
 import type { Outcome } from '../terminal/outcome.ts';
-import { aPolicy, CANDIDATE, healthy } from '../testing/objects.ts';
+import { aPolicy, CANDIDATE, counts, healthy } from '../testing/objects.ts';
 
 /** A policy with `spec.change` and a true condition `type`. Its status is about `statusChange`. */
 function policyAt(
@@ -165,13 +166,40 @@ test('wait --release reports a failure even if its details cannot be read', asyn
   assert.equal(outcome?.exitCode, 1);
 });
 
-async function waitWithClient(calls: object, target: string): Promise<Outcome | undefined> {
+const UNCONFIRMED = aPolicy({ ...DONE.status, pods: { ...counts, confirmed: 0 } }, 'web', {
+  gates: { http: [{ name: 'orders', port: 80, path: '/orders' }] },
+});
+
+function generatedWith(delivery: string, reason: string): ReloadPolicy {
+  const { metadata, status } = UNCONFIRMED;
+  const deliveries = [{ kind: 'ConfigMap' as const, name: 'web-config', delivery, reason }];
+  return {
+    ...UNCONFIRMED,
+    metadata: { ...metadata, labels: { [GENERATED_LABEL]: metadata.name } },
+    status: { ...status, deliveries },
+  };
+}
+
+for (const [policy, flags, exitCode, when] of [
+  [UNCONFIRMED, [], 3, 'the policy has a gate'],
+  [UNCONFIRMED, ['--allow-unconfirmed'], 0, 'the pipeline accepts that'],
+  [generatedWith('Watch', 'ProgramWatches'), [], 0, 'the label knows how the program reloads'],
+  [generatedWith('Watch', 'OnlyPodHoldsState'), [], 3, 'the app may never read the files'],
+] as const)
+  test(`wait warns of an unconfirmed reload, and ends with ${exitCode} if ${when}`, async () => {
+    const get = async (path: string) => (path.includes('/reloadpolicies/') ? policy : null);
+    const outcome = await waitWithClient({ get }, 'web', ...flags);
+    assert.equal(outcome?.exitCode, exitCode);
+    assert.match(outcome.stderr.join(), /4 told, 0 proved/);
+  });
+
+async function waitWithClient(calls: object, ...args: string[]): Promise<Outcome | undefined> {
   const outcomes: Outcome[] = [];
   const kube = { ...calls, close: async () => {} } as Kube;
   await createProgram({
     open: async () => ({ kube, namespace: 'shop' }),
     end: (outcome) => void outcomes.push(outcome),
-  }).parseAsync(['wait', target, '--timeout=30s'], { from: 'user' });
+  }).parseAsync(['wait', ...args, '--timeout=30s'], { from: 'user' });
   return outcomes[0];
 }
 

@@ -6,6 +6,7 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isGenerated } from '../../lib/inject/claim.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.ts';
@@ -22,6 +23,7 @@ type Options = {
   readonly timeout: string;
   readonly change?: string;
   readonly release?: string;
+  readonly allowUnconfirmed?: true;
 };
 
 export const wait = multiClusterCommand<Options>(
@@ -42,10 +44,14 @@ export const wait = multiClusterCommand<Options>(
         '--release <name>',
         'in place of a name: wait for all workloads of a Helm release, and for their new pod templates',
       ).conflicts('change'),
+      new Option(
+        '--allow-unconfirmed',
+        'exit with 0 in place of 3, for an app that cannot confirm a reload. The warning is still printed',
+      ),
       timeoutOption('how long to wait at most', '10m'),
     ],
     exitCodes:
-      '0 all pods run the edit; 1 the edit failed or was undone, or pods fail; 2 the command line is wrong; 3 all pods have the new files, but nothing checked that the apps loaded them (add handle.verify or a gate); 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout).',
+      '0 all pods run the edit; 1 the edit failed or was undone, or pods fail; 2 the command line is wrong; 3 all pods have the new files, but nothing confirmed that the apps loaded them (set handle.verify, or use --allow-unconfirmed; a gate does not count); 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout).',
   },
   (call) => waitInCluster(call, new AbortController()),
   (call) => {
@@ -80,7 +86,7 @@ const TIMED_OUT = 6;
 
 /** Ends at the first failure, or when no workload is left to wait for. */
 async function waitForRelease(
-  { cluster, options: { timeout } }: ClusterCall<Options>,
+  { cluster, options }: ClusterCall<Options>,
   release: string,
   failure: AbortController,
 ): Promise<Outcome> {
@@ -91,15 +97,13 @@ async function waitForRelease(
     if (has('failed')) failure.abort();
     return failure.signal.aborted || !workloads.some(({ progress }) => isPending(progress));
   };
-  await waitUntil(hasEnded, millis(timeout), RELEASE_POLL_MS);
+  await waitUntil(hasEnded, millis(options.timeout), RELEASE_POLL_MS);
 
   if (has('failed')) {
     const failed = workloads.filter(({ progress }) => progress.kind === 'failed');
     return refused((await Promise.all(failed.map((it) => explainFailure(cluster, it)))).flat());
   }
-  const outcomes = workloads.map(({ name, progress }) =>
-    toOutcome(name, progress, timeout, failure),
-  );
+  const outcomes = workloads.map((it) => toOutcome(it, options, failure));
   return {
     exitCode: outcomes
       .map((it) => it.exitCode)
@@ -163,7 +167,7 @@ async function waitForPolicy(
       SUPERSEDED,
     );
 
-  const outcome = toOutcome(name, progress, timeout, failure);
+  const outcome = toOutcome({ name, policy, progress }, options, failure);
   const hasFailed = progress.kind === 'failed';
   const needsAdvice = hasFailed || outcome.exitCode === TIMED_OUT;
   if (!needsAdvice || policy === null) return outcome;
@@ -223,10 +227,21 @@ function adviseGet({ metadata: { name, namespace } }: ReloadPolicy): string {
   return `see the details with kubectl reload get ${name} -n ${namespace}`;
 }
 
+/**
+ * A generated policy has no `verify` that a user could set. It is trusted if we have recognized a
+ * program that rereads these files, and not if an annotation or the harm of a restart chose Watch.
+ */
+function hasKnownReloads(policy: ReloadPolicy | null): boolean {
+  if (policy === null || !isGenerated(policy)) return false;
+  return (policy.status?.deliveries ?? []).every(
+    ({ delivery, reason }) =>
+      delivery !== 'Watch' || reason === 'ProgramWatches' || reason === 'ReloaderContainer',
+  );
+}
+
 function toOutcome(
-  name: string,
-  progress: Progress,
-  timeout: string,
+  { name, policy, progress }: WorkloadProgress,
+  { timeout, allowUnconfirmed }: Options,
   failure: AbortController,
 ): Outcome {
   switch (progress.kind) {
@@ -234,9 +249,10 @@ function toOutcome(
       const { message, unproved, findings = [] } = progress;
       const warnings = findings.map((finding) => `${name}: ${finding}`);
       if (unproved === null) return done(`${name} is up to date: ${message}`, ...warnings);
+      const isAccepted = allowUnconfirmed || hasKnownReloads(policy);
       return {
         ...done(`${name} has up-to-date files: ${message}`, `${name}: ${unproved}`, ...warnings),
-        exitCode: UNVERIFIED,
+        exitCode: isAccepted ? 0 : UNVERIFIED,
       };
     }
     case 'failed':

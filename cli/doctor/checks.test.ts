@@ -11,6 +11,7 @@ import type { AnnotatedObject } from '../migrate/migrate.ts';
 import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';
 import { checkPolicy, findOtherRestarts } from './checks.ts';
 
+const VERIFIED = { handle: { signal: { process: 'nginx' }, verify: { workers: 'Renewed' } } };
 const allPods = { ...counts, total: 4 };
 const unprotected = (reason: string, message: string) => [
   {
@@ -68,12 +69,18 @@ for (const [status, expected, expectedUnknown, why] of [
   why: string,
 ])[])
   test(`doctor reports whether a policy is healthy: ${why}`, () => {
-    const { title, problem, unknown: isUnknown } = checkPolicy(aPolicy(status));
+    const { title, problem, unknown: isUnknown } = checkPolicy(aPolicy(status, 'web', VERIFIED));
     assert.equal(title, 'policy web');
     if (expected === null) assert.equal(problem, null);
     else assert.match(problem ?? '', expected);
     assert.equal(isUnknown, expectedUnknown);
   });
+
+test('doctor does not tick a policy whose reloads nothing confirms', () => {
+  const gates = { http: [{ name: 'orders', port: 80, path: '/orders' }] };
+  const { problem, unknown } = checkPolicy(aPolicy(healthy, 'web', { gates }));
+  assert.deepEqual([problem, unknown], ['nothing confirms a reload: set handle.verify', true]);
+});
 
 const workload = (
   labels: Readonly<Record<string, string>>,

@@ -12,7 +12,7 @@ import { workloadId } from '../../lib/kube/workload-id.ts';
 import { toPublicReason } from '../../lib/model/public-reasons.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { type Cluster, isAllowed } from '../cluster/cluster.ts';
-import { listPolicies } from '../cluster/objects.ts';
+import { listPolicies, warnOfUnconfirmed } from '../cluster/objects.ts';
 import {
   type AnnotatedObject,
   findToolSetups,
@@ -111,7 +111,11 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
  * Only a Degraded policy, a blocked webhook or an unusable handle fails the check. A pause or
  * unprotected pods may be intended, so they count as unknown.
  */
-export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): Finding {
+export function checkPolicy(policy: ReloadPolicy): Finding {
+  const {
+    metadata: { name },
+    status = {},
+  } = policy;
   const title = `policy ${name}`;
   const { phase, message, conditions = [], pods: { managed = 0, connected = 0 } = {} } = status;
   const seeDetails = `for details, run kubectl reload get ${name}`;
@@ -133,6 +137,7 @@ export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): 
     problems.push(
       `${managed - connected} of ${managed} sidecars are not connected: to list them, run kubectl reload get ${name}`,
     );
+  problems.push(...warnOfUnconfirmed(policy));
   return problems.length === 0 ? passed(title) : undecided(title, problems.join('; '));
 }
 

@@ -11,6 +11,7 @@ import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { hasUnusableHandle, indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import { isPin } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { warnOfUnconfirmed } from '../cluster/objects.ts';
 import { isReady } from '../cluster/pods.ts';
 import { formatWorkload, type NamedWorkload } from '../cluster/workloads.ts';
 import { previewLabel, type Surroundings } from '../preview/label.ts';
@@ -59,6 +60,7 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     gap: findGap(state, name, enforcing),
     blindSpots: [
       ...sayUnprobed(judging, lacksReadinessProbe(state.template.spec)),
+      ...new Set(enforcing.flatMap(warnOfUnconfirmed)),
       ...findApiReads(state),
       ...findUnlistedSources(state, enforcing),
       ...new Set(enforcing.flatMap(findBlindness)),
@@ -106,6 +108,7 @@ export function describeOtherWorkloads(
         protectedPods: countProtected(pods, enforcing),
         blindSpots: [
           ...sayUnprobed(enforcing, hasUnprobedPod),
+          ...new Set(enforcing.flatMap(warnOfUnconfirmed)),
           ...new Set(enforcing.flatMap(findBlindness)),
         ],
         deliveries: describeDeliveries({ policies }),

@@ -156,6 +156,15 @@ test('pods whose handle cannot be fired do not count as protected', () => {
   assert.equal(describeWorkload({ ...fullyProtected, policies }).protectedPods, 0);
 });
 
+test('a reload without verify is a gap, whatever the gates', () => {
+  const gapsOf = (handle: object) =>
+    describeWorkload({ ...fullyProtected, policies: [policyOf({ ...HTTP_GATE, handle })] })
+      .blindSpots;
+  const signal = { process: 'varnishd' };
+  assert.deepEqual(gapsOf({ signal }), ['nothing confirms a reload: set handle.verify']);
+  assert.deepEqual(gapsOf({ signal, verify: { workers: 'Renewed' } }), []);
+});
+
 test('config that no written policy lists is a gap', () => {
   const envFrom = [...container.envFrom, { secretRef: { name: 'db' } }];
   const withSecret = { ...template, spec: { containers: [{ ...container, envFrom }] } };

@@ -106,6 +106,13 @@ test('lint reports unverified reloads with a separate exit code', () => {
   );
 });
 
+test('a gate does not confirm a reload, and the handle model does', () => {
+  const gate = '  gates: { http: [{ name: orders, port: 8080, path: /orders }] }\n';
+  assert.match(lint(POLICY.replace(/, verify:.*/, ' }') + gate).stdout, /nothing confirms/);
+  const model = 'handle: { model: { server: Triton, port: 8000, key: app.conf } }';
+  assert.equal(lint(POLICY.replace(/handle:.*/, model)).exitCode, 0);
+});
+
 test('where pods are replaced, lint warns only if no gate can stop an edit', () => {
   const restarting = POLICY.replace(/ {2}handle:.*\n/, '');
   assert.equal(lint(restarting).exitCode, 0);

@@ -5,6 +5,8 @@
  */
 
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
+import { gatesIn } from '../../crds/gates/gates.ts';
+import { confirmsEdits } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import { alwaysReplacesPods, mayReplacePods } from '../../lib/inject/claim.ts';
@@ -14,7 +16,6 @@ import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
-import { provesEdits } from '../cluster/objects.ts';
 import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
 import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import {
@@ -109,7 +110,7 @@ type Probed = { readonly readinessProbe?: { readonly httpGet?: { readonly path?:
 
 /**
  * Warns if a bad edit could go unnoticed. An app that reloads may ignore the new files, so it needs
- * `handle.verify` or a gate. A replaced pod always runs the edit, but still needs a gate that
+ * `handle.verify`. A replaced pod always runs the edit, but still needs a gate that
  * checks more than its readiness probe does.
  */
 function findWeakChecks(
@@ -126,14 +127,15 @@ function findWeakChecks(
       ({ name, path }) =>
         `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`,
     );
-  if (provesEdits(policy.spec)) return repeatedProbes;
-  if (!alwaysReplacesPods(policy))
-    return ['nothing confirms that the apps have reloaded: set handle.verify'];
-  return (errors?.mode ?? 'Enforce') === 'Enforce'
-    ? []
-    : [
-        'without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate',
-      ];
+  if (!confirmsEdits(policy.spec.handle))
+    return ['nothing confirms that the apps have reloaded: set handle.verify', ...repeatedProbes];
+  const hasGate =
+    (errors?.mode ?? 'Enforce') === 'Enforce' ||
+    gatesIn(policy.spec.gates, (_kind, _entry, name) => name).some((name) => name !== 'errors');
+  if (hasGate || !alwaysReplacesPods(policy)) return repeatedProbes;
+  return [
+    'without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate',
+  ];
 }
 
 function findMissingProbes(templates: readonly PodTemplateRef[]): readonly string[] {

@@ -36,6 +36,8 @@ export type HandleKind<Schema extends z.ZodType, Wire extends object> = {
    * from the new config.
    */
   readonly respondsAfterReload?: true;
+  /** The handle itself shows that the app has loaded the files, so it needs no `verify`. */
+  readonly confirmsReload?: true;
   /** The app watches its files, so swapping them starts the reload. */
   readonly reloadsOnSwap?: true;
   /**

@@ -49,7 +49,7 @@ const VerifyHttpFields = z.object({
       'The path to the value in a JSON response, such as $.version. Defaults to the whole body, with surrounding whitespace removed.',
     ),
   equals: Equals.optional().describe(
-    'The expected response: either the content of a file in the revision, or the revision name. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete.',
+    'The expected response: either the content of a file in the revision, or the revision name. A match proves that the app has read this one value, if the value changes with each edit. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete.',
   ),
   ...access,
 });
@@ -67,10 +67,10 @@ const Verify = ruled(
       .enum(['Renewed'])
       .optional()
       .describe(
-        'Checks that a master process, such as nginx or haproxy, starts new workers after the signal. Requires handle.signal.',
+        'Checks that a master process, such as nginx or haproxy, starts new workers after the signal. This proves that the master reacted, but not that it read the files: some programs give new workers the old config. Requires handle.signal.',
       ),
     http: VerifyHttp.optional().describe(
-      "Polls an HTTP endpoint that reports the app's current config, until the response matches or the timeout expires.",
+      "Polls an HTTP endpoint that reports the app's current config, until the response matches or the timeout expires. The response must depend on the loaded config: a URL that passes for any config, such as a health check, proves nothing.",
     ),
   }),
   eitherOr('verify', 'workers', 'http'),
@@ -164,7 +164,7 @@ export const Handle = ruled(
     ),
     ...fieldsOfKinds(HANDLES),
     verify: Verify.optional().describe(
-      'How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed.',
+      'How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed, and kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The model and restart handles need no verify.',
     ),
     timeout: durationField('timeout', { from: '1s', upTo: '10m' })
       .default('20s')
@@ -226,6 +226,15 @@ export function handleKeys(handle: HandleSpec): readonly MountedKey[] {
   if (chosen === null) return [];
   const request = handle.verify?.http;
   return [...(chosen.kind.mounts?.(chosen.spec) ?? []), ...(request ? keysOf(request) : [])];
+}
+
+/**
+ * Whether we learn that the app has loaded an edit. A replaced pod starts with the edit. Gates do
+ * not count: an app that ignores a reload passes them on its old config.
+ */
+export function confirmsEdits(handle: HandleSpec): boolean {
+  const chosen = handleKindIn(handle);
+  return chosen === null || chosen.kind.confirmsReload === true || handle.verify !== undefined;
 }
 
 /** Returns the name of an additional volume that the sidecar writes to, or null. */

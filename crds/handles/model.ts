@@ -163,6 +163,7 @@ export const model = handleKind({
     when: 'the app is a model server: Triton, MLServer, vLLM, TensorFlow Serving, Ray Serve, or one of your own',
     needs: "the server's API must listen on the pod's loopback. See [models](models.md)",
   },
+  confirmsReload: true,
   /** The login and the CA are for the hosts of the model's files, and not for the model server. */
   mounts: ({ fetch }) =>
     fetch === undefined

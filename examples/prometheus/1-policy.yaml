@@ -18,6 +18,11 @@ spec:
     selector: { matchLabels: { app: prometheus } }
   handle:
     http: { port: 9090, path: /-/reload } # needs --web.enable-lifecycle
+    verify:
+      http: # Prometheus has finished the reload when it answers, so this is the result of that reload
+        port: 9090
+        path: /api/v1/status/runtimeinfo
+        expect: { jsonPath: $.data.reloadConfigSuccess, matches: ^true$ }
     timeout: 20s
     retries: 0
   waves:
