@@ -19,6 +19,7 @@ import * as steer from './commands/steer.ts';
 import { uninstall } from './commands/uninstall.ts';
 import { wait } from './commands/wait.ts';
 import { dashboard } from './dashboard/dashboard-command.ts';
+import { createScreen } from './show/screen.ts';
 import type { Outcome } from './terminal/outcome.ts';
 
 /** The sections of --help. */
@@ -33,7 +34,11 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
 export const commands: readonly CommandEntry[] = Object.values(GROUPS).flat();
 
 export function createProgram(
-  context: CommandContext = { open: createCluster, end: printOutcome },
+  context: CommandContext = {
+    open: createCluster,
+    end: printOutcome,
+    progressScreen: createScreen(process.stderr),
+  },
 ): Command {
   const program = new Command('kubectl reload')
     .usage('COMMAND')

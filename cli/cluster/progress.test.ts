@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { aPolicy, counts, healthy } from '../testing/objects.ts';
+import { aPolicy, CANDIDATE, counts, healthy, remembering, STABLE } from '../testing/objects.ts';
 import type { Cluster } from './cluster.ts';
 import { judgeProgress, readSourceVersions } from './progress.ts';
 
@@ -167,4 +167,52 @@ for (const [outcome, findings] of [
     const policy = policyWith({ conditions: [condition('Ready')], outcome, waves });
     const progress = judgeProgress(policy, LIVE_VERSIONS);
     assert.deepEqual(progress.kind === 'succeeded' && progress.findings, findings);
+  });
+
+const OPENED = { pods: 3, openTime: '2026-11-02T10:42:00Z' };
+const CANARY = { ...OPENED, upTo: '1', pods: 1 };
+const LAST_WAVE = { ...OPENED, upTo: '100%' };
+const ALL_PODS = { ...counts, total: 3, managed: 3, assigned: 3, applied: 3, ready: 3 };
+const IN_LAST_BAKE = {
+  phase: 'Progressing',
+  conditions: [condition('Ready', 'False'), condition('Protected')],
+  reasons: [{ reason: 'Watching' }],
+  candidateRevision: CANDIDATE,
+  sourceRevision: CANDIDATE,
+  bakeStartTime: '2026-11-02T10:43:00Z',
+  waves: [{ ...CANARY, passTime: '2026-11-02T10:42:40Z' }, LAST_WAVE],
+  pods: ALL_PODS,
+  ...remembering({ startedBy: { kind: 'Edit' } }),
+};
+
+test('an edit in its last bake is delivered, but has not succeeded', () => {
+  const policy = policyWith(IN_LAST_BAKE);
+  assert.equal(judgeProgress(policy, LIVE_VERSIONS).kind, 'waits');
+  assert.equal(judgeProgress(policy, LIVE_VERSIONS, { goal: 'delivered' }).kind, 'delivered');
+});
+
+for (const [status, kind, why] of [
+  [{ waves: [CANARY], pods: { ...ALL_PODS, total: 1 } }, 'waits', 'the only pod is the canary'],
+  [{ waves: [LAST_WAVE] }, 'waits', 'the last bake is the only one'],
+  [{ bakeStartTime: undefined }, 'waits', 'the last wave is still rolling'],
+  [{ pods: { ...ALL_PODS, total: 4, ready: 4 } }, 'waits', 'a replaced pod still serves'],
+  [{ pods: { ...ALL_PODS, ready: 2 } }, 'waits', 'a pod is not Ready'],
+  [{ pods: { ...ALL_PODS, failing: 1 } }, 'waits', 'a pod is failing'],
+  [{ reasons: [{ reason: 'OnePodFailed' }] }, 'waits', 'one pod has failed'],
+  [{ reasons: [{ reason: 'Baking' }, { reason: 'Frozen' }] }, 'waits', 'the rollout is held'],
+  [{ gates: [{ name: 'a', verdict: 'Unknown', message: '' }] }, 'waits', 'a gate is unknown'],
+  [{ sourceRevision: STABLE }, 'waits', 'the sources have other content'],
+  [remembering({ startedBy: { kind: 'Renewal' } }), 'waits', 'a renewal may hide the edit'],
+  [{ conditions: [condition('Protected', 'False')] }, 'waits', 'some pods are unprotected'],
+  [
+    { conditions: [condition('Ready')], reasons: [{ reason: 'AwaitingNextStart' }] },
+    'waits',
+    'pods get it only at their next start',
+  ],
+  [{ observedSources: observed('7') }, 'unseen', 'the status describes an older edit'],
+  [{ conditions: [condition('Stalled')] }, 'failed', 'it has failed'],
+] as const)
+  test(`an edit is not delivered if ${why}`, () => {
+    const policy = policyWith({ ...IN_LAST_BAKE, ...status });
+    assert.equal(judgeProgress(policy, LIVE_VERSIONS, { goal: 'delivered' }).kind, kind);
   });

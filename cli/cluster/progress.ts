@@ -11,6 +11,7 @@ import { hasReason } from '../../lib/inject/claim.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { sayFindings } from '../../lib/model/findings.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { isAcceptedGap } from '../../lib/policy/protection.ts';
 import { objectFor } from '../../lib/sources/names.ts';
 import { sourcePath } from '../../lib/sources/source-kinds.ts';
@@ -20,10 +21,14 @@ import { describeUnproved } from './objects.ts';
 /** The current resourceVersion of each source, by `kind/name`. */
 export type SourceVersions = ReadonlyMap<string, string>;
 
+/** `delivered` does not wait for the end of the last bake. */
+export const GOALS = ['succeeded', 'delivered'] as const;
+export type Goal = (typeof GOALS)[number];
+
 export type Progress =
   /** `unproved` is a warning if nothing checked that the apps loaded the edit. */
   | {
-      readonly kind: 'succeeded';
+      readonly kind: Goal;
       readonly message: string;
       readonly unproved: string | null;
       /** The differences from stable with which the last rollout passed. */
@@ -41,7 +46,7 @@ export type Progress =
 export function judgeProgress(
   policy: ReloadPolicy,
   versions: SourceVersions,
-  { hasWorkload = false } = {},
+  { hasWorkload = false, goal = 'succeeded' }: { hasWorkload?: boolean; goal?: Goal } = {},
 ): Progress {
   const { conditions = [], message = '' } = policy.status ?? {};
   if (hasReason(policy, 'SwitchedOff')) return { kind: 'unprotected', message };
@@ -58,18 +63,41 @@ export function judgeProgress(
   const hasGap =
     protection?.status === 'False' && !isAcceptedGap(protection.reason, { hasWorkload });
   if (hasSettled && hasGap) return { kind: 'unprotected', message: protection.message };
-  return ready?.status === 'True'
-    ? {
-        kind: 'succeeded',
-        message,
-        unproved: describeUnproved(policy),
-        findings: listFindings(policy),
-      }
-    : { kind: 'waits', message };
+  // The policy is Ready although its pods get the edit only when they restart.
+  if (goal === 'delivered' && hasReason(policy, 'AwaitingNextStart'))
+    return { kind: 'waits', message };
+
+  const warnings = { unproved: describeUnproved(policy), findings: listFindings(policy) };
+  if (ready?.status === 'True') return { kind: 'succeeded', message, ...warnings };
+  const isDelivered = goal === 'delivered' && !hasGap && onlyLastBakeIsLeft(policy);
+  return isDelivered ? { kind: 'delivered', message, ...warnings } : { kind: 'waits', message };
 }
 
-function listFindings({ status }: ReloadPolicy): readonly string[] {
-  return status?.outcome === 'Succeeded' ? sayFindings(status.waves ?? []) : [];
+/** Any other reason beside these is a hold, a failed pod or a gate in trouble. */
+const BAKE_REASONS = ['Baking', 'Watching', 'AwaitingProbes', 'AwaitingReloadAndProbes'];
+
+/** All pods serve the current sources, and nothing speaks against the edit so far. */
+function onlyLastBakeIsLeft({ status = {} }: ReloadPolicy): boolean {
+  const { candidateRevision, sourceRevision, waves = [], reasons = [], gates = [], pods } = status;
+  // A renewal may go ahead of the awaited edit, and a second try has failed once.
+  const cause = rememberedIn(status).startedBy?.kind;
+  if (cause !== 'Edit' && cause !== 'Release') return false;
+  if (candidateRevision !== sourceRevision || pods === undefined) return false;
+
+  const isInLastBake = waves.at(-1)?.upTo === '100%' && status.bakeStartTime !== undefined;
+  // With only one wave, no gate has judged the edit before the last bake.
+  const hasPassedWave = waves.some(({ passTime }) => passTime !== undefined);
+  // `total` includes replaced pods that still serve.
+  const doAllServe = pods.applied >= pods.total && pods.ready >= pods.total && !pods.failing;
+  const isUndisturbed =
+    reasons.every(({ reason }) => BAKE_REASONS.includes(reason)) &&
+    gates.every(({ verdict }) => ['Pass', 'NotJudged', 'Wait'].includes(verdict));
+  return isInLastBake && hasPassedWave && doAllServe && isUndisturbed;
+}
+
+function listFindings({ status = {} }: ReloadPolicy): readonly string[] {
+  const isAboutEdit = status.outcome === 'Succeeded' || status.candidateRevision !== undefined;
+  return isAboutEdit ? sayFindings(status.waves ?? []) : [];
 }
 
 /** What the status does not describe yet, as the end of a sentence. Null if it is up to date. */

@@ -17,7 +17,7 @@ import type { Cluster } from './cluster.ts';
 import { listPolicies } from './objects.ts';
 import { getNamespace } from './operators.ts';
 import { listPods } from './pods.ts';
-import { judgeProgress, type Progress, readSourceVersions } from './progress.ts';
+import { type Goal, judgeProgress, type Progress, readSourceVersions } from './progress.ts';
 import { formatWorkload, listWorkloads, type NamedWorkload, releaseOf } from './workloads.ts';
 
 export type WorkloadProgress = {
@@ -30,6 +30,7 @@ export type WorkloadProgress = {
 export async function judgeRelease(
   cluster: Cluster,
   release: string,
+  goal: Goal = 'succeeded',
 ): Promise<readonly WorkloadProgress[]> {
   const workloads = (await listWorkloads(cluster)).filter((it) => releaseOf(it) === release);
   if (workloads.length === 0)
@@ -42,7 +43,7 @@ export async function judgeRelease(
       name: formatWorkload(workload.kind, workload.metadata.name),
       policy,
       progress: await (policy
-        ? judgeWithPolicy(cluster, workload, policy)
+        ? judgeWithPolicy(cluster, workload, policy, goal)
         : judgeWithoutPolicy(cluster, workload)),
     }));
   });
@@ -54,9 +55,10 @@ async function judgeWithPolicy(
   cluster: Cluster,
   workload: NamedWorkload,
   policy: ReloadPolicy,
+  goal: Goal,
 ): Promise<Progress> {
   const versions = await readSourceVersions(cluster, policy);
-  const progress = judgeProgress(policy, versions, { hasWorkload: true });
+  const progress = judgeProgress(policy, versions, { hasWorkload: true, goal });
   if (progress.kind === 'unseen' || progress.kind === 'waits') return progress;
   const unfinished = findUnfinished(workload);
   if (unfinished?.kind === 'unseen') return unfinished;

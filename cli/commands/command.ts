@@ -38,6 +38,7 @@ type Call<O> = CommandInput<O> & {
   readonly screen: Screen;
   /** Prints a part of the outcome before the command ends. */
   readonly print: CommandContext['end'];
+  readonly progressScreen?: CommandContext['progressScreen'];
 };
 export type ClusterCall<O> = Call<O> & { readonly cluster: Cluster };
 export type ContextsCall<O> = Call<O> & { readonly clusters: readonly ContextCluster[] };
@@ -49,6 +50,8 @@ export type ContextsCall<O> = Call<O> & { readonly clusters: readonly ContextClu
 export type CommandContext = {
   readonly open: (flags: ClusterFlags) => Promise<Cluster>;
   readonly end: (outcome: Outcome) => void;
+  /** Where a command shows what it is waiting for. Without it, nothing is shown. */
+  readonly progressScreen?: Screen | undefined;
 };
 
 /** A command: its help, and a function that adds it to a program. */
@@ -117,7 +120,7 @@ export function multiClusterCommand<O extends object>(
 
 async function runOnContexts<O>(
   { args, options }: CommandInput<O & ContextsFlags>,
-  { open, end }: CommandContext,
+  { open, end, progressScreen }: CommandContext,
   run: (call: ContextsCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
   const typed = options.contexts?.split(',') ?? (await allContexts(options));
@@ -140,7 +143,14 @@ async function runOnContexts<O>(
     },
   }));
   try {
-    return await run({ args, options, clusters, screen: createScreen(), print: end });
+    return await run({
+      args,
+      options,
+      clusters,
+      screen: createScreen(),
+      print: end,
+      progressScreen,
+    });
   } catch (error) {
     return toFailure(error);
   } finally {
@@ -157,11 +167,11 @@ async function runOnContexts<O>(
  */
 export async function runInEach<O>(
   { clusters, print, ...call }: ContextsCall<O>,
-  run: (call: ClusterCall<O>) => Promise<Outcome>,
+  run: (call: ClusterCall<O>, context: string) => Promise<Outcome>,
 ): Promise<Outcome> {
   const results = await Promise.all(
     clusters.map(async ({ context, open }) => {
-      const runHere = async () => await run({ ...call, print, cluster: open() });
+      const runHere = async () => await run({ ...call, print, cluster: open() }, context);
       const { exitCode, stdout, stderr } = await runHere().catch(toFailure);
       print({
         exitCode,
@@ -200,13 +210,13 @@ export function filesOrClusterCommand<O extends object>(
 
 async function runOnCluster<O>(
   input: CommandInput<O & ClusterFlags>,
-  { open, end }: CommandContext,
+  { open, end, progressScreen }: CommandContext,
   run: (call: ClusterCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
   const cluster = await open(input.options).catch(toProblem);
   if (cluster instanceof Problem) return misused(cluster.message);
   try {
-    return await run({ ...input, cluster, screen: createScreen(), print: end });
+    return await run({ ...input, cluster, screen: createScreen(), print: end, progressScreen });
   } catch (error) {
     return toFailure(error);
   } finally {

@@ -13,13 +13,21 @@ import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.
 import { type Cluster, waitUntil } from '../cluster/cluster.ts';
 import { readFailure } from '../cluster/failure.ts';
 import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
-import { judgeProgress, type Progress, readSourceVersions } from '../cluster/progress.ts';
+import {
+  GOALS,
+  type Goal,
+  judgeProgress,
+  type Progress,
+  readSourceVersions,
+} from '../cluster/progress.ts';
 import { judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
 import { renderFailure } from '../show/failure.ts';
+import { createProgressView, type ProgressView } from '../show/wait-progress.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
 
 type Options = {
+  readonly for: Goal;
   readonly timeout: string;
   readonly change?: string;
   readonly release?: string;
@@ -31,11 +39,16 @@ export const wait = multiClusterCommand<Options>(
     usage: 'wait [name]',
     summary: 'Wait for the verdict on an edit or a Helm release',
     description:
-      'wait until all pods have the current content of the sources. If the rollout fails, the command ends at once',
+      'wait until all pods have the current content of the sources. If the rollout fails, the command ends at once. Progress goes to stderr',
     example:
       'kubectl apply -f config.yaml && kubectl reload wait web --for=succeeded --timeout=15m',
     options: [
-      new Option('--for <what>', 'what to wait for').choices(['succeeded']).default('succeeded'),
+      new Option(
+        '--for <what>',
+        'succeeded waits for the verdict. delivered ends when all pods have the edit and serve, although the last bake can still roll it back',
+      )
+        .choices(GOALS)
+        .default('succeeded'),
       new Option(
         '--change <name>',
         "first wait until the policy's spec.change has this value, for a commit that is still on its way",
@@ -53,10 +66,18 @@ export const wait = multiClusterCommand<Options>(
     exitCodes:
       '0 all pods run the edit; 1 the edit failed or was undone, or pods fail; 2 the command line is wrong; 3 all pods have the new files, but nothing confirmed that the apps loaded them (set handle.verify, or use --allow-unconfirmed; a gate does not count); 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout).',
   },
-  (call) => waitInCluster(call, new AbortController()),
+  (call) => waitInCluster(call, new AbortController(), createProgressView(call.progressScreen)),
   (call) => {
     const failure = new AbortController();
-    return runInEach(call, (each) => waitInCluster(each, failure));
+    // Several clusters cannot redraw one terminal, so each prints lines.
+    const screen = call.progressScreen && { ...call.progressScreen, rows: null };
+    return runInEach(call, (each, context) => {
+      const { show, clear } = createProgressView(screen);
+      return waitInCluster(each, failure, {
+        show: (pending) => show(pending.map((it) => ({ ...it, name: `${context}: ${it.name}` }))),
+        clear,
+      });
+    });
   },
 );
 
@@ -67,16 +88,21 @@ export const wait = multiClusterCommand<Options>(
 async function waitInCluster(
   call: ClusterCall<Options>,
   failure: AbortController,
+  view: ProgressView,
 ): Promise<Outcome> {
   const { release } = call.options;
   const hasName = call.args.length > 0;
   if (hasName === (release !== undefined)) return misused('give either a name or --release');
-  return release === undefined
-    ? await waitForPolicy(call, failure)
-    : await waitForRelease(call, release, failure);
+  const outcome =
+    release === undefined
+      ? waitForPolicy(call, failure, view)
+      : waitForRelease(call, release, failure, view);
+  return await outcome.finally(view.clear);
 }
 
 const RELEASE_POLL_MS = 1000;
+
+const DELIVERED = 'all pods have the edit and are Ready. The last bake can still roll it back';
 
 // Exit codes. The help text above explains them.
 const UNVERIFIED = 3;
@@ -89,13 +115,17 @@ async function waitForRelease(
   { cluster, options }: ClusterCall<Options>,
   release: string,
   failure: AbortController,
+  view: ProgressView,
 ): Promise<Outcome> {
   let workloads: readonly WorkloadProgress[] = [];
   const has = (kind: Progress['kind']) => workloads.some(({ progress }) => progress.kind === kind);
   const hasEnded = async () => {
-    workloads = await judgeRelease(cluster, release);
+    workloads = await judgeRelease(cluster, release, options.for);
     if (has('failed')) failure.abort();
-    return failure.signal.aborted || !workloads.some(({ progress }) => isPending(progress));
+    const pending = workloads.filter(({ progress }) => isPending(progress));
+    if (failure.signal.aborted || pending.length === 0) return true;
+    view.show(pending);
+    return false;
   };
   await waitUntil(hasEnded, millis(options.timeout), RELEASE_POLL_MS);
 
@@ -148,16 +178,19 @@ const NOT_POLLED: WaitState = {
 async function waitForPolicy(
   { cluster, args: [name = ''], options }: ClusterCall<Options>,
   failure: AbortController,
+  view: ProgressView,
 ): Promise<Outcome> {
-  const { timeout, change } = options;
+  const { timeout, change, for: goal } = options;
   let state = NOT_POLLED;
   await waitUntil(async () => {
     if (failure.signal.aborted) return true;
     state =
       change === undefined
-        ? await checkEdit(cluster, name, state)
-        : await checkChange(cluster, name, change, state);
-    return state.isSuperseded || !isPending(state.progress);
+        ? await checkEdit(cluster, name, goal, state)
+        : await checkChange(cluster, name, change, goal, state);
+    if (state.isSuperseded || !isPending(state.progress)) return true;
+    view.show([{ name, ...state }]);
+    return false;
   }, millis(timeout));
 
   const { policy, progress, isSuperseded } = state;
@@ -179,11 +212,16 @@ async function waitForPolicy(
 }
 
 /** One poll without --change. The awaited edit is the content of the sources at the first poll. */
-async function checkEdit(cluster: Cluster, name: string, previous: WaitState): Promise<WaitState> {
+async function checkEdit(
+  cluster: Cluster,
+  name: string,
+  goal: Goal,
+  previous: WaitState,
+): Promise<WaitState> {
   const policy = await getPolicy(cluster, name);
   const versions = await readSourceVersions(cluster, policy);
   const edit = previous.edit ?? (await readEdit(cluster, versions));
-  const progress = judgeProgress(policy, versions);
+  const progress = judgeProgress(policy, versions, { goal });
   if (progress.kind === 'unseen') return { policy, progress, edit, isSuperseded: false };
 
   const revision = policy.status?.sourceRevision;
@@ -199,11 +237,12 @@ async function checkChange(
   cluster: Cluster,
   name: string,
   change: string,
+  goal: Goal,
   previous: WaitState,
 ): Promise<WaitState> {
   const policy = await resolvePolicy(cluster, name);
   if (policy !== null && policy.spec.change === change) {
-    const progress = judgeProgress(policy, await readSourceVersions(cluster, policy));
+    const progress = judgeProgress(policy, await readSourceVersions(cluster, policy), { goal });
     return { policy, progress, edit: null, isSuperseded: false };
   }
   const message =
@@ -245,8 +284,10 @@ function toOutcome(
   failure: AbortController,
 ): Outcome {
   switch (progress.kind) {
-    case 'succeeded': {
-      const { message, unproved, findings = [] } = progress;
+    case 'succeeded':
+    case 'delivered': {
+      const { unproved, findings = [] } = progress;
+      const message = progress.kind === 'delivered' ? DELIVERED : progress.message;
       const warnings = findings.map((finding) => `${name}: ${finding}`);
       if (unproved === null) return done(`${name} is up to date: ${message}`, ...warnings);
       const isAccepted = allowUnconfirmed || hasKnownReloads(policy);

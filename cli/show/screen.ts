@@ -22,8 +22,8 @@ export type Screen = {
   readonly write: (text: string) => void;
 };
 
-export function createScreen(): Screen {
-  const { stdout: out, env } = process;
+export function createScreen(out: NodeJS.WriteStream = process.stdout): Screen {
+  const { env } = process;
   return {
     columns: out.isTTY ? out.columns : null,
     rows: out.isTTY ? out.rows : null,
@@ -56,7 +56,7 @@ export function createLineWriter(write: Draw): Draw {
 export function createRedrawer(write: Draw, rows: number): Draw {
   let drawnLineCount = 0;
   return (text) => {
-    const all = text.trimEnd().split('\n');
+    const all = text === '' ? [] : text.trimEnd().split('\n');
     const visibleLines = all.length < rows ? all : [...all.slice(0, Math.max(0, rows - 2)), '…'];
     // ESC[nA moves the cursor up by n lines. ESC[J erases everything below the cursor.
     const moveUp = drawnLineCount > 0 ? `\u001b[${drawnLineCount}A` : '';

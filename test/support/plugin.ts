@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { bundle } from '../../hack/images/programs.ts';
 import { HANG_MS } from './until.ts';
+import { withoutProgress } from './walkthrough.ts';
 
 export type Ended = {
   readonly status: number | null;
@@ -67,6 +68,6 @@ export async function plugin(
     if (until?.(seen)) child.kill('SIGINT');
   });
   const ended = new Promise<number | null>((resolve) => void child.on('close', resolve));
-  const stderr = await text(child.stderr);
+  const stderr = withoutProgress(await text(child.stderr));
   return { status: await ended, stdout: seen, stderr };
 }

@@ -52,7 +52,8 @@ export async function walk(page: string, onStep: (step: Step) => void = () => {}
         0,
         `${page}:${step.line} ended with ${status}:\n${step.commands}${stdout}${stderr}`,
       );
-      const differs = step.prints === null ? null : difference(step.prints, stdout);
+      const differs =
+        step.prints === null ? null : difference(step.prints, withoutProgress(stdout));
       assert.equal(
         differs,
         null,
@@ -77,6 +78,11 @@ export function difference(expected: string, printed: string): string | null {
     .join('');
   if (new RegExp(`^${pattern}$`).test(`${masked(printed)}\n`)) return null;
   return `the page says\n${masked(expected)}\nit prints\n${masked(printed)}`;
+}
+
+/** Drops the progress lines of `kubectl reload wait`. Their number depends on the machine's speed. */
+export function withoutProgress(printed: string): string {
+  return printed.replaceAll(/^\[\d+s\] .*\n/gm, '');
 }
 
 function escaped(text: string): string {
