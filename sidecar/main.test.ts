@@ -97,7 +97,7 @@ test('an app that crashes on a config restarts on the last good one', async (t) 
   const died = await assign(pod, config('die'), { epoch: [1, 2], attempt: '2.1' });
   assert.match(
     message(died),
-    /^app\w+ \d+ was gone [\d.]+s after SIGHUP; going back to [0-9a-f]{16} failed: no process named app\w+ runs$/,
+    /^app\w+ \d+ exited after SIGHUP; the files are those of [0-9a-f]{16} again$/,
   );
   assert.equal(read(pod), 'one\n');
   await app.stop();

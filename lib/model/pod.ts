@@ -240,4 +240,6 @@ type Refused = {
   readonly isUnfired?: true;
   /** The sidecar could not log in to the app. That says nothing about the revision. */
   readonly isLoginFailure?: true;
+  /** The app went down on the reload. The kubelet may not have reported that yet. */
+  readonly isAppDown?: true;
 };

@@ -215,6 +215,8 @@ export type Outcome =
       readonly seen?: Epoch | undefined;
       /** A login failed, so the refusal says nothing about the revision. */
       readonly isLoginFailure?: true | undefined;
+      /** The app was told to reload, and then its process was gone or its port was closed. */
+      readonly isAppDown?: true | undefined;
     };
 
 /** The sidecar's answer to an `Assign`. */
@@ -262,6 +264,7 @@ export type Hello = {
         readonly message: string;
         readonly agoMs: number;
         readonly isLoginFailure?: true | undefined;
+        readonly isAppDown?: true | undefined;
       })
     | null;
   /**

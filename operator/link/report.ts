@@ -34,6 +34,7 @@ export type Report = {
         readonly message: string;
         readonly isUnfired?: true;
         readonly isLoginFailure?: true;
+        readonly isAppDown?: true;
       })
     | null;
 };
@@ -64,6 +65,7 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
       ...tryOf(refused),
       message: refused.message,
       ...(refused.isLoginFailure && { isLoginFailure: true }),
+      ...(refused.isAppDown && { isAppDown: true }),
       at: now - refused.agoMs,
     },
   };
@@ -131,6 +133,7 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
               at,
               message: outcome.message,
               ...(outcome.isLoginFailure && { isLoginFailure: true as const }),
+              ...(outcome.isAppDown && { isAppDown: true as const }),
               ...(ack.firedAt === null && { isUnfired: true as const }),
             };
       return {

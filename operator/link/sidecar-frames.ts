@@ -55,7 +55,8 @@ const MAX_MESSAGE_LENGTH = 1024;
 const nonNegativeInt = z.int().min(0);
 const safeText = z.string().transform((text) => escapedStart(text, MAX_MESSAGE_LENGTH));
 const agoMs = z.number().min(0);
-const isLoginFailure = z.literal(true).optional();
+const mark = z.literal(true).optional();
+const refusalMarks = { isLoginFailure: mark, isAppDown: mark };
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const revision = z.string().regex(/^[-.a-z0-9]{1,253}$/);
 const attempt = z.string().regex(/^[-.a-zA-Z0-9]{1,63}$/);
@@ -76,7 +77,7 @@ const helloSchema = z.object({
   epoch: epoch.nullable(),
   running: z.object({ content: sha256, revision: revision.nullable(), proof, agoMs }).nullable(),
   refused: z
-    .object({ content: sha256, revision, attempt, message: safeText, agoMs, isLoginFailure })
+    .object({ content: sha256, revision, attempt, message: safeText, agoMs, ...refusalMarks })
     .nullable(),
   trying: z.object({ content: sha256, revision, attempt }).nullable(),
   booted: z.boolean(),
@@ -106,7 +107,7 @@ const ackSchema = z.object({
       message: safeText,
       agoMs,
       seen: epoch.optional(),
-      isLoginFailure,
+      ...refusalMarks,
     }),
   ]),
   running: sha256.nullable(),

@@ -151,9 +151,19 @@ function afterFailure(
   now: number,
 ): Decision {
   // The sidecar has not found the app, and the operator agrees that its container is not running.
-  const isAppDown = failure.absent && !currentTry.assign.appRuns;
+  const isAppDown =
+    failure.absent && (!currentTry.assign.appRuns || isRollbackAfterExit(state, currentTry));
   const continued = isAppDown ? continueWithoutApp(state, currentTry, now) : null;
   return continued ?? failTry(state, currentTry, failure, now);
+}
+
+/**
+ * The last try took the app down, and its process is still missing. A busy kubelet reports that
+ * late, and the rollback must not fail meanwhile. A closed port is not enough: the app may still run.
+ */
+function isRollbackAfterExit({ journal }: SidecarState, { step, assign }: Try): boolean {
+  const isRollback = assign.content === journal.good?.content;
+  return step === 'precheck' && isRollback && journal.refused?.isAppDown === true;
 }
 
 /**

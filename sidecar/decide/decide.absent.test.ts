@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { WorkResult } from '../state/work.ts';
+import { failed, type WorkResult } from '../state/work.ts';
 import { finishUntil, outcomes } from '../testing/ending.ts';
 import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
 
@@ -55,5 +55,75 @@ describe('an app that is not running', () => {
     fleet.post(assigned('r2', '2.r1', { appRuns: false }));
     fleet.settle();
     assert.deepEqual([outcomes(fleet), fleet.fires], [['r2 applied Confirmed'], ['r2 2.r1']]);
+  });
+});
+
+describe('an app that exits on a reload', () => {
+  const absent = failed('no process named app runs', { absent: true });
+  const exited: WorkResult = {
+    ...failed('app 7 exited after SIGHUP', { appReached: true }),
+    hasAppExited: true,
+  };
+  const refusal = 'r2 refused app 7 exited after SIGHUP; the files are those of r1 again';
+
+  /** The kubelet has not reported the exit, so each assignment says that the app runs. */
+  function afterExit() {
+    const fleet = aRunningPod();
+    fleet.post(assigned('r2', '2.1'));
+    finishUntil(fleet, 'verify');
+    fleet.finish(exited);
+    finishUntil(fleet, 'precheck');
+    fleet.finish(absent);
+    return fleet;
+  }
+
+  function missApp(fleet: ReturnType<typeof afterExit>, revision: string, attempt: string) {
+    fleet.post(assigned(revision, attempt));
+    finishUntil(fleet, 'precheck');
+    fleet.finish(absent);
+    fleet.settle();
+  }
+
+  test('is reported as that, also by the retry that does not find it', () => {
+    const fleet = afterExit();
+    missApp(fleet, 'r2', '2.2');
+    assert.deepEqual([outcomes(fleet), fleet.inPlace()], [[refusal, refusal], 'r1']);
+  });
+
+  test('is rolled back before the kubelet has restarted it', () => {
+    const fleet = afterExit();
+    missApp(fleet, 'r2', '2.2');
+    missApp(fleet, 'r1', '2.r1');
+    assert.equal(outcomes(fleet).at(-1), 'r1 applied Booted');
+  });
+
+  test('does not explain the refusal of another revision', () => {
+    const fleet = afterExit();
+    missApp(fleet, 'r3', '3.1');
+    assert.equal(outcomes(fleet).at(-1), 'r3 refused no process named app runs');
+  });
+
+  test('is not called rolled back if only its port is known to be closed', () => {
+    const closed = failed('could not connect', { absent: true });
+    const fleet = aRunningPod();
+    const failFire = (result: WorkResult) => {
+      finishUntil(fleet, 'fire');
+      fleet.finish(result);
+    };
+    fleet.post(assigned('r2', '2.1'));
+    failFire(failed('POST /reload broke off', { appReached: true }));
+    failFire(closed);
+    for (const assign of [assigned('r2', '2.2'), assigned('r1', '2.r1')]) {
+      fleet.post(assign);
+      failFire(closed);
+      fleet.settle();
+    }
+    const first =
+      'r2 refused POST /reload broke off; then the app was down; the files are those of r1 again';
+    assert.deepEqual(outcomes(fleet), [
+      first,
+      first,
+      'r1 refused could not connect; the files are those of r1 again',
+    ]);
   });
 });

@@ -27,7 +27,7 @@ import { endAsApplied, endAsRefused, forgetTry, markUnsure, startNext } from './
 export function failTry(
   state: SidecarState,
   currentTry: Try,
-  { message, appReached, login }: Omit<Failure, 'kind'>,
+  { message, appReached, absent, hasAppExited, login }: Omit<Failure, 'kind'>,
   now: number,
 ): Decision {
   const { assign } = currentTry;
@@ -37,6 +37,8 @@ export function failTry(
     message,
     firedAt: null,
     ...(login && { isLoginFailure: true }),
+    ...(hasAppExited && { isAppDown: true }),
+    ...(absent && !appReached && { hasMissedApp: true }),
   };
   const refuse = () => endAsRefused(state, failed, null, state.journal.unsure, now);
   switch (currentTry.step) {
@@ -67,7 +69,17 @@ export function failTry(
     case 'precheckBack':
     case 'fireBack':
     case 'verifyBack': {
-      const after = `going back to ${describeLastGood(state.journal)} failed: ${message}`;
+      const lastGood = describeLastGood(state.journal);
+      const restored = `the files are those of ${lastGood} again`;
+      // An app that is down cannot be told to go back. It will start with the restored files.
+      if (currentTry.isAppDown && currentTry.step !== 'back')
+        return endAsRefused(state, currentTry, restored, true, now);
+      // A closed port in `verifyBack` may be a mistake in `handle.verify`.
+      if (absent && currentTry.step !== 'verifyBack') {
+        const after = `then the app was down; ${restored}`;
+        return endAsRefused(state, { ...currentTry, isAppDown: true }, after, true, now);
+      }
+      const after = `going back to ${lastGood} failed: ${message}`;
       return endAsRefused(state, currentTry, after, true, now);
     }
     case 'leave':

@@ -31,7 +31,7 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
       kind: 'refused',
       message: refused.message,
       agoMs: now - refused.at,
-      ...loginMark(refused),
+      ...refusalMarks(refused),
     } as const;
     return { state, effects: [ack(journal, assign, outcome, refused.firedAt)] };
   }
@@ -122,22 +122,39 @@ export function endAsRefused(
   unsure: boolean,
   now: number,
 ): Decision {
-  const { assign, firedAt } = currentTry;
-  const message =
-    after === null ? currentTry.message : `${closeQuote(currentTry.message)}; ${after}`;
+  const { assign } = currentTry;
   const { content, revision, attempt } = assign;
+  const ownMessage =
+    after === null ? currentTry.message : `${closeQuote(currentTry.message)}; ${after}`;
+  const cause = findEarlierCause(state.journal, currentTry) ?? {
+    ...currentTry,
+    message: ownMessage,
+  };
+  const { message, firedAt } = cause;
   const journal: Journal = {
     ...state.journal,
     try: null,
     unsure,
-    refused: { content, revision, attempt, message, at: now, firedAt, ...loginMark(currentTry) },
+    refused: { content, revision, attempt, message, at: now, firedAt, ...refusalMarks(cause) },
   };
-  const outcome = { kind: 'refused', message, agoMs: 0, ...loginMark(currentTry) } as const;
+  const outcome = { kind: 'refused', message, agoMs: 0, ...refusalMarks(cause) } as const;
   return endTry({ ...state, journal }, ack(journal, assign, outcome, firedAt), now);
 }
 
-function loginMark({ isLoginFailure }: Pick<FailedTry, 'isLoginFailure'>) {
-  return isLoginFailure && { isLoginFailure };
+/** A retry that does not reach the app repeats the refusal of the try that took the app down. */
+function findEarlierCause(
+  { refused, unsure }: Journal,
+  { assign, hasMissedApp }: FailedTry,
+): Journal['refused'] {
+  const isStillDown = unsure && hasMissedApp;
+  return isStillDown && refused?.isAppDown && refused.content === assign.content ? refused : null;
+}
+
+function refusalMarks({
+  isLoginFailure,
+  isAppDown,
+}: Pick<FailedTry, 'isLoginFailure' | 'isAppDown'>) {
+  return { ...(isLoginFailure && { isLoginFailure }), ...(isAppDown && { isAppDown }) };
 }
 
 /** The effect that sends the result of an assignment to the operator. */

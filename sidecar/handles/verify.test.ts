@@ -73,6 +73,7 @@ function verifyAt(port: number, [first, second]: readonly [number, number], betw
   const work = {
     assign: { handle: { verify: proof } },
     onDisk: { revision: 'r2' },
+    before: null,
     timeoutMs: 5000,
   };
   return verify(work as never, context as never);

@@ -52,14 +52,35 @@ export async function verify(work: VerifyWork, context: HandleContext): Promise<
     // On a busy machine the last check is late. The message still shows the policy's timeout.
     const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context);
     if (check.kind === 'proved') return check;
-    if (check.kind === 'never') return toFailure(check);
+    if (check.kind === 'never') return findExit(work, context) ?? toFailure(check);
     // The last request may time out on a busy app. Then the previous answer is the better message.
     const wasCutShort = check.late && isNearDeadline(work, tookMs);
     const previousAnswer: NotYet | null = previous?.absent ? null : previous;
     const bestResult: NotYet = wasCutShort ? (previousAnswer ?? check) : check;
-    if (signal.aborted || tookMs >= work.timeoutMs) return toFailure(bestResult);
+    const isOver = signal.aborted || tookMs >= work.timeoutMs;
+    // An app that answers is running, whichever process it has now.
+    if (isOver) return (bestResult.absent && findExit(work, context)) || toFailure(bestResult);
     previous = bestResult;
   }
+}
+
+/**
+ * An exit of the signalled process explains a failed check. The exit alone does not fail
+ * `verify.http`, because some apps reload by starting a new process.
+ */
+function findExit({ before, assign }: VerifyWork, { proc }: HandleContext): Failure | null {
+  if (before === null || isRunning(before, proc)) return null;
+  const message = sayExit(before, runnerFor(assign.handle).name(assign.handle));
+  return { ...failed(message, { appReached: true }), hasAppExited: true };
+}
+
+function isRunning(process: Process, proc: string): boolean {
+  const current = readProcess(proc, process.pid);
+  return current !== null && isSameProcess(current, process);
+}
+
+function sayExit({ name, pid }: AppProcesses, reloadName: string): string {
+  return `${name} ${pid} exited after ${reloadName}`;
 }
 
 function toFailure({ message, absent = false, hasNoLogin }: Omit<NotYet, 'kind'>): Failure {
@@ -134,12 +155,7 @@ export function checkWorkers(
   proc: string,
 ): CheckResult {
   const { name, pid } = before;
-  const master = readProcess(proc, pid);
-  if (master === null || !isSameProcess(master, before))
-    return {
-      kind: 'never',
-      message: `${name} ${pid} was gone ${seconds(tookMs)} after ${reloadName}`,
-    };
+  if (!isRunning(before, proc)) return { kind: 'never', message: sayExit(before, reloadName) };
   const workers = listWorkers(before, proc);
   const { oldWorkers, newWorkers } = workers;
   const hasEnoughNewWorkers = areEnoughStarted(workers, before.workers.length, tookMs);

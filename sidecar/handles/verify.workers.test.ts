@@ -107,12 +107,12 @@ for (const [title, processes, kind, message, tookMs = 3000] of [
     'not yet',
     'nginx master 7 had no workers for 3s after SIGHUP',
   ],
-  ['fails if the master has exited', [], 'never', 'nginx 7 was gone 3s after SIGHUP'],
+  ['fails if the master has exited', [], 'never', 'nginx 7 exited after SIGHUP'],
   [
     'fails if another master has reused the pid',
     [{ ...master, start: 99 }, worker(20)],
     'never',
-    'nginx 7 was gone 3s after SIGHUP',
+    'nginx 7 exited after SIGHUP',
   ],
 ] as readonly Case[]) {
   test(`verifying workers: ${title}`, (t) => {

@@ -304,6 +304,7 @@ export function buildHello(journal: Journal, now: number, storedCaDigest: string
       message: refused.message,
       agoMs: msSince(refused.at),
       ...(refused.isLoginFailure && { isLoginFailure: true }),
+      ...(refused.isAppDown && { isAppDown: true }),
     },
     // The step `leave` undoes a try that a newer assignment has replaced. Such a try is not
     // reported.

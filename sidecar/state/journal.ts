@@ -83,7 +83,7 @@ export type LastGood = DiskRevision & {
 };
 
 type Refused = Pick<Assign, 'content' | 'revision' | 'attempt'> &
-  Pick<FailedTry, 'message' | 'firedAt' | 'isLoginFailure'> & { readonly at: number };
+  Pick<FailedTry, 'message' | 'firedAt' | 'isLoginFailure' | 'isAppDown'> & { readonly at: number };
 
 /** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =
@@ -140,6 +140,10 @@ export type FailedTry = {
   readonly message: string;
   readonly firedAt: number | null;
   readonly isLoginFailure?: true;
+  /** The app was told to reload, and then its process was gone or its port was closed. */
+  readonly isAppDown?: true;
+  /** The try did not find the app's process or port, so the app was told nothing. */
+  readonly hasMissedApp?: true;
 };
 
 /**

@@ -119,6 +119,8 @@ export type Failure = {
   readonly appReached: boolean;
   /** The app's process or port was not found. */
   readonly absent?: boolean;
+  /** The process that got the signal has exited since. */
+  readonly hasAppExited?: true;
   readonly login?: LoginFault;
 };
 

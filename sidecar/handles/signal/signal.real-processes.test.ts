@@ -25,12 +25,9 @@ after(() => fs.rmSync(folder, { recursive: true }));
 
 test('a process is absent until it starts, and can then be signalled', async (t) => {
   const name = aUniqueProgram();
-  assert.deepEqual(find(name), {
-    kind: 'failed',
-    message: `no process named ${name} runs`,
-    appReached: false,
-    absent: true,
-  });
+  const missing = find(name);
+  assert.ok(missing.kind === 'failed' && missing.absent);
+  assert.match(missing.message, /^no process named \w+ runs/);
   const child = await start(t, name);
   assert.equal(send(name, mustFind(name)), 'fired');
   await until('it was told', () => child.signalCode === 'SIGHUP');
@@ -52,7 +49,7 @@ test('a zombie is ignored', async (t) => {
   });
   t.after(() => parent.kill('SIGKILL'));
   await until('there is a zombie', () => countZombies(name) === 1);
-  assert.equal(message(find(name)), `no process named ${name} runs`);
+  assert.match(message(find(name)) ?? '', /^no process named \w+ runs/);
 });
 
 test('a process that exits after it was found is not signalled', async (t) => {

@@ -118,10 +118,21 @@ describe('the process that a signal is for', () => {
   for (const [title, processes, self, container, message] of [
     [
       'is not there',
-      [{ pid: 7, comm: 'httpd' }],
+      [{ pid: 7, comm: 'httpd', cgroup: '/pod/bbb' }],
       SIDECAR_PID,
       'web',
       'no process named nginx runs in container web',
+    ],
+    [
+      'has another name',
+      ['sh', 'httpd', 'httpd', 'db key=hunter2', 'a', 'b', 'c', 'd'].map((comm, i) => ({
+        pid: 7 + i,
+        comm,
+        cgroup: '/pod/aaa',
+      })),
+      SIDECAR_PID,
+      'web',
+      'no process named nginx runs in container web (found: sh, httpd, a, b, c and more)',
     ],
     [
       'is out of sight',
@@ -153,7 +164,7 @@ describe('the process that a signal is for', () => {
         proc: aProc(t, [...processes]),
         self,
       });
-      const absent = title === 'is not there' && { absent: true };
+      const absent = ['is not there', 'has another name'].includes(title) && { absent: true };
       assert.deepEqual(result, { kind: 'failed', message, appReached: false, ...absent });
     });
   }
@@ -228,6 +239,7 @@ describe('a signal', () => {
       kind: 'failed',
       message: 'nginx 7 was gone before SIGHUP was sent',
       appReached: false,
+      absent: true,
     });
     assert.equal(send({ ...seen, pid: 1, startTime: '1' }).kind, 'failed');
     removeProcess(proc, 7);
@@ -251,6 +263,7 @@ describe('a signal', () => {
       kind: 'failed',
       message: 'nginx 7 was gone when SIGHUP was sent',
       appReached: false,
+      absent: true,
     });
     assert.throws(() => send('EINVAL'));
   });

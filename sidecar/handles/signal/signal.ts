@@ -79,10 +79,10 @@ export function findTarget(
       return failed(`${name} is process 1${where}, which is never signalled: ${SHARE_ADVICE}`);
     // If the sidecar is process 1, the pod does not share its processes. Otherwise the app is not
     // running.
-    return failed(
-      `no process named ${name} runs${where}${ownPid === 1 ? `: ${SHARE_ADVICE}` : ''}`,
-      { absent: ownPid !== 1 },
-    );
+    const missing = `no process named ${name} runs${where}`;
+    if (ownPid === 1) return failed(`${missing}: ${SHARE_ADVICE}`);
+    const others = all.filter(({ pid }) => pid !== 1 && pid !== ownPid).filter(isInContainer);
+    return failed(`${missing}${sayFound(others)}`, { absent: true });
   }
   if (new Set(masters.map(({ pid }) => readCgroup(proc, pid))).size > 1) {
     const pids = masters.map(({ pid }) => pid).join(', ');
@@ -91,6 +91,18 @@ export function findTarget(
     );
   }
   return { kind: 'seen', before: withWorkers(master, all, proc) };
+}
+
+/**
+ * Lists the names of the oldest processes: ` (found: sh, httpd)`. A process may have set a title
+ * that contains a Secret, so only plain names are listed.
+ */
+function sayFound(processes: readonly RunningProcess[]): string {
+  const names = new Set(processes.toSorted(byAge).map(({ name }) => name));
+  const plain = [...names].filter((name) => PLAIN_NAME.test(name));
+  if (plain.length === 0) return '';
+  const more = plain.length > MAX_NAMES ? ' and more' : '';
+  return ` (found: ${plain.slice(0, MAX_NAMES).join(', ')}${more})`;
 }
 
 /** Records the master with its workers, so that `verify` can tell whether it has replaced them. */
@@ -122,7 +134,7 @@ export function sendSignal(
   const { pid, name } = target;
   const current = readProcess(proc, pid);
   if (pid <= 1 || current === null || !isSameProcess(current, target))
-    return failed(`${name} ${pid} was gone before ${signal} was sent`);
+    return failed(`${name} ${pid} was gone before ${signal} was sent`, { absent: true });
   try {
     kill(pid, signal);
     return { kind: 'fired', at: wallClock() };
@@ -133,13 +145,16 @@ export function sendSignal(
         `may not send ${signal} to ${name} ${pid}: the sidecar runs as uid ${process.getuid?.()}; give it ${owner} runAsUser`,
       );
     }
-    if (isCode(error, 'ESRCH')) return failed(`${name} ${pid} was gone when ${signal} was sent`);
+    if (isCode(error, 'ESRCH'))
+      return failed(`${name} ${pid} was gone when ${signal} was sent`, { absent: true });
     throw error;
   }
 }
 
 /** The kernel keeps 15 characters of a process' name. */
 const COMM_LENGTH = 15;
+const PLAIN_NAME = /^[\w.+-]{1,15}$/;
+const MAX_NAMES = 5;
 const SHARE_ADVICE = 'set shareProcessNamespace: true in the pod';
 
 function byAge(a: RunningProcess, b: RunningProcess): number {
