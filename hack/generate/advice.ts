@@ -201,6 +201,8 @@ export const ADVICE_ON_PODS: Readonly<
     'At least a tenth of the pods are crashing repeatedly or are no longer Ready, or half of them have [crashed after a rollout](../concepts/rollback.md#after-a-success). The operator does not act on this. During the first minute of new pods, the phase is `Progressing`. If the last edit is the cause, run `kubectl reload undo POLICY`.',
   NoPodServing:
     'The workloads want pods, but none is Ready. This is normal while the first pods are starting. If it lasts, run `kubectl describe` on a pod, or on the workload if it has none.',
+  AwaitingRestart:
+    'A container crashed on an earlier revision, and has not been Ready on the present one yet. The kubelet waits up to five minutes before a restart. To skip that wait, delete the pod.',
   UnknownStrategy:
     'A workload has an update strategy that this version does not know, so its new templates are left to Kubernetes. Use `RollingUpdate` to get waves.',
   Outage:

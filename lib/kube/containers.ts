@@ -26,6 +26,8 @@ export type Container = {
    * twice.
    */
   readonly lastRunMs?: number;
+  /** The container's last exit, even if it is running again. Absent if it has never exited. */
+  readonly lastExit?: { readonly at: number; readonly code: number };
 };
 
 /** A policy tolerates at most 100 restarts, so there is no need to remember more starts. */
@@ -79,7 +81,13 @@ export function containerOf(
     starts: startsOf([lastState, state], before.get(name)?.starts).filter((at) => at >= bootedAt),
     endedAt: endedAt(state, lastState),
     ...(restartCount > 1 && lastRunMs >= 0 && { lastRunMs }),
+    ...readLastExit(state?.terminated ?? lastState?.terminated),
   };
+}
+
+function readLastExit(run: ContainerState['terminated']): Pick<Container, 'lastExit'> {
+  const at = Date.parse(run?.finishedAt ?? '');
+  return at > 0 ? { lastExit: { at, code: run?.exitCode ?? 0 } } : {};
 }
 
 /**

@@ -288,6 +288,7 @@ test('a crashing native sidecar has all its starts and its last exit recorded', 
       id: null,
       starts: [1, 2, 3].map((minute) => Date.parse(at(minute))),
       endedAt: Date.parse(at(4)),
+      lastExit: { at: Date.parse(at(4)), code: 0 },
     },
   ]);
 });

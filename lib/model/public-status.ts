@@ -14,6 +14,7 @@ import type { Progress } from './progress.ts';
 export const FINDINGS = [
   'PodsFailing',
   'NoPodServing',
+  'AwaitingRestart',
   'Outage',
   'PodsMayBeOlder',
   'SecretsUnseen',

@@ -153,3 +153,16 @@ test('each container that has run has one first start', () => {
   const pod = { uid: 'u', name: 'web-1', phase: 'Running', containers } as unknown as Pod;
   assert.equal(sidecarPod(pod, true, undefined, {}, () => undefined, undefined).firstStarts, 2);
 });
+
+for (const [exitAt, restartAt, proof, why] of [
+  [5_000, 20_000, 'Booted', 'it was down then'],
+  [10_000, 20_000, 'Delivered', 'it exited in that second'],
+  [5_000, 6_000, 'Delivered', 'it was running again'],
+] as const)
+  test(`an app that watches its files has the proof ${proof} if ${why}`, () => {
+    const restarted = { ...app, starts: [10, restartAt], lastExit: { at: exitAt, code: 1 } };
+    const pod = { containers: [restarted] } as unknown as Pod;
+    const report = { link: { kind: 'connected' }, running: { at: 10_500, proof: 'Delivered' } };
+    const { running } = sidecarPod(pod, true, report as never, {}, () => 'r2', undefined);
+    assert.equal(running?.proof, proof);
+  });

@@ -137,7 +137,7 @@ export function sidecarPod(
     topology,
     link: report?.link ?? UNREPORTED,
     ...(isAwaySinceLoss(pod, report) && { isLost: true }),
-    running: report ? readRunning(report, revisionNameOf) : null,
+    running: report ? readRunning(report, revisionNameOf, containers) : null,
     asked: report?.asked ? readAsked(report.asked, revisionNameOf) : null,
     refused: report?.refused ? readRefused(report.refused, revisionNameOf) : null,
   };
@@ -185,11 +185,24 @@ function startTimes(containers: readonly Container[]): readonly number[] {
   return only?.starts ?? containers.flatMap(({ starts }) => starts);
 }
 
-function readRunning({ running }: Report, revisionNameOf: Naming): TargetPod['running'] {
+function readRunning(
+  { running }: Report,
+  revisionNameOf: Naming,
+  containers: readonly Container[],
+): TargetPod['running'] {
   if (running === null) return { revision: null, at: 0, proof: 'Booted' };
-  const { at, proof, isServing } = running;
+  const { at, isServing } = running;
+  // A sidecar cannot see whether an app that watches its files is running.
+  const wasAppDown = running.proof === 'Delivered' && containers.every((it) => wasDownAt(it, at));
+  const proof = wasAppDown && containers.length > 0 ? 'Booted' : running.proof;
   const revision = revisionNameOf(running) ?? 'other';
   return isServing ? { revision, at, proof, isServing } : { revision, at, proof };
+}
+
+/** Kubernetes reports whole seconds, so an exit in the second of `at` may have come after it. */
+function wasDownAt({ lastExit, endedAt, starts }: Container, at: number): boolean {
+  if (lastExit === undefined || lastExit.at + 1000 > at) return false;
+  return endedAt !== null || (starts.at(-1) ?? 0) > at;
 }
 
 function readAsked(

@@ -8,7 +8,7 @@
  * | 2 | Healthy or Paused | a tenth of the pods fail now                | Degraded               |
  * | 3 | Paused            | the edit only waits for the next pod        | Healthy                |
  * | 4 | Healthy           | the sources or some pods differ from stable | Progressing            |
- * | 5 | all is well       | new pods crash at their start after an edit | Progressing            |
+ * | 5 | all is well       | pods have yet to start on their revision    | Progressing            |
  * | 6 | all is well       | we cannot know or change what some pods run | Paused                 |
  * | 7 | all is well       | no workload, or pods follow live sources    | as proposed, and noted |
  * | 8 | any               |                                             | as proposed            |
@@ -27,6 +27,7 @@ import {
   failuresAtRest,
   hasChangeSucceeded,
   type StatusFacts,
+  sayRestarting,
   whyInactive,
 } from './failures-at-rest.ts';
 import { GAP_EFFECTS } from './protection-gaps.ts';
@@ -121,13 +122,15 @@ function checkCatchingUp(facts: StatusFacts): Summary | null {
 
 /**
  * Row 5. A new pod may crash for a minute, for example until its database has started. So the phase
- * is only Progressing. After that minute the pod counts as failing, and row 2 applies.
+ * is only Progressing. After that minute the pod counts as failing, and row 2 applies. A pod
+ * that crashed on an earlier revision is awaited until it has tried its present one.
  */
 function checkNewPods(facts: StatusFacts): Summary | null {
   const { progress, health } = facts;
+  if (!claimsAllIsWell(progress)) return null;
   const isAfterEdit = hasChangeSucceeded(progress);
-  if (!claimsAllIsWell(progress) || !isAfterEdit) return null;
-  return fromFindings('Progressing', failuresAtRest(facts, health.crashingAtStart));
+  const crashing = isAfterEdit ? failuresAtRest(facts, health.crashingAtStart) : [];
+  return fromFindings('Progressing', [...crashing, ...sayRestarting(facts)]);
 }
 
 /** Rows 6 and 7. A "gap" is a reason why a bad edit would not be stopped. */

@@ -39,7 +39,32 @@ export function failuresAtRest(facts: StatusFacts, failing: Health['failing']): 
   const isAtRest = progress.phase === 'Healthy' || progress.phase === 'Paused';
   const hasLeft = whyInactive(progress)[0]?.reason === 'Left';
   if (!isAtRest || hasLeft) return [];
-  return [...sayFailing(facts, failing), ...sayOutage(situation, progress)];
+  return [
+    ...sayFailing(facts, withoutPodsBehind(facts, failing)),
+    ...sayOutage(situation, progress),
+  ];
+}
+
+/** In a Healthy policy, a pod on another revision is about to get stable, which may cure it. */
+function withoutPodsBehind({ situation, progress }: StatusFacts, failing: Health['failing']) {
+  const isCatchingUp = progress.phase === 'Healthy' && whyInactive(progress).length === 0;
+  if (failing.length === 0 || !isCatchingUp) return failing;
+  const behind = situation.pods.filter(
+    ({ running, link }) =>
+      running?.revision && running.revision !== progress.stable && link.kind === 'connected',
+  );
+  const names = new Set(behind.map(({ name }) => name));
+  return failing.filter(({ name }) => !names.has(name));
+}
+
+/** Reports the pods that may yet be cured by their present revision, if there are enough of them. */
+export function sayRestarting({ situation, progress, health }: StatusFacts): readonly Finding[] {
+  const { restarting, failing } = health;
+  const [first] = restarting;
+  const isEnough = restarting.length + failing.length >= situation.pods.length * FAILING_SHARE;
+  if (first === undefined || !isEnough || whyInactive(progress).length > 0) return [];
+  const text = `${first.name} exited before it got its present files: waiting until it has restarted and is Ready`;
+  return [{ reason: 'AwaitingRestart', text }];
 }
 
 /** Reports the failing pods if there are enough of them. Suggests an undo if one is possible. */
@@ -49,12 +74,15 @@ function sayFailing(facts: StatusFacts, failing: Health['failing']): readonly Fi
   const total = situation.pods.length;
   const [first] = failing;
   if (first === undefined || failing.length < total * FAILING_SHARE) return [];
-  const example = `${first.name}: ${first.message}`;
+  const sinceStable = failing.filter(({ predatesRevision }) => !predatesRevision);
   // After an undo, pods may still be recovering from the undone revision.
-  const isStableSuspect = hasChangeSucceeded(progress) && progress.startedBy?.kind !== 'Undo';
+  const isStableSuspect =
+    sinceStable.length > 0 && hasChangeSucceeded(progress) && progress.startedBy?.kind !== 'Undo';
+  const { name, message } = sinceStable[0] ?? first;
+  const example = `${name}: ${message}`;
   const advisesUndo = isStableSuspect && input.acceptsUndo?.() === true;
   const text = isStableSuspect
-    ? `${failing.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, ${sayWayBack(advisesUndo)}`
+    ? `${sinceStable.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, ${sayWayBack(advisesUndo)}`
     : `${failing.length} of ${total} pods fail (${example})`;
   return [{ reason: 'PodsFailing', text, hasCommand: advisesUndo }];
 }

@@ -30,6 +30,7 @@ function aPod(moments: readonly Moment[], name = 'web-1') {
       conditions: [
         { type: 'Ready', status: ready ? 'True' : 'False', lastTransitionTime: at(since) },
       ],
+      initContainerStatuses: [{ name: 'sidecar', state: running(1) }],
       containerStatuses: [{ name: 'app', ready, state, lastState, restartCount }],
     },
   })) as unknown as RawPod[];
@@ -145,4 +146,53 @@ for (const [pods, second, rollout, failing, why] of [
 test('first crashes stop counting without an event', () => {
   const { changesAt } = judgeHealth([aPod(CRASHED), aPod(CRASHED)], Date.parse(at(245)), SUCCEEDED);
   assert.equal(changesAt, Date.parse(at(540)));
+});
+
+const THIRD_EXIT: Moment = [false, 930, BACK_OFF, ended(920, 930), 2];
+const TYPO_TWICE: Moment[] = [READY, RESTARTED, [true, 1012, running(1010), ended(901, 1000), 2]];
+const IN_BACK_OFF: Moment[] = [READY, RESTARTED, LOOPING, THIRD_EXIT];
+const RESTARTS_ON_FIX: Moment = [false, 930, running(1050), ended(920, 930), 3];
+
+// The pod got its present revision at second 1001. A new leader has seen only the last status.
+for (const [moments, second, verdict, why] of [
+  [TYPO_TWICE, 1020, 'healthy', 'has crashed on two typos'],
+  [[...TYPO_TWICE, [false, 1030, BACK_OFF, ended(1010, 1030), 2]], 1061, 'blamed', 'crashes again'],
+  [IN_BACK_OFF, 1040, 'restarting', 'is in back-off after a typo'],
+  [IN_BACK_OFF, 1290, 'failing', 'is never restarted'],
+  [[...IN_BACK_OFF, RESTARTS_ON_FIX], 1100, 'restarting', 'is starting on the fix'],
+  [[...IN_BACK_OFF, RESTARTS_ON_FIX], 1110, 'failing', 'does not become Ready on the fix'],
+  [[...IN_BACK_OFF, [true, 1052, running(1050), ended(920, 930), 3]], 1053, 'healthy', 'is cured'],
+  [[...IN_BACK_OFF, [false, 930, BACK_OFF, ended(1050, 1051), 3]], 1052, 'failing', 'is not cured'],
+  [[[false, 0, BACK_OFF, ended(900, 901), 7]], 1040, 'restarting', 'has never started on a typo'],
+  [
+    [READY, RESTARTED, [false, 905, BACK_OFF, ended(995, 1003), 2]],
+    1040,
+    'restarting',
+    'was failing to start on the typo as the fix came',
+  ],
+  [
+    [READY, [false, 1002, BACK_OFF, ended(1010, 1011), 1]],
+    1040,
+    'blamed',
+    'crashes on each start since the revision',
+  ],
+] as const satisfies readonly (readonly [readonly Moment[], number, string, string])[])
+  for (const seen of [moments, moments.slice(-1)])
+    test(`a pod that ${why} is ${verdict}, to ${seen === moments ? 'the old' : 'a new'} leader`, () => {
+      const pod = aPod(seen);
+      const since = () => Date.parse(at(1001));
+      const { failing, restarting } = judgeHealth([pod], Date.parse(at(second)), SUCCEEDED, since);
+      const verdicts = [
+        ...failing.map(({ predatesRevision }) => (predatesRevision ? 'failing' : 'blamed')),
+        ...restarting.map(() => 'restarting'),
+      ];
+      assert.deepEqual(verdicts, verdict === 'healthy' ? [] : [verdict]);
+    });
+
+test('pods that restart after a success share no fault if they crashed before the revision', () => {
+  const pod = aPod([READY, [true, 202, running(200), ended(1, 170), 1]]);
+  const countFailing = (since: number) =>
+    judgeHealth([pod, pod], Date.parse(at(205)), SUCCEEDED, () => Date.parse(at(since))).failing
+      .length;
+  assert.deepEqual([countFailing(175), countFailing(165)], [0, 2]);
 });

@@ -5,11 +5,14 @@
  *
  * One pod may crash once, or be unready for 30 s. But if half of the pods do that together, they
  * share a fault, and fail at once.
+ *
+ * A crash counts only against the revision that the pod had then. So a typo's crashes are not held
+ * against its fix.
  */
 
 import type { Millis, Progress, Uid } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { UNREADY_MS } from '../pods/index.ts';
+import { isSince, UNREADY_MS } from '../pods/index.ts';
 
 /**
  * What Kubernetes says about a pod. The cached `Pod` of lib/kube/pods.ts has these fields, and
@@ -28,12 +31,21 @@ export type PodVitals = {
     readonly starts: readonly Millis[];
     readonly endedAt: Millis | null;
     readonly lastRunMs?: Millis;
+    readonly lastExit?: { readonly at: Millis };
   }[];
 };
+type ContainerVitals = PodVitals['containers'][number];
 
 /** The pods are sorted by name. `changesAt`: when the answer may change without an event. */
 export type Health = {
-  readonly failing: readonly { readonly name: string; readonly message: string }[];
+  readonly failing: readonly {
+    readonly name: string;
+    readonly message: string;
+    /** The pod has been down since before it got its present revision. */
+    readonly predatesRevision?: boolean;
+  }[];
+  /** Pods that crashed on an earlier revision, and have yet to start on their present one. */
+  readonly restarting: Health['failing'];
   /** Pods that crash in their first start. They are not `failing` before `FIRST_START_MS` ends. */
   readonly crashingAtStart: Health['failing'];
   readonly changesAt: Millis | null;
@@ -49,6 +61,9 @@ const MIN_RUN_MS: Millis = 15_000;
 /** A new pod may crash for this long, for example until its database has started. */
 const FIRST_START_MS: Millis = 60_000;
 
+/** The kubelet waits at most this long before it restarts a container. */
+const MAX_BACK_OFF_MS: Millis = 300_000;
+
 /** First crashes count for this long after a rollout has succeeded. */
 const AFTER_SUCCESS_MS: Millis = 3_600_000;
 /** A first crash counts until the container has run twice as long as before, or this long. */
@@ -60,23 +75,38 @@ const OPEN_END: Millis = Infinity;
 const AT_ONCE: Millis = 0;
 
 type LastRollout = Pick<Progress, 'candidate' | 'outcome' | 'stableSince'>;
-type FailingPeriod = NonNullable<ReturnType<typeof failingPeriod>>;
+type FailingPeriod = Health['failing'][number] & {
+  readonly from: Millis;
+  readonly until: Millis;
+  /** The start for which the pod gets time until `from`. */
+  readonly start?: 'first' | 'onNewRevision';
+};
 
-export function judgeHealth(pods: readonly PodVitals[], now: Millis, rollout: LastRollout): Health {
+/** When the pod got its present revision. 0 if it has never had another one. */
+type RevisionSince = (uid: Uid) => Millis;
+
+export function judgeHealth(
+  pods: readonly PodVitals[],
+  now: Millis,
+  rollout: LastRollout,
+  revisionSince: RevisionSince = () => 0,
+): Health {
   const ready = pods.filter(({ readySince }) => readySince !== undefined);
   // If only one pod is Ready, it may have taken over from a pod that is now a standby.
   const takeoverAt = ready.length === 1 ? ready[0]?.readySince : undefined;
   const periods = (
-    findSharedFault(pods, now, rollout, takeoverAt) ??
-    pods.map((pod) => failingPeriod(pod, takeoverAt)).filter((period) => period !== null)
+    findSharedFault(pods, now, rollout, takeoverAt, revisionSince) ??
+    pods
+      .map((pod) => failingPeriod(pod, takeoverAt, revisionSince))
+      .filter((period) => period !== null)
   ).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const current = periods.filter(({ from, until }) => from <= now && now < until);
+  const pending = periods.filter(({ from, until }) => now < Math.min(from, until));
   const changes = periods.flatMap(({ from, until }) => [from, until]);
   return {
     failing: current,
-    crashingAtStart: periods.filter(
-      ({ isNew, from, until }) => isNew && now < Math.min(from, until),
-    ),
+    restarting: pending.filter(({ start }) => start === 'onNewRevision'),
+    crashingAtStart: pending.filter(({ start }) => start === 'first'),
     changesAt: earliest(changes.filter((at) => at > now && at !== OPEN_END)),
   };
 }
@@ -90,13 +120,14 @@ function findSharedFault(
   now: Millis,
   { candidate, outcome, stableSince }: LastRollout,
   takeoverAt: Millis | undefined,
+  revisionSince: RevisionSince,
 ): readonly FailingPeriod[] | null {
   if (candidate !== null) return null;
   const succeededAt = outcome === 'Succeeded' ? stableSince : null;
   const strictPeriod = (pod: PodVitals): FailingPeriod | null => {
-    const period = failingPeriod(pod, takeoverAt);
-    if (period !== null) return period.isNew ? period : { ...period, from: AT_ONCE };
-    return succeededAt === null ? null : firstCrashPeriod(pod, succeededAt);
+    const period = failingPeriod(pod, takeoverAt, revisionSince);
+    if (period !== null) return period.start ? period : { ...period, from: AT_ONCE };
+    return succeededAt === null ? null : firstCrashPeriod(pod, succeededAt, revisionSince);
   };
   const periods = pods.map(strictPeriod).filter((period) => period !== null);
   const failing = periods.filter(({ from, until }) => from <= now && now < until);
@@ -104,10 +135,15 @@ function findSharedFault(
 }
 
 /** The period of a pod that has crashed soon after the rollout, and is running again. */
-function firstCrashPeriod(pod: PodVitals, succeededAt: Millis): FailingPeriod | null {
+function firstCrashPeriod(
+  pod: PodVitals,
+  succeededAt: Millis,
+  revisionSince: RevisionSince,
+): FailingPeriod | null {
   const { name, containers, firstReadyAt = Infinity } = pod;
   if (containers.every(({ starts }) => starts.length < 2)) return null;
-  const ends = containers.flatMap(({ starts }) => {
+  const ends = containers.flatMap(({ starts, lastExit }) => {
+    if (lastExit !== undefined && lastExit.at <= revisionSince(pod.uid)) return [];
     const [startedAt, restartedAt] = starts.slice(-2);
     if (startedAt === undefined || restartedAt === undefined) return [];
     const runMs = restartedAt - startedAt;
@@ -119,35 +155,61 @@ function firstCrashPeriod(pod: PodVitals, succeededAt: Millis): FailingPeriod | 
     return restartedAt + Math.min(Math.max(MIN_RUN_MS, 2 * runMs), MAX_FIRST_CRASH_MS);
   });
   if (ends.length === 0) return null;
-  return {
-    name,
-    message: 'it has restarted',
-    isNew: false,
-    from: AT_ONCE,
-    until: Math.max(...ends),
-  };
+  return { name, message: 'it has restarted', from: AT_ONCE, until: Math.max(...ends) };
 }
 
 /**
  * The period in which the pod counts as failing, if nothing else happens. Null if there is none.
  * It may begin in the future (`from`), because an unready pod gets time to start or to recover.
- * It lasts `until` the pod is Ready and its crash loops have ended. `isNew`: it was never Ready.
+ * It lasts `until` the pod is Ready and its crash loops have ended.
  */
-function failingPeriod(pod: PodVitals, takeoverAt: Millis | undefined) {
+function failingPeriod(
+  pod: PodVitals,
+  takeoverAt: Millis | undefined,
+  revisionSince: RevisionSince,
+): FailingPeriod | null {
   const { name, bornAt, readySince, unreadySince, trouble, containers } = pod;
   const isDown = readySince === undefined && !isStandby(pod, takeoverAt);
-  if (!isDown && containers.every((it) => crashLoopEnd(it) === null)) return null;
+  if (!isDown && containers.every(({ starts }) => starts.length < 2)) return null;
+  const since = revisionSince(pod.uid);
+  const loopEnds = containers.flatMap((it) => crashLoopEnd(it, since) ?? []);
+  if (!isDown && loopEnds.length === 0) return null;
 
-  const loopEnds = containers.map(crashLoopEnd).filter((end) => end !== null);
   const unreadyAt = unreadySince ?? bornAt;
   // A loop that ended before the pod became unready does not explain why it is unready.
   const isLooping = loopEnds.some((end) => end > unreadyAt);
   const symptom = isLooping ? 'it keeps restarting' : 'it is not Ready any more';
-  const until = isDown ? OPEN_END : Math.max(...loopEnds);
-  const period = { name, message: trouble?.message ?? symptom, until, isNew: !wasReadyOnce(pod) };
-  if (period.isNew) return { ...period, from: bornAt + FIRST_START_MS };
-  if (isLooping) return { ...period, from: AT_ONCE };
-  return { ...period, from: unreadyAt + UNREADY_MS };
+  const hasRunBefore = containers.some(({ starts: [first = since] }) => !isSince(first, since));
+  const period = {
+    name,
+    message: trouble?.message ?? symptom,
+    until: isDown ? OPEN_END : Math.max(...loopEnds),
+    predatesRevision: isDown && !isSince(unreadyAt, since) && (hasRunBefore || wasReadyOnce(pod)),
+  };
+  const restarts = containers.flatMap((it) => firstStartOnRevision(it, unreadyAt, since) ?? []);
+  if (restarts.length > 0 && !isLooping)
+    return { ...period, start: 'onNewRevision', from: Math.max(...restarts) + FIRST_START_MS };
+  if (!wasReadyOnce(pod)) return { ...period, start: 'first', from: bornAt + FIRST_START_MS };
+  return { ...period, from: isLooping ? AT_ONCE : unreadyAt + UNREADY_MS };
+}
+
+/**
+ * For a container that is down because it exited on an earlier revision: when it started again, or
+ * will at the latest. Null for any other container.
+ */
+function firstStartOnRevision(
+  { starts, endedAt, lastExit }: ContainerVitals,
+  unreadyAt: Millis,
+  since: Millis,
+): Millis | null {
+  const exitedRunStart = starts.at(endedAt === null ? -2 : -1);
+  if (lastExit === undefined || exitedRunStart === undefined) return null;
+  // A run that was failing already may exit only after the pod has got the revision.
+  const hasFailedBefore = Math.min(lastExit.at, unreadyAt) <= since;
+  if (isSince(exitedRunStart, since) || !hasFailedBefore) return null;
+  if (endedAt !== null) return endedAt + MAX_BACK_OFF_MS;
+  const startedAt = starts.at(-1) ?? 0;
+  return unreadyAt <= startedAt ? startedAt : null;
 }
 
 /**
@@ -170,13 +232,17 @@ function wasReadyOnce({ firstReadyAt, begunAt, unreadySince }: PodVitals): boole
   return firstReadyAt !== undefined || becameUnreadyAfterStart;
 }
 
-/** Until when the container counts as crashing. Null if it is in no crash loop. */
-function crashLoopEnd({
-  starts,
-  endedAt,
-  lastRunMs,
-}: PodVitals['containers'][number]): Millis | null {
+/**
+ * Until when the container counts as crashing. Null if it is in no crash loop. Only a run that began
+ * on the present revision can be the second crash on it.
+ */
+function crashLoopEnd(
+  { starts, endedAt, lastRunMs }: ContainerVitals,
+  since: Millis,
+): Millis | null {
   const startedAt = starts.at(-1) ?? 0;
+  const crashedRunStart = endedAt === null ? (starts.at(-2) ?? 0) : startedAt;
+  if (!isSince(crashedRunStart, since)) return null;
   if (endedAt !== null) {
     // The container has ended. A single crash is no loop.
     const hasCrashedAgain = starts.length > 1 && endedAt - startedAt < CRASH_LOOP_MS;

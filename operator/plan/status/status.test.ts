@@ -310,6 +310,39 @@ test('pods that fail after a success are counted, and the message names the revi
   assert.doesNotMatch(judge(['crashing'], { progress: { outcome: 'RolledBack' } }).message, /undo/);
 });
 
+/** web-1 has exited 20 s ago, and is in back-off. Its sidecar reports these files. */
+function judgeBackOff(running: { revision: string; at: number }) {
+  const lastExit = { at: NOW - 20_000, code: 1 };
+  const containers = [{ starts: [1, NOW - 21_000], endedAt: lastExit.at, lastExit }];
+  const pod = { ...crashesAtStart, bornAt: 0, firstReadyAt: 1, unreadySince: 5_000, containers };
+  const pods = [{ ...pod, managed: true, phase: 'running', running, link: { kind: 'connected' } }];
+  const ready = { ...pod, uid: 'web-2', containers: [], readySince: 1, unreadySince: null };
+  return judge(['pinned'], { input: { vitals: [pod, ready] }, situation: { pods } as never });
+}
+
+test('a fix is not blamed for a pod that has yet to start on it', () => {
+  const { phase, message } = judgeBackOff({ revision: 'r2', at: NOW - 10_000 });
+  assert.deepEqual(
+    [phase, message],
+    [
+      'Progressing',
+      'web-1 exited before it got its present files: waiting until it has restarted and is Ready',
+    ],
+  );
+});
+
+test('a fix is not blamed for a pod that is about to get it', () => {
+  assert.equal(judgeBackOff({ revision: 'r1', at: 0 }).phase, 'Progressing');
+});
+
+test('a revision is not blamed for a pod that was down before it, and still crashes', () => {
+  const { phase, message } = judgeBackOff({ revision: 'r2', at: NOW - 30_000 });
+  assert.deepEqual(
+    [phase, message],
+    ['Degraded', '1 of 1 pods fail (web-1: container app ended with exit code 1)'],
+  );
+});
+
 test('the message does not advise an undo that would be refused', () => {
   const { message } = judge(['crashing'], { input: { acceptsUndo: () => false } });
   assert.match(message, /is the cause, revert the change in your own objects$/);

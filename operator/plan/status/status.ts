@@ -5,7 +5,7 @@
 
 import { HARMS } from '../../../lib/model/delivery.ts';
 import type { Condition, PublicStatus } from '../../../lib/model/public-status.ts';
-import type { Progress, Situation } from '../../../lib/model/situation.ts';
+import type { Millis, Progress, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { checkPhase, checkServing, type Summary } from './check-phase.ts';
 import { whyInactive } from './failures-at-rest.ts';
 import { sayInactive, sayProtection } from './protected-condition.ts';
@@ -17,7 +17,7 @@ export function judgeStatus(
   progress: Progress,
   input: StatusInput,
 ): PublicStatus {
-  const health = judgeHealth(input.vitals, situation.now, progress);
+  const health = judgeHealth(input.vitals, situation.now, progress, createRevisionTimes(situation));
   const { failing, changesAt } = health;
 
   // A policy is not in force if, for example, it only observes, is leaving, or lacks a right.
@@ -36,6 +36,20 @@ export function judgeStatus(
   const protectedCount = isInForce ? countProtectedPods(input) : 0;
   const { phase, findings, message } = summary;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
+}
+
+/**
+ * Returns a function that tells since when a pod has had its files. After a refusal, the sidecar has
+ * put them back. The sidecar reports both times to a new leader.
+ */
+function createRevisionTimes({ pods }: Situation): (uid: Uid) => Millis {
+  // The index is built at the first lookup, because usually no pod has restarted.
+  let byUid: ReadonlyMap<Uid, TargetPod> | undefined;
+  return (uid) => {
+    byUid ??= new Map(pods.map((pod) => [pod.uid, pod]));
+    const { running, refused } = byUid.get(uid) ?? {};
+    return Math.max(running?.at ?? 0, refused?.isAppDown ? refused.at : 0);
+  };
 }
 
 /** Pods with a pin or a sidecar count only if edits really go through us. */

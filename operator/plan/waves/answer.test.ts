@@ -5,8 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { TargetPod } from '../../../lib/model/situation.ts';
+import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { aFleet, aPolicy, aRestartingFleet, change } from '../../../test/node-only/fleet/index.ts';
+import { anOwner } from '../../../test/node-only/fleet/scripted-pods.ts';
 import type { PodAnswer } from '../state/index.ts';
 import { viewOf } from '../steps/index.ts';
 import { readAnswer } from './answer.ts';
@@ -17,7 +18,7 @@ const T = 1_000_000;
  * The answer of a pod that has run r2 since T. The bake began 1 s later, and two restarts are
  * allowed. The pod has 25 s to answer: a timeout of 20 s, plus 5 s for transit.
  */
-function answerAt(now: number, changes: Partial<TargetPod>): PodAnswer {
+function answerAt(now: number, changes: Partial<TargetPod>, workloads: Owner[] = []): PodAnswer {
   const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000, restarts: 2 }));
   const { progress } = fleet.reconcile();
   change(fleet, 'pod-1', {
@@ -27,7 +28,7 @@ function answerAt(now: number, changes: Partial<TargetPod>): PodAnswer {
     startedAt: [],
     ...changes,
   });
-  const situation = { ...fleet.situation(), now };
+  const situation = { ...fleet.situation(), now, workloads };
   const [pod] = situation.pods;
   assert.ok(pod);
   return readAnswer(
@@ -137,3 +138,16 @@ for (const [unreadySince, kind, title] of [
     const answer = answerAt(T + 15_000, { running, startedAt: [T], unreadySince });
     assert.equal(answer.kind, kind);
   });
+
+test('a pod in back-off has time to start on the revision, whatever it restarted on before', () => {
+  const inBackOff = {
+    running: { revision: 'r2', at: T + 2_000, proof: 'Booted' },
+    startedAt: [1_000, 2_000, 3_000, 4_000],
+    endedAt: [T - 5_000],
+    unreadySince: T - 5_000,
+  } as const;
+  const kindAfter = (changes: Partial<TargetPod>) =>
+    answerAt(T + 100_000, { ...inBackOff, ...changes }, [anOwner(1)]).kind;
+  const crashesAgain = { startedAt: [1_000, 2_000, T + 30_000], endedAt: [T + 31_000] };
+  assert.deepEqual([kindAfter({}), kindAfter(crashesAgain)], ['awaited', 'failed']);
+});

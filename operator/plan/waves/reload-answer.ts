@@ -101,7 +101,9 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const { name, endedAt, unreadySince } = pod;
   const { revision, at: appliedAt } = running;
   // The restarts that are done, and the containers that are still waiting for theirs.
-  const restarts = [...restartsSince(pod, appliedAt - SECOND_MS), ...endedAt];
+  // A pod may have got the revision while it was down.
+  const exits = hasReloaded(pod) ? endedAt : endedAt.filter((at) => at > appliedAt);
+  const restarts = [...restartsSince(pod, appliedAt - SECOND_MS), ...exits];
   const isInAllowedRestart = restarts.length > 0 && restarts.length <= policy.restarts;
   if (isInAllowedRestart) {
     const message = `${name} restarted after it applied ${revision}, and has not been Ready since`;
@@ -148,10 +150,18 @@ function judgeFailedProbe({ now, policy }: Snapshot, pod: TargetPod): PodAnswer 
 }
 
 /** The policy's timeout is for a reload. A start may take much longer, unless the app crashes. */
-function needsTimeToStart({ workloads }: Snapshot, pod: TargetPod, running: Running): boolean {
+function needsTimeToStart(
+  { workloads, rollout }: Snapshot,
+  pod: TargetPod,
+  running: Running,
+): boolean {
   // Only a release starts new pods as its canaries, and a release needs a workload.
   const canRelease = workloads.length > 0;
-  const isInCrashLoop = countRestarts(pod) > 1;
+  // Restarts on earlier revisions count only for a pod whose failure is excused: see still-failing.ts.
+  const isExcused = isActive(rollout) && rollout.unhealthy.includes(pod.name);
+  const starts = pod.startedAt.filter((start) => isSince(start, running.at));
+  const hasCrashedOnRevision = starts.length > (pod.endedAt.length > 0 ? 0 : 1);
+  const isInCrashLoop = countRestarts(pod) > 1 && (hasCrashedOnRevision || isExcused);
   return running.proof === 'Booted' && canRelease && !isInCrashLoop;
 }
 

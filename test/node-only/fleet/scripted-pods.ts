@@ -169,7 +169,7 @@ function asPinned(pod: TargetPod): TargetPod {
   };
 }
 
-function anOwner(wanted: number): Owner {
+export function anOwner(wanted: number): Owner {
   const strategy = { surge: Math.ceil(wanted / 4), unavailable: 0, firstOrdinal: 0 };
   return {
     name: OWNER,
