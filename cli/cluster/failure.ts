@@ -4,6 +4,7 @@
  */
 
 import type { CoreV1Event } from '@kubernetes/client-node';
+import { signalTarget } from '../../crds/handles/handle.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
@@ -33,6 +34,8 @@ export type Failure = {
   readonly nextStep: string;
 };
 
+const KUBELET_LAG_MS = 10_000;
+
 /** A revert would bring back a value that may have leaked. */
 const AFTER_REVOCATION = 'fix the change, but do not revert the Secret: its old value is revoked';
 
@@ -58,7 +61,7 @@ export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promi
     rollout === null ? null : await findReload(cluster, name).catch(nullIf('Forbidden'));
   const advice = adviseRevert(await readChange(cluster, policy, reload, pods));
   return {
-    log: await readAppLog(cluster, reload?.status?.log, pods).catch(explainMissingLog),
+    log: await readAppLog(cluster, policy, reload?.status?.log, pods).catch(explainMissingLog),
     mountError,
     nextStep: sayNextStep(policy, isChangeAtFault, advice),
   };
@@ -90,12 +93,17 @@ function findFailedRollout({ status = {} }: ReloadPolicy): number | null {
  */
 async function readAppLog(
   { kube, namespace }: Cluster,
+  { spec }: ReloadPolicy,
   kept: EncryptedLog | undefined,
   pods: readonly Pod[],
 ): Promise<AppLog | null> {
   if (kept !== undefined) return { ...kept, lines: await decryptLog(kube, namespace, kept) };
   const failing = pods.find((pod) => !isReady(pod) && pod.begunAt !== undefined);
-  return failing === undefined ? null : await readFailedLog(kube, failing);
+  if (failing === undefined) return null;
+  const named = signalTarget(spec.handle)?.container;
+  // The kubelet may notice an exit some seconds late.
+  const since = (failing.unreadySince ?? 0) - KUBELET_LAG_MS;
+  return await readFailedLog(kube, failing, { named, since });
 }
 
 type PodEvent = ApiJson<Required<Pick<CoreV1Event, 'message' | 'lastTimestamp'>>> & {

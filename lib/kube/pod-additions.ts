@@ -72,6 +72,14 @@ export function findAddedContainers(pod: Manifest): ReadonlySet<string> {
   return new Set(added.filter((it) => !readsConfig(it)).map(({ name }) => name));
 }
 
+/** The first container that mounts the files of our sidecar. Only a pod with several needs it. */
+export function findConfigReader(spec: Referring): string | undefined {
+  const { containers = [] } = spec;
+  if (containers.length < 2) return undefined;
+  const volumes = listSidecarVolumes(spec, VOLUMES_FOLDER);
+  return containers.find((it) => !isSidecarContainer(it) && mountsAny(it, volumes))?.name;
+}
+
 export function mountsAny({ volumeMounts = [] }: Container, volumes: ReadonlySet<string>): boolean {
   return volumeMounts.some(({ name }) => volumes.has(name));
 }

@@ -4,7 +4,7 @@
 
 import { cut } from '../text/cut.ts';
 import { FIELD_MANAGER, type Metadata } from './client.ts';
-import { findAddedContainers, listAddedSources } from './pod-additions.ts';
+import { findAddedContainers, findConfigReader, listAddedSources } from './pod-additions.ts';
 import {
   boundReferences,
   boundVariables,
@@ -42,6 +42,8 @@ export type PodConfig = FromAnnotations & {
   readonly addedContainers?: readonly string[];
   /** The keys that a pod with a sidecar takes variables from, such as `ConfigMap/web/LEVEL`. */
   readonly variables?: readonly string[];
+  /** Which of several containers reads the files of our sidecar. */
+  readonly configReader?: string;
   /** The spec exceeds the limit of pod-size.ts. */
   readonly isTooLarge?: true;
   /** The pod runs to completion, as a Job's pod does. */
@@ -86,7 +88,9 @@ export function readPodConfig(
   const { refersTo, startsOn, optional, variables } = readReferences(spec, hasSidecar, before);
   const { addedSources = [], addedContainers = [] } =
     before ?? readAdditions(metadata, spec, refersTo);
+  const configReader = hasSidecar ? (before?.configReader ?? findConfigReader(spec)) : undefined;
   return {
+    ...(configReader !== undefined && { configReader }),
     ...(addedSources.length > 0 && { addedSources }),
     ...(addedContainers.length > 0 && { addedContainers }),
     ...(refersTo.length > 0 && { refersTo }),

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import type { CallOptions, Query } from './client.ts';
 import type { PodStatus } from './containers.ts';
 import { readFailedLog } from './pod-log.ts';
-import { stripPod } from './pods.ts';
+import { VOLUMES_FOLDER } from './pod-marks.ts';
+import { type RawPod, stripPod } from './pods.ts';
 
 const metadata = { namespace: 'shop', name: 'web', uid: 'web', resourceVersion: '1' };
 const crashed = { terminated: { exitCode: 1, startedAt: '2026-11-02T10:42:00Z' } };
@@ -18,6 +19,57 @@ test('the log is that of the init container for which the pod is waiting', async
   const initContainerStatuses = [{ name: 'migrate', state: crashed }, { name: 'later' }];
   const status = { phase: 'Pending', initContainerStatuses, containerStatuses: [{ name: 'app' }] };
   assert.equal((await read(status, ['no table'])).container, 'migrate');
+});
+
+const at = (second: number) => new Date(1_000_000_000 + second * 1000).toISOString();
+const up = (name: string) => ({ name, ready: true, state: { running: { startedAt: at(0) } } });
+const restarted = (name: string, second: number) => ({
+  ...up(name),
+  state: { running: { startedAt: at(second + 1) } },
+  lastState: { terminated: { startedAt: at(0), finishedAt: at(second), exitCode: 78 } },
+});
+const unready = (name: string) => ({ ...up(name), ready: false });
+/** Only the container `php` mounts the files of our sidecar. */
+const withSidecar = {
+  initContainers: [
+    {
+      name: 'fleet-reload',
+      volumeMounts: [
+        { name: 'state', mountPath: '/fleet/state' },
+        { name: 'config', mountPath: `${VOLUMES_FOLDER}/config` },
+      ],
+    },
+  ],
+  containers: [
+    { name: 'nginx' },
+    { name: 'php', volumeMounts: [{ name: 'config', mountPath: '/c' }] },
+  ],
+};
+
+// The rollout began at second 100.
+for (const [containerStatuses, named, spec, expected, why] of [
+  [[up('nginx'), up('php')], 'php', {}, 'php', 'the handle names it'],
+  [[up('nginx'), up('php')], undefined, withSidecar, 'php', 'it reads the files'],
+  [[unready('nginx'), restarted('php', 105)], undefined, {}, 'php previous', 'it has exited'],
+  [[restarted('nginx', 105), restarted('php', 105)], 'php', {}, 'php previous', 'both have exited'],
+  [[up('nginx'), restarted('php', 50)], 'php', {}, 'php', 'its restart was before the rollout'],
+  [[unready('nginx'), up('php')], 'php', {}, 'nginx', 'only it is unready'],
+] as const)
+  test(`the log is that of ${expected} if ${why}`, async () => {
+    const kubelet = aKubelet(['error']);
+    const pod = stripPod({ metadata, spec, status: { containerStatuses } } as RawPod);
+    await readFailedLog(kubelet, pod, { named, since: Date.parse(at(100)) });
+    const { container, previous } = kubelet.reads[0] ?? {};
+    assert.equal(`${container}${previous ? ' previous' : ''}`, expected);
+  });
+
+test('after a refusal, the log is that of the reloaded container, whatever the others do', async () => {
+  const pod = stripPod({
+    metadata,
+    status: { containerStatuses: [restarted('logs', 105), up('php')] },
+  });
+  const log = await readFailedLog(aKubelet([]), pod, { named: 'php', hasRefused: true });
+  assert.equal(log.container, 'php');
 });
 
 test('an error is kept although a long stack trace follows it', async () => {

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import { text as textOf } from 'node:stream/consumers';
 import { firstLine } from '../text/one-line.ts';
 import { type Kube, PODS, pathOf, type Query } from './client.ts';
+import type { Container } from './containers.ts';
 import type { Pod } from './pods.ts';
 
 export type AppLog = {
@@ -38,13 +39,41 @@ function isErrorLine(line: string): boolean {
   return (ERROR_WORDS.test(line) || EXCEPTION.test(line)) && !ACCESS_LOG_LINE.test(line);
 }
 
-/** The log of the container that keeps the pod from being Ready, or else of its first container. */
-export async function readFailedLog(kube: LogClient, pod: Pod): Promise<AppLog> {
-  const { initializing, containers, nativeSidecars = [] } = pod;
-  const unready = initializing ?? [...containers, ...nativeSidecars].find(({ ready }) => !ready);
-  const { name: container = '', endedAt = null, starts = [] } = unready ?? containers[0] ?? {};
+type Suspicion = {
+  /** The container that the policy's handle names. */
+  readonly named?: string | undefined;
+  /** Earlier exits have nothing to do with the failure. */
+  readonly since?: number;
+  /** The reload itself has failed, so the other containers do not matter. */
+  readonly hasRefused?: boolean;
+};
+
+/**
+ * The container that most likely says why a pod failed: one that has exited, or else an unready
+ * one. Among equals, the one that is reloaded comes first. `exit` is absent unless it has exited.
+ */
+export function findFailedContainer(pod: Pod, { named, since = 0, hasRefused }: Suspicion) {
+  const { initializing, containers, nativeSidecars = [], configReader } = pod;
+  const all = [...containers, ...nativeSidecars];
+  const reloaded = all.filter(({ name }) => name === (named ?? configReader));
+  const suspects = hasRefused && reloaded.length > 0 ? reloaded : [...reloaded, ...all];
+  // Kubernetes reports whole seconds.
+  const hasExited = ({ lastExit }: Container) =>
+    lastExit !== undefined && lastExit.at + 1000 > since;
+  const container =
+    initializing ?? suspects.find(hasExited) ?? suspects.find(({ ready }) => !ready) ?? suspects[0];
+  return { container, exit: container && hasExited(container) ? container.lastExit : undefined };
+}
+
+export async function readFailedLog(
+  kube: LogClient,
+  pod: Pod,
+  suspicion: Suspicion = {},
+): Promise<AppLog> {
+  const failed = findFailedContainer(pod, suspicion);
+  const container = failed.container?.name ?? '';
   // A container that runs again has the crash in its previous log.
-  const previous = endedAt === null && starts.length > 1;
+  const previous = failed.exit !== undefined && failed.container?.endedAt === null;
   const log = await readTail(kube, pod, { container, previous });
   return { pod: pod.name, container, lines: selectLines(log.replaceAll(COLOUR, '')) };
 }

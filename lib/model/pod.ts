@@ -56,6 +56,8 @@ export type TargetPod = {
   readonly firstStarts?: number;
   /** The end times of app containers that ran before and do not run now. */
   readonly endedAt: readonly Millis[];
+  /** The app's last exit since the rollout began, if the pod reloads. Only messages use it. */
+  readonly exit?: { readonly at: Millis; readonly message: string };
   /** Absent if the pod has no probe that could fail late. */
   readonly probes?: ProbeTimes;
   /** The node labels that a wave's `spread` names. Empty without `spread`. */

@@ -6,16 +6,24 @@ import type { Observed } from '../observe/observe.ts';
 import { encryptFailedLog, keepFailedLog, withLogCommands } from './app-log.ts';
 import { type Context, createLeaderCache } from './context.ts';
 
-const ROLLING = { ...INITIAL_PROGRESS, rollout: 2, candidate: 'r2' };
+const ROLLING = { ...INITIAL_PROGRESS, rollout: 2, candidate: 'r2', startedAt: 10_000 };
 
 /** A pod without any Secret has refused the candidate. */
-function aRefusal(handle: object): Observed {
-  const pod = { uid: 'u', name: 'web-1', namespace: 'shop', containers: [{ name: 'nginx' }] };
+function aRefusal(handle: object, container: object = {}, marks: object = {}): Observed {
+  const containers = [{ name: 'nginx', ready: true, starts: [], ...container }];
+  const pod = { uid: 'u', name: 'web-1', namespace: 'shop', containers };
   return {
     policy: { metadata: { uid: 'p', namespace: 'shop', name: 'web' }, spec: { handle } },
     pods: new Map([['u', pod]]),
     situation: {
-      pods: [{ ...pod, refused: { revision: 'r2', message: 'no' } }],
+      pods: [
+        {
+          ...pod,
+          startedAt: [],
+          endedAt: [],
+          refused: { revision: 'r2', message: 'no', ...marks },
+        },
+      ],
       progress: ROLLING,
       now: 0,
       measured: { measurements: new Map([['errors', [{ kind: 'compared', shape: 'wrong <_>' }]]]) },
@@ -28,6 +36,21 @@ test('a refusal names the command for the log, unless the app has answered', () 
     withLogCommands(aRefusal(handle)).situation.pods[0]?.refused?.message;
   assert.equal(message({ fileWatch: {} }), 'no; kubectl logs -n shop web-1 -c nginx may say why');
   assert.equal(message({ http: { port: 80, path: '/' } }), 'no');
+});
+
+test('a refusal names the previous log if the app has gone down, and its exit code if known', () => {
+  const message = (container: object, marks: object) =>
+    withLogCommands(aRefusal({ http: { port: 80, path: '/' } }, container, marks)).situation.pods[0]
+      ?.refused?.message;
+  const command = 'kubectl logs -n shop web-1 -c nginx --previous may say why';
+  assert.deepEqual(
+    [
+      message({}, { isAppDown: true }),
+      message({ lastExit: { at: 11_000, code: 78 } }, {}),
+      message({ lastExit: { at: 9_000, code: 78 } }, {}),
+    ],
+    [`no; ${command}`, `no; container nginx exited with code 78; ${command}`, 'no'],
+  );
 });
 
 test('the log of a failed canary is encrypted, even if its pod uses no Secret', async () => {
@@ -58,11 +81,17 @@ for (const running of [{ revision: 'r2' }, null])
   test(`a refused template keeps its own pod's log, ${running ? 'with' : 'without'} sources`, async () => {
     const pods = ['old', 'new'].map((name) => {
       const state = { template: name, ready: true, refused: null, running };
-      return { uid: name, name, namespace: 'shop', containers: [{ name: 'app' }], ...state };
+      return {
+        uid: name,
+        name,
+        namespace: 'shop',
+        containers: [{ name: 'app', starts: [] }],
+        ...state,
+      };
     });
     const progress = { ...ROLLING, stable: 'r2', releases: [{ template: 'new', rollout: 2 }] };
     const observed = {
-      ...aRefusal({}),
+      ...aRefusal({ restart: {} }),
       pods: new Map(pods.map((pod) => [pod.uid, pod])),
       situation: { pods, progress, measured: null },
     } as unknown as Observed;

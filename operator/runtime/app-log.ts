@@ -5,7 +5,7 @@
 
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { readFailedLog } from '../../lib/kube/pod-log.ts';
+import { findFailedContainer, readFailedLog } from '../../lib/kube/pod-log.ts';
 import type { Measured, Progress, TargetPod } from '../../lib/model/situation.ts';
 import { encryptLog } from '../../lib/policy/encrypted-log.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -13,22 +13,38 @@ import type { Context } from './context.ts';
 import { findNewFailure } from './new-failure.ts';
 
 /**
- * Adds `kubectl logs` to the message of each pod that refused an edit. An app that reloads on a
- * signal or a file change reports errors only in its log.
+ * Adds `kubectl logs` to each pod that refused an edit, or whose app has exited in the rollout. An
+ * app that reloads on a signal or a file change reports errors only in its log, and so does any app
+ * that exits.
  */
 export function withLogCommands(observed: Observed): Observed {
   const { policy, situation } = observed;
-  const { handle } = policy.spec;
-  if (handleKindIn(handle)?.kind.respondsAfterReload) return observed;
-  const pods = situation.pods.map((pod) => {
-    if (pod.refused === null) return pod;
-    const container =
-      signalTarget(handle)?.container ?? observed.pods.get(pod.uid)?.containers[0]?.name ?? '';
-    const command = `kubectl logs -n ${policy.metadata.namespace} ${pod.name} -c ${container}`;
-    const message = `${pod.refused.message}; ${command} may say why`;
-    return { ...pod, refused: { ...pod.refused, message } };
+  const hasAppAnswered = handleKindIn(policy.spec.handle)?.kind.respondsAfterReload;
+  const pods = situation.pods.map((pod): TargetPod => {
+    const { refused, pin, startedAt, endedAt } = pod;
+    const mayHaveExited = pin === undefined && (startedAt.length > 1 || endedAt.length > 0);
+    const cached = refused !== null || mayHaveExited ? observed.pods.get(pod.uid) : undefined;
+    if (cached === undefined) return pod;
+
+    const { container, exit } = findFailedContainer(cached, describeSuspicion(observed, pod));
+    const isDown = exit !== undefined || refused?.isAppDown === true;
+    if (container === undefined || (!isDown && hasAppAnswered)) return pod;
+    // By the time a person reads this, the kubelet has restarted the container.
+    const command = `kubectl logs -n ${cached.namespace} ${pod.name} -c ${container.name}${isDown ? ' --previous' : ''}`;
+    const cause = exit ? `container ${container.name} exited with code ${exit.code}; ` : '';
+    const message = `${cause}${command} may say why`;
+    return {
+      ...pod,
+      ...(exit && { exit: { at: exit.at, message } }),
+      refused: refused && { ...refused, message: `${refused.message}; ${message}` },
+    };
   });
   return { ...observed, situation: { ...situation, pods } };
+}
+
+function describeSuspicion({ policy, situation }: Observed, { refused }: TargetPod) {
+  const named = signalTarget(policy.spec.handle)?.container;
+  return { named, since: situation.progress?.startedAt ?? 0, hasRefused: refused !== null };
 }
 
 /**
@@ -36,17 +52,21 @@ export function withLogCommands(observed: Observed): Observed {
  * It runs in the reconcile in which the candidate fails, before the rollback removes the pod.
  */
 export async function keepFailedLog(
-  { policy, pods, situation }: Observed,
+  observed: Observed,
   progress: Progress,
   { kube, cache }: Pick<Context, 'kube' | 'cache'>,
 ): Promise<void> {
+  const { policy, pods, situation } = observed;
   const { rollout } = progress;
   if (situation.progress === null || findNewFailure(situation.progress, progress) === null) return;
   const canaries = listCanaries(situation.pods, situation.progress);
-  const failing = canaries.find(({ ready, refused }) => !ready || refused !== null);
+  const failing = canaries.find(
+    ({ ready, refused, exit }) => !ready || refused !== null || exit !== undefined,
+  );
   const chosen = failing ?? canaries[0];
   const pod = chosen && pods.get(chosen.uid);
-  const log = pod && (await readFailedLog(kube, pod).catch(() => null));
+  const log =
+    pod && (await readFailedLog(kube, pod, describeSuspicion(observed, chosen)).catch(() => null));
   if (!log || log.lines.length === 0) return;
   const lines = [...quoteShapes(situation.measured), ...log.lines];
   cache.logsToEncrypt.set(policy.metadata.uid, { rollout, log: { ...log, lines } });

@@ -151,3 +151,16 @@ test('a pod in back-off has time to start on the revision, whatever it restarted
   const crashesAgain = { startedAt: [1_000, 2_000, T + 30_000], endedAt: [T + 31_000] };
   assert.deepEqual([kindAfter({}), kindAfter(crashesAgain)], ['awaited', 'failed']);
 });
+
+test('a pod that exits on the revision fails with that exit', () => {
+  const messageAfter = (at: number) => {
+    const exit = { at, message: 'container app exited with code 1' };
+    const answer = answerAt(T + 60_000, { startedAt: [T + 2_000], exit });
+    return answer.kind === 'failed' && answer.failure.message;
+  };
+  const symptom = 'pod-1 restarted after it applied r2, and has not been Ready since';
+  assert.deepEqual(
+    [messageAfter(T + 1_000), messageAfter(T - 5_000)],
+    [`${symptom}; container app exited with code 1`, symptom],
+  );
+});

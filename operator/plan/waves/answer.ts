@@ -4,9 +4,12 @@
  * status. reload-answer.ts judges a pod that reloads in place.
  */
 
+import { isHealthFailure } from '../../../lib/model/reasons.ts';
 import type { Millis, Pin, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { appendToMessage } from '../../../lib/model/words.ts';
 import {
   hasLostReadiness,
+  isSince,
   isYetToServe,
   mayAwaitPerson,
   reloadsInPlace,
@@ -51,13 +54,20 @@ export function createAnswerReader(snapshot: Snapshot, revision: Revision) {
 function judgePod(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAnswer {
   const answer = isReplaced(pod)
     ? excuseByDependencies(snapshot, pod, (it) => judgeReplacedPod(snapshot, it, revision))
-    : readSidecarAnswer(snapshot, pod, revision);
+    : withExit(readSidecarAnswer(snapshot, pod, revision), pod);
 
   // Some apps, such as a sealed Vault, are unready until a person acts, whatever their revision.
   const isOnlyUnready = answer.kind === 'failed' && answer.failure.reason === 'PodNotReady';
   return isOnlyUnready && mayAwaitPerson(snapshot, pod)
     ? awaitOutsideCause(answer.failure.message)
     : answer;
+}
+
+/** Adds the exit that explains why a pod is unhealthy after its reload. */
+function withExit(answer: PodAnswer, { exit, running }: TargetPod): PodAnswer {
+  if (answer.kind !== 'failed' || !isHealthFailure(answer.failure.reason)) return answer;
+  if (exit === undefined || !isSince(exit.at, running?.at ?? 0)) return answer;
+  return { ...answer, failure: appendToMessage(answer.failure, exit.message) };
 }
 
 function isReplaced(pod: TargetPod): pod is ReplacedPod {
