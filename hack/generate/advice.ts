@@ -133,7 +133,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PodRestarting: 'The policy allows this restart. The pod fails if it does not become Ready again.',
   PodsNotReady: 'Repair these pods, and the rollout continues.',
   ReleaseInProgress: 'Wait. If this persists, run `kubectl describe` on the workload.',
-  AwaitingStablePods: 'The second try starts automatically. Repair pods that are not Ready.',
+  AwaitingStablePods:
+    'The second try starts automatically, unless a pause, freeze or window holds it. The wait is as long as the first bake, and at least 30s. A suspected edit does not wait. Repair pods that are not Ready.',
   AppliedAgain: 'Wait. See [refused changes](../concepts/rollback.md#refused-changes).',
   RepeatWaits: 'Wait, or run `kubectl reload retry` if the cause is fixed.',
   PodsBehind:

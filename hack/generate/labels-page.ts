@@ -56,7 +56,7 @@ const SET_BY_USERS: Entries = {
   ],
   'share-processes': [
     'annotation of a pod',
-    "With `true`, its containers may see each other's processes, so that the sidecar can send a signal.",
+    "With `true`, its containers may see each other's processes, so that the sidecar can send a signal. Set it on the pod template, not on the workload.",
   ],
   stage: [
     'label of a Namespace',

@@ -231,7 +231,7 @@ export function checkProcessSharing(
   const allUsersDiffer = new Set(apps.map(({ runAsUser }) => runAsUser)).size === apps.length;
   if (allUsersDiffer) return null;
   const names = apps.map(({ name }) => name).join(', ');
-  return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: allow this with the annotation ${SHARE_PROCESSES_ANNOTATION}: "true", or reload by http`;
+  return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: allow this with the annotation ${SHARE_PROCESSES_ANNOTATION}: "true" on the pod template, or reload by http`;
 }
 
 function hasSecret({ spec: { volumes = [] } }: PodManifest, app: Container): boolean {

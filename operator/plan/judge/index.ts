@@ -12,7 +12,7 @@ export { judgeGates } from './measured-gates.ts';
 export { MIN_JUDGED_BAKE_MS } from './measurements.ts';
 export { nextRecoveryDeadline } from './other-cause.ts';
 export { planMeasurement } from './plan-measurement.ts';
-export { reconsiderFailure, secondTryAt } from './second-try.ts';
+export { reconsiderFailure, secondTryAt, secondTryDelayMs } from './second-try.ts';
 export { recordSignals } from './seen-signals.ts';
 export { describeShortening, withShortestBakes } from './shorten-bake.ts';
 export { sayChecked } from './success-message.ts';

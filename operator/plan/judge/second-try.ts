@@ -74,12 +74,16 @@ export function describeSecondTry({ rollout, policy }: Snapshot, failure: Quaran
 /** When the second try is due. Null while at least half of the pods are not Ready. */
 export function secondTryAt(snapshot: Snapshot): Millis | null {
   const since = healthySince(snapshot);
-  if (since === null) return null;
+  return since === null ? null : since + secondTryDelayMs(snapshot);
+}
+
+/** How long the pods have to be Ready after the failure. */
+export function secondTryDelayMs({ quarantined, policy }: Snapshot): Millis {
   // `Suspected` means that the gate `errors` may have mistaken a warm-up for a fault. This try
   // begins at once, while the pod that was just rolled back is still warming up on stable. The gate
   // can then compare two pods that are both warming up: see suspected-edits.ts.
-  if (snapshot.quarantined.at(-1)?.reason === 'Suspected') return since;
-  return since + Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0);
+  if (quarantined.at(-1)?.reason === 'Suspected') return 0;
+  return Math.max(UNREADY_MS, policy.waves[0]?.bakeMs ?? 0);
 }
 
 /**
