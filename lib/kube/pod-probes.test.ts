@@ -44,6 +44,14 @@ const REQUESTS: readonly (readonly [readonly Probe[], object | null, string])[] 
     [{ kind: 'https', port: 8443, timeoutMs: 1_000, path: '/up', headers: HOST }],
     'repeats an HTTP probe on a named port',
   ],
+  [
+    [{ grpc: { port: 9000, service: 'shop' } }, { grpc: { port: 9001 }, timeoutSeconds: 2 }],
+    [
+      { kind: 'grpc', port: 9000, timeoutMs: 1_000, service: 'shop' },
+      { kind: 'grpc', port: 9001, timeoutMs: 2_000, service: '' },
+    ],
+    'repeats gRPC probes, with or without a service',
+  ],
   [[TCP, { exec: { command: ['true'] } }], null, 'repeats nothing if one probe is a command'],
   [[{ httpGet: { port: 80, host: 'db' } }], null, 'asks no other host'],
   [[{ httpGet: { port: 'typo' } }], null, 'asks no unknown port'],

@@ -105,14 +105,16 @@ function encodeRequests(probed: readonly Container[]): string | null {
   return json.length > MAX_PROBES_LENGTH ? null : json;
 }
 
-/** Null for a command, for gRPC, and for a probe that asks another host. */
+/** Null for a command, and for a probe that asks another host. */
 function toRequest({ readinessProbe = {}, ports = [] }: Container): ProbeRequest | null {
-  const { httpGet, tcpSocket, timeoutSeconds = 1 } = readinessProbe;
+  const { httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = readinessProbe;
+  const timeoutMs = Math.min(timeoutSeconds * 1000, MAX_PROBE_TIMEOUT_MS);
+  if (grpc !== undefined)
+    return { kind: 'grpc', port: grpc.port, timeoutMs, service: grpc.service ?? '' };
   const target = httpGet ?? tcpSocket;
   if (target === undefined || !isOwnHost(target.host)) return null;
   const port = ports.find(({ name }) => name === target.port)?.containerPort ?? target.port;
   if (typeof port !== 'number') return null;
-  const timeoutMs = Math.min(timeoutSeconds * 1000, MAX_PROBE_TIMEOUT_MS);
   if (httpGet === undefined) return { kind: 'tcp', port, timeoutMs };
   const { path = '/', scheme, httpHeaders = [] } = httpGet;
   return {

@@ -130,12 +130,19 @@ export type Assign = {
 /** A readiness probe that the sidecar can repeat over the pod's loopback. */
 export type ProbeRequest = { readonly port: number; readonly timeoutMs: number } & (
   | { readonly kind: 'tcp' }
+  | { readonly kind: 'grpc'; readonly service: string }
   | {
       readonly kind: 'http' | 'https';
       readonly path: string;
       readonly headers: readonly { readonly name: string; readonly value: string }[];
     }
 );
+
+/**
+ * The first sidecars close their stream if `probes` has another kind than these. So a list with
+ * another kind travels whole in the field `newerProbes`, which they ignore.
+ */
+export const FIRST_PROBE_KINDS = ['tcp', 'http', 'https'] as const;
 
 /** May follow an ack with the proof `Delivered`: all of `Assign.probes` have passed since. */
 export type Serving = { readonly type: 'serving'; readonly content: string };

@@ -50,6 +50,14 @@ for (const handle of [
     );
   });
 
+test('newer probes are repeated only if the sidecar knows all their kinds', () => {
+  const parse = (newerProbes: object) =>
+    parseOperatorFrame(JSON.stringify({ ...good, newerProbes }));
+  const probes = [{ kind: 'grpc', port: 90, timeoutMs: 1_000, service: 'shop' }];
+  assert.deepEqual(parse(probes), { ...good, probes });
+  assert.deepEqual(parse([...probes, { kind: 'magic' }]), good);
+});
+
 test('an unknown frame type is ignored', () =>
   assert.equal(parseOperatorFrame('{"type":"from the future"}'), null));
 

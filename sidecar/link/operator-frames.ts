@@ -10,6 +10,7 @@ import {
   type Check,
   contentOf,
   type Epoch,
+  FIRST_PROBE_KINDS,
   type FileEntry,
   type FromOperator,
   type GateQuestion,
@@ -33,7 +34,6 @@ import {
   integer,
   list,
   object,
-  oneOf,
   PLAIN_HTTP,
   path,
   readAccess,
@@ -92,18 +92,31 @@ function readAssign(frame: Fields): Assign {
     timeoutMs: integer(frame['timeoutMs'], 'timeoutMs', 1, 24 * 3600 * 1000),
     containerId: readContainerId(frame),
     appRuns: frame['appRuns'] !== false,
-    ...(frame['probes'] !== undefined && {
-      probes: list(frame['probes'], 'probes', MAX_PROBES).map(readProbe),
-    }),
+    ...readProbes(frame['probes'] ?? frame['newerProbes']),
   };
 }
 
-function readProbe(value: unknown): ProbeRequest {
+/** If a newer operator sends an unknown kind, no probe is repeated, and the kubelet decides. */
+function readProbes(value: unknown): Pick<Assign, 'probes'> {
+  if (value === undefined) return {};
+  const probes = list(value, 'probes', MAX_PROBES).map(readProbe);
+  return probes.every((probe) => probe !== null) ? { probes } : {};
+}
+
+function readProbe(value: unknown): ProbeRequest | null {
   const fields = object(value, 'probe');
-  const kind = oneOf(fields['kind'], 'kind', ['tcp', 'http', 'https']);
+  const kind = ([...FIRST_PROBE_KINDS, 'grpc'] as const).find((it) => it === fields['kind']);
+  if (kind === undefined) return null;
   const port = integer(fields['port'], 'port', 1, 65535);
   const timeoutMs = integer(fields['timeoutMs'], 'timeoutMs', 1, MAX_PROBE_TIMEOUT_MS);
   if (kind === 'tcp') return { kind, port, timeoutMs };
+  if (kind === 'grpc')
+    return {
+      kind,
+      port,
+      timeoutMs,
+      service: string(fields['service'], 'service', MAX_PROBES_LENGTH),
+    };
   const headers = list(fields['headers'], 'headers', MAX_PROBES_LENGTH)
     .map((header) => object(header, 'header'))
     .map((header) => ({

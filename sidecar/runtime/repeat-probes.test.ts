@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { once } from 'node:events';
+import http2, { type ServerHttp2Stream } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
 import type { Proof } from '../../lib/protocol/protocol.ts';
 import { listening } from '../testing/listening.ts';
 import { createProbeRepeater, passesProbe } from './repeat-probes.ts';
@@ -63,4 +67,82 @@ test('a repeated probe has its own headers, and passes only with a success', asy
 test('a repeated TCP probe passes only if the port is open', async (t) => {
   const port = await listening(t, () => [200]);
   assert.deepEqual([await passesProbe({ ...TCP, port }), await passesProbe(TCP)], [true, false]);
+});
+
+const SERVING = '00000000020801';
+type Answer = (stream: ServerHttp2Stream) => void;
+
+function answering(hex: string, status: string | null = '0'): Answer {
+  return (stream) => {
+    stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: status !== null });
+    stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': status ?? '' }));
+    stream.end(Buffer.from(hex, 'hex'));
+  };
+}
+
+/** Returns after the sidecar has closed its connection. */
+async function probeGrpc(t: TestContext, answer: Answer, given = {}) {
+  const requests: unknown[] = [];
+  const server = http2.createServer().listen(0, '127.0.0.1');
+  t.after(() => void server.close());
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
+    stream.on('error', () => {});
+    void buffer(stream.iterator({ destroyOnReturn: false })).then(
+      (body) => {
+        requests.push([headers[':path'], headers['user-agent'], body.toString('hex')]);
+        return answer(stream);
+      },
+      () => {},
+    );
+  });
+  const closed = new Promise((resolve) => server.on('session', (it) => it.on('close', resolve)));
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  const passes = await passesProbe({ ...TCP, kind: 'grpc', port, service: '', ...given });
+  await closed;
+  return { passes, requests };
+}
+
+test('a repeated gRPC probe asks for its service, as the kubelet does', async (t) => {
+  for (const [service, body] of [
+    ['', '0000000000'],
+    ['shop', '00000000060a0473686f70'],
+  ])
+    assert.deepEqual(await probeGrpc(t, answering(SERVING), { service }), {
+      passes: true,
+      requests: [['/grpc.health.v1.Health/Check', 'kube-probe/fleet-reload', body]],
+    });
+});
+
+for (const [what, answer] of Object.entries<Answer>({
+  'says NOT_SERVING': answering('00000000020802'),
+  'says UNKNOWN': answering('0000000000'),
+  'does not know the service': answering('', '5'),
+  'says SERVING with an error status': answering(SERVING, '14'),
+  'says SERVING without a status': answering(SERVING, null),
+  'answers twice': answering(SERVING + SERVING),
+  'resets the call': (stream) => stream.close(http2.constants.NGHTTP2_INTERNAL_ERROR),
+  'drops the connection': (stream) => stream.session?.destroy(),
+  'answers without end': (stream) => {
+    stream.respond();
+    const write = () =>
+      stream.write(Buffer.alloc(16_384), (error) => error || stream.destroyed || write());
+    write();
+  },
+}))
+  test(`a repeated gRPC probe fails if the app ${what}`, async (t) =>
+    assert.equal((await probeGrpc(t, answer)).passes, false));
+
+test('a repeated gRPC probe fails if the port is closed, or speaks HTTP/1', async (t) => {
+  for (const port of [1, await listening(t, () => [200])])
+    assert.equal(await passesProbe({ ...TCP, kind: 'grpc', port, service: '' }), false);
+});
+
+test('a repeated gRPC probe fails if the app never answers', async (t) => {
+  const server = http2.createServer().listen(0, '127.0.0.1');
+  t.after(() => void server.close());
+  server.on('stream', (stream: ServerHttp2Stream) => stream.on('error', () => {}));
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  assert.equal(await passesProbe({ kind: 'grpc', port, service: '', timeoutMs: 20 }), false);
 });

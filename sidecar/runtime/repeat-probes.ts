@@ -9,6 +9,7 @@
 import type { Ack, Assign, ProbeRequest, Serving } from '../../lib/protocol/protocol.ts';
 import { findConnectError } from '../handles/check-port.ts';
 import { PLAIN_HTTP } from '../handles/frame-fields.ts';
+import { callGrpc, field, withPrefix } from '../handles/grpc.ts';
 import { runnerFor } from '../handles/index.ts';
 import { askApp } from '../handles/loopback.ts';
 
@@ -18,10 +19,14 @@ const PAUSE_MS = 1_000;
 const WATCHER_PAUSE_MS = 3_000;
 
 /** The gate `errors` leaves requests with the kubelet's user agent out of its counts. */
+const USER_AGENT = 'kube-probe/fleet-reload';
 const KUBELET_HEADERS = [
-  { name: 'User-Agent', value: 'kube-probe/fleet-reload' },
+  { name: 'User-Agent', value: USER_AGENT },
   { name: 'Accept', value: '*/*' },
 ];
+
+/** gRPC's health check. `serving` is the whole answer: field 1 has the value SERVING. */
+const HEALTH = { method: '/grpc.health.v1.Health/Check', serviceField: 1, serving: [0x08, 1] };
 
 type Dependencies = {
   /** A monotonic clock, in ms. */
@@ -62,6 +67,7 @@ export function createProbeRepeater({ now, sleep, passes, send }: Dependencies) 
 export async function passesProbe(probe: ProbeRequest): Promise<boolean> {
   const { port, timeoutMs } = probe;
   if (probe.kind === 'tcp') return (await findConnectError('127.0.0.1', port, timeoutMs)) === null;
+  if (probe.kind === 'grpc') return await isServing(port, probe.service, timeoutMs);
   const ownNames = probe.headers.map(({ name }) => name.toLowerCase());
   const defaults = KUBELET_HEADERS.filter(({ name }) => !ownNames.includes(name.toLowerCase()));
   const access = { ...PLAIN_HTTP, scheme: probe.kind === 'https' ? 'HTTPS' : 'HTTP' } as const;
@@ -70,4 +76,15 @@ export async function passesProbe(probe: ProbeRequest): Promise<boolean> {
     { timeoutMs, signal: new AbortController().signal, quote: () => null, logins: '' },
   );
   return answer.kind === 'answer';
+}
+
+async function isServing(port: number, service: string, timeoutMs: number): Promise<boolean> {
+  const request = service === '' ? Buffer.alloc(0) : field(HEALTH.serviceField, service);
+  const context = {
+    signal: new AbortController().signal,
+    quote: () => null,
+    userAgent: USER_AGENT,
+  };
+  const answer = await callGrpc(port, HEALTH.method, request, timeoutMs, context).catch(() => null);
+  return answer?.equals(withPrefix(Buffer.from(HEALTH.serving))) === true;
 }

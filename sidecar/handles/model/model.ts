@@ -22,6 +22,7 @@ import {
   path,
   string,
 } from '../frame-fields.ts';
+import { callGrpc } from '../grpc.ts';
 import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
 import { askApp } from '../loopback.ts';
 import { readContainerMemory } from '../processes.ts';
@@ -42,7 +43,6 @@ import {
   stepsToSwap,
   stepsToUnload,
 } from './servers/server.ts';
-import { callGrpc } from './servers/tensorflow.ts';
 
 export const model = handleRunner({
   read: readModelHandle,
@@ -222,7 +222,9 @@ function createConnection(
   };
   return {
     send,
-    grpc: (path, message) => callGrpc(handle.grpcPort, path, message, remainingMs(), context),
+    grpc: async (path, message) => {
+      await callGrpc(handle.grpcPort, path, message, remainingMs(), context);
+    },
     quote: context.quote,
     pause: async () => {
       await sleep(PAUSE_MS);

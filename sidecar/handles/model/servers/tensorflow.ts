@@ -1,11 +1,10 @@
 /**
- * The requests for TensorFlow Serving. Its config can be changed only by gRPC, so this file has a
- * minimal gRPC client. An `id` names one version of a model, such as `fraud-2`.
+ * The requests for TensorFlow Serving. Its config can be changed only by gRPC. An `id` names one
+ * version of a model, such as `fraud-2`.
  */
 
-import { once } from 'node:events';
-import { errorSummary, seconds } from '../../../../lib/text/one-line.ts';
-import { appendQuote, type Quote } from '../../../../lib/text/quote.ts';
+import { appendQuote } from '../../../../lib/text/quote.ts';
+import { field, tag, varint, WIRE_TYPES } from '../../grpc.ts';
 import { idOf, type Model } from '../pointer.ts';
 import { type Connection, get, type ModelServer, post, record, records, textIn } from './server.ts';
 
@@ -99,7 +98,6 @@ const FIELDS = {
   specific: { versions: 1 },
   mapEntry: { key: 1, value: 2 },
 };
-const WIRE_TYPES = { varint: 0n, lengthDelimited: 2n };
 
 /** Encodes a ReloadConfigRequest. */
 export function reloadRequest({ name, uri, versions, labelled }: Config): Buffer {
@@ -121,82 +119,4 @@ export function reloadRequest({ name, uri, versions, labelled }: Config): Buffer
 function labelEntry(version: bigint): Buffer {
   const { key, value } = FIELDS.mapEntry;
   return Buffer.concat([field(key, LABEL), tag(value, WIRE_TYPES.varint), varint(version)]);
-}
-
-function tag(number: number, wireType: bigint): Buffer {
-  return varint((BigInt(number) << 3n) | wireType);
-}
-
-/** Encodes a length-delimited field: a string, bytes, or a nested message. */
-function field(number: number, value: string | Buffer): Buffer {
-  const bytes = Buffer.from(value as string);
-  return Buffer.concat([
-    tag(number, WIRE_TYPES.lengthDelimited),
-    varint(BigInt(bytes.length)),
-    bytes,
-  ]);
-}
-
-function varint(value: bigint): Buffer {
-  const bytes: number[] = [];
-  for (let rest = value; ; rest >>= 7n) {
-    const isLast = rest < 128n;
-    bytes.push(Number(rest & 127n) | (isLast ? 0 : 128));
-    if (isLast) return Buffer.from(bytes);
-  }
-}
-
-/**
- * Makes a unary gRPC call to the pod's loopback. It ignores the response body, and throws unless
- * the status is OK. HTTP/2 needs much memory, so it is loaded on first use.
- */
-export async function callGrpc(
-  port: number,
-  path: string,
-  message: Buffer,
-  timeoutMs: number,
-  { signal, quote }: { readonly signal: AbortSignal; readonly quote: Quote },
-): Promise<void> {
-  const http2 = await import('node:http2');
-  const failure = (what: string) =>
-    new Error(`${path.slice(path.lastIndexOf('/') + 1)} at port ${port} ${what}`);
-  const abortedOrTimedOut = AbortSignal.any([
-    signal,
-    AbortSignal.timeout(Math.max(1, Math.floor(timeoutMs))),
-  ]);
-  let isConnected = false;
-  const session = http2.connect(`http://127.0.0.1:${port}`, () => (isConnected = true));
-  const call = session.request({
-    ':method': 'POST',
-    ':path': path,
-    'content-type': 'application/grpc',
-    te: 'trailers',
-  });
-  // `once` below reports the call's first error. These listeners keep the session's copy of that
-  // error, and any later ones, from crashing the process.
-  for (const emitter of [session, call]) emitter.on('error', () => {});
-  const headers: Record<string, unknown> = {};
-  for (const event of ['response', 'trailers'])
-    call.on(event, (more: object) => Object.assign(headers, more));
-  // A gRPC message starts with one byte for "compressed", and four for its length.
-  const prefix = Buffer.alloc(5);
-  prefix.writeUInt32BE(message.length, 1);
-  try {
-    await once(call.resume().end(Buffer.concat([prefix, message])), 'end', {
-      signal: abortedOrTimedOut,
-    });
-  } catch (error) {
-    if (abortedOrTimedOut.aborted)
-      throw failure(signal.aborted ? 'was left' : `did not answer within ${seconds(timeoutMs)}`);
-    throw failure(
-      isConnected
-        ? `broke off: ${errorSummary(error)}`
-        : `could not be called: ${errorSummary(record(error)['cause'] ?? error)}`,
-    );
-  } finally {
-    session.destroy();
-  }
-  const { 'grpc-status': status, 'grpc-message': text } = headers;
-  if (status !== '0')
-    throw failure(appendQuote(`answered status ${String(status)}`, textIn(text), quote));
 }
