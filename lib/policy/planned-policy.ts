@@ -41,6 +41,7 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
       millis(spec.handle.restart?.timeout ?? spec.handle.timeout) +
       (files > FEW_FILES ? files * WRITE_MS_PER_FILE : 0),
     ...(!spec.handle.restart && { handleDigest: digestHandle(handleToWire(spec.handle)) }),
+    ...(spec.handle.verify?.workers && { verifiesWorkers: true }),
     retries: spec.handle.retries,
     restarts: spec.gates.readiness.restarts,
     maxUnavailable: spec.maxUnavailable,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Running } from '../../../lib/model/situation.ts';
+import type { Policy, Running } from '../../../lib/model/situation.ts';
 import {
   aFleet,
   aPolicy,
@@ -12,7 +12,12 @@ import {
 } from '../../../test/node-only/fleet/index.ts';
 
 /** Rolls out r2, which the app rejects in the first `rejections` tries. */
-function rollOut(size: number, rejections: number, proof: Running['proof'] = 'Delivered') {
+function rollOut(
+  size: number,
+  rejections: number,
+  proof: Running['proof'] = 'Delivered',
+  policy: Partial<Policy> = {},
+) {
   const waves = ([1, '100%'] as const).map((upTo) => ({
     upTo,
     bakeMs: 30_000,
@@ -21,7 +26,7 @@ function rollOut(size: number, rejections: number, proof: Running['proof'] = 'De
   }));
   const fleet = aFleet(
     size,
-    aPolicy({ waves, gates: [{ kind: 'errors', name: 'errors', dryRun: false }] }),
+    aPolicy({ waves, gates: [{ kind: 'errors', name: 'errors', dryRun: false }], ...policy }),
   );
   for (const name of fleet.scriptedPods.keys())
     change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
@@ -83,4 +88,17 @@ test('only the first wave is searched', () => {
 test('a pod that has confirmed its files, or started with them, is not searched', () => {
   for (const proof of ['Confirmed', 'Booted', 'Adopted'] as const)
     assert.equal(rollOut(2, 0, proof).searches.size, 0);
+});
+
+test('a pod that has only started new workers is searched, because they may reject the files', () => {
+  const { progress, reloads, searches } = rollOut(6, Infinity, 'Confirmed', {
+    verifiesWorkers: true,
+  });
+  assert.equal(reloads.map(({ revision }) => revision).join(), 'r2,r1,r2,r1');
+  assert.equal(searches.get('2.0')?.[0], reloads[0]?.uid);
+  assert.equal(progress?.quarantined.at(-1)?.reason, 'GateFailed');
+  assert.deepEqual(
+    [...rollOut(6, 0, 'Confirmed', { verifiesWorkers: true }).searches.keys()],
+    ['1.0'],
+  );
 });

@@ -3,8 +3,8 @@
  * file chooses the pods in which the gate `errors` looks for that line.
  */
 
-import type { Measure, Millis, TargetPod } from '../../../lib/model/situation.ts';
-import { isUnconfirmed } from '../pods/index.ts';
+import type { Measure, Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
+import { isUnconfirmed, reloadsInPlace } from '../pods/index.ts';
 import { canRollBack } from '../releases/index.ts';
 import type { View } from '../state/index.ts';
 import { canaryPods, controlPods } from './measurements.ts';
@@ -20,7 +20,7 @@ const MEASURED_AFTER_MS: Millis = 6_000;
  */
 export function planSwaps(view: View): Pick<Measure, 'swaps'> {
   const { stable, candidate, rollout, pods } = view;
-  const swapped = canaryPods(view).filter(isUnconfirmed);
+  const swapped = canaryPods(view).filter((pod) => mayHaveRejected(pod, view.policy));
   if (swapped.length === 0 || stable === null || stable === candidate) return {};
   // A logged line never goes away, so without a rollback it would hold the rollout for good.
   if (!canRollBack(view)) return {};
@@ -44,7 +44,12 @@ export function planSwaps(view: View): Pick<Measure, 'swaps'> {
   return { swaps };
 }
 
+function mayHaveRejected(pod: TargetPod, { verifiesWorkers }: Policy): boolean {
+  const isConfirmed = reloadsInPlace(pod) && pod.running?.proof === 'Confirmed';
+  return isConfirmed ? verifiesWorkers === true : isUnconfirmed(pod);
+}
+
 /** 0 if the pod started with its files, or had them already. */
 function swappedAt({ running }: TargetPod): Millis {
-  return running?.proof === 'Delivered' ? running.at : 0;
+  return running?.proof === 'Delivered' || running?.proof === 'Confirmed' ? running.at : 0;
 }

@@ -5,6 +5,12 @@
 export type LineLevel = 'error' | 'warning' | 'info' | 'debug';
 
 /**
+ * `postfix/smtpd[174]: fatal: bad value`. The level follows the first colon and space, because a
+ * client may have written the rest of the line.
+ */
+export const FATAL_PREFIX = /^(?:(?:(?!: ).){1,120}: )?([Ff]atal|[Pp]anic): /;
+
+/**
  * Formats of log levels. The group is the level. The first row that matches counts, so
  * `INFO retry after ERROR` is not an error.
  */
@@ -18,6 +24,8 @@ const LEVEL_IN_LINE: readonly RegExp[] = [
   // Python, Logback, Log4j, Serilog, zerolog, PostgreSQL
   /^.{0,120}?\b(TRACE|TRC|DEBUG|DBG|INFO|INF|LOG|NOTICE|WARN|WARNING|WRN|ERROR|ERRO|ERR|SEVERE|CRITICAL|FATAL|FTL|PANIC)\b/,
   /^.{0,80}?(?:^|[ [])([DIWEF])(?:!| \||\]) /, // one letter: `E!`, `E |` or `[E]`
+  FATAL_PREFIX,
+  /^(?:(?!: ).){1,120}\[\d{1,9}\]: (error|warning): /, // syslog: Postfix, OpenSSH
 ];
 const ERROR_LEVEL =
   /^(e|f|[56]0|err|erro|error|eror|fail|severe|crit|critical|alert|emerg|emergency|fatal|ftl|d?panic)$/i;
