@@ -359,8 +359,29 @@ test('failures in an unknown format stop a canary, and only the shape quotes the
   );
   assert.match(message, /^web-7 logged 40 errors .* by log lines that say failure$/);
 });
+/** Postfix calls a client without a reverse name `unknown`. */
+const mails = (...middle: readonly string[]) =>
+  ['connect from unknown[10.0.0.7]', ...middle, 'disconnect from unknown[10.0.0.7] quit=1']
+    .map((line) => `Jan 04 06:34:49 mail postfix/smtpd[174]: ${line}\n`)
+    .join('')
+    .repeat(30);
+const ACCEPTED = '4F1A2: client=unknown[10.0.0.7]';
+const REJECTED = 'NOQUEUE: reject: RCPT from unknown[10.0.0.7]: 454 4.7.1 Relay access denied';
+const QUEUED = ['4F1A2: queue active', '4F1A2: status=sent', '4F1A2: removed'];
+const retries = (outcome: string) => `queue retry-failed: job ${outcome}\n`.repeat(30);
 
 for (const [why, onCanary, onStable, isFault] of [
+  ['a doubtful word in every line hides no failure', mails(REJECTED), mails(ACCEPTED), true],
+  ['nor does it in half of the lines', mails(REJECTED), mails(ACCEPTED, ...QUEUED), true],
+  ['a clear word in every line hides no failure', retries('refused'), retries('done'), true],
+  ['a line with a usual word may change', mails(`${ACCEPTED} tls`), mails(ACCEPTED), false],
+  ['usual failures may go on beside a usual word', mails(REJECTED), mails(REJECTED), false],
+  [
+    'frequent failures may get an unknown level',
+    `err ${REFUSED}`.repeat(30),
+    REFUSED.repeat(30),
+    false,
+  ],
   ['noise hides no new failure', NOISE + REFUSED.repeat(20), NOISE, true],
   ['the usual failures may be reworded', 'tls: unable to agree\n'.repeat(200), NOISE, false],
   ['the usual failures may get a level', 'ERROR link\n'.repeat(3), REFUSED.repeat(3), false],

@@ -37,6 +37,13 @@ export function hasDoubtfulWord(text: string): boolean {
   return DOUBT.test(normalizeWords(text));
 }
 
+const ANY_WORD = new RegExp(`${FAILURE.source}|${DOUBT.source}`, 'g');
+
+/** The words of both kinds, in lower case. */
+export function listFailureWords(text: string): readonly string[] {
+  return normalizeWords(text).match(ANY_WORD) ?? [];
+}
+
 function normalizeWords(text: string): string {
   return text
     .replaceAll(/_(?!0\b)|(?<=[a-z])(?=[A-Z])/g, ' ')

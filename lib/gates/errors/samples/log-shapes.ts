@@ -7,7 +7,7 @@
  * Logs are untrusted, so each expression must run in linear time.
  */
 
-import { hasDoubtfulWord, hasFailureWord } from './failure-words.ts';
+import { hasDoubtfulWord, hasFailureWord, listFailureWords } from './failure-words.ts';
 import { levelOf } from './log-levels.ts';
 
 const MAX_LINE_LENGTH = 2000;
@@ -55,10 +55,20 @@ export function saysFailure(wholeLine: string, level = levelOf(wholeLine)): bool
   const line = wholeLine.slice(0, MAX_LINE_LENGTH);
   const status = ABOUT_HTTP.test(line) ? STATUS.exec(line)?.[1] : undefined;
   if (Number(status) >= 400) return true;
-  const prose = line
+  const prose = toProse(line);
+  return hasFailureWord(prose) || (level !== 'info' && hasDoubtfulWord(prose));
+}
+
+/** The words by which a shape says failure. */
+export function listWordsOfShape(shape: string): readonly string[] {
+  // A masked value was usually a number, as in `timeout=5`.
+  return [...new Set(listFailureWords(toProse(shape.replaceAll(MASK, '1'))))];
+}
+
+function toProse(line: string): string {
+  return line
     .replaceAll(EMPTY_FIELD, '')
     .replaceAll(TOKEN, (token) => (isName(token) ? '' : token));
-  return hasFailureWord(prose) || (level !== 'info' && hasDoubtfulWord(prose));
 }
 
 function isName(token: string): boolean {

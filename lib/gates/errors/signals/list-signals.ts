@@ -20,7 +20,7 @@ export function listSignals(canary: Side, stable: Side): readonly Signal[] {
     allRejections,
     errorLines,
     errorsBesideAnswers,
-    failureShapes,
+    ...failureShapes(canary, stable),
     ...failureCounters(canary, stable),
     slowAnswers,
     stoppedWork,
