@@ -171,6 +171,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'A pod with the edit had more [errors](../concepts/errors.md), and was rolled back. The edit is automatically tried on another pod.',
   Undecided:
     'A pod failed, but the edit may not be the cause. The edit gets a second try. Look for a cause that all pods share.',
+  AppStarting:
+    'A signal could end an app that is starting, so the app is told later. Usually you need to do nothing. If the message names a process, a signal or a port that the app will never have, correct `handle`. Otherwise the edit fails five minutes after the start of the container.',
   CanaryReloading:
     'Wait. The pod fails if it does not serve again within `handle.timeout`, and the time that its readiness probe needs.',
   CanaryNotReady:
@@ -229,7 +231,7 @@ export const ADVICE_ON_PODS: Readonly<
   WorkloadMissing:
     'Create the workload, or correct `spec.targets`. The policy stays `Healthy`, because Argo CD, Flux or Helm may be waiting for it before they apply the workload.',
   HandleUnusable:
-    'The sidecar cannot find or signal the process, or nothing listens on the port. Correct `spec.handle`, or the app. For a generated policy, choose another [delivery](../guides/deliveries.md). The reason clears by itself.',
+    'The sidecar cannot find or signal the process, the process ignores the signal or has no handler for it, or nothing listens on the port. Correct `spec.handle`, or the app. For a generated policy, choose another [delivery](../guides/deliveries.md). The reason clears by itself.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',
   NoReadinessProbe:
     'These pods are Ready as long as they run, so only a crash, a refusal or a gate stops a bad edit. Add a `readinessProbe` to the app. Rollouts, `kubectl reload wait` and `kubectl reload pin` work without one.',

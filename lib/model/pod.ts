@@ -60,6 +60,10 @@ export type TargetPod = {
   readonly exit?: { readonly at: Millis; readonly message: string };
   /** Absent if the pod has no probe that could fail late. */
   readonly probes?: ProbeTimes;
+  /** For a pod that reloads: how long its startup probes let the app take to start. */
+  readonly startupMs?: Millis;
+  /** For a pod that reloads: it has no readiness probe, so it is Ready before its app has started. */
+  readonly isUnprobed?: true;
   /** The node labels that a wave's `spread` names. Empty without `spread`. */
   readonly topology: Readonly<Record<string, string>>;
   readonly link: Link;
@@ -244,4 +248,6 @@ type Refused = {
   readonly isLoginFailure?: true;
   /** The app went down on the reload. The kubelet may not have reported that yet. */
   readonly isAppDown?: true;
+  /** Why the app could not be told. See `Obstacle` in lib/protocol/protocol.ts. */
+  readonly obstacle?: 'Absent' | 'Uncaught' | 'Ignored';
 };

@@ -123,6 +123,11 @@ export type Assign = {
    * no reload: it will start on the new files.
    */
   readonly appRuns: boolean;
+  /**
+   * The app has not been Ready since it started, and may be stuck on its config. So it gets the
+   * files even if an `Obstacle` keeps the sidecar from telling it.
+   */
+  readonly isYetToBeReady?: true | undefined;
   /** The pod's readiness probes, if the operator wants a `Serving`. They are not journalled. */
   readonly probes?: readonly ProbeRequest[] | undefined;
 };
@@ -202,6 +207,15 @@ export const PROOFS = ['Delivered', 'Confirmed', 'Booted', 'Adopted'] as const;
 export type Proof = (typeof PROOFS)[number];
 
 /**
+ * Why the app could not be told to reload. Each is normal for an app that is starting.
+ * - Absent: its process was not found, or its port is closed.
+ * - Uncaught: the signal could end the process.
+ * - Ignored: the process ignores the signal.
+ */
+export const OBSTACLES = ['Absent', 'Uncaught', 'Ignored'] as const;
+export type Obstacle = (typeof OBSTACLES)[number];
+
+/**
  * The result of one (revision, attempt). `agoMs` comes from the sidecar's monotonic clock, so no
  * two wall clocks are compared.
  */
@@ -224,6 +238,7 @@ export type Outcome =
       readonly isLoginFailure?: true | undefined;
       /** The app was told to reload, and then its process was gone or its port was closed. */
       readonly isAppDown?: true | undefined;
+      readonly obstacle?: Obstacle | undefined;
     };
 
 /** The sidecar's answer to an `Assign`. */
@@ -272,6 +287,7 @@ export type Hello = {
         readonly agoMs: number;
         readonly isLoginFailure?: true | undefined;
         readonly isAppDown?: true | undefined;
+        readonly obstacle?: Obstacle | undefined;
       })
     | null;
   /**

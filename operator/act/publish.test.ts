@@ -113,6 +113,10 @@ test('each pod gets its own attempt and the state of its own app', async () => {
     (await publishFor()).map((it) => it.appRuns),
     [true, true, false, false],
   );
+  assert.deepEqual(
+    (await publishFor()).map((it) => it.isYetToBeReady),
+    [undefined, undefined, true, true],
+  );
 });
 
 for (const [what, link, uids] of [
@@ -123,7 +127,7 @@ for (const [what, link, uids] of [
   test(`a sidecar loses its assignment if it ${what}`, async () => {
     const content = contentOf('one');
     const pods = [podWithUid('a'), podWithUid('b')];
-    const situation = { pods: [{ uid: 'b', link: { kind: link } }] };
+    const situation = { pods: [{ uid: 'b', ready: true, link: { kind: link } }] };
     const { assigned, withdrawn, context } = aContext(pods, () => true);
     await publish(
       { ...observedWith(pods, [content]), situation } as unknown as Observed,
@@ -150,7 +154,13 @@ function observedWith(
     sources: [{ configMap: { name: 'web' } }],
     handle: { timeout: '20s', signal: { signal: 'SIGHUP', process: 'nginx', container } },
   };
-  const fleet = pods.map(({ uid }) => ({ uid, managed: true, link: { kind: 'connected' } }));
+  const fleet = pods.map(({ uid, containers }) => ({
+    uid,
+    managed: true,
+    link: { kind: 'connected' },
+    ready: containers.every(({ ready }) => ready),
+    startedAt: [1],
+  }));
   return {
     policy: { spec },
     pods: new Map(pods.map((it) => [it.uid, it])),

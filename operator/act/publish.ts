@@ -21,6 +21,7 @@ import {
   sizeOf,
 } from '../../lib/sources/content.ts';
 import type { Observed } from '../observe/observe.ts';
+import { isYetToBeReady } from '../plan/pods/index.ts';
 import type { ActContext } from './act-context.ts';
 
 /**
@@ -67,6 +68,7 @@ export async function publish(
     ]),
   );
   const probesOf = createProbeReader(handle);
+  const neverReady = uidsOf(situation.pods.filter(isYetToBeReady));
   let bytesWritten = 0;
   let last: Omit<Assign, 'type' | 'epoch'> | undefined;
   for (const { uid, revision, attempt } of toSend) {
@@ -84,9 +86,13 @@ export async function publish(
     bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
     const { containerId, appRuns } = appOf(pod, container);
     const probes = probesOf(pod);
+    const isNeverReady = neverReady.has(uid) || undefined;
     // The link keeps each assignment, so pods with equal ones share the object.
     const isSameApp =
-      last?.containerId === containerId && last.appRuns === appRuns && last.probes === probes;
+      last?.containerId === containerId &&
+      last.appRuns === appRuns &&
+      last.isYetToBeReady === isNeverReady &&
+      last.probes === probes;
     if (!isSameApp || last?.revision !== revision || last.attempt !== attempt)
       last = {
         revision,
@@ -99,6 +105,7 @@ export async function publish(
         timeoutMs,
         containerId,
         appRuns,
+        ...(isNeverReady && { isYetToBeReady: true }),
         probes,
       };
     link.assign(address, last, content.bytes);

@@ -30,6 +30,7 @@ const OTHER_VALUES: Required<Omit<Assign, 'type'>> = {
   timeoutMs: 2_000,
   containerId: 'ü"}',
   appRuns: false,
+  isYetToBeReady: true,
   probes: [{ kind: 'tcp', port: 80, timeoutMs: 1_000 }],
 };
 

@@ -6,7 +6,15 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Ack, Assign, Hello, Proof, Serving, Try } from '../../lib/protocol/protocol.ts';
+import type {
+  Ack,
+  Assign,
+  Hello,
+  Obstacle,
+  Proof,
+  Serving,
+  Try,
+} from '../../lib/protocol/protocol.ts';
 
 /** What this leader knows of one pod. Every time is in ms since 1970, by the operator's clock. */
 export type Report = {
@@ -35,6 +43,7 @@ export type Report = {
         readonly isUnfired?: true;
         readonly isLoginFailure?: true;
         readonly isAppDown?: true;
+        readonly obstacle?: Obstacle;
       })
     | null;
 };
@@ -66,6 +75,7 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
       message: refused.message,
       ...(refused.isLoginFailure && { isLoginFailure: true }),
       ...(refused.isAppDown && { isAppDown: true }),
+      ...(refused.obstacle && { obstacle: refused.obstacle }),
       at: now - refused.agoMs,
     },
   };
@@ -134,6 +144,7 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
               message: outcome.message,
               ...(outcome.isLoginFailure && { isLoginFailure: true as const }),
               ...(outcome.isAppDown && { isAppDown: true as const }),
+              ...(outcome.obstacle && { obstacle: outcome.obstacle }),
               ...(ack.firedAt === null && { isUnfired: true as const }),
             };
       return {

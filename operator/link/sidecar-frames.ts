@@ -10,6 +10,7 @@ import {
   type GateAnswer,
   type Hello,
   MAX_REVISION_FILES,
+  OBSTACLES,
   PROOFS,
   PROTOCOL_VERSION,
   type Serving,
@@ -56,7 +57,11 @@ const nonNegativeInt = z.int().min(0);
 const safeText = z.string().transform((text) => escapedStart(text, MAX_MESSAGE_LENGTH));
 const agoMs = z.number().min(0);
 const mark = z.literal(true).optional();
-const refusalMarks = { isLoginFailure: mark, isAppDown: mark };
+const refusalMarks = {
+  isLoginFailure: mark,
+  isAppDown: mark,
+  obstacle: z.enum(OBSTACLES).optional(),
+};
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const revision = z.string().regex(/^[-.a-z0-9]{1,253}$/);
 const attempt = z.string().regex(/^[-.a-zA-Z0-9]{1,63}$/);

@@ -16,18 +16,26 @@
  * step may be done or not, and no later work has begun. A try reloads the app with its files at
  * most once. To keep that true, never go from `fire` or `verify` to an earlier step.
  *
- * A try ends in one of three ways:
+ * A try ends in one of four ways:
  * - `endAsApplied` reports success, with a proof: `Confirmed` (the app has reloaded), `Delivered`
  *   (it was told to), or `Booted` (it is not running, and will start with the new files).
  * - `failTry` restores the last good files, and reports a refusal.
+ * - `endAsUntold` reports a refusal and keeps the new files, for an app that may be stuck.
  * - `leaveTry` restores them and reports nothing, because a newer assignment is waiting.
  */
 
-import type { Assign } from '../../lib/protocol/protocol.ts';
-import { type AppProcesses, type DiskRevision, type Try, type TryAt } from '../state/journal.ts';
+import type { Assign, Obstacle } from '../../lib/protocol/protocol.ts';
+import {
+  type AppProcesses,
+  type DiskRevision,
+  type Try,
+  type TryAt,
+  type Untold,
+} from '../state/journal.ts';
 import {
   type Decision,
   type Failure,
+  failed,
   type SidecarState,
   stay,
   type WorkResult,
@@ -35,7 +43,7 @@ import {
 import { markDraining, separateDraining } from './draining.ts';
 import { enterStep, isReloadedBySwap } from './enter-step.ts';
 import { advanceBack, endLeaving, failTry, leaveTry, resumeBack } from './go-back.ts';
-import { endAsApplied, forgetTry, markUnsure } from './tries.ts';
+import { endAsApplied, endAsUntold, forgetTry, markUnsure } from './tries.ts';
 
 /** The app gets at least this long to reload after a slow precheck. */
 const MIN_TIMEOUT_MS = 1000;
@@ -54,7 +62,7 @@ export function advance(
     case 'receive':
       return afterReceive(state, currentTry.assign, currentTry.onDisk, now);
     case 'precheck':
-      return afterPrecheck(state, currentTry, foundProcesses(state, result), now);
+      return afterPrecheck(state, currentTry, result, now);
     case 'swap':
       return afterSwap(state, currentTry, now);
     case 'fire':
@@ -99,20 +107,29 @@ function afterReceive(
 function afterPrecheck(
   state: SidecarState,
   currentTry: TryAt<'precheck'>,
-  processes: AppProcesses | null,
+  result: WorkResult,
   now: number,
 ): Decision {
   if (hasNewerAssignment(state)) return leaveTry(state, currentTry, now);
 
+  const before = foundProcesses(state, result);
+  // The operator took the app for down, so it could not wait for the app's start. Go programs catch
+  // every signal from their first moment, and exit on it.
+  if (before !== null && !currentTry.assign.appRuns) {
+    const failure = failed(`${before.name} ${before.pid} has only just started`);
+    return afterFailure(state, currentTry, { ...failure, obstacle: 'Uncaught' }, now);
+  }
   const { onDisk, since } = currentTry;
   const assign = shortenTimeout(currentTry.assign, now - since);
-  return enterStep(state, { step: 'swap', assign, onDisk, before: processes }, now);
+  const ofPort = result.kind === 'seen' && result.wasPortClosed && { wasPortClosed: true as const };
+  return enterStep(state, { step: 'swap', assign, onDisk, before, ...ofPort }, now);
 }
 
 function afterSwap(state: SidecarState, currentTry: TryAt<'swap'>, now: number): Decision {
   if (hasNewerAssignment(state)) return leaveTry(state, currentTry, now);
 
-  const { absent: isAppDown } = currentTry;
+  const { absent: isAppDown, untold } = currentTry;
+  if (untold !== undefined) return endAsUntold(state, currentTry, untold, now);
   const needsReload = mayAppHaveStarted(state) && !isAppDown;
   if (!needsReload) return endAsApplied(state, currentTry, 'Booted', now);
   return enterStep(state, { ...currentTry, step: 'fire', since: now }, now);
@@ -154,7 +171,40 @@ function afterFailure(
   const isAppDown =
     failure.absent && (!currentTry.assign.appRuns || isRollbackAfterExit(state, currentTry));
   const continued = isAppDown ? continueWithoutApp(state, currentTry, now) : null;
-  return continued ?? failTry(state, currentTry, failure, now);
+  if (continued !== null) return continued;
+
+  const obstacle = findObstacle(currentTry, failure);
+  if (obstacle === undefined) return failTry(state, currentTry, failure, now);
+  return (
+    deliverUntold(state, currentTry, { message: failure.message, obstacle }, now) ??
+    failTry(state, currentTry, { ...failure, obstacle }, now)
+  );
+}
+
+/** An app that is absent after it was told may have been broken by the files. */
+function findObstacle(currentTry: Try, failure: Failure): Obstacle | undefined {
+  const wasAbsentBefore =
+    currentTry.step === 'verify' ? currentTry.wasPortClosed : !failure.appReached;
+  return failure.obstacle ?? (failure.absent && wasAbsentBefore ? 'Absent' : undefined);
+}
+
+/**
+ * An app that was never Ready may be stuck on its config, so a fix or a rollback must not wait
+ * until the app can be told. Returns null if the files need not stay.
+ */
+function deliverUntold(
+  state: SidecarState,
+  currentTry: Try,
+  untold: Untold,
+  now: number,
+): Decision | null {
+  const { assign } = currentTry;
+  if (!assign.isYetToBeReady) return null;
+  if (currentTry.step === 'verify') return endAsUntold(state, currentTry, untold, now);
+  const areInPlace = state.journal.good?.content === assign.content;
+  if (currentTry.step !== 'precheck' || areInPlace) return null;
+  const { onDisk } = currentTry;
+  return enterStep(state, { step: 'swap', assign, onDisk, before: null, untold }, now);
 }
 
 /**

@@ -44,17 +44,23 @@ describe('an app that is not running', () => {
   test('keeps the new files if the HTTP reload request finds it down', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.r1', { appRuns: false }));
+    finishUntil(fleet, 'precheck');
+    fleet.finish({ kind: 'seen', before: null });
     finishUntil(fleet, 'fire');
     fleet.finish(appAbsent);
     fleet.settle();
     assert.deepEqual([outcomes(fleet), fleet.inPlace()], [['r2 applied Booted'], 'r2']);
   });
 
-  test('is reloaded as usual if it turns out to be running', () => {
+  test('gets no signal if it has started again, and the operator does not know that yet', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.r1', { appRuns: false }));
     fleet.settle();
-    assert.deepEqual([outcomes(fleet), fleet.fires], [['r2 applied Confirmed'], ['r2 2.r1']]);
+    assert.deepEqual(
+      [outcomes(fleet), fleet.fires],
+      [['r2 refused app 7 has only just started'], []],
+    );
+    assert.equal(fleet.journal().refused?.obstacle, 'Uncaught');
   });
 });
 

@@ -27,7 +27,7 @@ import { endAsApplied, endAsRefused, forgetTry, markUnsure, startNext } from './
 export function failTry(
   state: SidecarState,
   currentTry: Try,
-  { message, appReached, absent, hasAppExited, login }: Omit<Failure, 'kind'>,
+  { message, appReached, absent, hasAppExited, login, obstacle }: Omit<Failure, 'kind'>,
   now: number,
 ): Decision {
   const { assign } = currentTry;
@@ -39,6 +39,7 @@ export function failTry(
     ...(login && { isLoginFailure: true }),
     ...(hasAppExited && { isAppDown: true }),
     ...(absent && !appReached && { hasMissedApp: true }),
+    ...(obstacle && { obstacle }),
   };
   const refuse = () => endAsRefused(state, failed, null, state.journal.unsure, now);
   switch (currentTry.step) {

@@ -13,8 +13,10 @@ import {
   type FailedTry,
   type Journal,
   type LastGood,
+  refusalMarks,
   type StagedTry,
   storedRevisions,
+  type Untold,
 } from '../state/journal.ts';
 import { type Decision, type Effect, type SidecarState, stay, withEffects } from '../state/work.ts';
 import { enterStep, hasFired } from './enter-step.ts';
@@ -82,14 +84,31 @@ export function isSameTry(a: TryId, b: TryId): boolean {
  */
 export function endAsApplied(
   state: SidecarState,
+  currentTry: StagedTry,
+  proof: Proof,
+  now: number,
+  times: ReloadTimes = NOT_FIRED,
+): Decision {
+  const journal = withLastGood(state.journal, currentTry, proof, now, times);
+  const outcome = { kind: 'applied', proof, agoMs: 0 } as const;
+  const applied = ack(journal, currentTry.assign, outcome, times.firedAt, times.tookMs);
+  return endTry({ ...state, journal }, applied, now);
+}
+
+type ReloadTimes = Pick<LastGood, 'firedAt' | 'tookMs'>;
+const NOT_FIRED: ReloadTimes = { firedAt: null, tookMs: null };
+
+/** The journal after a try whose files stay in place. */
+function withLastGood(
+  journal: Journal,
   { assign, onDisk }: StagedTry,
   proof: Proof,
   now: number,
-  { firedAt, tookMs }: Pick<LastGood, 'firedAt' | 'tookMs'> = { firedAt: null, tookMs: null },
-): Decision {
-  const { good: lastGood, previous } = state.journal;
-  const journal: Journal = {
-    ...state.journal,
+  { firedAt, tookMs }: ReloadTimes,
+): Journal {
+  const { good: lastGood, previous } = journal;
+  return {
+    ...journal,
     good: {
       ...onDisk,
       proof,
@@ -107,8 +126,6 @@ export function endAsApplied(
     try: null,
     refused: null,
   };
-  const outcome = { kind: 'applied', proof, agoMs: 0 } as const;
-  return endTry({ ...state, journal }, ack(journal, assign, outcome, firedAt, tookMs), now);
 }
 
 /**
@@ -150,11 +167,19 @@ function findEarlierCause(
   return isStillDown && refused?.isAppDown && refused.content === assign.content ? refused : null;
 }
 
-function refusalMarks({
-  isLoginFailure,
-  isAppDown,
-}: Pick<FailedTry, 'isLoginFailure' | 'isAppDown'>) {
-  return { ...(isLoginFailure && { isLoginFailure }), ...(isAppDown && { isAppDown }) };
+/**
+ * Refuses the assignment, and leaves its files in place. An app that is stuck on its config finds
+ * them when it reads its config again, or restarts. The next attempt still reloads the app.
+ */
+export function endAsUntold(
+  state: SidecarState,
+  currentTry: StagedTry,
+  untold: Untold,
+  now: number,
+): Decision {
+  const journal = withLastGood(state.journal, currentTry, 'Booted', now, NOT_FIRED);
+  const refusedTry = { ...untold, assign: currentTry.assign, firedAt: null };
+  return endAsRefused({ ...state, journal }, refusedTry, null, true, now);
 }
 
 /** The effect that sends the result of an assignment to the operator. */

@@ -1,6 +1,7 @@
 /** Reads the pod's processes, and the memory of their containers, from /proc. */
 
 import fs from 'node:fs';
+import { constants } from 'node:os';
 import { nullIfFails, readOrEmpty } from '../files/folder.ts';
 import type { Process } from '../state/journal.ts';
 
@@ -44,6 +45,36 @@ export function isQuitting(title: string): boolean {
 /** The cgroup differs between containers, and contains the container's ID. */
 export function readCgroup(proc: string, pid: number): string {
   return read(`${proc}/${pid}/cgroup`);
+}
+
+/**
+ * What a signal would do to the process. `handled`: the process catches the signal, or blocks it to
+ * read it with sigwait or signalfd. A sandbox may hide the masks, and then we assume that.
+ */
+export function readDisposition(
+  proc: string,
+  pid: number,
+  signal: NodeJS.Signals,
+): 'handled' | 'ignored' | 'default' {
+  const bit = 1n << BigInt(constants.signals[signal] - 1);
+  const isInMask = (status: string, mask: string) => {
+    const digits = new RegExp(`^${mask}:\\s*([0-9a-f]+)$`, 'm').exec(status)?.[1] ?? '0';
+    return (BigInt(`0x${digits}`) & bit) !== 0n;
+  };
+  const status = read(`${proc}/${pid}/status`);
+  if (!status.includes('SigCgt:') || isInMask(status, 'SigCgt') || isInMask(status, 'SigBlk'))
+    return 'handled';
+
+  // sigwait unblocks the signal while the main thread waits for it. Other threads still block it.
+  const tasks = `${proc}/${pid}/task`;
+  const others = (nullIfFails(() => fs.readdirSync(tasks)) ?? []).filter((id) => id !== `${pid}`);
+  const doOthersBlock = others.every((id) => isInMask(read(`${tasks}/${id}/status`), 'SigBlk'));
+  // `wchan` names the kernel function in which the thread sleeps. It is 0 if the app has more
+  // rights than the sidecar. Then only the other threads can tell.
+  const wchan = read(`${proc}/${pid}/wchan`);
+  const mayBeWaiting = /^0?$/.test(wchan) ? others.length > 0 : wchan.includes('sigtimedwait');
+  if (mayBeWaiting && doOthersBlock) return 'handled';
+  return isInMask(status, 'SigIgn') ? 'ignored' : 'default';
 }
 
 /** Node 24 names its main thread MainThread. In that case the name comes from the command. */

@@ -42,7 +42,7 @@ import {
   string,
 } from '../handles/frame-fields.ts';
 import { readHandle } from '../handles/index.ts';
-import { type Journal, revisionsIn } from '../state/journal.ts';
+import { type Journal, refusalMarks, revisionsIn } from '../state/journal.ts';
 
 /**
  * Parses a text frame of the operator. Returns null for an unknown type. Throws if it is malformed:
@@ -92,6 +92,7 @@ function readAssign(frame: Fields): Assign {
     timeoutMs: integer(frame['timeoutMs'], 'timeoutMs', 1, 24 * 3600 * 1000),
     containerId: readContainerId(frame),
     appRuns: frame['appRuns'] !== false,
+    ...(frame['isYetToBeReady'] === true && { isYetToBeReady: true }),
     ...readProbes(frame['probes'] ?? frame['newerProbes']),
   };
 }
@@ -316,8 +317,7 @@ export function buildHello(journal: Journal, now: number, storedCaDigest: string
       ...idOf(refused),
       message: refused.message,
       agoMs: msSince(refused.at),
-      ...(refused.isLoginFailure && { isLoginFailure: true }),
-      ...(refused.isAppDown && { isAppDown: true }),
+      ...refusalMarks(refused),
     },
     // The step `leave` undoes a try that a newer assignment has replaced. Such a try is not
     // reported.

@@ -23,6 +23,7 @@ import {
   findDamage,
 } from '../files/volume-folders.ts';
 import { checkLogins } from '../handles/check-logins.ts';
+import { checkPort } from '../handles/check-port.ts';
 import { runnerFor } from '../handles/index.ts';
 import type { HandleContext, PodContext } from '../handles/kind.ts';
 import { verify } from '../handles/verify.ts';
@@ -231,7 +232,11 @@ async function precheck({ handle, containerId, appRuns }: Assign, context: Handl
   // A rollback is always tried. An app that is down needs no login: it starts on the new files.
   const failure = appRuns && !context.isRollback ? await checkLogins(handle, context) : null;
   if (context.signal.aborted) return failed('the try was abandoned');
-  return failure ?? (await runnerFor(handle).precheck(handle, containerId, context));
+  const result = failure ?? (await runnerFor(handle).precheck(handle, containerId, context));
+  if (result.kind === 'failed' || handle.verify?.kind !== 'http') return result;
+  // A closed port does not keep the app from being told, because the new files may open it.
+  const isPortClosed = (await checkPort(handle.verify.port, context.proc)) !== null;
+  return isPortClosed ? { ...result, wasPortClosed: true as const } : result;
 }
 
 /**

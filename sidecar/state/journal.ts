@@ -12,6 +12,7 @@ import type {
   Epoch,
   FileEntry,
   Handle,
+  Obstacle,
   Proof,
 } from '../../lib/protocol/protocol.ts';
 
@@ -83,7 +84,8 @@ export type LastGood = DiskRevision & {
 };
 
 type Refused = Pick<Assign, 'content' | 'revision' | 'attempt'> &
-  Pick<FailedTry, 'message' | 'firedAt' | 'isLoginFailure' | 'isAppDown'> & { readonly at: number };
+  Pick<FailedTry, 'message' | 'firedAt'> &
+  RefusalMarks & { readonly at: number };
 
 /** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =
@@ -96,12 +98,13 @@ export type Try =
   | (StagedTry & { readonly step: 'precheck'; readonly swapped: boolean; readonly since: number })
   /**
    * Recorded before the swap, so the old or the new files may be in place. `absent`: the app is not
-   * running.
+   * running. `untold`: the app runs, but cannot be told.
    */
   | (StagedTry & {
       readonly step: 'swap';
       readonly before: AppProcesses | null;
       readonly absent?: boolean;
+      readonly untold?: Untold;
     })
   /** The intent to reload the app. It is recorded before the reload. */
   | (StagedTry & Reloading & { readonly step: 'fire' })
@@ -127,7 +130,16 @@ export type Try =
 /** A try that is at one of these steps. */
 export type TryAt<Step extends Try['step']> = Extract<Try, { readonly step: Step }>;
 
-export type StagedTry = { readonly assign: Assign; readonly onDisk: DiskRevision };
+export type StagedTry = {
+  readonly assign: Assign;
+  readonly onDisk: DiskRevision;
+  /** The port of `verify` was closed before the reload, so the new files have not closed it. */
+  readonly wasPortClosed?: true;
+};
+
+/** Why an app could not be told to reload. */
+export type Untold = { readonly message: string; readonly obstacle: Obstacle };
+
 /** `before`: the app's processes before the reload. `since`: when the reload began. */
 type Reloading = { readonly before: AppProcesses | null; readonly since: number };
 
@@ -144,7 +156,19 @@ export type FailedTry = {
   readonly isAppDown?: true;
   /** The try did not find the app's process or port, so the app was told nothing. */
   readonly hasMissedApp?: true;
+  readonly obstacle?: Obstacle;
 };
+
+/** The fields of a refusal that the operator's decisions depend on. */
+type RefusalMarks = Pick<FailedTry, 'isLoginFailure' | 'isAppDown' | 'obstacle'>;
+
+export function refusalMarks({ isLoginFailure, isAppDown, obstacle }: RefusalMarks): RefusalMarks {
+  return {
+    ...(isLoginFailure && { isLoginFailure }),
+    ...(isAppDown && { isAppDown }),
+    ...(obstacle && { obstacle }),
+  };
+}
 
 /**
  * The process that gets a signal, and its children before the signal. Pids are reused, so each has

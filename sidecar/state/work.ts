@@ -9,7 +9,7 @@
  */
 
 import type { LoginFault } from '../../crds/access.ts';
-import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
+import type { Ack, Assign, FileEntry, Obstacle } from '../../lib/protocol/protocol.ts';
 import type { AppProcesses, DiskRevision, Journal } from './journal.ts';
 
 export type SidecarState = {
@@ -99,7 +99,7 @@ export type WorkResult =
       readonly missingFiles: readonly FileEntry[];
     }
   | { readonly kind: 'received' }
-  | (ProcessesBefore & { readonly kind: 'seen' })
+  | (ProcessesBefore & { readonly kind: 'seen'; readonly wasPortClosed?: true })
   | { readonly kind: 'swapped' }
   | {
       readonly kind: 'fired';
@@ -122,6 +122,8 @@ export type Failure = {
   /** The process that got the signal has exited since. */
   readonly hasAppExited?: true;
   readonly login?: LoginFault;
+  /** The app could not be told. A start of the app may explain that. */
+  readonly obstacle?: Obstacle;
 };
 
 /** An app does not act on a request without a valid login. */

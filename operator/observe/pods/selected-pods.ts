@@ -134,6 +134,8 @@ export function sidecarPod(
     ...(containers.length > 1 && { firstStarts: containers.filter(hasStarted).length }),
     endedAt: containers.some(hasEnded) ? containers.flatMap(({ endedAt }) => endedAt ?? []) : NONE,
     ...(pod.probes && { probes: pod.probes }),
+    ...(pod.startupMs !== undefined && { startupMs: pod.startupMs }),
+    ...(pod.isUnprobed && { isUnprobed: true }),
     topology,
     link: report?.link ?? UNREPORTED,
     ...(isAwaySinceLoss(pod, report) && { isLost: true }),

@@ -20,7 +20,13 @@ import {
   whyReloadsWait,
   whyReplacementsWait,
 } from '../move/index.ts';
-import { isUnconfirmed, isYetToServe, runsCandidate, sayNextStart } from '../pods/index.ts';
+import {
+  isUnconfirmed,
+  isYetToServe,
+  runsCandidate,
+  sayNextStart,
+  sayStartingApps,
+} from '../pods/index.ts';
 import { openReleases } from '../releases/index.ts';
 import {
   type ActiveView,
@@ -66,7 +72,11 @@ function sayOutsideCauses(view: ActiveView, awaited: readonly AwaitedPod[]): rea
 export function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
   const { rollout, candidate, policy } = view;
   const restarting = awaited.filter(({ pod }) => appliedBeforeBake(pod, view));
-  if (restarting.length === 0) return baking(candidate, rollout.wave, policy);
+  if (restarting.length === 0)
+    return (
+      sayStartingApps(view, withoutCandidate(view, awaited)) ??
+      baking(candidate, rollout.wave, policy)
+    );
   return {
     reason: 'PodRestarting',
     ...countWave(rollout.wave, policy),
@@ -93,6 +103,7 @@ export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Re
     whyReloadsWait(view, yetToBeAsked) ??
     saySlowCanary(view, awaited) ??
     sayReloadingCanary(view, awaited) ??
+    sayStartingApps(view, next) ??
     awaitingPods(candidate, rollout.wave, policy)
   );
 }

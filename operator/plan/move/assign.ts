@@ -19,6 +19,7 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { currentHold, currentStop, holdOfRetries } from '../holds/index.ts';
 import {
+  awaitsApp,
   awaitsLogin,
   createAssignment,
   hasRefused,
@@ -27,7 +28,9 @@ import {
   isStarted,
   needsSending,
   nextAttempt,
+  retryWaitsUntil,
   returnsAtOnce,
+  startingUntil,
 } from '../pods/index.ts';
 import type { View } from '../state/index.ts';
 import { hasSlot } from '../waves/index.ts';
@@ -44,7 +47,9 @@ type Admission = {
 };
 
 export function assignRevisions(view: View): readonly Assignment[] {
-  const { pods, candidate, reached } = view;
+  const { candidate } = view;
+  const pods = view.pods.filter((pod) => mayBeAssigned(view, pod));
+  const reached = view.reached.filter((pod) => mayBeAssigned(view, pod));
   const admission = candidate === null ? admitNobody(view) : admitPods(view, candidate, reached);
   const keptOffStable = new Set(podsThatSkipStable(view).map(({ uid }) => uid));
   // The pods take budget in turn, so their order must be the same in each reconcile.
@@ -52,6 +57,13 @@ export function assignRevisions(view: View): readonly Assignment[] {
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map((pod) => assignPod(view, pod, admission, keptOffStable))
     .filter((assignment) => assignment !== null);
+}
+
+/** An app that is starting gets no new assignment, and so takes no budget from other pods. */
+function mayBeAssigned(view: View, pod: TargetPod): boolean {
+  if (startingUntil(view, pod) === null) return true;
+  const wanted = view.reached.includes(pod) ? view.candidate : view.stable;
+  return wanted !== null && !needsSending(pod, createAssignment(view, pod, wanted));
 }
 
 function assignPod(
@@ -161,7 +173,9 @@ function tryToAdmit(
   const owesAnswer = asked !== null;
   const wantsRetry =
     !owesAnswer && hasRefused(pod, candidate, view) && !isExhausted(view, pod, candidate);
-  const needsBudget = wantsRetry || !hasSlot(view, pod);
+  // Between its repeats, a pod that is waiting for its app leaves the budget to other pods.
+  const isBetweenRepeats = awaitsApp(pod) && retryWaitsUntil(view, pod) !== null;
+  const needsBudget = (wantsRetry && !isBetweenRepeats) || !hasSlot(view, pod);
   if (!needsBudget || budget.take(pod)) return nextAttempt(view, pod, candidate);
   // There is no budget. Repeating the refused attempt keeps a pod in the wave, and sends nothing.
   return wantsRetry && refused !== null ? refused.attempt : null;

@@ -18,6 +18,7 @@ import {
   reloadingUntil,
   reloadsInPlace,
   retryWaitsUntil,
+  startingUntil,
   timeoutMs,
 } from '../pods/index.ts';
 import { hasRevokedSecret, type View } from '../state/index.ts';
@@ -55,7 +56,7 @@ function withoutRevoked(view: View, assignments: readonly Assignment[]): readonl
   );
 }
 
-/** When a retry is due, a silent sidecar is cut off, a reload ends, or an answer is overdue. */
+/** When a retry is due, a sidecar is cut off, a start or reload ends, or an answer is overdue. */
 export function sidecarTimes(
   view: View,
   assignments: readonly Assignment[],
@@ -65,14 +66,16 @@ export function sidecarTimes(
     nextOf(retryTimes(view)),
     nextOf(view.pods.map((pod) => cutOffAt(view, pod))),
     nextOf(view.pods.map((pod) => reloadingUntil(view, pod))),
+    nextOf(view.pods.map((pod) => startingUntil(view, pod))),
     nextOf(answerDeadlines(view, assignments)),
   ];
 }
 
-/** A pod that has refused a rollback, or could not log in, is asked again after a pause. */
+/** A pod that refused a rollback, could not log in, or met an obstacle is asked after a pause. */
 function retryTimes(view: View): readonly Millis[] {
   const refusing = view.pods.filter(
-    ({ refused }) => refused?.isLoginFailure || refused?.revision === view.stable,
+    ({ refused }) =>
+      refused?.isLoginFailure || refused?.obstacle || refused?.revision === view.stable,
   );
   return refusing.flatMap((pod) => retryWaitsUntil(view, pod) ?? []);
 }

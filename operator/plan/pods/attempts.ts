@@ -3,7 +3,8 @@
  * repeating an attempt is harmless, and a retry needs a new one. An attempt is a series and a
  * count:
  * - `7.1`, `7.2`: the first and the second try in rollout 7.
- * - `7.1-2`: the second repeat of `7.1` after failed logins. Repeats do not use up `retries`.
+ * - `7.1-2`: the second repeat of `7.1` after a failed login, or while the app is starting (see
+ *   starting.ts). Repeats do not use up `retries`.
  * - `7.r1`: the first try in its rollback.
  * - `7.u1`: the first try after the candidate has failed to cure the pod (see still-failing.ts).
  *
@@ -18,6 +19,7 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
+import { awaitsApp, countRepeats, OBSTACLE_RETRY_MS } from './starting.ts';
 
 /**
  * Rollback retries at least twice, even if the policy allows fewer retries: the app may be
@@ -47,8 +49,8 @@ export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revisi
   const isFirstTry = refused === null || refusals <= 0;
   if (isFirstTry) return newAttempt;
   if (retryWaitsUntil(snapshot, pod) !== null) return refused.attempt;
-  if (refused.isLoginFailure)
-    return `${attemptSeries(snapshot, pod)}${refusals}-${countLoginRepeats(pod) + 1}`;
+  if (refused.isLoginFailure || awaitsApp(pod))
+    return `${attemptSeries(snapshot, pod)}${refusals}-${countRepeats(pod) + 1}`;
   return refusals <= allowedRetries(snapshot) ? newAttempt : refused.attempt;
 }
 
@@ -66,25 +68,25 @@ export function awaitsLogin(snapshot: Snapshot, pod: TargetPod): boolean {
 
 /** The pod refused the revision in this rollout, and has no retries left. */
 export function isExhausted(snapshot: Snapshot, pod: TargetPod, revision: Revision): boolean {
-  if (awaitsLogin(snapshot, pod)) return false;
+  if (awaitsLogin(snapshot, pod) || awaitsApp(pod)) return false;
   const refusals = countRefusedTries(snapshot, pod, revision);
   // A rollback that still cannot log in is reported as failed, although its pod keeps trying.
-  return refusals > 0 && refusals + countLoginRepeats(pod) > allowedRetries(snapshot);
+  const failedLogins = pod.refused?.isLoginFailure ? countRepeats(pod) : 0;
+  return refusals > 0 && refusals + failedLogins > allowedRetries(snapshot);
 }
 
-/** 2 if the login of `7.1-2` has failed. 0 after any other kind of refusal. */
-function countLoginRepeats({ refused }: TargetPod): number {
-  return refused?.isLoginFailure ? Number(/-(\d{1,9})$/.exec(refused.attempt)?.[1] ?? 0) : 0;
+/** When a pod that has refused may be asked again. Null if it need not wait. */
+export function retryWaitsUntil(snapshot: Snapshot, pod: TargetPod): Millis | null {
+  const pauseMs = retryPauseMs(snapshot, pod);
+  if (pod.refused === null || pauseMs === null) return null;
+  const until = pod.refused.at + pauseMs;
+  return snapshot.now < until ? until : null;
 }
 
-/**
- * When a pod that refused a rollback, or could not log in, may be asked again. Null if it need not
- * wait.
- */
-export function retryWaitsUntil({ rollout, now }: Snapshot, { refused }: TargetPod): Millis | null {
-  if (refused === null || !(refused.isLoginFailure || wasGivenUp(rollout))) return null;
-  const until = refused.at + (refused.isLoginFailure ? LOGIN_RETRY_MS : ROLLBACK_RETRY_MS);
-  return now < until ? until : null;
+function retryPauseMs({ rollout }: Snapshot, pod: TargetPod): Millis | null {
+  if (pod.refused?.isLoginFailure) return LOGIN_RETRY_MS;
+  if (awaitsApp(pod)) return OBSTACLE_RETRY_MS;
+  return wasGivenUp(rollout) ? ROLLBACK_RETRY_MS : null;
 }
 
 /**

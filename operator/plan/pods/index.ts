@@ -64,6 +64,13 @@ export {
 } from './sidecar-reports.ts';
 export { findSpare, listSpares, mustRunAlone } from './spare.ts';
 export {
+  awaitsApp,
+  describeStart,
+  isYetToBeReady,
+  sayStartingApps,
+  startingUntil,
+} from './starting.ts';
+export {
   ACK_GRACE_MS,
   areAllPodsDown,
   byOwner,

@@ -71,7 +71,8 @@ export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | nul
 
 /** After a refusal the sidecar reloads the last good files, and does not wait for a slow app. */
 function mayRestoreUntil({ refused, ready, probes }: TargetPod, policy: Policy): Millis | null {
-  if (refused === null || probes?.readiness === undefined) return null;
+  // An obstacle has kept the app from reloading at all.
+  if (refused === null || refused.obstacle || probes?.readiness === undefined) return null;
   const unnoticedMs = ready ? probes.readiness.failureMs + STATUS_LAG_MS : Infinity;
   return refused.at + Math.min(unnoticedMs, policy.timeoutMs);
 }

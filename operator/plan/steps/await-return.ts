@@ -15,6 +15,7 @@ import {
   reportsDeadline,
   returnsAtOnce,
   runsStable,
+  sayStartingApps,
   startedPods,
   unreportedPods,
 } from '../pods/index.ts';
@@ -38,6 +39,7 @@ import { describeRemovedOffStable } from './pods-behind.ts';
 const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
   'RevisionComesNext',
   'PodsWait',
+  'AppStarting',
   'BudgetExhausted',
 ]);
 
@@ -64,6 +66,8 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
 
 /** A pod is back when it has applied stable, even if it is unready or restarts there. */
 function readAnswerIgnoringHealth(view: View, pod: TargetPod, stable: Revision): PodAnswer {
+  // The pod's health says whether an obstacle is only a part of its start.
+  if (pod.refused?.obstacle) return readAnswer(view, pod, stable);
   return readAnswer(view, { ...pod, ready: true, startedAt: [] }, stable);
 }
 
@@ -136,10 +140,11 @@ function sayWaiting(
   awaited: readonly TargetPod[],
 ): readonly Reason[] {
   const { state, source } = view;
-  const stuck = whyReplacementsWait(view, {
-    outside: sayFailingSuccessors(view, awaited),
-    next: awaited,
-  });
+  const stuck =
+    whyReplacementsWait(view, {
+      outside: sayFailingSuccessors(view, awaited),
+      next: awaited,
+    }) ?? sayStartingApps(view, awaited);
   const next = pendingEdit(view);
   return joinReasons(
     source.kind === 'present' ? whyGoingBack(state, stable) : state.reasons,

@@ -30,11 +30,13 @@ export const http = handleRunner({
   }),
   name: ({ method, path: urlPath }) => `${method} ${urlPath}`,
   findFault: ({ port }, _containerId, { proc }) => checkPort(port, proc),
-  precheck: ({ verify, bodyKey }, _containerId, context) => {
+  precheck: async ({ verify, bodyKey, port }, _containerId, context) => {
     if (verify?.kind === 'workers')
       return failed('verify.workers needs handle.signal, which names the process');
     const body = readBody(bodyKey, context);
-    return typeof body === 'string' ? { kind: 'seen', before: null } : body;
+    if (typeof body !== 'string') return body;
+    const fault = await checkPort(port, context.proc);
+    return fault === null ? { kind: 'seen', before: null } : failed(fault, { absent: true });
   },
   /** If the app refuses, the message has the HTTP status and the first line of the body. */
   fire: async (handle, _before, context) => {

@@ -3,7 +3,7 @@
 import { SIGNALS } from '../../../crds/access.ts';
 import { isCode } from '../../files/folder.ts';
 import { type AppProcesses, isSameProcess } from '../../state/journal.ts';
-import { failed } from '../../state/work.ts';
+import { type Failure, failed } from '../../state/work.ts';
 import { oneOf, string } from '../frame-fields.ts';
 import { type FireResult, type HandleContext, handleRunner, type PrecheckResult } from '../kind.ts';
 import {
@@ -11,6 +11,7 @@ import {
   listProcesses,
   type RunningProcess,
   readCgroup,
+  readDisposition,
   readProcess,
   readTitle,
 } from '../processes.ts';
@@ -27,14 +28,14 @@ export const signal = handleRunner({
   }),
   name: (handle) => handle.signal,
   findFault: (handle, containerId, context) => {
-    const target = findTarget(handle, containerId, context);
+    const target = precheck(handle, containerId, context);
     if (target.kind === 'failed') return target.message;
     // The signal 0 is never delivered. The kernel only checks the permission.
     const kill = (pid: number) => context.kill(pid, 0);
     const sent = sendSignal(handle, target.before, { ...context, kill, wallClock: () => 0 });
     return sent.kind === 'failed' ? sent.message : null;
   },
-  precheck: findTarget,
+  precheck,
   fire: sendSignal,
 });
 
@@ -47,6 +48,32 @@ export type Signal = {
   /** The container's name, for messages. */
   readonly container: string | null;
 };
+
+function precheck(
+  handle: Signal,
+  containerId: string | null,
+  context: Pick<HandleContext, 'proc' | 'self'>,
+): PrecheckResult {
+  const target = findTarget(handle, containerId, context);
+  if (target.kind === 'failed' || target.before === null) return target;
+  return checkHandler(handle, target.before, context.proc) ?? target;
+}
+
+/** Returns null if the process handles the signal. */
+function checkHandler(
+  { signal }: Signal,
+  { pid, name }: AppProcesses,
+  proc: string,
+): Failure | null {
+  switch (readDisposition(proc, pid, signal)) {
+    case 'handled':
+      return null;
+    case 'ignored':
+      return { ...failed(`${name} ${pid} ignores ${signal}`), obstacle: 'Ignored' };
+    case 'default':
+      return { ...failed(`${name} ${pid} has no handler for ${signal}`), obstacle: 'Uncaught' };
+  }
+}
 
 /**
  * Finds the process that gets the signal, and its children. Without a container name, only the

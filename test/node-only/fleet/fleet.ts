@@ -128,6 +128,8 @@ export class Fleet {
   readonly files = new Map<string, PodFiles>();
   /** By uid: the reloads that are under way. */
   readonly reloads = new Map<string, AppReload>();
+  /** Uids of pods whose app got a signal while it was starting. */
+  readonly endedByTrigger = new Set<string>();
   /** With `App.probe`: the uids of pods whose app does not answer, even if they are still Ready. */
   readonly down = new Set<string>();
   /** By uid: how many probes in a row have failed. */

@@ -92,7 +92,7 @@ export function refuse(
   fleet: Fleet,
   { name, asked }: TargetPod,
   message: string,
-  marks: { readonly isUnfired?: true; readonly isLoginFailure?: true } = {},
+  marks: Pick<NonNullable<TargetPod['refused']>, 'isUnfired' | 'isLoginFailure' | 'obstacle'> = {},
 ): void {
   if (asked)
     change(fleet, name, {

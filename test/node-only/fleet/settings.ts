@@ -125,7 +125,7 @@ export class App {
   failedStarts = 0;
   /** A dependency is away that apps need only to start. */
   newPodsExit = false;
-  /** From the start of the container until it is Ready. */
+  /** From the start of the container until it is Ready. A signal in that time ends the app. */
   startsInMs = 0;
   /** Null: the kubelet knows at once whether the app answers. */
   probe: ReadinessProbe | null = null;

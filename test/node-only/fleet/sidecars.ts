@@ -24,6 +24,10 @@ export function swapFiles(fleet: Fleet, assignment: Assignment): void {
   if (pod?.begunAt === undefined)
     return void files.set(uid, { revision, at: now, proof: 'Booted' });
   fleet.log(`reload ${uid}`);
+  // Like a Go program, the app catches the signal from its start. So its sidecar sees no obstacle.
+  const isRunning = pod.trouble === undefined && pod.firstReadyAt === undefined;
+  const isStarting = isRunning && now + fleet.cluster.nodesAheadMs < pod.begunAt + app.startsInMs;
+  if (isStarting) fleet.endedByTrigger.add(uid);
   const from = reloads.get(uid)?.from ?? files.get(uid);
   files.set(uid, { revision, at: now, proof: app.hasVerify ? 'Confirmed' : 'Delivered' });
   // A crashing app reads the files at its next start.

@@ -2,6 +2,7 @@
 
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Plan, TargetPod } from '../../../lib/model/situation.ts';
+import type { Obstacle } from '../../../lib/protocol/protocol.ts';
 import {
   aFleet,
   apply,
@@ -121,6 +122,16 @@ export function retell(script: string): string {
       case 'nologin':
         for (const pod of askedPods(fleet))
           refuse(fleet, pod, args.join(' '), { isLoginFailure: true });
+        return [];
+      case 'obstacle':
+        for (const pod of askedPods(fleet))
+          refuse(fleet, pod, rest, { isUnfired: true, obstacle: name as Obstacle });
+        return [];
+      case 'unprobed':
+        change(fleet, name, { isUnprobed: true });
+        return [];
+      case 'startup':
+        change(fleet, name, { startupMs: 1000 * Number(rest) });
         return [];
       case 'unready':
         for (const it of args)

@@ -9,7 +9,7 @@ import type { Table } from './api.ts';
 import { tellPods } from './cluster.ts';
 import type { Text } from './content.ts';
 import { end, type Finding } from './gates.ts';
-import { parseLag } from './kubelet.ts';
+import { parseLag, startContainer } from './kubelet.ts';
 import {
   type Answer,
   accept,
@@ -101,6 +101,9 @@ async function dispatch(context: Context, words: readonly string[]): Promise<voi
     // Pods.
     case 'lag':
       context.lag = parseLag(words.slice(1));
+      return;
+    case 'handler':
+      context.handlerDelayMs = Number(subject);
       return;
     case 'join':
       return pod ? undefined : join(context, subject, argument !== 'unmanaged');
@@ -218,8 +221,9 @@ function leave(context: Context, pod: Pod): void {
 
 /** The kubelet restarts the app's container. */
 function restart(context: Context, pod: Pod): void {
-  if (mayRestart(context, pod))
-    startApp(pod.app, pod.managed ? context.textOf(pod.disk.inPlace) : null, context.wall());
+  if (!mayRestart(context, pod)) return;
+  if (pod.managed) startContainer(context, pod);
+  else startApp(pod.app, null, context.wall());
 }
 
 /**

@@ -3,7 +3,7 @@
 import { countFailures } from '../fleet/index.ts';
 import { tellPods } from './cluster.ts';
 import { type Lag, RELOAD_TIMEOUT_MS } from './lag.ts';
-import { isAnswering, isReady, type Pod } from './pod.ts';
+import { isAnswering, isReady, type Pod, startApp } from './pod.ts';
 import type { Context } from './world.ts';
 
 export type AppLag = Pick<Lag, 'probe' | 'reloadsInMs' | 'servesWhileReloading'>;
@@ -30,6 +30,19 @@ export function parseLag([kind, period, threshold, ms, meanwhile]: readonly stri
 export function longestLagMs({ lag }: Context): number {
   if (lag === null) return 0;
   return RELOAD_TIMEOUT_MS + 1_000 * lag.probe.periodSeconds * lag.probe.failureThreshold;
+}
+
+/** Starts the container of a pod with a sidecar. Its app may be Ready before it has a handler. */
+export function startContainer(context: Context, { app, disk }: Pod): void {
+  const { handlerDelayMs, time } = context;
+  startApp(app, context.textOf(disk.inPlace), context.wall());
+  if (handlerDelayMs === 0) return;
+  const startCount = app.starts.length;
+  app.hasHandler = false;
+  context.lagsUntil = Math.max(context.lagsUntil, time.now() + handlerDelayMs);
+  time.after(handlerDelayMs, () => {
+    if (app.starts.length === startCount) app.hasHandler = true;
+  });
 }
 
 /** The app has accepted new files. `wasAnswering` describes the app on its old config. */

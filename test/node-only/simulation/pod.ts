@@ -55,6 +55,8 @@ export type App = {
   endedAt: number | null;
   /** The app has warmed up and can reach its dependencies. */
   warm: boolean;
+  /** The app has installed its signal handler since its last start. */
+  hasHandler: boolean;
   /** A `poison` text is making the readiness probe fail. */
   poisoned: boolean;
   /** Null unless the app is still loading `runs`. */
@@ -82,6 +84,7 @@ export function aPod(
     readySince: null,
     endedAt: null,
     warm: false,
+    hasHandler: true,
     poisoned: false,
     loading: null,
     failedProbes: 0,

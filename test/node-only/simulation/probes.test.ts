@@ -12,6 +12,7 @@ import { applyLag, drawLag, RELOAD_TIMEOUT_MS } from './lag.ts';
 import { type Random, seeded } from './random.ts';
 import { chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkReloadBudget, FEW_RELOAD } from './slow-reloads.ts';
+import { checkStartingApps } from './starting-apps.ts';
 
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40));
 const stories = (variant: string) => ({ simulation: 'probes', variant, seeds });
@@ -42,6 +43,25 @@ test('an edit that breaks the readiness probe stays in the first wave, and a fix
     const fleet = await createFleet(seed, random);
     await playBadEdit(fleet, random);
     await playGoodEdit(fleet, random);
+  }));
+
+test('pods that start during an edit or its rollback are not told, and catch up', (t) =>
+  playSeeds(t, stories('with starting apps'), async (seed) => {
+    const random = seeded(seed);
+    const fleet = await createFleet(seed, random);
+    const promise = promisesOf(fleet);
+    fleet.check = checkStartingApps(fleet, promise);
+    fleet.app.startsInMs = RELOAD_TIMEOUT_MS;
+    fleet.policy = { ...fleet.policy, onFailure: 'Rollback' };
+    const isGood = random.chance(0.7);
+    edit(fleet, isGood ? 'good 1' : 'slow 1');
+    for (let added = 0; added < 8; added++) {
+      await fleet.runs(1 + random.below(20));
+      fleet.workload = { ...fleet.workload, wanted: fleet.workload.wanted + 1 };
+    }
+    const [outcome, text] = isGood ? ['Succeeded', 'good 1'] : ['RolledBack', 'good 0'];
+    const isDone = () => fleet.progress?.outcome === outcome && doAllServe(fleet, text);
+    promise(await fleet.runs(2 * ROLLOUT_SECONDS, isDone), 'pods that start late catch up');
   }));
 
 testFloors(armed, seeds);

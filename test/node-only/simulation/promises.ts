@@ -16,6 +16,7 @@ import { appsRunOn } from './promises/i12-apps-run-on.ts';
 import { claimsAreProved } from './promises/i13-claims-are-proved.ts';
 import { rolloutsEnd } from './promises/i14-rollouts-end.ts';
 import { probesAreAwaited } from './promises/i25-probes-are-awaited.ts';
+import { startsAreSpared } from './promises/i28-starts-are-spared.ts';
 import { createJudge } from './promises/judge.ts';
 import { quarantineLasts } from './promises/quarantine.ts';
 import { requestsAreAnswered } from './promises/requests.ts';
@@ -48,6 +49,7 @@ export function createPromises(context: () => Context) {
       claimsAreProved(judge),
       rolloutsEnd(judge),
       probesAreAwaited(judge),
+      startsAreSpared(judge),
       rolloutsAreCounted(judge),
       attempts(judge),
       quarantineLasts(judge),

@@ -22,6 +22,7 @@ import { checkAvailability, checkReach } from './release-promises.ts';
 import type { Script } from './script.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkReloadBudget } from './slow-reloads.ts';
+import { checkStartingApps } from './starting-apps.ts';
 
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24));
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
@@ -117,6 +118,7 @@ async function playStory(
     checkReach,
     checkAvailability,
     () => checkReloadBudget(fleet, assertPromise, armed),
+    checkStartingApps,
     checkBrokenStable,
     checkOldCode,
     checkDetachedPods,

@@ -13,7 +13,8 @@ import { EMPTY_JOURNAL, type Journal } from '../../../sidecar/state/journal.ts';
 import type { Work, WorkResult } from '../../../sidecar/state/work.ts';
 import { STABLE } from './api.ts';
 import { revisionFor, textOfBytes } from './content.ts';
-import { boots, isAnswering, type Pod, startApp, type tell } from './pod.ts';
+import { startContainer } from './kubelet.ts';
+import { boots, isAnswering, type Pod, type tell } from './pod.ts';
 import { move, resultOf } from './work.ts';
 import type { Context } from './world.ts';
 
@@ -204,7 +205,7 @@ export function mayBoot({ sidecar, app }: Pod): boolean {
 export function boot(context: Context, pod: Pod): void {
   if (!mayBoot(pod)) return;
   pod.sidecar?.driver.post({ kind: 'started' });
-  startApp(pod.app, context.textOf(pod.disk.inPlace), context.wall());
+  startContainer(context, pod);
 }
 
 /**

@@ -9,6 +9,7 @@ import { happen } from './happenings.ts';
 import { drawLag, hasLag } from './lag.ts';
 import { seeded } from './random.ts';
 import { restartWithoutOperator } from './rest.ts';
+import { drawHandlerDelayMs } from './starting-apps.ts';
 import { type Context, createContext } from './world.ts';
 
 export type Story = {
@@ -36,6 +37,8 @@ export async function tell(seed: number, steps: number, refusesWrites = false): 
     lines.push(line);
     await happen(context, line);
   };
+  const handlerDelayMs = drawHandlerDelayMs(seed);
+  if (handlerDelayMs > 0) await play(`handler ${handlerDelayMs}`);
   for (const line of beginning(options)) if (context.failure === null) await play(line);
   while (context.failure === null && context.steps < steps) await play(nextLine(context, options));
   return { lines, ...(await playEpilogue(context)) };

@@ -59,6 +59,7 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
       return { kind: 'failed', message: 'its files did not arrive within 30s', appReached: false };
     case 'precheck':
       if (!app.alive && !isWatching(pod)) return NO_PROCESS;
+      if (!app.hasHandler && !isWatching(pod)) return NO_HANDLER;
       return { kind: 'seen', before: null };
     case 'swap':
       move(context, pod, work.to);
@@ -143,4 +144,11 @@ const NO_PROCESS: WorkResult = {
   message: 'no process nginx',
   appReached: false,
   absent: true,
+};
+
+const NO_HANDLER: WorkResult = {
+  kind: 'failed',
+  message: 'nginx has no handler for SIGHUP',
+  appReached: false,
+  obstacle: 'Uncaught',
 };

@@ -24,6 +24,8 @@ export type Context = {
   clockSetAt: number;
   /** Null: apps reload at once, and the kubelet knows at once whether they answer. */
   lag: AppLag | null;
+  /** An app handles its signal only this long after its start. An earlier signal ends it. */
+  handlerDelayMs: number;
   /** Until this `time`, a reload or a probe may be under way. */
   lagsUntil: number;
   readonly api: Api;
@@ -70,6 +72,7 @@ export function createContext(): Context {
     clockStep: 0,
     clockSetAt: -Infinity,
     lag: null,
+    handlerDelayMs: 0,
     lagsUntil: 0,
     api: createApi(),
     pods: new Map(),

@@ -1,0 +1,77 @@
+/** An app that cannot be told to reload. ../testing/fleet-of-one.ts explains `fleet`. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { buildHello } from '../link/operator-frames.ts';
+import { type Failure, failed } from '../state/work.ts';
+import { finishUntil } from '../testing/ending.ts';
+import { aRunningPod, assigned, type FleetOfOne } from '../testing/fleet-of-one.ts';
+
+const UNCAUGHT: Failure = { ...failed('app 7 has no handler for SIGHUP'), obstacle: 'Uncaught' };
+const CLOSED = failed('nothing listens on port 8080', { absent: true });
+
+function failPrecheck(fleet: FleetOfOne, failure: Failure): void {
+  finishUntil(fleet, 'precheck');
+  fleet.finish(failure);
+  fleet.settle();
+}
+
+function lastObstacle({ acks }: FleetOfOne) {
+  const outcome = acks.at(-1)?.outcome;
+  return outcome?.kind === 'refused' ? outcome.obstacle : 'not refused';
+}
+
+for (const [failure, obstacle] of [
+  [UNCAUGHT, 'Uncaught'],
+  [CLOSED, 'Absent'],
+] as const) {
+  test(`the ack and the next hello name the obstacle ${obstacle}, and no file changes`, () => {
+    const fleet = aRunningPod();
+    fleet.post(assigned('r2', '2.1'));
+    failPrecheck(fleet, failure);
+    fleet.crash();
+    const { refused, running } = buildHello(fleet.journal(), 0, null);
+    assert.deepEqual([lastObstacle(fleet), refused?.obstacle], [obstacle, obstacle]);
+    assert.deepEqual([running?.content, fleet.inPlace(), fleet.fires], ['r1', 'r1', []]);
+  });
+
+  test(`an app that was never Ready gets a fix despite ${obstacle}, and is told later`, () => {
+    const fleet = aRunningPod();
+    for (const attempt of ['2.1', '2.1-1']) {
+      fleet.post(assigned('r2', attempt, { isYetToBeReady: true }));
+      failPrecheck(fleet, failure);
+      fleet.crash();
+      assert.deepEqual([lastObstacle(fleet), fleet.inPlace(), fleet.fires], [obstacle, 'r2', []]);
+      assert.equal(fleet.acks.at(-1)?.running, null, 'the pod does not claim to run the fix');
+    }
+    assert.equal(fleet.done.filter((work) => work === 'swap').length, 1);
+    fleet.post(assigned('r2', '2.1-2'));
+    fleet.settle();
+    assert.deepEqual([fleet.running(), fleet.fires], ['r2', ['r2 2.1-2']]);
+  });
+}
+
+test('files that the app was not told of are taken back, and the app is reloaded', () => {
+  const fleet = aRunningPod();
+  fleet.post(assigned('r2', '2.1', { isYetToBeReady: true }));
+  failPrecheck(fleet, UNCAUGHT);
+  fleet.restartApp();
+  fleet.post(assigned('r1', '2.r1'));
+  fleet.settle();
+  assert.deepEqual([fleet.inPlace(), fleet.running()], ['r1', 'r1']);
+});
+
+for (const [ofPort, obstacle, inPlace, title] of [
+  [{ wasPortClosed: true }, 'Absent', 'r2', 'that was closed before the reload is an obstacle'],
+  [{}, undefined, 'r1', 'that the reload has closed counts against the revision'],
+] as const)
+  test(`a port of verify ${title}`, () => {
+    const fleet = aRunningPod();
+    fleet.post(assigned('r2', '2.1', { isYetToBeReady: true }));
+    finishUntil(fleet, 'precheck');
+    fleet.finish({ kind: 'seen', before: null, ...ofPort });
+    finishUntil(fleet, 'verify');
+    fleet.finish({ ...CLOSED, appReached: true });
+    fleet.settle();
+    assert.deepEqual([lastObstacle(fleet), fleet.inPlace()], [obstacle, inPlace]);
+  });

@@ -1,0 +1,18 @@
+/** Apps that cannot reload while they start (I28). */
+
+import type { Fleet } from '../fleet/index.ts';
+import type { AssertPromise } from './fleet-report.ts';
+import { seeded } from './random.ts';
+
+export const SPARES_STARTS = 'our trigger ends no app that is starting (I28)';
+
+/** For the sidecar simulation: how long after its start an app installs its signal handler. */
+export function drawHandlerDelayMs(seed: number): number {
+  // A separate generator, so that the other draws of a seed stay the same.
+  return seeded(seed + 6_000_000).pick([0, 0, 0, 0, 2_000, 12_000]);
+}
+
+/** For the in-memory fleet: returns a check to run after each second. */
+export function checkStartingApps({ endedByTrigger }: Fleet, promise: AssertPromise): () => void {
+  return () => promise(endedByTrigger.size === 0, SPARES_STARTS, [...endedByTrigger].join(', '));
+}
