@@ -21,7 +21,7 @@ export type Policy = {
   readonly timeoutMs: Millis;
   /** Changes with the way in which the app is told to reload. Absent if pods are only replaced. */
   readonly handleDigest?: string;
-  /** `Confirmed` means only that the app has started new workers. They may still reject the files. */
+  /** `Confirmed` means only that new workers have started. They may still reject the files. */
   readonly verifiesWorkers?: true;
   /** Tries after the first. */
   readonly retries: number;
