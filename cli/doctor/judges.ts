@@ -21,6 +21,9 @@ const SOURCE_NAMES: Readonly<Record<string, string>> = {
   LogLines: 'log lines',
 } satisfies Record<SignalSource, string>;
 
+/** We cannot tell which protocol an app speaks. It may be a DNS server or a mail server. */
+const OR_HTTP_GATE = 'or add an http gate if the app serves HTTP';
+
 /**
  * The checks that detect a bad edit. Without a readiness probe, only a crash makes a pod unready.
  */
@@ -77,15 +80,15 @@ function sayGateCommand(policy: ReloadPolicy): string {
 function findRemedy(policy: ReloadPolicy, seen: SeenSignals | null): string | null {
   const { gates, waves } = toPlannerPolicy(policy.spec);
   const judging = gates.filter(canJudgeRequests);
-  if (judging.length === 0) return 'set gates.errors.mode to Enforce, or add an http gate';
+  if (judging.length === 0) return `set gates.errors.mode to Enforce, ${OR_HTTP_GATE}`;
   const other = judging.find(({ kind }) => kind !== 'errors');
   if (other !== undefined) return seen && `check that gate ${other.name} gets data`;
   if (waves.every(({ bakeMs }) => bakeMs < MIN_JUDGED_BAKE_MS))
-    return 'let a wave bake for 30s, or add an http gate';
+    return `let a wave bake for 30s, ${OR_HTTP_GATE}`;
   if (seen === null) return null;
 
   const { counter, pattern } = policy.spec.gates.errors ?? {};
-  const orGate = 'or add an http gate, which needs no traffic';
+  const orGate = `${OR_HTTP_GATE} (that gate needs no traffic)`;
   if (counter !== undefined || pattern !== undefined)
     return `check gates.errors.${counter === undefined ? 'pattern' : 'counter'}, ${orGate}`;
   if (seen.sources.includes('FailureCounters'))

@@ -115,13 +115,13 @@ story(
     const rows = await table();
     assert.equal(
       rows.match(
-        / 2\/2 +readiness, errors \(not tried yet\) +blind [^;\n]* 30s, or add an http gate: kubectl reload init [^;\n]*$/gm,
+        / 2\/2 +readiness, errors \(not tried yet\) +blind [^;\n]* 30s, or add an http gate if the app serves HTTP: kubectl reload init [^;\n]*$/gm,
       )?.length,
       1,
     );
     assert.equal(
       rows.match(
-        / 1\/1 +readiness, gross errors \(not tried yet\) +blind [^;\n]* 30s, or add an http gate: kubectl reload init [^;\n]*$/gm,
+        / 1\/1 +readiness, gross errors \(not tried yet\) +blind [^;\n]* 30s, or add an http gate if the app serves HTTP: kubectl reload init [^;\n]*$/gm,
       )?.length,
       9,
     );
