@@ -173,6 +173,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'A pod failed, but the edit may not be the cause. The edit gets a second try. Look for a cause that all pods share.',
   AppStarting:
     'A signal could end an app that is starting, so the app is told later. Usually you need to do nothing. If the message names a process, a signal or a port that the app will never have, correct `handle`. Otherwise the edit fails five minutes after the start of the container.',
+  CanaryInBackOff:
+    'The kubelet waits up to five minutes before it restarts a container that has crashed several times. To skip that wait, delete the pod.',
   CanaryReloading:
     'Wait. The pod fails if it does not serve again within `handle.timeout`, and the time that its readiness probe needs.',
   CanaryNotReady:

@@ -21,6 +21,7 @@ import {
   whyReplacementsWait,
 } from '../move/index.ts';
 import {
+  isSince,
   isUnconfirmed,
   isYetToServe,
   runsCandidate,
@@ -101,11 +102,26 @@ export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Re
   const yetToBeAsked = next.filter(({ asked }) => asked === null);
   return (
     whyReloadsWait(view, yetToBeAsked) ??
+    sayCanaryInBackOff(view, awaited) ??
     saySlowCanary(view, awaited) ??
     sayReloadingCanary(view, awaited) ??
     sayStartingApps(view, next) ??
     awaitingPods(candidate, rollout.wave, policy)
   );
+}
+
+function sayCanaryInBackOff(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
+  const pods = awaited.map(({ pod }) => pod);
+  const names = pods
+    .filter((pod) => runsCandidate(pod, view) && hasExitedBeforeRevision(pod))
+    .map(({ name }) => name);
+  if (names.length === 0) return null;
+  return { reason: 'CanaryInBackOff', names: firstNames(names), revision: view.candidate };
+}
+
+function hasExitedBeforeRevision({ pin, running, endedAt }: TargetPod): boolean {
+  const hasBooted = pin === undefined && running?.proof === 'Booted';
+  return hasBooted && endedAt.length > 0 && endedAt.every((at) => !isSince(at, running.at));
 }
 
 function saySlowCanary(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {

@@ -189,6 +189,23 @@ for (const [moments, second, verdict, why] of [
       assert.deepEqual(verdicts, verdict === 'healthy' ? [] : [verdict]);
     });
 
+test('a restart on a typo in the second of its rollback does not count against stable', () => {
+  const crashed: Moment[] = [
+    READY,
+    [false, 1000, running(1001), ended(1, 1000), 1],
+    [false, 1000, BACK_OFF, ended(1001, 1001), 1],
+  ];
+  const countFailing = (moments: readonly Moment[], second: number) =>
+    judgeHealth(
+      [aPod(moments)],
+      Date.parse(at(second)),
+      SUCCEEDED,
+      () => Date.parse(at(1001)) + 500,
+    ).failing.length;
+  const cured: Moment = [true, 1016, running(1015), ended(1001, 1001), 2];
+  assert.deepEqual([countFailing(crashed, 1005), countFailing([...crashed, cured], 1017)], [0, 0]);
+});
+
 test('pods that restart after a success share no fault if they crashed before the revision', () => {
   const pod = aPod([READY, [true, 202, running(200), ended(1, 170), 1]]);
   const countFailing = (since: number) =>

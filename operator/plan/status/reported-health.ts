@@ -206,10 +206,18 @@ function firstStartOnRevision(
   if (lastExit === undefined || exitedRunStart === undefined) return null;
   // A run that was failing already may exit only after the pod has got the revision.
   const hasFailedBefore = Math.min(lastExit.at, unreadyAt) <= since;
-  if (isSince(exitedRunStart, since) || !hasFailedBefore) return null;
+  if (hasBegunOnRevision(exitedRunStart, starts, since) || !hasFailedBefore) return null;
   if (endedAt !== null) return endedAt + MAX_BACK_OFF_MS;
   const startedAt = starts.at(-1) ?? 0;
   return unreadyAt <= startedAt ? startedAt : null;
+}
+
+/**
+ * Kubernetes reports whole seconds. The kubelet often restarts an app on a typo in the second of the
+ * rollback, so a restart in that second belongs to the earlier revision.
+ */
+function hasBegunOnRevision(start: Millis, [first]: readonly Millis[], since: Millis): boolean {
+  return start === first ? isSince(start, since) : start >= since;
 }
 
 /**
@@ -242,7 +250,7 @@ function crashLoopEnd(
 ): Millis | null {
   const startedAt = starts.at(-1) ?? 0;
   const crashedRunStart = endedAt === null ? (starts.at(-2) ?? 0) : startedAt;
-  if (!isSince(crashedRunStart, since)) return null;
+  if (!hasBegunOnRevision(crashedRunStart, starts, since)) return null;
   if (endedAt !== null) {
     // The container has ended. A single crash is no loop.
     const hasCrashedAgain = starts.length > 1 && endedAt - startedAt < CRASH_LOOP_MS;

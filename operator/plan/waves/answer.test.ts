@@ -146,10 +146,12 @@ test('a pod in back-off has time to start on the revision, whatever it restarted
     endedAt: [T - 5_000],
     unreadySince: T - 5_000,
   } as const;
-  const kindAfter = (changes: Partial<TargetPod>) =>
-    answerAt(T + 100_000, { ...inBackOff, ...changes }, [anOwner(1)]).kind;
   const crashesAgain = { startedAt: [1_000, 2_000, T + 30_000], endedAt: [T + 31_000] };
-  assert.deepEqual([kindAfter({}), kindAfter(crashesAgain)], ['awaited', 'failed']);
+  for (const workloads of [[anOwner(1)], []]) {
+    const kindAfter = (changes: Partial<TargetPod>) =>
+      answerAt(T + 100_000, { ...inBackOff, ...changes }, workloads).kind;
+    assert.deepEqual([kindAfter({}), kindAfter(crashesAgain)], ['awaited', 'failed']);
+  }
 });
 
 test('a pod that exits on the revision fails with that exit', () => {

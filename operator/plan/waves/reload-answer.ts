@@ -159,10 +159,12 @@ function needsTimeToStart(
   const canRelease = workloads.length > 0;
   // Restarts on earlier revisions count only for a pod whose failure is excused: see still-failing.ts.
   const isExcused = isActive(rollout) && rollout.unhealthy.includes(pod.name);
-  const starts = pod.startedAt.filter((start) => isSince(start, running.at));
+  const starts = pod.startedAt.filter((start) => start >= running.at);
   const hasCrashedOnRevision = starts.length > (pod.endedAt.length > 0 ? 0 : 1);
   const isInCrashLoop = countRestarts(pod) > 1 && (hasCrashedOnRevision || isExcused);
-  return running.proof === 'Booted' && canRelease && !isInCrashLoop;
+  // The pod got the revision while it was down, and the kubelet may wait minutes before a restart.
+  const wasDown = pod.startedAt.some((start) => !isSince(start, running.at));
+  return running.proof === 'Booted' && (canRelease || wasDown) && !isInCrashLoop;
 }
 
 /** The pod is awaited until that time, and has failed afterwards. */
