@@ -9,7 +9,7 @@
 
 import { isHealthFailure } from '../../../lib/model/reasons.ts';
 import type { Failure, Millis, Owner, TargetPod } from '../../../lib/model/situation.ts';
-import { appendToMessage, joinFailures, latest } from '../../../lib/model/words.ts';
+import { appendToMessage, earliest, joinFailures, latest } from '../../../lib/model/words.ts';
 import {
   graceEndsAt,
   hasLostReadiness,
@@ -19,6 +19,7 @@ import {
   lastReadyAt,
   podsHealthyBefore,
   reloadsInPlace,
+  runsCandidate,
   runsStable,
   UNREADY_MS,
   wasEverReady,
@@ -37,6 +38,9 @@ export type Evidence = {
   readonly failure: Failure;
 };
 
+/** Pods that lose a shared dependency restart within this time of each other. */
+const ONE_MOMENT_MS: Millis = 10_000;
+
 /** `answers` has one entry for each canary, whether it has failed or not. */
 export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[]): Evidence {
   const failure = failureOfAnswers(answers);
@@ -45,7 +49,7 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   if (failed.every(reloadsInPlace)) return { kind: 'fail', failure };
 
   const { total, unhealthy } = countStablePeers(snapshot, failed);
-  if (total === 0) return weighWithoutPeers(snapshot, failure, failed);
+  if (total === 0) return weighWithoutPeers(snapshot, failure, failed, answers);
 
   const failureRateOnCandidate = failed.length / answers.length;
   const failsOnStableToo = unhealthy / total >= failureRateOnCandidate / 2;
@@ -59,16 +63,40 @@ function weighWithoutPeers(
   snapshot: Snapshot,
   failure: Failure,
   failed: readonly TargetPod[],
+  answers: readonly AnsweredPod[],
 ): Evidence {
   const replicas = findOwners(snapshot, failed).reduce((sum, { wanted }) => sum + wanted, 0);
   // Nothing can be compared, so the edit gets a second try if that is safe. It is not safe if it
   // would stop the workload's only pod again, or all pods because there are no waves.
   const isSecondTrySafe = replicas > 1 && goesInWaves(snapshot);
+  // A second try would repeat an outage. other-cause.ts allows it if the rollback is no cure.
+  const onCandidate = answers.map(({ pod }) => pod).filter((pod) => runsCandidate(pod, snapshot));
+  if (isSecondTrySafe && keepCrashing(onCandidate, replicas)) {
+    const refusal = appendToMessage(failure, 'the crashes began with this change');
+    return { kind: 'fail', failure: { ...refusal, reason: 'PodRestarted' } };
+  }
   const isInDoubt = isSecondTrySafe && !cannotStartFromZero(snapshot, failed);
   return {
     kind: isInDoubt ? kindInDoubt(snapshot) : 'fail',
     failure: appendToMessage(failure, 'there is no other pod to compare it with'),
   };
+}
+
+/**
+ * Several pods that served have crashed, or one of two has crashed several times: it may have won
+ * the same election twice. Pods that crashed together and serve again needed no rollback.
+ */
+function keepCrashing(pods: readonly TargetPod[], replicas: number): boolean {
+  const restartsOf = ({ startedAt, pin }: TargetPod) =>
+    startedAt.filter((at) => at > (pin?.firstReadyAt ?? Infinity));
+  const crashed = pods
+    .filter(wasEverReady)
+    .filter((pod) => isCrashing(pod) || restartsOf(pod).length > 0);
+  const restarts = crashed.flatMap(restartsOf);
+  const crashes = restarts.length + crashed.filter(isCrashing).length;
+  if (crashes < 2 || crashed.length < Math.min(2, replicas / 2)) return false;
+  const wasOneMoment = latest(restarts) - (earliest(restarts) ?? 0) < ONE_MOMENT_MS;
+  return !(wasOneMoment && crashed.every(isServing));
 }
 
 /**

@@ -1,17 +1,35 @@
 /**
- * Checks after a rollback whether the edit was blamed wrongly. Pods that reload are rolled back at
- * the first failure, because a reload costs no availability. If the real cause is an outage, such
- * as that of a database, the pods on stable show it a moment later.
+ * Checks during and after a rollback whether the edit was blamed wrongly. Pods that reload are
+ * rolled back at the first failure, and in the last wave no pod is left to compare with. If the
+ * real cause is an outage, such as that of a database, the pods on stable show it a moment later.
  */
 
 import { isHealthFailure } from '../../../lib/model/reasons.ts';
-import type { Failure, Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { appendToMessage, earliestAfter } from '../../../lib/model/words.ts';
-import { podsHealthyBefore, startedPods, UNREADY_MS } from '../pods/index.ts';
+import type {
+  Failure,
+  Millis,
+  Quarantined,
+  Revision,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import { appendToMessage, earliestAfter, latest } from '../../../lib/model/words.ts';
+import {
+  hasReloaded,
+  isFailing,
+  isSince,
+  podsHealthyBefore,
+  reloadsInPlace,
+  runsStable,
+  startedPods,
+  UNREADY_MS,
+} from '../pods/index.ts';
 import { causeOf, hasPassedWave, lastFailure, type Snapshot } from '../state/index.ts';
 
 /** A pod that is back on stable has this time to recover. Then its probe has to notice that. */
 const RECOVERY_MS: Millis = 10_000;
+
+/** A pod that is created later than this after a failure says nothing about that failure. */
+const MAX_ROLLBACK_MS: Millis = 300_000;
 
 /**
  * Another cause is likely if at most half of the pods on stable are Ready. Then this returns the
@@ -20,13 +38,33 @@ const RECOVERY_MS: Millis = 10_000;
 export function findOtherCause(snapshot: Snapshot): Failure | null {
   const failure = recentHealthFailure(snapshot);
   if (failure === null) return null;
-  const compared = podsToCompare(snapshot);
-  const readyCount = compared.filter(({ ready }) => ready).length;
+  const compared = snapshot.replacesPods
+    ? findSuccessors(snapshot, failure)
+    : podsToCompare(snapshot);
+  const readyCount = compared.filter((pod) => pod.ready && !hasCrashedOnStable(pod)).length;
   if (compared.length === 0 || readyCount > compared.length / 2) return null;
   return appendToMessage(
     failure,
     `but only ${readyCount} of ${compared.length} pods on stable are healthy`,
   );
+}
+
+/**
+ * The pods that have replaced crashed ones, and have shown how stable runs. Empty if evidence.ts
+ * had older pods to compare with, or if a second try would stop all pods again.
+ */
+function findSuccessors(snapshot: Snapshot, { reason, at }: Quarantined): readonly TargetPod[] {
+  const { pods, workloads, rollout } = snapshot;
+  const replicas = workloads.reduce((sum, { wanted }) => sum + wanted, 0);
+  if (reason !== 'PodRestarted' || replicas < 2 || rollout.noWaves !== null) return [];
+  const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
+  if (!onStable.every(({ bornAt }) => isSince(bornAt, at))) return [];
+  return onStable.filter((pod) => pod.ready || isFailing(pod, snapshot) || hasCrashedOnStable(pod));
+}
+
+/** A pod that is replaced has had one revision all its life. */
+function hasCrashedOnStable({ pin }: TargetPod): boolean {
+  return pin?.exits !== undefined;
 }
 
 /** The pods that never got the edit. If there are none, the rolled-back pods may stand in. */
@@ -52,8 +90,8 @@ function podsToCompare(snapshot: Snapshot): readonly TargetPod[] {
  * The next time when an unhealthy pod should have recovered on stable. Null if no pod is awaited.
  */
 export function nextRecoveryDeadline(snapshot: Snapshot): Millis | null {
-  const { pods, now, candidate, stable } = snapshot;
-  if (candidate !== null || recentHealthFailure(snapshot) === null) return null;
+  const { pods, now, candidate, stable, replacesPods } = snapshot;
+  if (candidate !== null || replacesPods || recentHealthFailure(snapshot) === null) return null;
   const unready = startedPods(pods).filter(({ ready }) => !ready);
   const deadlines = unready.map((pod) => recoveryDeadline(pod, stable));
   return earliestAfter(now, deadlines);
@@ -61,13 +99,22 @@ export function nextRecoveryDeadline(snapshot: Snapshot): Millis | null {
 
 /**
  * Returns the failure if the rollout has just failed because of unhealthy pods. Null for a last
- * try, whose failure is final. Null also for pods that are replaced: evidence.ts compares those.
+ * try, whose failure is final. The comparison ends `UNREADY_MS` after the last pod has gone back.
  */
-function recentHealthFailure(snapshot: Snapshot): Failure | null {
-  const { rollout, replacesPods, now } = snapshot;
+function recentHealthFailure(snapshot: Snapshot): Quarantined | null {
+  const { rollout, pods, now } = snapshot;
   const last = lastFailure(snapshot);
-  if (last === undefined || replacesPods || causeOf(rollout).isLastTry) return null;
-  return isHealthFailure(last.reason) && now < last.at + UNREADY_MS ? last : null;
+  if (last === undefined || causeOf(rollout).isLastTry || !isHealthFailure(last.reason))
+    return null;
+  if (rollout.kind === 'Returning') return last;
+  const returnTimes = pods.map((pod) => returnedAt(pod, last.at));
+  return now < latest([last.at, ...returnTimes]) + UNREADY_MS ? last : null;
+}
+
+/** When the pod came back to stable. 0 if it is too new to be a part of the rollback. */
+function returnedAt(pod: TargetPod, failedAt: Millis): Millis {
+  if (reloadsInPlace(pod)) return hasReloaded(pod) ? (pod.running?.at ?? 0) : 0;
+  return pod.bornAt < failedAt + MAX_ROLLBACK_MS ? (pod.pin?.firstReadyAt ?? pod.bornAt) : 0;
 }
 
 /**
