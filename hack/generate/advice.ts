@@ -121,6 +121,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'Run `kubectl describe pod POD`. If pods are Ready, [their sidecars are not connected](#a-sidecar-is-not-connected).',
   AwaitingProbes:
     'A reloaded pod stays Ready until its probe has failed `failureThreshold` times. Wait, or run `kubectl reload promote POLICY`. A shorter `periodSeconds` shortens the wait.',
+  AwaitingReadinessGate:
+    'The controller of a readiness gate, such as a load balancer, may need that long to notice a bad edit. Only the first wave waits for it. Wait, or run `kubectl reload promote POLICY`.',
   AwaitingReloadAndProbes:
     'Without `handle.verify`, the app may serve its old config until `handle.timeout`. Wait, or run `kubectl reload promote POLICY`. To shorten the wait, set `handle.verify`.',
   Watching:

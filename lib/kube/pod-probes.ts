@@ -16,31 +16,33 @@ export type PodProbes = {
   readonly probes?: ProbeTimes;
   /**
    * The `ProbeRequest`s of a pod with a sidecar, as JSON: text is small, and quick to compare.
-   * Absent unless the sidecar can repeat all readiness probes.
+   * Absent unless the sidecar can repeat all readiness probes of the app.
    */
   readonly probeRequests?: string;
 };
 
 type Probe = NonNullable<Container['readinessProbe']>;
 
-/** `added`: the containers of other webhooks, which are not a part of the app. */
+/**
+ * `added`: the containers of other webhooks, such as a mesh's proxy. They are not a part of the
+ * app, but their readiness probes can make the pod unready.
+ */
 export function readPodProbes(
   spec: Partial<PodSpec>,
   hasSidecar: boolean,
   added: readonly string[] = [],
 ): PodProbes {
-  const ofApp = containersIn(spec).filter(
-    (it) => !isSidecarContainer(it) && !added.includes(it.name),
-  );
+  const containers = containersIn(spec).filter((it) => !isSidecarContainer(it));
+  const isOfApp = ({ name }: Container) => !added.includes(name);
   // A new pod has passed its readiness probe on its config. A pod with a sidecar gets new config
   // while it is Ready.
-  const probed = hasSidecar ? ofApp.filter(({ readinessProbe }) => readinessProbe) : [];
+  const probed = hasSidecar ? containers.filter(({ readinessProbe }) => readinessProbe) : [];
   const startupMs = startupMsIn(spec);
   const probes = timeSlowestProbes(
-    ofApp.flatMap(({ livenessProbe }) => livenessProbe ?? []),
+    containers.filter(isOfApp).flatMap(({ livenessProbe }) => livenessProbe ?? []),
     probed.flatMap(({ readinessProbe }) => readinessProbe ?? []),
   );
-  const probeRequests = encodeRequests(probed);
+  const probeRequests = encodeRequests(probed) ?? encodeRequests(probed.filter(isOfApp));
   return {
     ...(startupMs > 0 && { startupMs }),
     ...(probes !== null && { probes }),

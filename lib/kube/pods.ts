@@ -78,6 +78,8 @@ type PodState = {
   readonly lostAt?: number;
   /** The last `lostAt` that we saw. It stays when the node is back. */
   readonly wasLostAt?: number;
+  /** Present if the pod has readiness gates. `failing` is the first one that is not True. */
+  readonly readinessGates?: { readonly failing: string | null };
   /** Since when it is Ready; absent while it is not. */
   readonly readySince?: number;
   /** When it was Ready for the first time, as far as we saw. Absent where it never was. */
@@ -138,6 +140,7 @@ export function stripPod(
     ...config,
     ...readPodProbes(spec, hasSidecar, added),
     ...readHealth(spec, status, added, before),
+    ...readReadinessGates(spec, status),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, sidecars, status),
     ...keepLastLostAt(before),
@@ -276,6 +279,16 @@ function readHealth(
     ...(begunAt !== undefined && { begunAt }),
     ...(trouble !== null && { trouble }),
   };
+}
+
+function readReadinessGates(
+  { readinessGates = [] }: Partial<PodSpec>,
+  { conditions = [] }: PodStatus,
+): Pick<Pod, 'readinessGates'> {
+  if (readinessGates.length === 0) return {};
+  const passing = new Set(conditions.filter((it) => it.status === 'True').map((it) => it.type));
+  const failing = readinessGates.find(({ conditionType }) => !passing.has(conditionType));
+  return { readinessGates: { failing: failing?.conditionType ?? null } };
 }
 
 function findReadySince(status: PodStatus): number | undefined {

@@ -32,12 +32,19 @@ export type TargetPod = {
   readonly phase: 'booting' | 'running';
   /**
    * The meaning depends on how the pod gets new config:
-   * - If it reloads: every app container is ready. Our own sidecar does not count.
+   * - If it reloads: the pod is Ready, or only our own sidecar keeps it from being Ready.
    * - If it is replaced: the pod has been Ready for its workload's `minReadySeconds`.
    *
-   * In contrast, `unreadySince` and `readySince` follow the pod's Ready condition.
+   * `unreadySince` and `readySince` follow the pod's Ready condition alone.
    */
   readonly ready: boolean;
+  /**
+   * For a pod that reloads: the part that is not ready, although the app's containers are. For
+   * example, `container istio-proxy` or `readiness gate example.com/healthy`.
+   */
+  readonly unreadyPart?: string;
+  /** For a pod that reloads: a readiness gate may make it unready, after an unknown time. */
+  readonly hasReadinessGate?: true;
   /**
    * When the pod stopped being Ready, to the second. Null while it is Ready, or where Kubernetes
    * does not say.

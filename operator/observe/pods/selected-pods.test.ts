@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Container } from '../../../lib/kube/containers.ts';
+import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import {
@@ -40,6 +41,7 @@ const targetPodIn = (nativeSidecars: readonly Container[], signalled?: string) =
     uid: 'u',
     name: 'web-1',
     phase: 'Running',
+    unreadySince: nativeSidecars.every(({ ready }) => ready) ? null : 30,
     containers: [app],
     nativeSidecars,
   } as unknown as Pod;
@@ -53,7 +55,7 @@ const targetPodIn = (nativeSidecars: readonly Container[], signalled?: string) =
   );
   return { ready, startedAt, endedAt };
 };
-const appAlone = { ready: true, startedAt: [10], endedAt: [] };
+const appAlone = { ready: false, startedAt: [10], endedAt: [] };
 
 for (const [nativeSidecars, signalled, expected, why] of [
   [
@@ -62,8 +64,8 @@ for (const [nativeSidecars, signalled, expected, why] of [
     { ready: false, startedAt: [10, 5, 20], endedAt: [30] },
     'a signalled native sidecar counts as part of the app',
   ],
-  [[crashedProxy], 'app', appAlone, 'other native sidecars are ignored'],
-  [[crashedProxy], undefined, appAlone, 'all native sidecars are ignored'],
+  [[crashedProxy], 'app', appAlone, 'only the readiness of other native sidecars counts'],
+  [[crashedProxy], undefined, appAlone, 'only the readiness of native sidecars counts'],
   [
     [runningContainer('proxy', 5)],
     'proxy',
@@ -73,6 +75,41 @@ for (const [nativeSidecars, signalled, expected, why] of [
 ] as const)
   test(`${signalled ?? 'no container'} is signalled: ${why}`, () =>
     assert.deepEqual(targetPodIn(nativeSidecars, signalled), expected));
+
+const GATE = 'example.com/healthy';
+
+for (const [unready, expected] of [
+  [GATE, { ready: false, unreadyPart: `readiness gate ${GATE}` }],
+  ['proxy', { ready: false, unreadyPart: 'container proxy' }],
+  ['app', { ready: false, unreadyPart: undefined }],
+  [SIDECAR_CONTAINER, { ready: true, unreadyPart: undefined }],
+] as const)
+  test(`a pod that reloads is ${expected.ready ? '' : 'not '}ready if only ${unready} fails`, () => {
+    const statusOf = (name: string) => ({ name, ready: name !== unready });
+    const volumeMounts = [{ name: 'state', mountPath: '/fleet/state' }];
+    const pod = stripPod({
+      metadata: { name: 'web-1', uid: 'u', resourceVersion: '1' },
+      spec: {
+        readinessGates: [{ conditionType: GATE }],
+        initContainers: [
+          { name: SIDECAR_CONTAINER, restartPolicy: 'Always', volumeMounts },
+          { name: 'proxy', restartPolicy: 'Always' },
+        ],
+        containers: [{ name: 'app' }],
+      },
+      status: {
+        phase: 'Running',
+        conditions: [
+          { type: 'Ready', status: 'False', lastTransitionTime: '2026-01-01T00:00:00Z' },
+          { type: GATE, status: unready === GATE ? 'False' : 'True' },
+        ],
+        initContainerStatuses: [statusOf(SIDECAR_CONTAINER), statusOf('proxy')],
+        containerStatuses: [statusOf('app')],
+      },
+    });
+    const { ready, unreadyPart } = sidecarPod(pod, true, undefined, {}, () => undefined, undefined);
+    assert.deepEqual({ ready, unreadyPart }, expected);
+  });
 
 const aPod = (spec: RawPod['spec'], annotations: Record<string, string> = {}): Pod =>
   stripPod({

@@ -121,13 +121,17 @@ export function sidecarPod(
   signalled: string | undefined,
 ): TargetPod {
   const containers = appContainers(pod, signalled);
+  const isAppReady = containers.length > 0 && containers.every(isReady);
+  const unreadyPart = isAppReady ? findUnreadyPart(pod) : null;
   return {
     uid: pod.uid,
     name: pod.name,
     bornAt: pod.bornAt,
     managed,
     phase: pod.phase === 'Running' ? 'running' : 'booting',
-    ready: containers.length > 0 && containers.every(isReady),
+    ready: isAppReady && unreadyPart === null,
+    ...(unreadyPart !== null && { unreadyPart }),
+    ...(pod.readinessGates && { hasReadinessGate: true }),
     unreadySince: pod.unreadySince,
     readySince: pod.readySince,
     startedAt: startTimes(containers),
@@ -143,6 +147,17 @@ export function sidecarPod(
     asked: report?.asked ? readAsked(report.asked, revisionNameOf) : null,
     refused: report?.refused ? readRefused(report.refused, revisionNameOf) : null,
   };
+}
+
+/**
+ * What keeps the pod from being Ready, apart from its app. Our own sidecars are left out, because
+ * their restart says nothing about an edit.
+ */
+function findUnreadyPart({ unreadySince, nativeSidecars, readinessGates }: Pod): string | null {
+  if (unreadySince === null) return null;
+  const container = nativeSidecars?.find(({ ready }) => !ready);
+  if (container !== undefined) return `container ${container.name}`;
+  return readinessGates?.failing ? `readiness gate ${readinessGates.failing}` : null;
 }
 
 /** The operator may notice a silent sidecar this long after Kubernetes has noticed its node. */

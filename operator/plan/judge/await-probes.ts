@@ -1,23 +1,43 @@
 /**
  * A wave of reloaded pods bakes at least as long as their readiness probes need to fail, whatever
- * the policy says. With Kubernetes' default probe, a bake of 8 s lasts 34 s.
+ * the policy says. With Kubernetes' default probe, a bake of 8 s lasts 34 s. The first wave also
+ * waits for readiness gates.
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { formatDuration, latest } from '../../../lib/model/words.ts';
-import { isLate, isReadyAnew, isUnconfirmed, probeFailsBy, runsCandidate } from '../pods/index.ts';
+import {
+  hasReloaded,
+  isLate,
+  isReadyAnew,
+  isUnconfirmed,
+  probeFailsBy,
+  runsCandidate,
+} from '../pods/index.ts';
 import { isOneWay } from '../releases/index.ts';
 import { type ActiveSnapshot, bakingSince } from '../state/index.ts';
 
+/**
+ * A pod does not say how long its readiness gate needs to fail. Load balancers usually need two or
+ * three checks, which are up to 30 s apart.
+ */
+const READINESS_GATE_MS: Millis = 90_000;
+
 /** The earliest time at which the open wave may pass. 0 if no probe is waited for. */
 export function probesAnswerAt(snapshot: ActiveSnapshot): Millis {
-  const answerAt = (pod: TargetPod) => (probeFailsBy(pod) ?? 0) + loadingMs(snapshot, pod);
+  const answerAt = (pod: TargetPod) =>
+    latest([probeFailsBy(pod), gateFailsBy(snapshot, pod)].map((at) => at ?? 0)) +
+    loadingMs(snapshot, pod);
   return latest(findProbedPods(snapshot).map(answerAt));
 }
 
 export function sayAwaitingProbes(snapshot: ActiveSnapshot): Reason {
   const pods = findProbedPods(snapshot);
+  const awaitsGate = (pod: TargetPod) =>
+    (gateFailsBy(snapshot, pod) ?? 0) > (probeFailsBy(pod) ?? 0);
+  if (pods.some(awaitsGate))
+    return { reason: 'AwaitingReadinessGate', text: formatDuration(READINESS_GATE_MS) };
   const longest = (timeOf: (pod: TargetPod) => Millis) =>
     pods.reduce((most, pod) => Math.max(most, timeOf(pod)), 0);
   const text = formatDuration(longest(({ probes }) => probes?.readiness?.failureMs ?? 0));
@@ -38,8 +58,15 @@ function findProbedPods(snapshot: ActiveSnapshot): readonly TargetPod[] {
     isLate(pod, rollout) &&
     (pod.running?.at ?? 0) > (bakingSince(rollout) ?? now);
   return pods
-    .filter((pod) => runsCandidate(pod, snapshot) && probeFailsBy(pod) !== null)
+    .filter((pod) => runsCandidate(pod, snapshot))
+    .filter((pod) => (probeFailsBy(pod) ?? gateFailsBy(snapshot, pod)) !== null)
     .filter((pod) => !isCured(pod) && !hasJoinedLastBake(pod));
+}
+
+/** Null unless the pod has a readiness gate, and has reloaded in the first wave. */
+function gateFailsBy({ rollout }: ActiveSnapshot, pod: TargetPod): Millis | null {
+  const isAwaited = rollout.wave === 0 && pod.hasReadinessGate && hasReloaded(pod);
+  return isAwaited && pod.running !== null ? pod.running.at + READINESS_GATE_MS : null;
 }
 
 /**

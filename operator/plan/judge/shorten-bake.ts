@@ -100,7 +100,9 @@ function hasSeenEnough(view: ActiveView, gate: Gate): boolean {
 }
 
 /** How long after `since` the pod's probes would have failed, if the candidate broke them. */
-function probesFailAfterMs({ probes, pin }: TargetPod, since: Millis): Millis {
+function probesFailAfterMs({ probes, pin, hasReadinessGate }: TargetPod, since: Millis): Millis {
+  // Nothing tells how long a readiness gate needs to fail.
+  if (hasReadinessGate) return Infinity;
   if (probes === undefined) return 0;
   const delayLeftMs = pin?.begunAt == null ? 0 : pin.begunAt + probes.delayMs - since;
   return Math.max(0, delayLeftMs) + probes.failureMs;

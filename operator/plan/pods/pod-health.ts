@@ -13,7 +13,7 @@
  *
  * `ready` is the planner's main question. For a pod that is replaced, it means Available: Ready for
  * `minReadySeconds`. `pin.readyAt` is when that is reached, and null while the pod is not Ready.
- * For a pod that reloads, it means that the app's containers are ready.
+ * For a pod that reloads, it means Ready, whatever our own sidecar does.
  */
 
 import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
@@ -34,10 +34,7 @@ export function isServing({ ready, pin }: TargetPod): boolean {
   return ready || pin?.readyAt != null;
 }
 
-/**
- * `ready` describes the app's containers, and `unreadySince` the pod's Ready condition. The
- * containers can be ready while the pod is not: behind a readiness gate, or on a dead node.
- */
+/** Unlike `ready`, this is false while our own sidecar keeps the pod from being Ready. */
 export function isFullyReady({ ready, unreadySince }: TargetPod): boolean {
   return ready && unreadySince === null;
 }

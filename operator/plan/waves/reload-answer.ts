@@ -24,6 +24,7 @@ import {
   reloadingUntil,
   retryWaitsUntil,
   timeoutMs,
+  wasUnhealthyBefore,
 } from '../pods/index.ts';
 import { isActive, type PodAnswer, type Snapshot } from '../state/index.ts';
 
@@ -72,7 +73,21 @@ export function readSidecarAnswer(
   if (countBlamedRestarts(snapshot, pod, running) > policy.restarts)
     return failedAnswer('PodRestarted', `${name} restarted after it applied ${revision}`);
   if (skipsReadiness(snapshot, pod)) return APPLIED;
-  return pod.ready ? awaitReload(snapshot, pod, running) : judgeUnreadyPod(snapshot, pod, running);
+  const isAsReadyAsBefore = pod.ready || wasPartUnreadyBefore(snapshot, pod);
+  return isAsReadyAsBefore
+    ? awaitReload(snapshot, pod, running)
+    : judgeUnreadyPod(snapshot, pod, running);
+}
+
+/**
+ * The app is ready, and another part of its pod has been unready since before the rollout, as
+ * during an outage of the load balancer. That is no excuse if an earlier edit may be the cause.
+ */
+function wasPartUnreadyBefore({ rollout, quarantined }: Snapshot, pod: TargetPod): boolean {
+  if (pod.unreadyPart === undefined || !wasUnhealthyBefore(pod, rollout.startedAt ?? 0))
+    return false;
+  const wasOnceReady = (pod.unreadySince ?? 0) > (pod.startedAt[0] ?? Infinity);
+  return !wasOnceReady || !quarantined.some(({ at }) => isSince(at, pod.unreadySince ?? 0));
 }
 
 /**
@@ -100,6 +115,7 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const { policy, now, rollout } = snapshot;
   const { name, endedAt, unreadySince } = pod;
   const { revision, at: appliedAt } = running;
+  if (pod.unreadyPart !== undefined && hasReloaded(pod)) return judgeUnreadyPart(snapshot, pod);
   // The restarts that are done, and the containers that are still waiting for theirs.
   // A pod may have got the revision while it was down.
   const exits = hasReloaded(pod) ? endedAt : endedAt.filter((at) => at > appliedAt);
@@ -129,6 +145,17 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
 
   const extraMs = needsTimeToStart(snapshot, pod, running) ? START_MS : 0;
   return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', notReady);
+}
+
+/**
+ * A readiness gate or a proxy may have failed only because the app was down for its reload. If it
+ * failed on an earlier edit, it gets as long to recover as a new pod would.
+ */
+function judgeUnreadyPart(snapshot: Snapshot, pod: TargetPod): PodAnswer {
+  const { policy, rollout } = snapshot;
+  const extraMs = wasUnhealthyBefore(pod, rollout.startedAt ?? 0) ? START_MS : 0;
+  const message = `${pod.name} is not Ready after the reload, because of its ${pod.unreadyPart}`;
+  return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', message);
 }
 
 /** The pod has been unready since before its app started. Both times are by the node's clock. */

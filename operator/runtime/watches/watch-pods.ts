@@ -34,6 +34,7 @@ const SHARED_FIELDS = [
   'optional',
   'addedSources',
   'addedContainers',
+  'readinessGates',
   'variables',
   'awaitedKeys',
   'unpinnable',

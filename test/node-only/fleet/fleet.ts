@@ -132,6 +132,8 @@ export class Fleet {
   readonly endedByTrigger = new Set<string>();
   /** With `App.probe`: the uids of pods whose app does not answer, even if they are still Ready. */
   readonly down = new Set<string>();
+  /** With `App.otherPart`, by uid: what the pod's Ready condition is made of. */
+  readonly parts = new Map<string, { readonly isAppReady: boolean; readonly failures: number }>();
   /** By uid: how many probes in a row have failed. */
   readonly failedProbes = new Map<string, number>();
   /** By uid: the text with which the app started. */

@@ -8,7 +8,8 @@ import type { Pod } from '../../../lib/kube/pods.ts';
 import { type Template, templateName } from '../../../lib/kube/templates.ts';
 import { isRevoked, pinnedName } from '../../../lib/sources/revisions.ts';
 import type { Fleet } from './fleet.ts';
-import { countFailures, observeProbe } from './readiness-probe.ts';
+import { isAppReady, observeParts, runOtherPart } from './other-part.ts';
+import { countFailures, isProbeDue, observeProbe } from './readiness-probe.ts';
 
 /** Kubernetes writes times in whole seconds. */
 const toWholeSeconds = (at: number) => Math.floor(at / 1000) * 1000;
@@ -237,18 +238,15 @@ export function runKubelet(fleet: Fleet): void {
   fleet.pods = fleet.pods.map((before) => {
     if (before.lostAt !== undefined) return before;
     const pod = runPod(fleet, before, toWholeSeconds(fleet.now + fleet.cluster.nodesAheadMs));
-    const { uid, begunAt, readySince, containers } = pod;
+    const { uid, begunAt, containers } = pod;
     if (begunAt === undefined) return pod;
     if (before.begunAt === undefined) fleet.startedOn.set(uid, fleet.textOf(pod));
     if (!fleet.hasRestartOn || pod.trouble !== undefined) return pod;
-    if (pod === before && containers[0]?.ready === (readySince !== undefined)) return pod;
+    const ready = isAppReady(fleet, pod);
+    if (pod === before && containers[0]?.ready === ready) return pod;
     const starts = containers[0]?.starts ?? [begunAt];
-    return {
-      ...pod,
-      containers: [
-        { name: 'app', ready: readySince !== undefined, id: uid, starts, endedAt: null },
-      ],
-    };
+    const app = { name: 'app', ready, id: uid, starts, endedAt: null };
+    return { ...pod, containers: [app], ...observeParts(fleet, pod) };
   });
 }
 
@@ -300,7 +298,8 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
     pinned === app.poison ||
     !text.includes(app.needs.get(pod.name) ?? '');
   const isBooting = pod.readySince === undefined && now < (pod.begunAt ?? now) + app.startsInMs;
-  const isReady = runProbe(fleet, pod, !crashes && !failsProbe && !isBooting);
+  const passesProbe = runProbe(fleet, pod, !crashes && !failsProbe && !isBooting);
+  const isReady = runOtherPart(fleet, pod, text, passesProbe && !crashes);
   // Most pods just stay Ready, and the same object is quick to compare.
   const wasHealthy = pod.readySince !== undefined && pod.firstReadyAt !== undefined && !pod.trouble;
   if (wasHealthy && !crashes && isReady) return pod;
@@ -321,16 +320,15 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
 /**
  * Runs the readiness probe if it is due. Returns whether the kubelet believes that the app answers.
  */
-function runProbe({ app, down, failedProbes, now }: Fleet, pod: Pod, answers: boolean): boolean {
+function runProbe(fleet: Fleet, pod: Pod, answers: boolean): boolean {
+  const { app, down, failedProbes, now } = fleet;
   const { probe } = app;
   if (probe === null) return answers;
   const { uid } = pod;
   if (answers) down.delete(uid);
   else down.add(uid);
-  const wasReady = pod.readySince !== undefined;
-  // The pods are probed in different seconds.
-  const offset = 7 * Number(uid.slice(uid.lastIndexOf('-') + 1));
-  if ((Math.floor(now / 1000) + offset) % probe.periodSeconds !== 0) return wasReady;
+  const wasReady = isAppReady(fleet, pod);
+  if (!isProbeDue(probe, uid, now)) return wasReady;
   const before = wasReady ? (failedProbes.get(uid) ?? 0) : probe.failureThreshold;
   const failures = countFailures(probe, before, answers);
   failedProbes.set(uid, failures);

@@ -17,6 +17,12 @@ export function countFailures(probe: ReadinessProbe, before: number, passes: boo
   return passes ? 0 : Math.min(before + 1, probe.failureThreshold);
 }
 
+/** The pods are probed in different seconds. */
+export function isProbeDue({ periodSeconds }: ReadinessProbe, uid: string, now: number): boolean {
+  const offset = 7 * Number(uid.slice(uid.lastIndexOf('-') + 1));
+  return (Math.floor(now / 1000) + offset) % periodSeconds === 0;
+}
+
 /** What the operator keeps of a pod spec with this probe and a sidecar. */
 export function observeProbe({
   kind,

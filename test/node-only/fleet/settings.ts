@@ -4,6 +4,7 @@ import { type Template, templateName } from '../../../lib/kube/templates.ts';
 import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { Policy } from '../../../lib/model/situation.ts';
+import type { OtherPart } from './other-part.ts';
 import type { ReadinessProbe } from './readiness-probe.ts';
 
 export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({
@@ -129,6 +130,8 @@ export class App {
   startsInMs = 0;
   /** Null: the kubelet knows at once whether the app answers. */
   probe: ReadinessProbe | null = null;
+  /** For pods with a sidecar and a `probe`: what else must pass for the pod to be Ready. */
+  otherPart: OtherPart | null = null;
   /** How long the app needs to load new files. */
   reloadsInMs = 0;
   /** The app serves its old config during a reload. Otherwise it is down for that time. */

@@ -138,8 +138,18 @@ export function retell(script: string): string {
           change(fleet, it, { ready: false, unreadySince: fleet.now, readySince: undefined });
         return [];
       case 'ready':
-        for (const it of args)
-          change(fleet, it, { ready: true, unreadySince: null, readySince: fleet.now });
+        for (const it of args) becomeReady(it);
+        return [];
+      case 'gated':
+        for (const it of fleet.scriptedPods.keys()) change(fleet, it, { hasReadinessGate: true });
+        return [];
+      case 'part':
+        change(fleet, name, {
+          ready: false,
+          unreadySince: fleet.now,
+          readySince: undefined,
+          unreadyPart: rest,
+        });
         return [];
       case 'exit':
         change(fleet, name, {
@@ -228,6 +238,12 @@ export function retell(script: string): string {
       default:
         throw new Error(`unknown line: ${line}`);
     }
+  }
+
+  function becomeReady(name: string): void {
+    change(fleet, name, { ready: true, unreadySince: null, readySince: fleet.now });
+    const { unreadyPart: _, ...pod } = fleet.scriptedPods.get(name) as TargetPod;
+    fleet.scriptedPods.set(name, pod);
   }
 
   function restartApp(name: string): void {

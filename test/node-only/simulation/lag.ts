@@ -4,7 +4,7 @@
  */
 
 import type { Policy } from '../../../lib/model/situation.ts';
-import type { Fleet, ReadinessProbe } from '../fleet/index.ts';
+import type { Fleet, OtherPart, ReadinessProbe } from '../fleet/index.ts';
 import { seeded } from './random.ts';
 import type { Script } from './script.ts';
 
@@ -36,6 +36,14 @@ export function drawLag(seed: number): Lag {
     hasVerify: chance(0.4),
     hasMinBake: chance(0.25),
   };
+}
+
+/** A proxy is probed like its app. A gate needs up to 90 s to fail. */
+export function drawOtherPart(seed: number, probe: ReadinessProbe): OtherPart {
+  const { pick, chance } = seeded(seed + 9_000_000);
+  if (chance(0.4)) return { kind: 'container', check: probe };
+  const check = { ...probe, periodSeconds: pick([2, 5, 15, 25]), failureThreshold: pick([2, 3]) };
+  return { kind: 'gate', check };
 }
 
 /** Half of all seeds have lag. */
