@@ -60,17 +60,6 @@ export const TWIN: readonly KnownFailure[] = [
 
 /** Seeds and stories of `test/node-only/simulation`. These have lag, so only SEED plays them. */
 export const SIMULATIONS: readonly KnownFailure[] = [
-  ...[
-    'without actions, seed 924878286',
-    'without actions, seed 924878306',
-    'with actions, seed 924878172',
-    'with actions, seed 924878268',
-    'with refused writes, seed 924878186',
-  ].map((story) => ({
-    name: `releases ${story}`,
-    breaks: ['no Ready pod is taken while too few serve (I15)'],
-    fault: 'Pods go back to stable at once, although the app is down while it reloads.',
-  })),
   {
     name: 'releases with refused writes, seed 924878301',
     breaks: ['every rollout ends, and the fleet is whole (I14, I16)'],

@@ -3,7 +3,8 @@
  * 1. `admitPods` chooses the pods that get the candidate. A pod is "reached" if the open wave
  *    includes it, and "admitted" if the budget (`maxUnavailable`) also lets it change. For example,
  *    a wave of 10 pods with a budget of 2 admits two more whenever two have finished.
- * 2. The other pods get stable. So a rollback needs no special case: no pod is admitted.
+ * 2. The other pods get stable. In a rollback no pod is admitted, and `chooseReturning` says which
+ *    pods go back now.
  *
  * A pod is on a "superseded" revision if it has neither stable nor the candidate, for example
  * because a newer edit interrupted its rollout.
@@ -25,15 +26,16 @@ import {
   hasRefused,
   isExhausted,
   isOnSuperseded,
+  isSentBack,
   isStarted,
   needsSending,
   nextAttempt,
   retryWaitsUntil,
-  returnsAtOnce,
   startingUntil,
 } from '../pods/index.ts';
 import type { View } from '../state/index.ts';
 import { hasSlot } from '../waves/index.ts';
+import { chooseReturning, returnsAtOnce } from './go-back.ts';
 import { doAllStartOnCandidate } from './new-pods.ts';
 import { createBudget, type ReloadBudget } from './reload-budget.ts';
 import { isOldCanary, podsThatSkipStable } from './skip-stable.ts';
@@ -42,6 +44,8 @@ type Admission = {
   readonly admitted: ReadonlyMap<Uid, Attempt>;
   /** Pods that stay on a superseded revision until there is budget. */
   readonly waiting: ReadonlySet<Uid>;
+  /** Pods that go back to stable now. */
+  readonly returning: ReadonlySet<TargetPod>;
   /** What is left for pods that catch up with stable. */
   readonly budget: ReloadBudget;
 };
@@ -90,7 +94,7 @@ function assignPod(
   const keepsItsRevision = admission.waiting.has(uid) || keptOffStable.has(uid);
   if (stable === null || keepsItsRevision) return null;
   const toStable = createAssignment(view, pod, stable);
-  return getsStableNow(view, pod, toStable, admission.budget) ? toStable : null;
+  return getsStableNow(view, pod, toStable, admission) ? toStable : null;
 }
 
 /** Whether a pod outside the wave gets stable in this reconcile. That may take from the budget. */
@@ -98,44 +102,48 @@ function getsStableNow(
   view: View,
   pod: TargetPod,
   toStable: Assignment,
-  budget: ReloadBudget,
+  { returning, budget }: Admission,
 ): boolean {
   const { phase, link, running } = pod;
   // A pod that is booting, or has stable or its assignment already, needs no budget.
   const needsReload = phase === 'running' && needsSending(pod, toStable);
   if (!needsReload) return true;
-  // A rollback does not wait for budget.
-  if (returnsAtOnce(pod, view)) return true;
-
-  // The rollout is taking all pods off stable, so there is no point in catching up with it.
-  const isStableBeingUndone = view.candidate !== null && view.rollout.noWaves === 'GoingBack';
-  if (isStableBeingUndone) return false;
+  if (hasToGoBack(view, pod)) return returnsAtOnce(view, pod) || returning.has(pod);
+  if (isStableBeingUndone(view)) return false;
 
   const hasNoFiles = !running?.revision;
   if (hasNoFiles) return true;
-  // The pod has the candidate in an old template. A pod of the new template needs its slot.
-  if (isOldCanary(pod, view)) return true;
 
   // The pod is only catching up, so it can wait for budget.
   return link.kind === 'connected' && budget.take(pod);
 }
 
+/** An old canary has the candidate in an old template. A pod of the new template needs its slot. */
+function hasToGoBack(view: View, pod: TargetPod): boolean {
+  return isSentBack(pod, view) || (isOldCanary(pod, view) && !isStableBeingUndone(view));
+}
+
+/** The rollout is taking all pods off stable, so there is no point in moving a pod to it. */
+function isStableBeingUndone({ candidate, rollout }: View): boolean {
+  return candidate !== null && rollout.noWaves === 'GoingBack';
+}
+
 /** The admission between rollouts. Pods may catch up with stable even while a source is missing. */
 function admitNobody(view: View): Admission {
-  const returning = returningPods(view, view.pods);
+  const returning = chooseReturning(view, findSentBack(view, view.pods));
   return {
     admitted: new Map(),
     waiting: new Set(),
+    returning: new Set(returning),
     budget: createBudget(view, { isHeld: currentStop(view) !== null, returning }),
   };
 }
 
 /** Each reached pod, in order, is admitted, waits on a superseded revision, or is turned away. */
 function admitPods(view: View, candidate: Revision, reached: readonly TargetPod[]): Admission {
-  const withoutSlot = view.pods.filter((pod) => !hasSlot(view, pod));
-  const returningOutsideWave = new Set(returningPods(view, withoutSlot));
-  for (const pod of reached) returningOutsideWave.delete(pod);
-  const returning = [...returningOutsideWave];
+  const inWave = new Set(reached);
+  const outsideWave = view.pods.filter((pod) => !inWave.has(pod) && !hasSlot(view, pod));
+  const returning = chooseReturning(view, findSentBack(view, outsideWave));
   const budget = createBudget(view, { isHeld: currentHold(view) !== null, returning });
   // A failed login holds the rollout, and only a retry can end that hold.
   const loginBudget = reached.some((pod) => awaitsLogin(view, pod) && pod.link.kind === 'connected')
@@ -151,8 +159,8 @@ function admitPods(view: View, candidate: Revision, reached: readonly TargetPod[
     else turnedAway.push(pod);
   }
 
-  const sentBack = new Set(returningPods(view, turnedAway));
-  if (sentBack.size === 0) return { admitted, waiting, budget };
+  const sentBack = new Set(findSentBack(view, turnedAway));
+  if (sentBack.size === 0) return { admitted, waiting, returning: new Set(returning), budget };
   // The pods that are sent back to stable use budget too. So count again, with those pods outside
   // the wave.
   const remaining = reached.filter((pod) => !sentBack.has(pod));
@@ -186,8 +194,8 @@ function mayStayOnSuperseded(view: View, pod: TargetPod): boolean {
   return isOnSuperseded(pod, view) && !isQuarantined(view, pod.running?.revision ?? '');
 }
 
-/** Those of `pods` that go back to stable in this reconcile, regardless of the budget. */
-function returningPods(view: View, pods: readonly TargetPod[]): readonly TargetPod[] {
+/** Those of `pods` that have to go back to stable, and have not been asked yet. */
+function findSentBack(view: View, pods: readonly TargetPod[]): readonly TargetPod[] {
   const { stable } = view;
   if (stable === null) return [];
   const returning = pods.filter(
@@ -195,7 +203,8 @@ function returningPods(view: View, pods: readonly TargetPod[]): readonly TargetP
       isStarted(pod) &&
       pod.link.kind === 'connected' &&
       pod.role !== 'ignored' &&
-      returnsAtOnce(pod, view) &&
+      hasToGoBack(view, pod) &&
+      startingUntil(view, pod) === null &&
       needsSending(pod, createAssignment(view, pod, stable)),
   );
   if (returning.length === 0) return [];

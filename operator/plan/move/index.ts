@@ -5,6 +5,7 @@ export { rollingOwners } from './busy-workloads.ts';
 export { addsSidecarsNow, replacesNow } from './choose-driver.ts';
 export { fateOfDetached } from './detached-without-policy.ts';
 export { NO_EXEMPTIONS, planExemptions } from './exemptions.ts';
+export { findRollbackBlockers, returnsAtOnce } from './go-back.ts';
 export { findShielded, judgeDeletions, whyUnwanted } from './judge-deletions.ts';
 export { findLostNodeFailure, sayLostPods } from './lost.ts';
 export { revisionOfNewPod } from './new-pods.ts';

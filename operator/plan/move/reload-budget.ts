@@ -11,6 +11,7 @@ import { currentHold } from '../holds/index.ts';
 import {
   allowedUnavailable,
   isSince,
+  isStarted,
   readyDeadline,
   reloadingUntil,
   runsOrIsAskedFor,
@@ -22,7 +23,7 @@ import type { Snapshot } from '../state/index.ts';
 type BudgetOptions = {
   /** During a hold, the budget is 0. */
   readonly isHeld: boolean;
-  /** Pods that are about to go back to stable. They use budget, but never wait for it. */
+  /** Pods that are about to go back to stable. They come first: see go-back.ts. */
   readonly returning: readonly TargetPod[];
 };
 
@@ -49,9 +50,7 @@ export function createBudget(
     [...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid),
   );
   const becameUnready = new Set<Uid>(podsUnreadySinceStart(snapshot).map(({ uid }) => uid));
-  const mayBeDown = new Set<Uid>(
-    started.filter((pod) => reloadingUntil(snapshot, pod) !== null).map(({ uid }) => uid),
-  );
+  const mayBeDown = new Set<Uid>(findSoonServing(snapshot).map(({ uid }) => uid));
   const unavailable = reloading.union(becameUnready).union(mayBeDown);
   return {
     take: ({ uid, ready }) => {
@@ -65,6 +64,27 @@ export function createBudget(
     },
     isFreedSoon: () => reloading.size + mayBeDown.size > 0 && becameUnready.size < max,
   };
+}
+
+/** Pods that are reloading or coming up. They use budget for a limited time. */
+export function findSoonServing(snapshot: Snapshot): readonly TargetPod[] {
+  return snapshot.pods.filter(
+    (pod) =>
+      (isStarted(pod) && reloadingUntil(snapshot, pod) !== null) ||
+      comingUpUntil(snapshot, pod) !== null,
+  );
+}
+
+/**
+ * A new pod is unavailable until it is Ready. It counts for `timeout` from its first files, so that
+ * a slow start does not keep a bad edit on the other pods. Null for any other pod.
+ */
+export function comingUpUntil({ policy, now }: Snapshot, pod: TargetPod): Millis | null {
+  const { ready, link, running, phase } = pod;
+  if (ready || link.kind !== 'connected' || running?.proof !== 'Booted') return null;
+  const getsFilesNow = phase === 'booting' && running.revision === null && pod.asked === null;
+  const until = (getsFilesNow ? now : running.at) + timeoutMs(policy);
+  return now < until ? until : null;
 }
 
 /**

@@ -24,6 +24,7 @@ import {
 import { hasRevokedSecret, type View } from '../state/index.ts';
 import { bootsOnCandidate } from './new-release-pods.ts';
 import { replaceForReleases } from './release.ts';
+import { comingUpUntil } from './reload-budget.ts';
 
 /** The assignments that sidecars get. */
 export function assignToSidecars(
@@ -67,6 +68,7 @@ export function sidecarTimes(
     nextOf(view.pods.map((pod) => cutOffAt(view, pod))),
     nextOf(view.pods.map((pod) => reloadingUntil(view, pod))),
     nextOf(view.pods.map((pod) => startingUntil(view, pod))),
+    nextOf(view.pods.map((pod) => comingUpUntil(view, pod))),
     nextOf(answerDeadlines(view, assignments)),
   ];
 }

@@ -8,7 +8,7 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { isFailing, isOnSuperseded, isServing, returnsAtOnce, runsStable } from '../pods/index.ts';
+import { isFailing, isOnSuperseded, isSentBack, isServing, runsStable } from '../pods/index.ts';
 import { isUnbounded, openReleases } from '../releases/index.ts';
 import { hasCandidate, hasRevokedSecret, type Release, type View } from '../state/index.ts';
 
@@ -29,14 +29,14 @@ export function podsThatSkipStable(view: View): readonly TargetPod[] {
 }
 
 /**
- * All pods stay where they are, except those that `returnsAtOnce` sends back, for example because
+ * All pods stay where they are, except those that are sent back, for example because
  * their revision has failed.
  */
 function keepOffBrokenStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
   // While a fix is rolling out, even a failed revision is better than a crash. So a pod waits for
   // the fix, unless its sidecar already has an assignment to answer.
   const awaitsFix = (pod: TargetPod) => hasCandidate(view) && pod.asked === null;
-  return serving.filter((pod) => awaitsFix(pod) || !returnsAtOnce(pod, view));
+  return serving.filter((pod) => awaitsFix(pod) || !isSentBack(pod, view));
 }
 
 /** A newer pod spec may not work with stable's content, so such a pod waits for the candidate. */
@@ -45,7 +45,7 @@ function keepNewerSpecsOffStable(view: View, serving: readonly TargetPod[]): rea
   const newerTemplates = new Set(view.releases.flatMap(findNewerTemplates));
   return serving
     .filter(({ template = '' }) => newerTemplates.has(template))
-    .filter((pod) => !returnsAtOnce(pod, view));
+    .filter((pod) => !isSentBack(pod, view));
 }
 
 /**

@@ -32,8 +32,8 @@ export {
 export {
   isOnSuperseded,
   isPinnedTo,
+  isSentBack,
   mayRunStable,
-  returnsAtOnce,
   runsCandidate,
   runsOrIsAskedFor,
   runsStable,

@@ -4,11 +4,12 @@
  * readiness from before the reload says nothing about the new config.
  *
  * The proof `Confirmed` means that the reload has ended. `Delivered` means only that it has begun.
- * A pod without a readiness probe can show nothing, so it is not waited for.
+ * A pod without a readiness probe can show nothing. It is waited for only in a rollback, which has
+ * had no canary.
  */
 
 import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
-import { isActive, type Snapshot } from '../state/index.ts';
+import { isActive, type Snapshot, wasGivenUp } from '../state/index.ts';
 import { isUnreported, reportsDeadline } from './sidecar-reports.ts';
 import { reloadsInPlace, timeoutMs } from './state.ts';
 
@@ -54,18 +55,26 @@ export function readyDeadline({ running, probes }: TargetPod, policy: Policy): M
  * known to serve: it is Ready, and its sidecar or the kubelet has seen the probe pass.
  */
 export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | null {
-  const { now, policy, rollout } = snapshot;
+  const { now, policy, rollout, stable } = snapshot;
   const { running, ready, probes } = pod;
   // The last leader may just have told this pod to reload.
   if (probes?.readiness !== undefined && isUnreported(snapshot, pod))
     return reportsDeadline(snapshot);
   const restoredBy = mayRestoreUntil(pod, policy);
   if (restoredBy !== null && now < restoredBy) return restoredBy;
+  if (running === null) return null;
+  const timesOutAt = running.at + policy.timeoutMs;
+  const isBack = wasGivenUp(rollout) && running.revision === stable;
+  const showsNothing = probes?.readiness === undefined && isUnconfirmed(pod);
+  if (isBack && showsNothing) return now < timesOutAt ? timesOutAt : null;
+
   const knownBy = ready ? mayTurnUnreadyUntil(pod) : mayRecoverUntil(pod, policy);
-  if (running === null || knownBy === null) return null;
-  // A slow probe must not delay a kill switch or a revert. The reload still gets its time.
-  const isInHaste = isActive(rollout) && (rollout.isUrgent || rollout.noWaves !== null);
-  const until = isInHaste ? Math.min(knownBy, running.at + policy.timeoutMs) : knownBy;
+  if (knownBy === null) return null;
+  // A slow probe must not delay a kill switch or a rollback. The reload still gets its time.
+  const isInHaste = isActive(rollout)
+    ? rollout.isUrgent || rollout.noWaves !== null
+    : wasGivenUp(rollout) && ready;
+  const until = isInHaste ? Math.min(knownBy, timesOutAt) : knownBy;
   return now < until ? until : null;
 }
 
@@ -86,6 +95,9 @@ function mayTurnUnreadyUntil(pod: TargetPod): Millis | null {
 function mayRecoverUntil(pod: TargetPod, policy: Policy): Millis | null {
   const { unreadySince, startedAt } = pod;
   const wasOnceReady = (unreadySince ?? 0) > (startedAt[0] ?? Infinity);
-  if (!wasOnceReady || probeFailsBy(pod) === null) return null;
+  if (!wasOnceReady || !reloadsInPlace(pod) || !hasReloaded(pod)) return null;
+  // A readiness gate or a proxy does not tell when it will recover.
+  if (pod.unreadyPart !== undefined) return readyDeadline(pod, policy);
+  if (probeFailsBy(pod) === null) return null;
   return isUnconfirmed(pod) ? readyDeadline(pod, policy) : probeRecoversBy(pod);
 }

@@ -6,14 +6,14 @@
 import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, sentence } from '../../../lib/model/words.ts';
-import { whyReplacementsWait } from '../move/index.ts';
+import { findRollbackBlockers, returnsAtOnce, whyReplacementsWait } from '../move/index.ts';
 import {
   findAwaitedSuccessors,
   hasRefused,
   isExhausted,
   isFailing,
+  isSentBack,
   reportsDeadline,
-  returnsAtOnce,
   runsStable,
   sayStartingApps,
   startedPods,
@@ -48,7 +48,12 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   const { state, source, pods } = view;
   if (unreportedPods(view).length > 0) return { state, wakeAt: reportsDeadline(view) };
   const returning = startedPods(pods).filter((pod) => hasToReturn(view, pod, stable));
-  const answers = returning.map((pod) => readAnswerIgnoringHealth(view, pod, stable));
+  const blockers = findRollbackBlockers(view);
+  const answers = returning.map((pod) =>
+    blockers.length > 0 && !returnsAtOnce(view, pod) && !isExhausted(view, pod, stable)
+      ? sayKept(pod, blockers)
+      : readAnswerIgnoringHealth(view, pod, stable),
+  );
   const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
   const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
   // A detached or terminating pod that still serves the candidate keeps the rollback open, too.
@@ -69,6 +74,13 @@ function readAnswerIgnoringHealth(view: View, pod: TargetPod, stable: Revision):
   // The pod's health says whether an obstacle is only a part of its start.
   if (pod.refused?.obstacle) return readAnswer(view, pod, stable);
   return readAnswer(view, { ...pod, ready: true, startedAt: [] }, stable);
+}
+
+/** The rollback ends without this pod, so that a fix can begin. It follows if `blockers` recover. */
+function sayKept({ name }: TargetPod, blockers: readonly TargetPod[]): PodAnswer {
+  const names = blockers.length === 1 ? blockers[0]?.name : `${blockers.length} pods`;
+  const message = `${name} still serves the edit, because going back has made ${names} unready`;
+  return { kind: 'failed', failure: { reason: 'PodNotReady', message } };
 }
 
 function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer[]): State {
@@ -94,11 +106,11 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   if (isBack(view, pod, stable) || isLeftToController(view, pod)) return false;
   switch (pod.link.kind) {
     case 'connected':
-      // The rollback waits for the pods that it sends back at once. Any other pod is only catching
+      // The rollback waits for the pods that it sends back. Any other pod is only catching
       // up after an earlier rollout, and may be delayed by the budget or a hold. Such a pod is
       // included only if it has refused stable and has no retries left, so that its failure is
       // reported.
-      return returnsAtOnce(pod, view) || isExhausted(view, pod, stable);
+      return isSentBack(pod, view) || isExhausted(view, pod, stable);
     case 'away':
       return wasReachedByRollout(view, pod);
     case 'unreported':

@@ -8,17 +8,17 @@ import { allowedUnavailable, countReached } from '../../../operator/plan/pods/in
 import { createArmedChecks } from '../../support/armed-checks.ts';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { promisesOf } from './fleet-report.ts';
-import { applyLag, drawLag, RELOAD_TIMEOUT_MS } from './lag.ts';
+import { applyLag, drawLag, drawOtherPart, RELOAD_TIMEOUT_MS } from './lag.ts';
 import { type Random, seeded } from './random.ts';
 import { chooseSeeds, playSeeds, testFloors } from './seeds.ts';
-import { checkReloadBudget, FEW_RELOAD } from './slow-reloads.ts';
+import { checkReloadBudget, FEW_GO_BACK, FEW_RELOAD } from './slow-reloads.ts';
 import { checkStartingApps } from './starting-apps.ts';
 
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40));
 const stories = (variant: string) => ({ simulation: 'probes', variant, seeds });
 
 const FIRST_WAVE = 'an edit that breaks the readiness probe stays in the first wave (I25)';
-const armed = createArmedChecks({ [FIRST_WAVE]: 70, [FEW_RELOAD]: 70 });
+const armed = createArmedChecks({ [FIRST_WAVE]: 70, [FEW_RELOAD]: 100, [FEW_GO_BACK]: 100 });
 
 const WAVES = [
   [1, '50%', '100%'],
@@ -41,7 +41,7 @@ test('an edit that breaks the readiness probe stays in the first wave, and a fix
   playSeeds(t, stories('with a bad edit'), async (seed) => {
     const random = seeded(seed);
     const fleet = await createFleet(seed, random);
-    await playBadEdit(fleet, random);
+    await playBadEdit(fleet, random, 'slow 1');
     await playGoodEdit(fleet, random);
   }));
 
@@ -64,9 +64,23 @@ test('pods that start during an edit or its rollback are not told, and catch up'
     promise(await fleet.runs(2 * ROLLOUT_SECONDS, isDone), 'pods that start late catch up');
   }));
 
+test('an edit that only a readiness gate or a proxy notices stays in the first wave, too', (t) =>
+  playSeeds(t, stories('with another part'), async (seed) => {
+    const random = seeded(seed);
+    const fleet = await createFleet(seed, random, true);
+    await playBadEdit(fleet, random, 'wrong 1');
+    await playGoodEdit(fleet, random);
+  }));
+
+test('an abort takes no more pods down than the rollout may', (t) =>
+  playSeeds(t, stories('with an abort'), async (seed) => {
+    const random = seeded(seed);
+    await playAbort(await createFleet(seed, random, random.chance(0.3)), random);
+  }));
+
 testFloors(armed, seeds);
 
-async function createFleet(seed: number, random: Random): Promise<Fleet> {
+async function createFleet(seed: number, random: Random, hasOtherPart = false): Promise<Fleet> {
   const bakeMs = random.pick([0, 3_000, 8_000, 30_000]);
   const kind = random.pick(['Deployment', 'StatefulSet'] as const);
   const fleet = createRestartingFleet(1 + random.below(8), 'good 0', kind, {
@@ -77,8 +91,13 @@ async function createFleet(seed: number, random: Random): Promise<Fleet> {
   });
   fleet.hasRestartOn = fleet.onlyReloads = true;
   fleet.now += random.below(1_000);
-  applyLag(fleet, drawLag(seed));
-  fleet.policy = { ...fleet.policy, timeoutMs: RELOAD_TIMEOUT_MS };
+  const lag = drawLag(seed);
+  applyLag(fleet, lag);
+  const otherPart = hasOtherPart ? drawOtherPart(seed, lag.probe) : null;
+  fleet.app.otherPart = otherPart;
+  // The user's timeout has to allow for the time that a gate needs to recover.
+  const gateMs = otherPart?.kind === 'gate' ? 1_000 * otherPart.check.periodSeconds : 0;
+  fleet.policy = { ...fleet.policy, timeoutMs: RELOAD_TIMEOUT_MS + gateMs };
   await fleet.runs(60 + random.below(30));
 
   const checkBudget = checkReloadBudget(fleet, promisesOf(fleet), armed);
@@ -118,8 +137,29 @@ async function playGoodEdit(fleet: Fleet, random: Random): Promise<void> {
   promise(await fleet.runs(ROLLOUT_SECONDS, isDone), 'a good edit reaches all pods');
 }
 
-/** The app accepts the edit, and fails its probe from then on. */
-async function playBadEdit(fleet: Fleet, random: Random): Promise<void> {
+/** A person aborts a good edit that some or all pods have, and may freeze the namespace, too. */
+async function playAbort(fleet: Fleet, random: Random): Promise<void> {
+  const promise = promisesOf(fleet);
+  const { workload, policy } = fleet;
+  const waves = policy.waves.map((wave) => ({ ...wave, bakeMs: Math.max(wave.bakeMs, 30_000) }));
+  fleet.policy = { ...policy, waves };
+  edit(fleet, 'good 1');
+  const reach = Math.min(workload.wanted, 1 + random.below(2 * workload.wanted));
+  await fleet.runs(ROLLOUT_SECONDS, () => fleet.with('good 1') >= reach);
+  await fleet.runs(random.below(25));
+  fleet.log('> abort');
+  fleet.say({ abort: { by: 'alice', reason: null } });
+  if (random.chance(0.3)) fleet.freeze = 'the namespace is frozen';
+  const needed = workload.wanted - allowedUnavailable(policy.maxUnavailable, workload.wanted);
+  const isBack = () => {
+    promise(fleet.serving.length >= needed, 'enough pods serve during a rollback (I28)');
+    return fleet.progress?.outcome === 'Aborted' && doAllServe(fleet, 'good 0');
+  };
+  promise(await fleet.runs(ROLLOUT_SECONDS, isBack), 'all pods serve again after the rollback');
+}
+
+/** The app accepts the edit, and its pod fails a check from then on. */
+async function playBadEdit(fleet: Fleet, random: Random, text: string): Promise<void> {
   const promise = promisesOf(fleet);
   const { workload, policy } = fleet;
   const reach = countReached(policy.waves[0]?.upTo ?? 0, workload.wanted);
@@ -127,11 +167,11 @@ async function playBadEdit(fleet: Fleet, random: Random): Promise<void> {
   const reached = new Set<string>();
   const runUntil = (isDone: () => boolean) =>
     fleet.runs(ROLLOUT_SECONDS, () => {
-      for (const pod of fleet.pods) if (fleet.textOf(pod) === 'slow 1') reached.add(pod.uid);
+      for (const pod of fleet.pods) if (fleet.textOf(pod) === text) reached.add(pod.uid);
       promise(reached.size <= reach && fleet.progress?.outcome !== 'Succeeded', FIRST_WAVE);
       return isDone();
     });
-  edit(fleet, 'slow 1');
+  edit(fleet, text);
   promise(await runUntil(() => hasFailed(fleet)), 'failed readiness stops the rollout');
   const isBack = () => fleet.progress?.outcome === 'RolledBack' && doAllServe(fleet, 'good 0');
   if (policy.onFailure === 'Rollback')

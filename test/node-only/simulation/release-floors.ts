@@ -1,7 +1,7 @@
 /** The checks of releases.test.ts that have an excuse, with their floors. */
 
 import { createArmedChecks } from '../../support/armed-checks.ts';
-import { FEW_RELOAD } from './slow-reloads.ts';
+import { FEW_GO_BACK, FEW_RELOAD } from './slow-reloads.ts';
 
 export const WITHIN_WAVE = 'no pod gets the candidate beyond the open wave (I1)';
 export const ONE_POD = 'a revision that every pod refuses reaches only one pod (I1)';
@@ -13,7 +13,8 @@ export const armed = createArmedChecks({
   [WITHIN_WAVE]: 80,
   [ONE_POD]: 80,
   [ENOUGH_SERVE]: 80,
-  [FEW_RELOAD]: 50,
+  [FEW_RELOAD]: 100,
+  [FEW_GO_BACK]: 100,
   [NO_OLD_CODE]: 35,
   [ROLLOUT_ENDS]: 70,
 });

@@ -1,6 +1,6 @@
 /**
- * I1 for pods that reload slowly, in the in-memory fleet. The check counts the apps that are really
- * down, whatever the kubelet or the planner says about them.
+ * I1 and I28 for pods that reload slowly, in the in-memory fleet. The check counts the apps that are
+ * really down, whatever the kubelet or the planner says about them.
  */
 
 import { allowedUnavailable } from '../../../operator/plan/pods/index.ts';
@@ -9,14 +9,16 @@ import type { Fleet } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 
 export const FEW_RELOAD = 'no more pods are down for a reload than maxUnavailable allows (I1)';
+export const FEW_GO_BACK = 'pods that serve go back within maxUnavailable (I28)';
 
 /** Returns a check to run after each second. It judges each serving pod that began to reload. */
 export function checkReloadBudget(
   fleet: Fleet,
   promise: AssertPromise,
-  armed: ArmedChecks<typeof FEW_RELOAD>,
+  armed: ArmedChecks<typeof FEW_RELOAD | typeof FEW_GO_BACK>,
 ): () => void {
   let before = fleet.serving;
+  let takenBefore = new Set<string>();
   return () => {
     const { pods, serving, reloads, down, progress, policy } = fleet;
     const reloading = pods.filter(
@@ -24,15 +26,19 @@ export function checkReloadBudget(
     );
     const taken = reloading.filter((pod) => before.some(({ uid }) => uid === pod.uid));
     before = serving;
+    const stillTaken = reloading.filter((pod) => taken.includes(pod) || takenBefore.has(pod.uid));
+    takenBefore = new Set(stillTaken.map(({ uid }) => uid));
     if (taken.length === 0) return;
-    // A rollback does not wait for budget.
+    // In a rollback, pods that did not serve anyway go at once.
     const isForward = taken.every((pod) => fleet.revisionOf(pod) === progress?.candidate);
-    armed.count(FEW_RELOAD, isForward);
-    if (isForward)
-      promise(
-        reloading.length <= allowedUnavailable(policy.maxUnavailable, pods.length),
-        FEW_RELOAD,
-        `down: ${reloading.map(({ name }) => name).join(', ')}`,
-      );
+    const [rule, counted] = isForward
+      ? ([FEW_RELOAD, reloading] as const)
+      : ([FEW_GO_BACK, stillTaken] as const);
+    armed.count(rule, true);
+    promise(
+      counted.length <= allowedUnavailable(policy.maxUnavailable, pods.length),
+      rule,
+      `down: ${counted.map(({ name }) => name).join(', ')}`,
+    );
   };
 }
