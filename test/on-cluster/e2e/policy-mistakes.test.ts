@@ -15,8 +15,8 @@ import {
 } from '../../support/shop.ts';
 import { type Stage, story } from '../../support/story.ts';
 
-/** Logs each SIGHUP, and opens the port 9090 on SIGUSR1. */
-const APP = `trap 'echo reloaded' HUP; trap 'httpd -p 9090 -h /files' USR1
+/** Logs each SIGHUP, opens the port 9090 on SIGUSR1, and ignores SIGUSR2. */
+const APP = `trap 'echo reloaded' HUP; trap 'httpd -p 9090 -h /files' USR1; trap '' USR2
 httpd -f -p 8080 -h /files & while :; do wait; done`;
 const OPEN_PORT = ['sh', '-c', 'kill -USR1 1'];
 
@@ -46,6 +46,17 @@ suite('mistakes in a policy', { concurrency: true }, () => {
         assert.equal(web.seen.size, 2, 'no pod was replaced');
       },
     );
+
+  story('a process that ignores the signal shows, and confirms no edit', async (stage) => {
+    const web = await createPolicy(stage, { signal: { process: 'sh', signal: 'SIGUSR2' } });
+    await web.deploy({ replicas: 1 });
+    await web.hasProtection('HandleUnusable');
+    assert.match(web.message(), /sh \d+ ignores SIGUSR2/);
+    await web.apply(configOf('web', 'v2'));
+    await web.wait('the edit has ended', () => web.status().outcome !== undefined);
+    assert.equal(web.status().outcome, 'RolledBack');
+    assert.match(web.message(), /sh \d+ ignores SIGUSR2/);
+  });
 
   story('a closed port shows, and clears when the app opens it', async (stage) => {
     const web = await createPolicy(stage, { http: { port: 9090, path: '/version' } });
