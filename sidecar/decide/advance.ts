@@ -169,7 +169,9 @@ function afterFailure(
 ): Decision {
   // The sidecar has not found the app, and the operator agrees that its container is not running.
   const isAppDown =
-    failure.absent && (!currentTry.assign.appRuns || isRollbackAfterExit(state, currentTry));
+    failure.absent &&
+    (!currentTry.assign.appRuns || isRollbackAfterExit(state, currentTry)) &&
+    !mayHaveJustStarted(state, currentTry);
   const continued = isAppDown ? continueWithoutApp(state, currentTry, now) : null;
   if (continued !== null) return continued;
 
@@ -189,8 +191,8 @@ function findObstacle(currentTry: Try, failure: Failure): Obstacle | undefined {
 }
 
 /**
- * An app that was never Ready may be stuck on its config, so a fix or a rollback must not wait
- * until the app can be told. Returns null if the files need not stay.
+ * An app that is down or was never Ready may be stuck on its config, so a fix or a rollback must not
+ * wait until the app can be told. Returns null if the files need not stay.
  */
 function deliverUntold(
   state: SidecarState,
@@ -199,10 +201,9 @@ function deliverUntold(
   now: number,
 ): Decision | null {
   const { assign } = currentTry;
-  if (!assign.isYetToBeReady) return null;
+  if (assign.appRuns && !assign.isYetToBeReady) return null;
   if (currentTry.step === 'verify') return endAsUntold(state, currentTry, untold, now);
-  const areInPlace = state.journal.good?.content === assign.content;
-  if (currentTry.step !== 'precheck' || areInPlace) return null;
+  if (currentTry.step !== 'precheck' || areInPlace(state, assign)) return null;
   const { onDisk } = currentTry;
   return enterStep(state, { step: 'swap', assign, onDisk, before: null, untold }, now);
 }
@@ -211,9 +212,21 @@ function deliverUntold(
  * The last try took the app down, and its process is still missing. A busy kubelet reports that
  * late, and the rollback must not fail meanwhile. A closed port is not enough: the app may still run.
  */
-function isRollbackAfterExit({ journal }: SidecarState, { step, assign }: Try): boolean {
-  const isRollback = assign.content === journal.good?.content;
-  return step === 'precheck' && isRollback && journal.refused?.isAppDown === true;
+function isRollbackAfterExit(state: SidecarState, { step, assign }: Try): boolean {
+  const isProcessMissing = step === 'precheck' && assign.handle.kind !== 'http';
+  return isProcessMissing && areInPlace(state, assign) && state.journal.refused?.isAppDown === true;
+}
+
+/**
+ * The kubelet restarts a container while it reports the exit. So an app with a closed port may be
+ * starting on the old files. It counts as down only if a later attempt finds it down again.
+ */
+function mayHaveJustStarted(state: SidecarState, { step, assign }: Try): boolean {
+  return step === 'precheck' && assign.handle.kind === 'http' && !areInPlace(state, assign);
+}
+
+function areInPlace({ journal }: SidecarState, { content }: Assign): boolean {
+  return journal.good?.content === content;
 }
 
 /**

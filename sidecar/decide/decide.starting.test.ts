@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Handle } from '../../lib/protocol/protocol.ts';
 import { buildHello } from '../link/operator-frames.ts';
 import { type Failure, failed } from '../state/work.ts';
 import { finishUntil } from '../testing/ending.ts';
@@ -74,4 +75,21 @@ for (const [ofPort, obstacle, inPlace, title] of [
     fleet.finish({ ...CLOSED, appReached: true });
     fleet.settle();
     assert.deepEqual([lastObstacle(fleet), fleet.inPlace()], [obstacle, inPlace]);
+  });
+
+const HTTP = { kind: 'http', port: 8080, verify: null } as unknown as Handle;
+
+for (const [appRuns, fires, title] of [
+  [true, ['r2 2.1-1'], 'is told later, because it may have started on the old files'],
+  [false, [], 'is down if the next attempt finds that, too'],
+] as const)
+  test(`an app whose port is closed after an exit ${title}`, () => {
+    const fleet = aRunningPod();
+    fleet.post(assigned('r2', '2.1', { handle: HTTP, appRuns: false }));
+    failPrecheck(fleet, CLOSED);
+    assert.deepEqual([lastObstacle(fleet), fleet.inPlace()], ['Absent', 'r2']);
+    fleet.post(assigned('r2', '2.1-1', { handle: HTTP, appRuns }));
+    if (appRuns) fleet.settle();
+    else failPrecheck(fleet, CLOSED);
+    assert.deepEqual([lastObstacle(fleet), fleet.fires], ['not refused', fires]);
   });
