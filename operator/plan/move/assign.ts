@@ -182,7 +182,7 @@ function tryToAdmit(
   const wantsRetry =
     !owesAnswer && hasRefused(pod, candidate, view) && !isExhausted(view, pod, candidate);
   // Between its repeats, a pod that is waiting for its app leaves the budget to other pods.
-  const isBetweenRepeats = awaitsApp(pod) && retryWaitsUntil(view, pod) !== null;
+  const isBetweenRepeats = awaitsApp(view, pod) && retryWaitsUntil(view, pod) !== null;
   const needsBudget = (wantsRetry && !isBetweenRepeats) || !hasSlot(view, pod);
   if (!needsBudget || budget.take(pod)) return nextAttempt(view, pod, candidate);
   // There is no budget. Repeating the refused attempt keeps a pod in the wave, and sends nothing.

@@ -49,7 +49,7 @@ export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revisi
   const isFirstTry = refused === null || refusals <= 0;
   if (isFirstTry) return newAttempt;
   if (retryWaitsUntil(snapshot, pod) !== null) return refused.attempt;
-  if (refused.isLoginFailure || awaitsApp(pod))
+  if (refused.isLoginFailure || awaitsApp(snapshot, pod))
     return `${attemptSeries(snapshot, pod)}${refusals}-${countRepeats(pod) + 1}`;
   return refusals <= allowedRetries(snapshot) ? newAttempt : refused.attempt;
 }
@@ -68,7 +68,7 @@ export function awaitsLogin(snapshot: Snapshot, pod: TargetPod): boolean {
 
 /** The pod refused the revision in this rollout, and has no retries left. */
 export function isExhausted(snapshot: Snapshot, pod: TargetPod, revision: Revision): boolean {
-  if (awaitsLogin(snapshot, pod) || awaitsApp(pod)) return false;
+  if (awaitsLogin(snapshot, pod) || awaitsApp(snapshot, pod)) return false;
   const refusals = countRefusedTries(snapshot, pod, revision);
   // A rollback that still cannot log in is reported as failed, although its pod keeps trying.
   const failedLogins = pod.refused?.isLoginFailure ? countRepeats(pod) : 0;
@@ -83,10 +83,10 @@ export function retryWaitsUntil(snapshot: Snapshot, pod: TargetPod): Millis | nu
   return snapshot.now < until ? until : null;
 }
 
-function retryPauseMs({ rollout }: Snapshot, pod: TargetPod): Millis | null {
+function retryPauseMs(snapshot: Snapshot, pod: TargetPod): Millis | null {
   if (pod.refused?.isLoginFailure) return LOGIN_RETRY_MS;
-  if (awaitsApp(pod)) return OBSTACLE_RETRY_MS;
-  return wasGivenUp(rollout) ? ROLLBACK_RETRY_MS : null;
+  if (awaitsApp(snapshot, pod)) return OBSTACLE_RETRY_MS;
+  return wasGivenUp(snapshot.rollout) ? ROLLBACK_RETRY_MS : null;
 }
 
 /**

@@ -65,7 +65,7 @@ export {
 export { findSpare, listSpares, mustRunAlone } from './spare.ts';
 export {
   awaitsApp,
-  describeStart,
+  describeWait,
   isYetToBeReady,
   sayStartingApps,
   startingUntil,

@@ -14,8 +14,6 @@ import { sentence } from '../../../lib/model/words.ts';
 import type { Snapshot } from '../state/index.ts';
 import { ACK_GRACE_MS, reloadsInPlace, timeoutMs } from './state.ts';
 
-type Clock = Pick<Snapshot, 'policy' | 'now'>;
-
 /** How long after its start an app may lack its signal handler or its port. */
 const OBSTACLE_MS: Millis = 300_000;
 
@@ -26,7 +24,7 @@ export const OBSTACLE_RETRY_MS: Millis = 3_000;
 const RESTART_LAG_MS: Millis = 3_000;
 
 /** The end of the time in which the pod's app is not told to reload. Null if it may be told. */
-export function startingUntil({ policy, now }: Clock, pod: TargetPod): Millis | null {
+export function startingUntil({ policy, now }: Snapshot, pod: TargetPod): Millis | null {
   const starts = startsWithoutReady(pod);
   if (starts.length === 0 || !areContainersUp(pod)) return null;
   // The time of a startup probe counts only once. The kubelet restarts an app that hangs when that
@@ -52,19 +50,22 @@ function areContainersUp({ startedAt, endedAt }: TargetPod): boolean {
 }
 
 /** The pod's last attempt met an obstacle, and the start of its app explains that. */
-export function awaitsApp(pod: TargetPod): boolean {
+export function awaitsApp({ candidate, rollout }: Snapshot, pod: TargetPod): boolean {
   const { refused, startedAt, startupMs = 0, readySince = 0 } = pod;
   if (refused?.obstacle === undefined) return false;
   // Each start begins a new wait, so the repeats of a crash loop need their own limit.
   if (countRepeats(pod) * OBSTACLE_RETRY_MS >= OBSTACLE_MS) return false;
   // The container has started again, and the kubelet has yet to report that.
   if (!areContainersUp(pod)) return true;
-  if (refused.at >= Math.max(...startedAt) + Math.max(OBSTACLE_MS, startupMs)) return false;
+  const wasYetToBeReady = isYetToBeReady(pod) || readySince + RESTART_LAG_MS > refused.at;
+  // An app that is stuck on its config may find the fix by itself, however long ago it started.
+  const mayBeFix = wasYetToBeReady && refused.revision === candidate;
+  const since = Math.max(...startedAt, mayBeFix ? (rollout.startedAt ?? 0) : 0);
+  if (refused.at >= since + Math.max(OBSTACLE_MS, startupMs)) return false;
   // An app may become Ready before it installs its handler.
   if (refused.obstacle === 'Uncaught') return true;
   // If the app had passed a readiness probe, the policy has the wrong process, port or signal.
-  const hasBecomeReadySince = readySince + RESTART_LAG_MS > refused.at;
-  return pod.isUnprobed === true || isYetToBeReady(pod) || hasBecomeReadySince;
+  return pod.isUnprobed === true || wasYetToBeReady;
 }
 
 /** 2 if the pod has refused `7.1-2`: see attempts.ts. */
@@ -73,13 +74,13 @@ export function countRepeats({ refused }: TargetPod): number {
 }
 
 /** Says what a starting app is waited for. Null for any other pod. */
-export function describeStart(clock: Clock, pod: TargetPod): string | null {
-  if (startingUntil(clock, pod) !== null) return `${pod.name} has not been Ready yet`;
-  return awaitsApp(pod) ? `${pod.name}: ${pod.refused?.message}` : null;
+export function describeWait(snapshot: Snapshot, pod: TargetPod): string | null {
+  if (startingUntil(snapshot, pod) !== null) return `${pod.name} has not been Ready yet`;
+  return awaitsApp(snapshot, pod) ? `${pod.name}: ${pod.refused?.message}` : null;
 }
 
 /** Names those of the pods that cannot reload yet. Null if there is none. */
-export function sayStartingApps(clock: Clock, pods: readonly TargetPod[]): Reason | null {
-  const messages = pods.flatMap((pod) => describeStart(clock, pod) ?? []).toSorted();
+export function sayStartingApps(snapshot: Snapshot, pods: readonly TargetPod[]): Reason | null {
+  const messages = pods.flatMap((pod) => describeWait(snapshot, pod) ?? []).toSorted();
   return messages.length === 0 ? null : { reason: 'AppStarting', text: sentence(messages) };
 }

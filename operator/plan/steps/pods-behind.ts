@@ -14,7 +14,7 @@ import type {
 import { earliest, firstNames } from '../../../lib/model/words.ts';
 import { currentStop } from '../holds/index.ts';
 import { isMidReload, podsThatSkipStable, settleDeadlines, whyReloadsWait } from '../move/index.ts';
-import { describeStart, isCutOff, reloadsInPlace, startedPods } from '../pods/index.ts';
+import { describeWait, isCutOff, reloadsInPlace, startedPods } from '../pods/index.ts';
 import { waitingReleases } from '../releases/index.ts';
 import { hasRevokedSecret, type StepResult, type View, withReasons } from '../state/index.ts';
 
@@ -65,7 +65,7 @@ function whyBehind(view: View, pod: TargetPod, mayReload: boolean): string | nul
   // protection-gaps.ts reports that.
   if (isCutOff(view, pod)) return null;
   if (link.kind === 'away') return `${name} is away`;
-  if (describeStart(view, pod) !== null) return `${name} is starting`;
+  if (describeWait(view, pod) !== null) return `${name} is starting`;
   if (isMidReload(view, pod)) return null;
   if (!ready) return `${name} is not Ready`;
   const willReloadSoon = mayReload && reloadsInPlace(pod) && role !== 'ignored';
