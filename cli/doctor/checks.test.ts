@@ -70,7 +70,7 @@ for (const [status, expected, expectedUnknown, why] of [
 ])[])
   test(`doctor reports whether a policy is healthy: ${why}`, () => {
     const { title, problem, unknown: isUnknown } = checkPolicy(aPolicy(status, 'web', VERIFIED));
-    assert.equal(title, 'policy web');
+    assert.equal(title, expected === null ? `policy web is ${status?.phase}` : 'policy web');
     if (expected === null) assert.equal(problem, null);
     else assert.match(problem ?? '', expected);
     assert.equal(isUnknown, expectedUnknown);
@@ -80,6 +80,12 @@ test('doctor does not tick a policy whose reloads nothing confirms', () => {
   const gates = { http: [{ name: 'orders', port: 80, path: '/orders' }] };
   const { problem, unknown } = checkPolicy(aPolicy(healthy, 'web', { gates }));
   assert.deepEqual([problem, unknown], ['nothing confirms a reload: set handle.verify', true]);
+});
+
+test('doctor does not tick a policy whose status is about an older spec', () => {
+  const policy = aPolicy({ ...healthy, observedGeneration: 1 }, 'web', VERIFIED);
+  const { problem } = checkPolicy({ ...policy, metadata: { ...policy.metadata, generation: 2 } });
+  assert.equal(problem, 'its status describes an older spec');
 });
 
 const workload = (

@@ -25,6 +25,7 @@ import { describeError } from '../terminal/outcome.ts';
 /**
  * The result of one check. `problem` says what is wrong and what to change, and is null if the
  * check passed. With `unknown`, the check could not decide, and does not count as failed.
+ * `title` claims only what the check has read. If there is nothing to read, make no finding.
  */
 export type Finding = {
   readonly title: string;
@@ -97,7 +98,7 @@ export async function checkRights({ kube, namespace }: Cluster): Promise<Finding
       : [`you may not ${attributes.verb} ${resource}, for ${commands}`];
   });
   const missingRights = (await Promise.all(reviews)).flat();
-  const title = `you have the required permissions in ${namespace}`;
+  const title = `you may read and steer rollouts in ${namespace}`;
   if (missingRights.length === 0) return passed(title);
   return undecided(title, `${missingRights.join('; ')}: ask an administrator of the namespace`);
 }
@@ -113,24 +114,26 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
  */
 export function checkPolicy(policy: ReloadPolicy): Finding {
   const {
-    metadata: { name },
+    metadata: { name, generation = 0 },
     status = {},
   } = policy;
   const title = `policy ${name}`;
   const { phase, message, conditions = [], pods: { managed = 0, connected = 0 } = {} } = status;
   const seeDetails = `for details, run kubectl reload get ${name}`;
   if (phase === undefined) return undecided(title, 'it has not been reconciled yet');
-  if (phase === 'Degraded') return failed(title, `it is Degraded, ${message}: ${seeDetails}`);
   const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
   // A user who may not run the probe learns of a blocked webhook here.
   if (unprotected && ['WebhookBlocked', 'HandleUnusable'].includes(unprotected.reason))
     return failed(title, unprotected.message);
+  if (phase === 'Degraded') return failed(title, `it is Degraded, ${message}: ${seeDetails}`);
   // If the pause and the missing protection have the same reason, it is reported once.
   const hasOwnPause =
     phase === 'Paused' &&
     (unprotected === undefined ||
       unprotected.reason !== toPublicReason(status.reasons?.[0]?.reason ?? ''));
   const problems: string[] = [];
+  if ((status.observedGeneration ?? generation) < generation)
+    problems.push('its status describes an older spec');
   if (hasOwnPause) problems.push(`it is Paused, ${message}: ${seeDetails}`);
   if (unprotected) problems.push(`it is not protected: ${unprotected.message}`);
   if (connected < managed)
@@ -138,7 +141,9 @@ export function checkPolicy(policy: ReloadPolicy): Finding {
       `${managed - connected} of ${managed} sidecars are not connected: to list them, run kubectl reload get ${name}`,
     );
   problems.push(...warnOfUnconfirmed(policy));
-  return problems.length === 0 ? passed(title) : undecided(title, problems.join('; '));
+  return problems.length === 0
+    ? passed(`${title} is ${phase}`)
+    : undecided(title, problems.join('; '));
 }
 
 /** The check is skipped if the user may not list policies or workloads. */
@@ -147,7 +152,7 @@ export async function checkOtherTools(cluster: Cluster): Promise<readonly Findin
     const policies = await listPolicies(cluster);
     if (policies.length === 0) return [];
     const problem = findOtherRestarts(policies, await readNamespace(cluster));
-    return [{ title: 'no other tool restarts the pods of a policy', problem }];
+    return [{ title: 'no annotation of another reload tool bypasses a policy', problem }];
   } catch (error) {
     if (isKube(error, 'Forbidden', 'UnknownKind')) return [];
     throw error;

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { leaderMissing } from '../cluster/operators.ts';
 import { aPolicy, healthy, NOW } from '../testing/objects.ts';
+import { renderFinding } from './checks.ts';
 import {
   checkInstallation,
   crdSkew,
@@ -174,4 +175,32 @@ test("without an operator, doctor advises the README's install command", async (
   const finding = findings.find(({ title }) => title === 'an operator is installed');
   assert.match(finding?.problem ?? '', /run make install in a checkout/);
   assert.match(readFileSync('README.md', 'utf8'), /^make install /m);
+});
+
+/** The findings for an operator without a version label, in an empty namespace. */
+async function checkUnlabelled(hasCrds: boolean): Promise<string> {
+  const deployment = {
+    metadata: { name: 'fleet-reload', namespace: 'system' },
+    spec: { template: { spec: { containers: [{ name: 'operator' }] } } },
+  };
+  const kube = {
+    get: async (path: string) =>
+      hasCrds && path.includes('/customresourcedefinitions/')
+        ? { metadata: { name: path.split('/').at(-1) } }
+        : null,
+    list: async (path: string) => ({
+      metadata: {},
+      items: path.endsWith('/deployments') ? [deployment] : [],
+    }),
+  } as unknown as Kube;
+  return (await checkInstallation({ kube, namespace: 'shop' })).map(renderFinding).join('');
+}
+
+test('doctor ticks nothing that it could not compare, or that does not exist', async () => {
+  assert.deepEqual((await checkUnlabelled(true)).match(/^✓.*/gm), [
+    '✓ the API server knows ReloadPolicy',
+    '✓ an operator is installed',
+    '✓ an operator is configured to watch shop',
+  ]);
+  assert.match(await checkUnlabelled(false), /✗ the CRDs .*: there is no CRD/);
 });

@@ -26,7 +26,7 @@ import {
   type Operator,
   WEBHOOKS,
 } from '../cluster/operators.ts';
-import { type Finding, runCheck } from './checks.ts';
+import { type Finding, runCheck, undecided } from './checks.ts';
 
 const INSTALL_HINT =
   'run make install in a checkout of Fleet Reload, as docs/operations/install.md describes';
@@ -39,7 +39,7 @@ export async function checkInstallation(
   cluster: Cluster,
   operatorNamespace?: string,
 ): Promise<readonly Finding[]> {
-  const kindsFinding = await runCheck('the API server knows ReloadPolicy and Reload', async () => {
+  const kindsFinding = await runCheck('the API server knows ReloadPolicy', async () => {
     await listPolicies(cluster);
     return null;
   });
@@ -56,16 +56,20 @@ export async function checkInstallation(
     installedFinding,
     ...(await Promise.all(operators.map((operator) => checkOperator(cluster, operator)))).flat(),
     ...(operators.length === 0 ? [] : await checkCoverage(cluster, operators)),
-    await runCheck(`pods in ${cluster.namespace} can trust the operator`, () => caMissing(cluster)),
+    ...(await checkCa(cluster)),
   ];
 }
 
-async function caMissing(cluster: Cluster): Promise<string | null> {
-  // Only sidecars need the CA.
-  if ((await listPolicies(cluster)).every(alwaysReplacesPods)) return null;
-  const ca = await cluster.kube.get(sourcePath('ConfigMap', cluster.namespace, CA_CONFIG_MAP));
-  if (ca !== null) return null;
-  return `there is no ConfigMap ${CA_CONFIG_MAP}: the leader creates it, so check its log`;
+/** Only sidecars need the CA. If policies cannot be listed, another check reports that. */
+async function checkCa(cluster: Cluster): Promise<readonly Finding[]> {
+  const { kube, namespace } = cluster;
+  if ((await listPolicies(cluster).catch(() => [])).every(alwaysReplacesPods)) return [];
+  return [
+    await runCheck(`${namespace} has the ConfigMap with the operator's CA`, async () => {
+      if ((await kube.get(sourcePath('ConfigMap', namespace, CA_CONFIG_MAP))) !== null) return null;
+      return `there is no ConfigMap ${CA_CONFIG_MAP}: the leader creates it, so check its log`;
+    }),
+  ];
 }
 
 /** Checks that the operators together serve this namespace. */
@@ -73,28 +77,62 @@ async function checkCoverage(
   cluster: Cluster,
   operators: readonly Operator[],
 ): Promise<readonly Finding[]> {
-  const { kube, namespace } = cluster;
+  const { namespace } = cluster;
+  const policies = await listPolicies(cluster).catch(() => []);
+  const secretsFinding = {
+    title: 'the operator is configured to read Secrets',
+    problem: secretsMissing(namespace, policies, operators),
+  };
   return [
     {
-      title: `an operator is watching ${namespace}`,
+      title: `an operator is configured to watch ${namespace}`,
       problem: namespaceUnwatched(namespace, operators),
     },
-    await runCheck(`policies in ${namespace} are allowed to use their Secrets`, async () =>
-      secretsMissing(namespace, await listPolicies(cluster), operators),
-    ),
-    // An upgrade may have skipped the CRDs. Then they are older than the operator.
-    await runCheck('the CRDs match the version of the operator', async () =>
-      crdSkew(await readCrds(cluster), operators),
-    ),
-    // A pod keeps its sidecar image until the pod is recreated.
-    await runCheck(`pods in ${namespace} have the current sidecar`, async () =>
-      sidecarSkew((await kube.list<RawPod>(pathOf(PODS, { namespace }))).items, operators),
-    ),
+    ...(policies.some(namesSecret) ? [secretsFinding] : []),
+    await checkCrds(cluster, operators),
+    ...(await checkSidecars(cluster, operators)),
   ];
+}
+
+/** An upgrade may have skipped the CRDs. Then they are older than the operator. */
+async function checkCrds(cluster: Cluster, operators: readonly Operator[]): Promise<Finding> {
+  let found: readonly Labelled[] = [];
+  const finding = await runCheck('the CRDs match the version of the operator', async () => {
+    found = await readCrds(cluster);
+    const missing = CRD_NAMES.find((name) => !found.some((it) => it.metadata.name === name));
+    return missing === undefined
+      ? crdSkew(found, operators)
+      : `there is no CRD ${missing}: upgrade the release with crds.install=true`;
+  });
+  const wereCompared =
+    operators.some(({ version }) => version !== null) &&
+    found.every(({ metadata }) => metadata.labels?.[VERSION_LABEL] !== undefined);
+  if (finding.problem !== null || wereCompared) return finding;
+  return undecided(finding.title, `a CRD or the operator has no label ${VERSION_LABEL}`);
+}
+
+/** A pod keeps its sidecar image until the pod is recreated. */
+async function checkSidecars(
+  { kube, namespace }: Cluster,
+  operators: readonly Operator[],
+): Promise<readonly Finding[]> {
+  let pods: readonly RawPod[] = [];
+  const finding = await runCheck(
+    `the sidecars in ${namespace} have the current image`,
+    async () => {
+      pods = (await kube.list<RawPod>(pathOf(PODS, { namespace }))).items;
+      return sidecarSkew(pods, operators);
+    },
+  );
+  if (finding.problem !== null) return [finding];
+  if (listSidecarImages(pods).length === 0) return [];
+  const knowsImage = operators.some(({ sidecarImage }) => sidecarImage !== null);
+  return [knowsImage ? finding : undecided(finding.title, 'no webhook names a sidecar image')];
 }
 
 async function checkOperator({ kube }: Cluster, operator: Operator): Promise<readonly Finding[]> {
   const { namespace, name, webhook } = operator;
+  const versionTitle = 'the plugin and the operator have the same version';
   return [
     {
       title: `the replicas of ${name} in ${namespace} are Ready`,
@@ -104,15 +142,16 @@ async function checkOperator({ kube }: Cluster, operator: Operator): Promise<rea
       leaderMissing(await getLease(kube, operator), operator, Date.now()),
     ),
     await runCheck(
-      'the webhook gives pods the sidecar',
+      operator.webhookPort === null
+        ? 'the webhook is registered and Ready'
+        : 'the webhook answers the API server',
       async () =>
         webhookMissing(await kube.get<Webhooks>(pathOf(WEBHOOKS, { name: webhook })), operator) ??
         (await webhookBlocked(kube, operator)),
     ),
-    {
-      title: 'the plugin and the operator have the same version',
-      problem: versionSkew(VERSION, operator),
-    },
+    operator.version === null
+      ? undecided(versionTitle, `its Deployment has no label ${VERSION_LABEL}`)
+      : { title: versionTitle, problem: versionSkew(VERSION, operator) },
   ];
 }
 
@@ -132,13 +171,15 @@ export function secretsMissing(
   policies: readonly ReloadPolicy[],
   operators: readonly Operator[],
 ): string | null {
-  const policiesWithSecrets = policies.filter((policy) =>
-    sourcesOfPolicy(policy).some(({ kind }) => kind === 'Secret'),
-  );
+  const policiesWithSecrets = policies.filter(namesSecret);
   const mayReadSecrets = operators.some((it) => isWatching(it, namespace) && it.usesSecrets);
   if (policiesWithSecrets.length === 0 || mayReadSecrets) return null;
   const names = policiesWithSecrets.map(({ metadata }) => metadata.name).join(', ');
   return `${names} names Secrets, and the operator reads none there: set the chart's value secrets.enabled`;
+}
+
+function namesSecret(policy: ReloadPolicy): boolean {
+  return sourcesOfPolicy(policy).some(({ kind }) => kind === 'Secret');
 }
 
 export type Webhooks = {
@@ -217,12 +258,16 @@ export function sidecarSkew(
   operators: readonly Operator[],
 ): string | null {
   const currentImages = operators.flatMap(({ sidecarImage }) => sidecarImage ?? []);
-  const images = pods.flatMap(({ spec }) =>
+  const images = listSidecarImages(pods);
+  const mismatched = images.filter((image) => !currentImages.includes(image));
+  if (mismatched.length === 0 || currentImages.length === 0) return null;
+  return `${mismatched.length} of ${images.length} have ${[...new Set(mismatched)].toSorted().join(' and ')}, and new pods get ${currentImages.join(' or ')}: they keep working; recreate them with kubectl rollout restart`;
+}
+
+function listSidecarImages(pods: readonly RawPod[]): readonly string[] {
+  return pods.flatMap(({ spec }) =>
     [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(({ name, image }) =>
       isSidecar(name) ? (image ?? []) : [],
     ),
   );
-  const mismatched = images.filter((image) => !currentImages.includes(image));
-  if (mismatched.length === 0 || currentImages.length === 0) return null;
-  return `${mismatched.length} of ${images.length} have ${[...new Set(mismatched)].toSorted().join(' and ')}, and new pods get ${currentImages.join(' or ')}: they keep working; recreate them with kubectl rollout restart`;
 }

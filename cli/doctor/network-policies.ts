@@ -181,7 +181,7 @@ export function describeMissingRules(
   missing: readonly NetworkPolicy[],
   isCutOff: boolean,
 ): Finding {
-  const title = 'NetworkPolicies let the sidecars reach the operator';
+  const title = "this namespace's egress rules let the sidecars reach the operator";
   if (missing.length === 0) return passed(title);
   const type = { apiVersion: NETWORK_POLICIES.apiVersion, kind: 'NetworkPolicy' };
   const manifests = missing

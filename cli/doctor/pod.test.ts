@@ -8,7 +8,10 @@ import type { PodReport } from '../cluster/sidecar-log.ts';
 import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
 import { checkPod } from './pod.ts';
 
-const POLICY = aPolicy(healthy);
+const VERIFIED = {
+  handle: { signal: { process: 'nginx', container: 'nginx' }, verify: { workers: 'Renewed' } },
+};
+const POLICY = aPolicy(healthy, 'web', VERIFIED);
 const HEALTHY_REPORT: PodReport = {
   running: { revision: STABLE, proof: 'Confirmed' },
   assignment: null,
@@ -44,8 +47,30 @@ test('a healthy pod has no problems', () => {
   assert.deepEqual(findProblems(POD), []);
 });
 
+test('doctor ticks no process, and fails if the sidecar has not found it', () => {
+  const message = 'no process named nginx runs in container nginx';
+  const conditions = [
+    {
+      type: 'Protected',
+      status: 'False',
+      reason: 'HandleUnusable',
+      message,
+      lastTransitionTime: '2026-11-02T10:44:00Z',
+    },
+  ] as const;
+  for (const phase of ['Paused', 'Degraded'] as const) {
+    const policy = aPolicy({ ...healthy, phase, conditions: [...conditions] }, 'web', VERIFIED);
+    const findings = checkPod(POD, [policy], () => HEALTHY_REPORT);
+    assert.deepEqual(
+      findings.filter(({ problem }) => problem !== null),
+      [{ title: 'policy web', problem: message }],
+    );
+    assert.doesNotMatch(findings.map(({ title }) => title).join(), /a process to|may signal/);
+  }
+});
+
 const signalsProxy = aPolicy(healthy, 'web', {
-  handle: { signal: { process: 'envoy', container: 'proxy' } },
+  handle: { signal: { process: 'envoy', container: 'proxy' }, verify: { workers: 'Renewed' } },
 });
 /** A pod that has a proxy as a native sidecar, beside our sidecar. */
 const podWithProxy = (runAsUser: number) =>
@@ -80,7 +105,7 @@ for (const [pod, policies, report, expected, why] of [
   ],
   [
     POD,
-    [POLICY, aPolicy(healthy, 'too')],
+    [POLICY, aPolicy(healthy, 'too', VERIFIED)],
     HEALTHY_REPORT,
     /has ConfigMap web-config in a volume that belongs to the older policy too/,
     'two policies share a source',
@@ -129,7 +154,14 @@ for (const [pod, policies, report, expected, why] of [
   ],
   [
     { ...withSpec({ initContainers: [SIDECAR, { name: 'proxy', restartPolicy: 'Always' }] }) },
-    [aPolicy(healthy, 'web', { handle: { signal: { process: 'envoy', container: 'envoy' } } })],
+    [
+      aPolicy(healthy, 'web', {
+        handle: {
+          signal: { process: 'envoy', container: 'envoy' },
+          verify: { workers: 'Renewed' },
+        },
+      }),
+    ],
     HEALTHY_REPORT,
     /^it has nginx, proxy: set spec\.handle\.signal\.container to one of them$/,
     'the signalled container does not exist',
@@ -138,14 +170,14 @@ for (const [pod, policies, report, expected, why] of [
     POD,
     [POLICY],
     { ...HEALTHY_REPORT, running: { revision: CANDIDATE, proof: 'Confirmed' } },
-    /^they are 9c01d2e4b6a83f2a, and stable is 3f2a9c01d2e4b6a8; it has no assignment yet: for details, run kubectl reload get web$/,
+    /^it logged 9c01d2e4b6a83f2a, and stable is 3f2a9c01d2e4b6a8; it has no assignment yet: for details, run kubectl reload get web$/,
     'its revision is neither stable nor assigned',
   ],
   [
     POD,
     [POLICY],
     { ...HEALTHY_REPORT, running: null, assignment: { ...REFUSED, at: 0 } },
-    /^the end of its log does not say which they are/,
+    /^the end of its log names none/,
     "the end of the sidecar's log does not name the revision",
   ],
   [
@@ -195,7 +227,9 @@ test('an earlier refusal is still shown after the pod has recovered', () => {
       'it applied its latest assignment; before that it refused 9c01d2e4b6a83f2a: nginx kept its workers',
     ),
   );
-  assert.ok(titles.includes(`it has the expected files: ${STABLE}, which is stable`));
+  assert.ok(
+    titles.includes(`its sidecar has logged the expected revision: ${STABLE}, which is stable`),
+  );
 });
 
 test("doctor trusts an annotation that names the app's user", () => {
@@ -224,7 +258,7 @@ for (const [metadata, isNamespaceLabelled, expected, why] of [
   [
     { ...ownedByDeployment, labels: HASH },
     true,
-    [],
+    [/^it reads the live objects/],
     'it was created before its policy, and the next rollout replaces it',
   ],
   [

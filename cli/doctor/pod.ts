@@ -21,7 +21,7 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { DRY_RUN_INJECTION } from '../manifests/files.ts';
-import { type Finding, failed, passed, undecided } from './checks.ts';
+import { checkPolicy, type Finding, failed, passed, undecided } from './checks.ts';
 
 const HAS_SIDECAR_TITLE = 'it has the sidecar';
 
@@ -74,7 +74,7 @@ export function checkPod(
       ? findings
       : findings.map((it) => ({ ...it, title: `${name}: ${it.title}` }));
   });
-  return [passed(selectedTitle), ...policyFindings];
+  return [passed(selectedTitle), ...policyFindings, ...selectingPolicies.map(checkPolicy)];
 }
 
 /**
@@ -101,7 +101,7 @@ function explainMissingSidecar(
 
 function checkSignal(pod: PodManifest, sidecar: string, target: SignalTarget): readonly Finding[] {
   return [
-    checkTargetContainer(pod, target),
+    ...checkTargetContainer(pod, target),
     checkProcessNamespace(pod),
     checkUsers(pod, sidecar, target),
   ];
@@ -116,18 +116,20 @@ function checkProcessNamespace({ spec }: PodManifest): Finding {
 
 type SignalTarget = NonNullable<ReturnType<typeof signalTarget>>;
 
-/** Checks that the pod has the container that the policy sends its signal to. */
+/**
+ * Checks that the pod has the container that the policy sends its signal to. Only the sidecar can
+ * see the process, and the policy's status has its result.
+ */
 function checkTargetContainer(
   pod: PodManifest,
-  { handle, by, process, container }: SignalTarget,
-): Finding {
-  const title = `it has a process to receive ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;
+  { handle, container }: SignalTarget,
+): readonly Finding[] {
+  if (container === undefined) return [];
   const names = appsOf(pod).map(({ name }) => name);
-  if (container === undefined || names.includes(container)) return passed(title);
-  return failed(
-    title,
-    `it has ${names.join(', ')}: set spec.handle.${handle}.container to one of them`,
-  );
+  const problem = names.includes(container)
+    ? null
+    : `it has ${names.join(', ')}: set spec.handle.${handle}.container to one of them`;
+  return [{ title: `it has the container ${container}`, problem }];
 }
 
 /**
@@ -135,16 +137,16 @@ function checkTargetContainer(
  * root sidecar the capability.
  */
 function checkUsers(pod: PodManifest, sidecarName: string, { container }: SignalTarget): Finding {
-  const title = 'the sidecar may signal the app';
   const podUser = pod.spec.securityContext?.runAsUser;
   const sidecarUser =
     allContainers(pod).find((it) => it.name === sidecarName)?.securityContext?.runAsUser ?? podUser;
   const added = findAddedContainers(pod);
-  const declaredAppUser =
-    appsOf(pod).find((it) =>
-      container === undefined ? !added.has(it.name) : it.name === container,
-    )?.securityContext?.runAsUser ?? podUser;
-  if (sidecarUser === 0) return passed(title);
+  const app = appsOf(pod).find((it) =>
+    container === undefined ? !added.has(it.name) : it.name === container,
+  );
+  const declaredAppUser = app?.securityContext?.runAsUser ?? podUser;
+  if (sidecarUser === 0) return passed('its sidecar runs as root');
+  const title = `its sidecar has the user of ${app ? `container ${app.name}` : 'the pod'}`;
   // The annotation states the user of the app's image.
   const appUser = declaredAppUser ?? annotatedUser(pod);
   if (appUser === undefined)
@@ -172,7 +174,7 @@ function checkReport(
   policy: ReloadPolicy,
   sidecar: string,
 ): readonly Finding[] {
-  const title = 'its sidecar is connected';
+  const title = "its sidecar's log shows no trouble";
   if (report instanceof Problem) return [undecided(title, report.message)];
   const { running, trouble, refused, isAcknowledged, assignment } = report;
   if ([running, assignment, refused, trouble].every((it) => it === null))
@@ -209,12 +211,12 @@ function checkFiles(
   { metadata, status = {} }: ReloadPolicy,
   sidecar: string,
 ): Finding {
-  const title = 'it has the expected files';
+  const title = 'its sidecar has logged the expected revision';
   const { stableRevision, candidateRevision } = status;
   if (running === null)
     return undecided(
       title,
-      `the end of its log does not say which they are: read the full log with kubectl logs -c ${sidecar}`,
+      `the end of its log names none: read the full log with kubectl logs -c ${sidecar}`,
     );
   const { revision } = running;
   if (revision === stableRevision) return passed(`${title}: ${revision}, which is stable`);
@@ -227,7 +229,7 @@ function checkFiles(
   const nextStep = isAssignedCurrentRevision
     ? `it is assigned ${assignment.revision}`
     : `it has no assignment yet: ${seeDetails}`;
-  return failed(title, `they are ${revision}, and stable is ${stableRevision}; ${nextStep}`);
+  return failed(title, `it logged ${revision}, and stable is ${stableRevision}; ${nextStep}`);
 }
 
 const PINNED_TITLE = 'its config is pinned';
@@ -245,10 +247,10 @@ function checkPin(pod: RawPod, isNamespaceLabelled: boolean | null): readonly Fi
   if (unpinnable !== undefined) return [failed(PINNED_TITLE, unpinnable)];
   const labelFinding = checkLabel(pod, isNamespaceLabelled);
   if (labelFinding.problem !== null) return [labelFinding];
-  // A missing pin is not a problem: the next rollout replaces the pod with a pinned one.
-  const unpinnedTitle =
-    'it reads the live objects until the next rollout: it was created before its policy, or the webhook did not answer';
-  return [labelFinding, passed(unpinnedTitle)];
+  // A missing pin does not fail the check: the next rollout replaces the pod with a pinned one.
+  const problem =
+    'it reads the live objects: it may be older than its policy, or the webhook did not answer';
+  return [labelFinding, undecided(PINNED_TITLE, problem)];
 }
 
 /**
@@ -273,7 +275,7 @@ function checkOwner(pod: RawPod): Finding {
 
 /** The Namespace opts in, and a pod can opt out. */
 function checkLabel({ metadata }: RawPod, isNamespaceLabelled: boolean | null): Finding {
-  const title = `it is managed through the label ${PROTECT_LABEL}`;
+  const title = `it has opted in through the label ${PROTECT_LABEL}`;
   if (metadata.labels?.[INJECT_LABEL] === 'false')
     return failed(
       title,
