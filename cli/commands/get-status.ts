@@ -23,7 +23,7 @@ import { describeServiceState } from '../cluster/service-state.ts';
 import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
 import { describeLeftBehind } from '../doctor/left-behind.ts';
 import { previewProtection } from '../doctor/preview-protection.ts';
-import { needsLabel, readProtection } from '../doctor/protection.ts';
+import { listExcludedNamespaces, needsLabel, readProtection } from '../doctor/protection.ts';
 import type { ProtectionRow } from '../doctor/protection-row.ts';
 import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { groupChanges, renderGroups, viewGroups } from '../show/change-groups.ts';
@@ -143,20 +143,30 @@ export const status = filesOrClusterCommand<
     const rows = selectRows(previewProtection(manifests), name);
     const hasOneNamespace = new Set(rows.map(({ namespace }) => namespace)).size <= 1;
     const hiddenColumns = [...(hasOneNamespace ? ['NAMESPACE'] : []), 'POLICY', 'PROTECTED'];
-    return showProtection(rows, { output, where: ' in these files', hiddenColumns });
+    const ifEmpty = 'no pod template in these files refers to a ConfigMap or Secret';
+    return showProtection(rows, { output, ifEmpty, hiddenColumns });
   },
   withServiceState(
     async ({ cluster, args: [name], options: { allNamespaces: everywhere = false, output } }) => {
       const rows = selectRows(await readProtection(cluster, everywhere), name);
       if (rows.length === 0 && !everywhere) await requireNamespace(cluster);
-      const where = everywhere ? '' : ` in ${cluster.namespace}`;
+      const ifEmpty = rows.length === 0 ? await sayNoRows(cluster, everywhere) : '';
       const hiddenColumns = everywhere ? [] : ['NAMESPACE'];
-      const shown = showProtection(rows, { output, where, hiddenColumns });
+      const shown = showProtection(rows, { output, ifEmpty, hiddenColumns });
       const leftBehind = await describeLeftBehind(cluster, everywhere);
       return { ...shown, stderr: [...shown.stderr, ...leftBehind] };
     },
   ),
 );
+
+async function sayNoRows(cluster: Cluster, everywhere: boolean): Promise<string> {
+  const { namespace } = cluster;
+  const excluded = await listExcludedNamespaces(cluster);
+  if (!everywhere && excluded.includes(namespace))
+    return `${namespace} was not examined, because no pod in it can be protected`;
+  const where = everywhere ? `outside ${excluded.join(' and ')}` : `in ${namespace}`;
+  return `no Deployment, StatefulSet, DaemonSet, CronJob or running pod ${where} refers to a ConfigMap or Secret`;
+}
 
 /** A mistyped namespace must not look healthy. A user may lack the right to read a Namespace. */
 async function requireNamespace(cluster: Cluster): Promise<void> {
@@ -178,7 +188,7 @@ function selectRows(
       row.workload.endsWith(`/${typed}`) ||
       row.policies.includes(typed),
   );
-  if (selected.length === 0) throw new Error(`there is no workload ${typed} that reads config`);
+  if (selected.length === 0) throw new Error(`found no workload ${typed} that reads config`);
   return selected;
 }
 
@@ -194,19 +204,19 @@ function renderProblems(rows: readonly ProtectionRow[]): readonly string[] {
 
 type ProtectionLayout = {
   readonly output: Format | undefined;
-  /** Where the workloads were searched for, such as ` in shop`. Printed if none was found. */
-  readonly where: string;
+  /** Printed if there is no row. It says where we have looked. */
+  readonly ifEmpty: string;
   readonly hiddenColumns: readonly string[];
 };
 
 /** Prints the problems, then a table of the workloads, then a table of their sources. */
 function showProtection(
   rows: readonly ProtectionRow[],
-  { output, where, hiddenColumns }: ProtectionLayout,
+  { output, ifEmpty, hiddenColumns }: ProtectionLayout,
 ): Outcome {
   const structured = renderStructured(rows, output);
   if (structured != null) return done(structured);
-  if (rows.length === 0) return done('', `no workload${where} reads a ConfigMap or Secret`);
+  if (rows.length === 0) return done('', ifEmpty);
 
   const render = (heads: readonly string[], cells: readonly (readonly string[])[]) => {
     const shown = (row: readonly string[]) =>
@@ -217,7 +227,7 @@ function showProtection(
     row.namespace,
     row.workload,
     row.policies.join(),
-    `${row.protectedPods}/${row.pods}`,
+    row.isJob ? 'no' : `${row.protectedPods}/${row.pods}`,
     row.isExamined ? row.judgedBy.join(', ') || 'nothing' : 'unknown',
     sayGaps(row),
   ]);

@@ -1,6 +1,6 @@
 /**
  * Finds the workloads whose pod template `kubectl reload status` cannot read, such as those of
- * other operators. Pods that run to completion are left out, as in rollouts.
+ * other operators. Pods that run to completion are left to jobs.ts.
  */
 
 import {

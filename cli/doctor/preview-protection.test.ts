@@ -131,3 +131,10 @@ test('a Rollout is examined, with its own template or that of its Deployment', (
     ['rollout/a NextStart', 'rollout/b Restart', 'deployment/c Restart'],
   );
 });
+
+test('a CronJob that reads config is listed as unprotected', () => {
+  const containers = [{ name: 'app', envFrom: [{ configMapRef: { name: 'web' } }] }];
+  const spec = { jobTemplate: { spec: { template: { spec: { containers } } } } };
+  const [row] = previewProtection([{ kind: 'CronJob', metadata: { name: 'a' }, spec }]);
+  assert.match(`${row?.workload} ${row?.gap?.message}`, /^cronjob\/a unprotected/);
+});

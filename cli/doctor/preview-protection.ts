@@ -15,6 +15,7 @@ import {
   hasTemplate,
   readWorkload,
 } from './describe-workload.ts';
+import { describeJob, JOB_KINDS } from './jobs.ts';
 import { runsPods } from './other-workloads.ts';
 import type { ProtectionRow } from './protection-row.ts';
 import { findApiReads } from './workload-gaps.ts';
@@ -26,6 +27,7 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
   const policiesOf = indexPolicies(parsePolicies(objects));
 
   return objects.flatMap((written) => {
+    if (JOB_KINDS.includes(written.kind ?? '')) return describeJob(written);
     const object = withReferredTemplate(written as NamedWorkload, objects as NamedWorkload[]);
     const kind = WORKLOADS.find((it) => it.kind === object.kind)?.kind;
     const { namespace = '', name } = written.metadata as KubeObject['metadata'];

@@ -45,11 +45,15 @@ export type ProtectionRow = {
     readonly command: string;
     readonly isChosen?: true;
     readonly awaitsPolicy?: true;
+    /** The workload has a row only because it is broken. */
+    readonly readsNoConfig?: true;
   } | null;
   /** The gaps that stay even if every pod is pinned or has the sidecar. */
   readonly blindSpots: readonly string[];
   /** False if the workload's pod template is not known. */
   readonly isExamined: boolean;
+  /** Its pods run to completion. They are never protected, and `pods` does not count them. */
+  readonly isJob?: true;
 };
 
 /** `namespaceLabels` is null if the user may not read the Namespace. */

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { countUnprotected, readProtectable } from '../../lib/policy/protection.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -248,7 +249,7 @@ test('pods of other owners are listed, and doctor asks for no policy', async () 
       ofRollout('a'),
       ofRollout('b'),
       aPod('bare'),
-      aPod('job', {}, { restartPolicy: 'Never' }),
+      aPod('once', {}, { restartPolicy: 'Never' }),
       aPod('no-config', {}, { containers: [{ name: 'app' }] }),
     ],
   };
@@ -264,10 +265,67 @@ test('pods of other owners are listed, and doctor asks for no policy', async () 
     (await readProtection(cluster)).map((row) => [row.workload, row.pods, row.gap?.command]),
     [
       ['pod/bare', 1, ''],
+      ['pod/once', 0, ''],
       ['rollout/web', 2, 'kubectl reload get web -n shop'],
     ],
   );
-  assert.equal((await checkProtection(cluster)).problem, null);
+  const { problem, unknown } = await checkProtection(cluster);
+  assert.match(problem ?? '', /pod\/bare \(unprotected: .*\) and 1 more$/);
+  assert.equal(unknown, true);
+});
+
+function clusterWith(objects: Record<string, readonly object[] | Error>, namespace = 'shop') {
+  const list = async (path: string) => {
+    const items = objects[path.split(`/${namespace}/`)[1] ?? ''] ?? [];
+    if (items instanceof Error) throw items;
+    return { metadata: {}, items };
+  };
+  return { namespace, kube: { list, get: async () => null } } as unknown as Cluster;
+}
+
+test('CronJobs and unfinished Jobs that read config are listed as unprotected', async () => {
+  const aJob = (name: string, metadata = {}, status = {}) => ({
+    metadata: { name, namespace: 'shop', ...metadata },
+    spec: { template },
+    status,
+  });
+  const aCronJob = (name: string, podTemplate: object) => ({
+    metadata: { name, namespace: 'shop' },
+    spec: { jobTemplate: { spec: { template: podTemplate } } },
+  });
+  const cluster = clusterWith({
+    cronjobs: [
+      aCronJob('invoices', template),
+      aCronJob('no-config', { spec: { containers: [{ name: 'app' }] } }),
+    ],
+    jobs: [
+      aJob('migrate'),
+      aJob('invoices-1', {
+        ownerReferences: [{ kind: 'CronJob', name: 'invoices', controller: true }],
+      }),
+      aJob('gate', { labels: { 'app.kubernetes.io/managed-by': 'fleet-reload' } }),
+      aJob('done', {}, { conditions: [{ type: 'Complete', status: 'True' }] }),
+    ],
+  });
+  const rows = await readProtection(cluster);
+  assert.deepEqual(
+    rows.map((row) => row.workload),
+    ['cronjob/invoices', 'job/migrate'],
+  );
+  const { problem, unknown } = await checkProtection(cluster);
+  assert.match(problem ?? '', /cronjob\/invoices \(unprotected: /);
+  assert.equal(unknown, true);
+});
+
+test('doctor does not tick where it has not looked', async () => {
+  const cronjobs = new KubeError('cronjobs.batch is forbidden', {
+    status: 403,
+    reason: 'Forbidden',
+  });
+  const forbidden = await checkProtection(clusterWith({ cronjobs }));
+  assert.match(forbidden.problem ?? '', /you may not list cronjobs/);
+  const excluded = await checkProtection(clusterWith({}, 'kube-system'));
+  assert.equal(excluded.problem, 'no pod in kube-system can be protected');
 });
 
 test('the metric counts the same gaps', () => {

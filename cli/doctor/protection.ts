@@ -18,7 +18,7 @@ import {
   NO_SURROUNDINGS,
   readSurroundings,
 } from '../preview/label.ts';
-import { type Finding, runCheck } from './checks.ts';
+import { type Finding, runCheck, undecided } from './checks.ts';
 import {
   describeOtherWorkloads,
   describeWorkload,
@@ -26,6 +26,7 @@ import {
   hasTemplate,
   readWorkload,
 } from './describe-workload.ts';
+import { readJobs } from './jobs.ts';
 import { hasOtherWorkload, readsConfig } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import { findApiReads } from './workload-gaps.ts';
@@ -33,7 +34,12 @@ import { findApiReads } from './workload-gaps.ts';
 type ListedWorkload = ReturnType<typeof readWorkload>;
 type WorkloadWithPods = ListedWorkload & Pick<WorkloadState, 'pods' | 'classOf'>;
 
-/** Leaves out kube-system and the operator's namespace, where no pod can be protected. */
+/** No pod can be protected in kube-system, or in the operator's namespace. */
+export async function listExcludedNamespaces(cluster: Cluster): Promise<readonly string[]> {
+  return ['kube-system', await findOperatorNamespace(cluster)];
+}
+
+/** Leaves out the namespaces of {@link listExcludedNamespaces}. */
 export async function readProtection(
   cluster: Cluster,
   everywhere = false,
@@ -41,20 +47,21 @@ export async function readProtection(
   const scope = everywhere ? null : cluster.namespace;
   // Without the operator, the cluster does not know this kind.
   const policies = (await listPolicies(cluster, { everywhere }).catch(nullIf('UnknownKind'))) ?? [];
-  const [allWorkloads, pods, operatorNamespace] = await Promise.all([
+  const [allWorkloads, pods, excluded] = await Promise.all([
     listWorkloads(cluster, { everywhere }),
     listLivePods(cluster, scope),
-    findOperatorNamespace(cluster),
+    listExcludedNamespaces(cluster),
   ]);
   const workloads = allWorkloads.filter(hasTemplate).map((it) => readWorkload(it.kind, it));
   const { classOf } = findSurroundings(await listClasses(cluster));
   const canBeProtected = ({ namespace }: { readonly namespace: string }) =>
-    namespace !== 'kube-system' && namespace !== operatorNamespace;
+    !excluded.includes(namespace);
 
   // Pods that belong to none of the listed workloads get rows of their own.
   const listedKeys = new Set(workloads.map(ownerKey));
   const otherPods = pods.filter((pod) => pod.hasConfig && hasOtherWorkload(pod, listedKeys));
   const rows = describeOtherWorkloads(otherPods.filter(canBeProtected), policies);
+  rows.push(...(await readJobs(cluster, scope, pods)).filter(canBeProtected));
 
   const podsByOwner = Map.groupBy(pods, (pod) => `${pod.namespace} ${pod.owner?.key}`);
   const shown = workloads
@@ -116,12 +123,26 @@ export function needsLabel({ isExamined, policies, gap }: ProtectionRow): boolea
   return isExamined && policies.length === 0 && !gap?.isChosen;
 }
 
-export function checkProtection(cluster: Cluster): Promise<Finding> {
-  return runCheck('each workload that reads config has a policy', async () => {
-    const rows = await readProtection(cluster);
+/** Fails only if the label would help. Other workloads without a policy count as unknown. */
+export async function checkProtection(cluster: Cluster): Promise<Finding> {
+  const title = 'each workload that reads config has a policy';
+  if ((await listExcludedNamespaces(cluster)).includes(cluster.namespace))
+    return undecided(title, `no pod in ${cluster.namespace} can be protected`);
+  let rows: readonly ProtectionRow[] = [];
+  const finding = await runCheck(title, async () => {
+    rows = await readProtection(cluster);
     const [first, ...others] = rows.filter(needsLabel);
     if (first === undefined) return null;
     const verb = others.length > 0 ? `and ${others.length} more have` : 'has';
     return `${first.workload} ${verb} none, so a bad edit reaches all pods: see kubectl reload status`;
   });
+  const [first, ...others] = rows.filter(
+    ({ policies, gap }) => policies.length === 0 && !gap?.readsNoConfig,
+  );
+  if (finding.problem !== null || first === undefined) return finding;
+  const more = others.length > 0 ? ` and ${others.length} more` : '';
+  return undecided(
+    title,
+    `see kubectl reload status for ${first.workload} (${first.gap?.message})${more}`,
+  );
 }

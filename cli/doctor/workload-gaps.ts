@@ -69,11 +69,10 @@ function explainMissingPolicy(state: WorkloadState, name: string): ProtectionRow
   const { namespace, namespaceLabels, workload } = state;
   const gap = gapIn(namespace);
   const protect = `kubectl label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
-  if (!workload.readsConfig) {
-    const message =
-      findApiReads(state).length > 0 ? 'it reads no other config' : 'it reads no config';
-    return { message, command: '', isChosen: true };
-  }
+  if (!workload.readsConfig)
+    return findApiReads(state).length > 0
+      ? { message: 'it reads no other config', command: '', isChosen: true }
+      : { message: 'it reads no config', command: '', isChosen: true, readsNoConfig: true };
   if (workload.isOptedOut) return { ...gap('it opts out', `edit ${name}`), isChosen: true };
   if (namespaceLabels?.[PROTECT_LABEL] === 'false')
     return { message: 'its namespace opts out', command: protect, isChosen: true };
