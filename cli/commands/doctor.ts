@@ -17,6 +17,7 @@ import { findWorkload } from '../cluster/workloads.ts';
 import {
   checkOtherTools,
   checkPolicies,
+  checkProcessOne,
   checkRights,
   type Finding,
   renderFinding,
@@ -53,6 +54,7 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
       ...(await checkLeftBehind(cluster)),
       ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
       ...(pod ? [] : [await checkProtection(cluster), ...(await checkOtherTools(cluster))]),
+      ...(await checkProcessOne(cluster, pod)),
       ...(await checkNetworkPolicies(cluster, { pod, system })),
     ];
     const isUnhealthy = findings.some(({ problem, unknown }) => problem !== null && !unknown);

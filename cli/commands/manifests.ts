@@ -23,7 +23,7 @@ export const lint = offlineCommand<{ readonly filename: readonly string[] }>(
     example: 'kubectl reload lint -f policy.yaml -f web.yaml',
     options: [fileOption().makeOptionMandatory()],
     exitCodes:
-      '0 no mistake; 1 a mistake; 2 the files or the command line are wrong; 3 you can apply the policy, but it checks the apps too little after an edit. The output says what to change.',
+      '0 no mistake; 1 a mistake; 2 the files or the command line are wrong; 3 you can apply the policy, but there are warnings, such as too few checks after an edit. The output says what to change.',
   },
   ({ options: { filename } }) => lintFiles(readFiles(filename)),
 );

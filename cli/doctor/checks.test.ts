@@ -7,9 +7,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { AnnotatedObject } from '../migrate/migrate.ts';
 import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';
-import { checkPolicy, findOtherRestarts } from './checks.ts';
+import { checkPolicy, checkProcessOne, findOtherRestarts } from './checks.ts';
 
 const VERIFIED = { handle: { signal: { process: 'nginx' }, verify: { workers: 'Renewed' } } };
 const allPods = { ...counts, total: 4 };
@@ -121,4 +122,28 @@ test("Reloader's annotation is accepted under the label, where it selects the de
   const objects = [workload(spec.targets.selector?.matchLabels ?? {}, annotations)];
   assert.match(findOtherRestarts([written], objects) ?? '', /^Stakater Reloader restarts/);
   assert.equal(findOtherRestarts([generated], objects), null);
+});
+
+test('doctor warns once of a hook that names process 1 in several pods', async () => {
+  const lifecycle = { preStop: { exec: { command: ['kill', '1'] } } };
+  const pods = ['web', 'web', 'other'].map((app, i) => ({
+    metadata: { name: `pod-${i}`, labels: { app } },
+    spec: { containers: [{ name: app, lifecycle }] },
+  }));
+  const list = async (path: string) => ({
+    metadata: {},
+    items: path.endsWith('/pods')
+      ? pods
+      : path.endsWith('/reloadpolicies')
+        ? [aPolicy(healthy)]
+        : [],
+  });
+  const cluster = {
+    namespace: 'shop',
+    kube: { list, get: async () => null },
+  } as unknown as Cluster;
+  const [finding, ...more] = await checkProcessOne(cluster, undefined);
+  assert.match(finding?.problem ?? '', /^in pods of web, the preStop hook of container web names/);
+  assert.deepEqual(more, []);
+  assert.deepEqual(await checkProcessOne(cluster, 'pod-2'), []);
 });

@@ -1,18 +1,22 @@
 /**
  * What all checks of `kubectl reload doctor` share, and its short checks: the user's rights, each
- * policy's status, and other reload tools.
+ * policy's status, other reload tools, and commands that name process 1.
  */
 
 import { GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isGenerated } from '../../lib/inject/claim.ts';
+import { identify, isGenerated, policiesSelecting } from '../../lib/inject/claim.ts';
+import { PODS, pathIn } from '../../lib/kube/client.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
+import { isJob } from '../../lib/kube/pod-config.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 import { toPublicReason } from '../../lib/model/public-reasons.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
-import { type Cluster, isAllowed } from '../cluster/cluster.ts';
+import { type Cluster, isAllowed, listAll } from '../cluster/cluster.ts';
 import { listPolicies, warnOfUnconfirmed } from '../cluster/objects.ts';
+import { warnOfProcessOne } from '../manifests/process-one.ts';
 import {
   type AnnotatedObject,
   findToolSetups,
@@ -184,4 +188,25 @@ export function findOtherRestarts(
   return restarted.length === 0
     ? null
     : `${restarted.join('; ')}: remove its annotations there, as docs/guides/migrate.md says`;
+}
+
+/**
+ * Warns of commands that name process 1, in the named pod or in all pods. There is no tick, because
+ * we cannot read the scripts in an image. Other checks report errors of the API server.
+ */
+export async function checkProcessOne(
+  cluster: Cluster,
+  podName: string | undefined,
+): Promise<readonly Finding[]> {
+  const policies = await listPolicies(cluster).catch(() => []);
+  const findWarnings = (pod: PodManifest) => {
+    if (podName !== undefined && pod.metadata?.name !== podName) return [];
+    if (isJob(pod.spec)) return [];
+    return policiesSelecting(identify(pod.metadata), policies).flatMap((policy) =>
+      warnOfProcessOne(policy, pod).map((it) => `in pods of ${policy.metadata.name}, ${it}`),
+    );
+  };
+  const path = pathIn(PODS, cluster.namespace);
+  const warnings = await listAll(cluster.kube, path, findWarnings).catch(() => []);
+  return [...new Set(warnings.flat())].map((it) => undecided('no command relies on process 1', it));
 }

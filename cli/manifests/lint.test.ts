@@ -256,3 +256,15 @@ test('pods without a readiness probe get a warning, unless they run to completio
   const job = pod.replace('spec:', 'spec:\n  restartPolicy: Never');
   assert.doesNotMatch(lint(POLICY, job).stdout, /readiness probe/);
 });
+
+test('lint warns of a hook that names process 1, if the handle is a signal', () => {
+  const handle = 'handle: { signal: { process: app }, verify: { workers: Renewed } }';
+  const pod = POD.replace(
+    PROBE,
+    `${PROBE} lifecycle: { preStop: { exec: { command: [kill, "1"] } } },`,
+  );
+  const { exitCode, stdout } = lint(POLICY.replace(/handle:.*/, handle), pod);
+  assert.equal(exitCode, 3);
+  assert.match(stdout, /Pod web: the preStop hook of container app names process 1/);
+  assert.equal(lint(POLICY, pod).exitCode, 0);
+});

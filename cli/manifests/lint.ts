@@ -29,10 +29,11 @@ import {
   parsePolicy,
   sameNamespace,
 } from './files.ts';
+import { warnOfProcessOne } from './process-one.ts';
 
 /**
  * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a
- * file is wrong or has no policy; 3 nothing checks the apps after an edit.
+ * file is wrong or has no policy; 3 a warning.
  */
 export function lintFiles(files: readonly ManifestFile[]): Outcome {
   const problems: string[] = [];
@@ -74,6 +75,9 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
       ...findWeakChecks(policy, selected),
       ...findMissingProbes(selected),
       ...findShortDeadlines(policy, selected),
+      ...selected.flatMap(({ owner, pod }) =>
+        warnOfProcessOne(policy, pod).map((warning) => `${owner.key}: ${warning}`),
+      ),
     ];
   });
   const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: ${countWarnings(warnings)}`;
