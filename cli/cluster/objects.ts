@@ -7,6 +7,7 @@ import { confirmsEdits } from '../../crds/handles/handle.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
+import { sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
 import { isGenerated, takesNoPods } from '../../lib/inject/claim.ts';
 import {
   CLASSES,
@@ -19,6 +20,7 @@ import {
   reloadsAt,
 } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
+import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import {
@@ -29,7 +31,7 @@ import {
   splitOwnSpec,
 } from '../../lib/policy/read-policy.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
-import { keptName, type SourceRef } from '../../lib/sources/revisions.ts';
+import { indexReferences, keptName, type SourceRef } from '../../lib/sources/revisions.ts';
 import { kinds, type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { describeError, suggestName } from '../terminal/outcome.ts';
@@ -284,4 +286,24 @@ export function describeWarnings(policy: ReloadPolicy): readonly string[] {
   return [gap && `not protected: ${oneLine(gap.message)}`, describeUnproved(policy)].filter(
     (it) => it != null,
   );
+}
+
+/** Warns if the `sources` of written policies leave out some of the workload's config. */
+export function findUnlistedSources(
+  template: PodManifest,
+  enforcing: readonly ReloadPolicy[],
+): readonly string[] {
+  const coversAll = (policy: ReloadPolicy) =>
+    isGenerated(policy) || policy.spec.sources.length === 0;
+  if (enforcing.length === 0 || enforcing.some(coversAll)) return [];
+  const listed = enforcing.flatMap(sourcesOfPolicy);
+  // A sidecar in the template mounts our stable copies.
+  const unlisted = configIn(template.spec).filter((reference) => {
+    const { isLive, hasStable } = indexReferences([reference, withoutHash(reference)]);
+    return !listed.some((source) => isLive(source) || hasStable(source));
+  });
+  if (unlisted.length === 0) return [];
+  return [
+    `nothing stops a bad edit of ${unlisted.join(', ')}, which the policy's sources do not list`,
+  ];
 }

@@ -11,21 +11,14 @@ import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { hasUnusableHandle, indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import { isPin } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
-import { warnOfUnconfirmed } from '../cluster/objects.ts';
+import { findUnlistedSources, warnOfUnconfirmed } from '../cluster/objects.ts';
 import { isReady } from '../cluster/pods.ts';
 import { formatWorkload, type NamedWorkload } from '../cluster/workloads.ts';
 import { previewLabel, type Surroundings } from '../preview/label.ts';
 import { findBlindness, listJudges } from './judges.ts';
 import { explainUnexamined, nameOtherWorkload } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
-import {
-  findApiReads,
-  findGap,
-  findGapOfOther,
-  findUnlistedSources,
-  gapIn,
-  protectedBy,
-} from './workload-gaps.ts';
+import { findApiReads, findGap, findGapOfOther, gapIn, protectedBy } from './workload-gaps.ts';
 
 export function readWorkload(kind: WorkloadKind, raw: RawWorkload) {
   const workload = readProtectable(kind, raw);
@@ -62,7 +55,7 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
       ...sayUnprobed(judging, lacksReadinessProbe(state.template.spec)),
       ...new Set(enforcing.flatMap(warnOfUnconfirmed)),
       ...findApiReads(state),
-      ...findUnlistedSources(state, enforcing),
+      ...findUnlistedSources(state.template, enforcing),
       ...new Set(enforcing.flatMap(findBlindness)),
     ],
     isExamined: true,

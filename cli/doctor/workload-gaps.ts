@@ -1,14 +1,13 @@
 /** Finds why a workload is not protected, and the command that fixes it. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
+import { sourcesOfPolicy } from '../../crds/source.ts';
 import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
 import { alwaysReplacesPods, isGenerated, ownedBy, readsLive } from '../../lib/inject/claim.ts';
 import { hasOptInLabel, optInCommand, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
-import { configIn } from '../../lib/kube/pod-spec.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { whyUnprotected } from '../../lib/policy/protection.ts';
-import { indexReferences, isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
+import { isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
 import { findApiConfigMaps } from './api-config-maps.ts';
 import { explainUnprotected } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
@@ -139,26 +138,6 @@ export function findApiReads(
   if (names.length === 0) return [];
   const sources = names.map((name) => `ConfigMap/${name}`).join(', ');
   return [`nothing stops a bad edit of ${sources}, which it reads through the API`];
-}
-
-/** The gap of written policies whose `sources` leave out some of the workload's config. */
-export function findUnlistedSources(
-  { template }: WorkloadState,
-  enforcing: readonly ReloadPolicy[],
-): readonly string[] {
-  const coversAll = (policy: ReloadPolicy) =>
-    isGenerated(policy) || policy.spec.sources.length === 0;
-  if (enforcing.length === 0 || enforcing.some(coversAll)) return [];
-  const listed = enforcing.flatMap(sourcesOfPolicy);
-  // A sidecar in the template mounts our stable copies.
-  const unlisted = configIn(template.spec).filter((reference) => {
-    const { isLive, hasStable } = indexReferences([reference, withoutHash(reference)]);
-    return !listed.some((source) => isLive(source) || hasStable(source));
-  });
-  if (unlisted.length === 0) return [];
-  return [
-    `nothing stops a bad edit of ${unlisted.join(', ')}, which the policy's sources do not list`,
-  ];
 }
 
 /** A pod that has only inline config needs neither a pin nor the sidecar. */

@@ -268,3 +268,10 @@ test('lint warns of a hook that names process 1, if the handle is a signal', () 
   assert.match(stdout, /Pod web: the preStop hook of container app names process 1/);
   assert.equal(lint(POLICY, pod).exitCode, 0);
 });
+
+test('lint names the config of a pod that no policy lists', () => {
+  const pod = POD.replace(PROBE, `${PROBE} envFrom: [{ secretRef: { name: db } }],`);
+  const { exitCode, stdout } = lint(POLICY, pod);
+  assert.equal(exitCode, 3);
+  assert.match(stdout, /Pod web: nothing stops a bad edit of Secret\/db/);
+});

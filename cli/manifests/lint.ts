@@ -9,13 +9,14 @@ import { gatesIn } from '../../crds/gates/gates.ts';
 import { confirmsEdits } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
-import { alwaysReplacesPods, mayReplacePods } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods, mayReplacePods, takesNoPods } from '../../lib/inject/claim.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
+import { findUnlistedSources } from '../cluster/objects.ts';
 import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
 import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import {
@@ -69,7 +70,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     ),
   ];
   if (mistakes.length > 0) return refused(mistakes);
-  const warnings = checkEachPolicy((policy) => {
+  const policyWarnings = checkEachPolicy((policy) => {
     const selected = templates.filter((template) => selectsTemplate(policy, template));
     return [
       ...findWeakChecks(policy, selected),
@@ -80,8 +81,15 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
       ),
     ];
   });
+  const warnings = [
+    ...policyWarnings,
+    ...templates.flatMap((it) => findLeftOutConfig(it, policies)),
+  ];
   const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: ${countWarnings(warnings)}`;
-  return { ...done([summary, ...warnings].join('\n')), exitCode: warnings.length > 0 ? 3 : 0 };
+  return {
+    ...done([summary, ...warnings].join('\n')),
+    exitCode: warnings.length > 0 ? 3 : 0,
+  };
 }
 
 /** Adds the error of an invalid file to `problems`, so that all such files are reported. */
@@ -140,6 +148,17 @@ function findWeakChecks(
   return [
     'without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate',
   ];
+}
+
+/** Several policies may share the config of one pod. */
+function findLeftOutConfig(
+  template: PodTemplateRef & { readonly location: string },
+  policies: readonly ReloadPolicy[],
+): readonly string[] {
+  const enforcing = policies.filter((it) => !takesNoPods(it) && selectsTemplate(it, template));
+  return findUnlistedSources(template.pod, enforcing).map(
+    (warning) => `${template.location}: ${template.owner.key}: ${warning}`,
+  );
 }
 
 function findMissingProbes(templates: readonly PodTemplateRef[]): readonly string[] {
