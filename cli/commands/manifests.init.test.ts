@@ -48,6 +48,9 @@ test('an unknown image gets a policy that names only its workload and a class', 
   });
 });
 
+test('the policy for an unknown image comes with a note that it replaces pods', () =>
+  assert.match(propose('shop/app:1').stderr, /replaces the pods .* add sources and a handle/));
+
 const CAREFUL = { annotations: { [CLASS_ANNOTATION]: 'careful' } };
 
 for (const [namespaceMetadata, workloadMetadata, className, which] of [

@@ -89,6 +89,8 @@ function parseHttpGate(text: string): HttpGate {
 }
 
 const MAX_NAME_LENGTH = 63;
+const RESTART_NOTE =
+  'this policy has no handle, so it replaces the pods for an edit of any ConfigMap or Secret that they read. If the app can reload, add sources and a handle (signal, http or fileWatch), as docs/guides/reloadpolicy.md describes';
 
 /**
  * Prints the policy that the operator would generate in a namespace with the label
@@ -146,7 +148,7 @@ export function proposePolicy(
   // A policy without a `handle` restarts the pods.
   const notes =
     sidecarRefusal === null
-      ? []
+      ? [RESTART_NOTE]
       : [`the policy restarts pods, because the sidecar cannot be added: ${sidecarRefusal}`];
   if (deliveries.harm !== null)
     notes.push(
