@@ -6,6 +6,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { AppReload } from './collector-app.ts';
+import { isReady } from './containers.ts';
+import { plugin } from './plugin.ts';
 import {
   API,
   configOf,
@@ -20,6 +22,7 @@ import { type Stage, story } from './story.ts';
 import { HANG_MS, until } from './until.ts';
 
 const REPLICAS = 3;
+const GATE = 'example.com/healthy';
 const SLOW_RELOAD_MS = 15_000;
 /** Succeeds if the file exists. The image has no shell. */
 const CHECK = ['node', '--check', '/dev/shm/serving'];
@@ -43,6 +46,8 @@ export type ProbeRow = {
   readonly probe: keyof typeof PROBES;
   readonly reload: 'quick' | 'slow';
   readonly onFailure: 'Rollback' | 'Pause';
+  /** The pods have this readiness gate. */
+  readonly gate?: string;
 };
 
 export function probeStory(row: ProbeRow): void {
@@ -80,14 +85,48 @@ export function probeStory(row: ProbeRow): void {
   );
 }
 
+/** Promise I28. */
+export function abortStory(row: ProbeRow): void {
+  story(`${row.handle}: after an abort, one pod at a time is down`, async (stage) => {
+    const web = await createCollectors(stage, row, [{ upTo: '100%', bake: '1h' }]);
+    await web.apply(configOf('web', 'v2'));
+    await web.serve('v2,v2,v2');
+    const abort = await plugin(['abort', 'web', '-n', stage.namespace, '--reason', 'a test']);
+    assert.equal(abort.status, 0, abort.stderr);
+    await web.serve('v1,v1,v1');
+    assert.equal(countMostAtOnce(await web.reloads()), 1, 'the most pods that were down at once');
+  });
+}
+
+/** Promise I25. The story stands in for the controller of a load balancer. */
+export function readinessGateStory(onFailure: ProbeRow['onFailure']): void {
+  story(`${onFailure}: an edit that fails a readiness gate stays on one pod`, async (stage) => {
+    const row = { handle: 'signal', probe: 'no', reload: 'quick', onFailure, gate: GATE } as const;
+    const web = await createCollectors(stage, row);
+    await web.apply(configOf('web', 'bad'));
+    await web.serve('down,v1,v1');
+    await web.wait('the bake waits for the gate', () =>
+      (web.status().reasons ?? []).some(({ reason }) => reason === 'AwaitingReadinessGate'),
+    );
+    await web.wait('the edit has failed', async () => {
+      await web.checkTargets();
+      return web.status().phase === 'Degraded';
+    });
+    assert.match(web.status().message ?? '', new RegExp(`because of its readiness gate ${GATE}`));
+    await web.serve(onFailure === 'Pause' ? 'down,v1,v1' : 'v1,v1,v1');
+    const reached = (await web.reloads()).filter(({ version }) => version === 'bad');
+    assert.equal(reached.length, 1, 'the pods that got the bad edit');
+  });
+}
+
 function countMostAtOnce(reloads: readonly AppReload[]): number {
   const countAt = (at: number) =>
     reloads.filter((it) => it.from <= at && at <= (it.until ?? at)).length;
   return Math.max(...reloads.map(({ from }) => countAt(from)));
 }
 
-async function createCollectors(stage: Stage, row: ProbeRow) {
-  const rules = { ...QUICK, onFailure: row.onFailure };
+async function createCollectors(stage: Stage, row: ProbeRow, waves = QUICK.waves) {
+  const rules = { waves, onFailure: row.onFailure };
   const handle = HANDLES[row.handle];
   const shop = await createShop(stage, rules);
   const status = () => shop.status(handle === null ? 'deployment-web' : 'web');
@@ -103,6 +142,20 @@ async function createCollectors(stage: Stage, row: ProbeRow) {
     );
   }
   await shop.apply(collectorWorkload(row));
+  /** Sets each pod's readiness gate by the answer of its app. */
+  const checkTargets = async () => {
+    for (const { metadata, status: ofPod } of shop.pods()) {
+      const answer = await fetch(`http://${ofPod?.podIP}:8080/`).catch(() => null);
+      const conditions = [{ type: row.gate, status: answer?.ok ? 'True' : 'False' }];
+      const patch = JSON.stringify({ status: { conditions } });
+      await shop.run('patch', 'pod', metadata.name, '--subresource=status', '-p', patch);
+    }
+  };
+  if (row.gate !== undefined)
+    await shop.wait('all pods pass their gate', async () => {
+      await checkTargets();
+      return shop.pods().filter(isReady).length === REPLICAS;
+    });
   await shop.isWhole(REPLICAS);
   await shop.wait('all sidecars are connected', () => status().pods?.connected === REPLICAS);
 
@@ -126,6 +179,7 @@ async function createCollectors(stage: Stage, row: ProbeRow) {
     ...shop,
     status,
     serve,
+    checkTargets,
     reloads: async () => (await askAll('/reloads')).flatMap((it) => JSON.parse(it) as AppReload[]),
     rollOutGoodEdit: async () => {
       await shop.apply(configOf('web', 'v2'));
@@ -137,7 +191,7 @@ async function createCollectors(stage: Stage, row: ProbeRow) {
   };
 }
 
-function collectorWorkload({ handle, probe, reload }: ProbeRow) {
+function collectorWorkload({ handle, probe, reload, gate }: ProbeRow) {
   const script = readFileSync(`${import.meta.dirname}/collector-app.ts`, 'utf8');
   const container = {
     ...containerOf('web'),
@@ -152,7 +206,8 @@ function collectorWorkload({ handle, probe, reload }: ProbeRow) {
     volumeMounts: [{ name: 'config', mountPath: '/config' }],
   };
   const volumes = [{ name: 'config', configMap: { name: 'web' } }];
-  const spec = { securityContext: POD_SECURITY, containers: [container], volumes };
+  const readinessGates = gate === undefined ? [] : [{ conditionType: gate }];
+  const spec = { securityContext: POD_SECURITY, containers: [container], volumes, readinessGates };
   return workloadOf('web', {
     replicas: REPLICAS,
     annotations: handle === 'Watch' ? { 'fleetreload.dev/delivery': 'Watch' } : {},

@@ -1,7 +1,7 @@
-/** Promises I1 and I25, for each way to reload, each kind of probe, and quick and slow reloads. */
+/** Promises I1, I25 and I28, for each way to reload, each kind of probe, and quick and slow reloads. */
 
 import { suite } from 'node:test';
-import { probeStory } from '../../support/probe-stories.ts';
+import { abortStory, probeStory, readinessGateStory } from '../../support/probe-stories.ts';
 
 const SETTINGS = [
   { probe: 'exec', reload: 'quick', onFailure: 'Rollback' },
@@ -17,4 +17,7 @@ suite('probes that are slower than the bakes', { concurrency: 12 }, () => {
   for (const setting of SETTINGS)
     for (const handle of ['signal', 'http', 'fileWatch', 'Watch'] as const)
       probeStory({ ...setting, handle });
+  readinessGateStory('Rollback');
+  readinessGateStory('Pause');
+  abortStory({ handle: 'signal', probe: 'default', reload: 'slow', onFailure: 'Rollback' });
 });
