@@ -210,7 +210,8 @@ function deliverUntold(
 
 /**
  * The last try took the app down, and its process is still missing. A busy kubelet reports that
- * late, and the rollback must not fail meanwhile. A closed port is not enough: the app may still run.
+ * late, and the rollback must not fail meanwhile. A closed port is not enough: the app may
+ * still run.
  */
 function isRollbackAfterExit(state: SidecarState, { step, assign }: Try): boolean {
   const isProcessMissing = step === 'precheck' && assign.handle.kind !== 'http';

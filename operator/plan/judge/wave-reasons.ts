@@ -21,7 +21,7 @@ import {
   whyReplacementsWait,
 } from '../move/index.ts';
 import {
-  isSince,
+  hasExitedBeforeRevision,
   isUnconfirmed,
   isYetToServe,
   runsCandidate,
@@ -117,11 +117,6 @@ function sayCanaryInBackOff(view: ActiveView, awaited: readonly AwaitedPod[]): R
     .map(({ name }) => name);
   if (names.length === 0) return null;
   return { reason: 'CanaryInBackOff', names: firstNames(names), revision: view.candidate };
-}
-
-function hasExitedBeforeRevision({ pin, running, endedAt }: TargetPod): boolean {
-  const hasBooted = pin === undefined && running?.proof === 'Booted';
-  return hasBooted && endedAt.length > 0 && endedAt.every((at) => !isSince(at, running.at));
 }
 
 function saySlowCanary(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {

@@ -16,6 +16,7 @@ export { mayGetContentFirst, returnsOnOldTemplate } from './old-template.ts';
 export {
   countRestarts,
   graceEndsAt,
+  hasExitedBeforeRevision,
   hasLostReadiness,
   isCrashing,
   isDown,

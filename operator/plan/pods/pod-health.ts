@@ -87,6 +87,14 @@ export function isCrashing(pod: TargetPod): boolean {
   return !isServing(pod) && (cause === 'ended' || cause === 'config');
 }
 
+/** A pod that reloads has got its revision while it was down, and has not started on it yet. */
+export function hasExitedBeforeRevision(pod: TargetPod): boolean {
+  const { pin, running, startedAt, endedAt } = pod;
+  if (pin !== undefined || running?.proof !== 'Booted' || endedAt.length === 0) return false;
+  const hasRunBefore = startedAt.some((at) => !isSince(at, running.at));
+  return hasRunBefore && endedAt.every((at) => at <= running.at);
+}
+
 /** The end of the time in which an unready pod may start or recover. */
 export function graceEndsAt(pod: TargetPod, policy: Policy): Millis {
   const { pin, bornAt, unreadySince } = pod;

@@ -57,7 +57,7 @@ function withoutPodsBehind({ situation, progress }: StatusFacts, failing: Health
   return failing.filter(({ name }) => !names.has(name));
 }
 
-/** Reports the pods that may yet be cured by their present revision, if there are enough of them. */
+/** Reports the pods that their present revision may yet cure, if there are enough of them. */
 export function sayRestarting({ situation, progress, health }: StatusFacts): readonly Finding[] {
   const { restarting, failing } = health;
   const [first] = restarting;

@@ -213,8 +213,8 @@ function firstStartOnRevision(
 }
 
 /**
- * Kubernetes reports whole seconds. The kubelet often restarts an app on a typo in the second of the
- * rollback, so a restart in that second belongs to the earlier revision.
+ * Kubernetes reports whole seconds. The kubelet often restarts an app on a typo in the second of
+ * the rollback, so a restart in that second belongs to the earlier revision.
  */
 function hasBegunOnRevision(start: Millis, [first]: readonly Millis[], since: Millis): boolean {
   return start === first ? isSince(start, since) : start >= since;
@@ -241,8 +241,8 @@ function wasReadyOnce({ firstReadyAt, begunAt, unreadySince }: PodVitals): boole
 }
 
 /**
- * Until when the container counts as crashing. Null if it is in no crash loop. Only a run that began
- * on the present revision can be the second crash on it.
+ * Until when the container counts as crashing. Null if it is in no crash loop. Only a run that
+ * began on the present revision can be the second crash on it.
  */
 function crashLoopEnd(
   { starts, endedAt, lastRunMs }: ContainerVitals,

@@ -39,8 +39,8 @@ export function judgeStatus(
 }
 
 /**
- * Returns a function that tells since when a pod has had its files. After a refusal, the sidecar has
- * put them back. The sidecar reports both times to a new leader.
+ * Returns a function that tells since when a pod has had its files. After a refusal, the sidecar
+ * has put them back. The sidecar reports both times to a new leader.
  */
 function createRevisionTimes({ pods }: Situation): (uid: Uid) => Millis {
   // The index is built at the first lookup, because usually no pod has restarted.

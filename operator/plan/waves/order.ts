@@ -5,6 +5,7 @@
 import { hash } from 'node:crypto';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import {
+  hasExitedBeforeRevision,
   isCrashing,
   isFailing,
   isLate,
@@ -110,6 +111,8 @@ export function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
   if (pod.ready) return false;
   const failedBeforeRollout = isActive(rollout) && rollout.unhealthy.includes(pod.name);
   if (isCrashing(pod) || failedBeforeRollout) return true;
+  // The last edit has taken this pod down. The next one must not take down another.
+  if (hasExitedBeforeRevision(pod) && !isLate(pod, rollout)) return true;
   if (!isFailing(pod, snapshot)) return false;
   // A pod that lacks the template or the pin has to be replaced anyway, standby or not.
   if (pod.isBehind === true) return true;

@@ -184,7 +184,7 @@ function needsTimeToStart(
 ): boolean {
   // Only a release starts new pods as its canaries, and a release needs a workload.
   const canRelease = workloads.length > 0;
-  // Restarts on earlier revisions count only for a pod whose failure is excused: see still-failing.ts.
+  // Restarts on earlier revisions count only for an excused pod: see still-failing.ts.
   const isExcused = isActive(rollout) && rollout.unhealthy.includes(pod.name);
   const starts = pod.startedAt.filter((start) => start >= running.at);
   const hasCrashedOnRevision = starts.length > (pod.endedAt.length > 0 ? 0 : 1);

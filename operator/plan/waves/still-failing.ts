@@ -7,6 +7,7 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import {
+  hasExitedBeforeRevision,
   hasRefused,
   hasReported,
   isFailing,
@@ -23,6 +24,7 @@ import {
   type Release,
   type Snapshot,
   type View,
+  wasGivenUp,
 } from '../state/index.ts';
 import { readAnswer } from './answer.ts';
 
@@ -45,6 +47,9 @@ function isUnrelatedToChange(pod: TargetPod, view: View): boolean {
   const { rollout: previous } = view;
   // A pod without a pin may have read the edit.
   if (pod.pin?.isPinned === false) return false;
+  // The pod crashed on the edit that was rolled back, and has not tried stable since.
+  const wasFailedCanary = wasGivenUp(previous) && !previous.stillFailing.includes(pod.name);
+  if (wasFailedCanary && hasExitedBeforeRevision(pod)) return false;
   const wasListedBefore = isActive(previous) && previous.unhealthy.includes(pod.name);
   return mayRunStableTarget(pod, view) || wasListedBefore;
 }

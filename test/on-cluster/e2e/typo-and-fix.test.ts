@@ -1,4 +1,4 @@
-/** An app exits on a typo, as httpd and php-fpm do. The typo gets the blame, and its fix does not. */
+/** An app exits on a typo, as httpd and php-fpm do. The typo is blamed, and its fix is not. */
 
 import assert from 'node:assert/strict';
 import { isReady } from '../../support/containers.ts';
