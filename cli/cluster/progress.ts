@@ -63,12 +63,22 @@ export function judgeProgress(
   const hasGap =
     protection?.status === 'False' && !isAcceptedGap(protection.reason, { hasWorkload });
   if (hasSettled && hasGap) return { kind: 'unprotected', message: protection.message };
+  return judgeGoal(policy, goal, { isReady: ready?.status === 'True', hasGap });
+}
+
+/** For a policy that has seen the edit, and has not failed. */
+function judgeGoal(
+  policy: ReloadPolicy,
+  goal: Goal,
+  { isReady, hasGap }: { readonly isReady: boolean; readonly hasGap: boolean },
+): Progress {
+  const { message = '' } = policy.status ?? {};
   // The policy is Ready although its pods get the edit only when they restart.
   if (goal === 'delivered' && hasReason(policy, 'AwaitingNextStart'))
     return { kind: 'waits', message };
 
   const warnings = { unproved: describeUnproved(policy), findings: listFindings(policy) };
-  if (ready?.status === 'True') return { kind: 'succeeded', message, ...warnings };
+  if (isReady) return { kind: 'succeeded', message, ...warnings };
   const isDelivered = goal === 'delivered' && !hasGap && onlyLastBakeIsLeft(policy);
   return isDelivered ? { kind: 'delivered', message, ...warnings } : { kind: 'waits', message };
 }

@@ -130,13 +130,10 @@ test('doctor warns once of a hook that names process 1 in several pods', async (
     metadata: { name: `pod-${i}`, labels: { app } },
     spec: { containers: [{ name: app, lifecycle }] },
   }));
+  const objects: Record<string, readonly object[]> = { pods, reloadpolicies: [aPolicy(healthy)] };
   const list = async (path: string) => ({
     metadata: {},
-    items: path.endsWith('/pods')
-      ? pods
-      : path.endsWith('/reloadpolicies')
-        ? [aPolicy(healthy)]
-        : [],
+    items: objects[path.split('/').at(-1) ?? ''] ?? [],
   });
   const cluster = {
     namespace: 'shop',

@@ -117,37 +117,43 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
  * unprotected pods may be intended, so they count as unknown.
  */
 export function checkPolicy(policy: ReloadPolicy): Finding {
-  const {
-    metadata: { name, generation = 0 },
-    status = {},
-  } = policy;
+  const { name } = policy.metadata;
   const title = `policy ${name}`;
-  const { phase, message, conditions = [], pods: { managed = 0, connected = 0 } = {} } = status;
-  const seeDetails = `for details, run kubectl reload get ${name}`;
+  const { phase, message, conditions = [] } = policy.status ?? {};
   if (phase === undefined) return undecided(title, 'it has not been reconciled yet');
   const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
   // A user who may not run the probe learns of a blocked webhook here.
   if (unprotected && ['WebhookBlocked', 'HandleUnusable'].includes(unprotected.reason))
     return failed(title, unprotected.message);
-  if (phase === 'Degraded') return failed(title, `it is Degraded, ${message}: ${seeDetails}`);
+  if (phase === 'Degraded') return failed(title, `it is Degraded, ${message}: ${adviseGet(name)}`);
+  const doubts = [...listDoubts(policy, unprotected), ...warnOfUnconfirmed(policy)];
+  return doubts.length === 0 ? passed(`${title} is ${phase}`) : undecided(title, doubts.join('; '));
+}
+
+/** `unprotected` is the condition Protected, if it is False. */
+function listDoubts(
+  { metadata: { name, generation = 0 }, status = {} }: ReloadPolicy,
+  unprotected: { readonly reason: string; readonly message: string } | undefined,
+): readonly string[] {
+  const { phase, message, reasons = [], observedGeneration = generation } = status;
+  const { managed = 0, connected = 0 } = status.pods ?? {};
   // If the pause and the missing protection have the same reason, it is reported once.
   const hasOwnPause =
     phase === 'Paused' &&
-    (unprotected === undefined ||
-      unprotected.reason !== toPublicReason(status.reasons?.[0]?.reason ?? ''));
-  const problems: string[] = [];
-  if ((status.observedGeneration ?? generation) < generation)
-    problems.push('its status describes an older spec');
-  if (hasOwnPause) problems.push(`it is Paused, ${message}: ${seeDetails}`);
-  if (unprotected) problems.push(`it is not protected: ${unprotected.message}`);
+    (unprotected === undefined || unprotected.reason !== toPublicReason(reasons[0]?.reason ?? ''));
+  const doubts: string[] = [];
+  if (observedGeneration < generation) doubts.push('its status describes an older spec');
+  if (hasOwnPause) doubts.push(`it is Paused, ${message}: ${adviseGet(name)}`);
+  if (unprotected) doubts.push(`it is not protected: ${unprotected.message}`);
   if (connected < managed)
-    problems.push(
+    doubts.push(
       `${managed - connected} of ${managed} sidecars are not connected: to list them, run kubectl reload get ${name}`,
     );
-  problems.push(...warnOfUnconfirmed(policy));
-  return problems.length === 0
-    ? passed(`${title} is ${phase}`)
-    : undecided(title, problems.join('; '));
+  return doubts;
+}
+
+function adviseGet(name: string): string {
+  return `for details, run kubectl reload get ${name}`;
 }
 
 /** The check is skipped if the user may not list policies or workloads. */

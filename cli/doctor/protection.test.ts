@@ -212,7 +212,13 @@ for (const [spec, seen, judges, remedy, why] of [
   ],
   [HTTP_GATE, { gates: ['health'] }, 'http gate', /^$/, 'another gate has judged'],
   [HTTP_GATE, {}, 'http gate (no result yet)', /gate health/, 'another gate has not judged'],
-  [{}, { gates: ['health'] }, '', /add an http gate if the app serves HTTP/, 'that gate was removed'],
+  [
+    {},
+    { gates: ['health'] },
+    '',
+    /add an http gate if the app serves HTTP/,
+    'that gate was removed',
+  ],
   [
     { gates: { errors: { mode: 'Observe' } } },
     { sources: ['AccessLog'] },
