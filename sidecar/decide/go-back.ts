@@ -27,20 +27,13 @@ import { endAsApplied, endAsRefused, forgetTry, markUnsure, startNext } from './
 export function failTry(
   state: SidecarState,
   currentTry: Try,
-  { message, appReached, absent, hasAppExited, login, obstacle }: Omit<Failure, 'kind'>,
+  failure: Omit<Failure, 'kind'>,
   now: number,
 ): Decision {
   const { assign } = currentTry;
+  const { message, appReached, login } = failure;
   const swapReloads = isReloadedBySwap(state.journal, assign);
-  const failed: FailedTry = {
-    assign,
-    message,
-    firedAt: null,
-    ...(login && { isLoginFailure: true }),
-    ...(hasAppExited && { isAppDown: true }),
-    ...(absent && !appReached && { hasMissedApp: true }),
-    ...(obstacle && { obstacle }),
-  };
+  const failed = toFailedTry(currentTry, failure);
   const refuse = () => endAsRefused(state, failed, null, state.journal.unsure, now);
   switch (currentTry.step) {
     case 'stage':
@@ -69,23 +62,46 @@ export function failTry(
     case 'back':
     case 'precheckBack':
     case 'fireBack':
-    case 'verifyBack': {
-      const lastGood = describeLastGood(state.journal);
-      const restored = `the files are those of ${lastGood} again`;
-      // An app that is down cannot be told to go back. It will start with the restored files.
-      if (currentTry.isAppDown && currentTry.step !== 'back')
-        return endAsRefused(state, currentTry, restored, true, now);
-      // A closed port in `verifyBack` may be a mistake in `handle.verify`.
-      if (absent && currentTry.step !== 'verifyBack') {
-        const after = `then the app was down; ${restored}`;
-        return endAsRefused(state, { ...currentTry, isAppDown: true }, after, true, now);
-      }
-      const after = `going back to ${lastGood} failed: ${message}`;
-      return endAsRefused(state, currentTry, after, true, now);
-    }
+    case 'verifyBack':
+      return failGoingBack(state, currentTry, failure, now);
     case 'leave':
       return endLeaving(state, true, now);
   }
+}
+
+function toFailedTry(
+  { assign }: Try,
+  { message, appReached, absent, hasAppExited, login, obstacle }: Omit<Failure, 'kind'>,
+): FailedTry {
+  return {
+    assign,
+    message,
+    firedAt: null,
+    ...(login && { isLoginFailure: true }),
+    ...(hasAppExited && { isAppDown: true }),
+    ...(absent && !appReached && { hasMissedApp: true }),
+    ...(obstacle && { obstacle }),
+  };
+}
+
+function failGoingBack(
+  state: SidecarState,
+  currentTry: TryAt<'back' | 'precheckBack' | 'fireBack' | 'verifyBack'>,
+  { message, absent }: Omit<Failure, 'kind'>,
+  now: number,
+): Decision {
+  const lastGood = describeLastGood(state.journal);
+  const restored = `the files are those of ${lastGood} again`;
+  // An app that is down cannot be told to go back. It will start with the restored files.
+  if (currentTry.isAppDown && currentTry.step !== 'back')
+    return endAsRefused(state, currentTry, restored, true, now);
+  // A closed port in `verifyBack` may be a mistake in `handle.verify`.
+  if (absent && currentTry.step !== 'verifyBack') {
+    const after = `then the app was down; ${restored}`;
+    return endAsRefused(state, { ...currentTry, isAppDown: true }, after, true, now);
+  }
+  const after = `going back to ${lastGood} failed: ${message}`;
+  return endAsRefused(state, currentTry, after, true, now);
 }
 
 /** Starts to restore the last good files. `fired`: the app may have loaded the refused files. */
