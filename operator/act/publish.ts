@@ -84,16 +84,13 @@ export async function publish(
     if (!isUnchanged(pod, podOf(uid))) continue;
     const { content, sources, enclosed } = payload;
     bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
-    const { containerId, appRuns } = appOf(pod, container);
-    const probes = probesOf(pod);
-    const isNeverReady = neverReady.has(uid) || undefined;
+    const app = {
+      ...appOf(pod, container),
+      isYetToBeReady: neverReady.has(uid) || undefined,
+      probes: probesOf(pod),
+    };
     // The link keeps each assignment, so pods with equal ones share the object.
-    const isSameApp =
-      last?.containerId === containerId &&
-      last.appRuns === appRuns &&
-      last.isYetToBeReady === isNeverReady &&
-      last.probes === probes;
-    if (!isSameApp || last?.revision !== revision || last.attempt !== attempt)
+    if (last?.revision !== revision || last.attempt !== attempt || !isSameApp(last, app))
       last = {
         revision,
         content: content.content,
@@ -103,13 +100,21 @@ export async function publish(
         enclosed,
         handle,
         timeoutMs,
-        containerId,
-        appRuns,
-        ...(isNeverReady && { isYetToBeReady: true }),
-        probes,
+        ...app,
       };
     link.assign(address, last, content.bytes);
   }
+}
+
+type AppFields = Pick<Assign, 'containerId' | 'appRuns' | 'isYetToBeReady' | 'probes'>;
+
+function isSameApp(a: AppFields, b: AppFields): boolean {
+  return (
+    a.containerId === b.containerId &&
+    a.appRuns === b.appRuns &&
+    a.isYetToBeReady === b.isYetToBeReady &&
+    a.probes === b.probes
+  );
 }
 
 /** Pods with equal readiness probes get the same list. With `verify`, the sidecar needs none. */

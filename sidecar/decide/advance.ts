@@ -191,8 +191,8 @@ function findObstacle(currentTry: Try, failure: Failure): Obstacle | undefined {
 }
 
 /**
- * An app that is down or was never Ready may be stuck on its config, so a fix or a rollback must not
- * wait until the app can be told. Returns null if the files need not stay.
+ * An app that is down or was never Ready may be stuck on its config, so a fix or a rollback must
+ * not wait until the app can be told. Returns null if the files need not stay.
  */
 function deliverUntold(
   state: SidecarState,
