@@ -35,9 +35,9 @@ import {
 } from '../pods/index.ts';
 import type { View } from '../state/index.ts';
 import { hasSlot } from '../waves/index.ts';
-import { chooseReturning, returnsAtOnce } from './go-back.ts';
 import { doAllStartOnCandidate } from './new-pods.ts';
 import { createBudget, type ReloadBudget } from './reload-budget.ts';
+import { chooseReturning, returnsAtOnce } from './rollback-budget.ts';
 import { isOldCanary, podsThatSkipStable } from './skip-stable.ts';
 
 type Admission = {

@@ -23,7 +23,7 @@ import type { Snapshot } from '../state/index.ts';
 type BudgetOptions = {
   /** During a hold, the budget is 0. */
   readonly isHeld: boolean;
-  /** Pods that are about to go back to stable. They come first: see go-back.ts. */
+  /** Pods that are about to go back to stable. They come first: see rollback-budget.ts. */
   readonly returning: readonly TargetPod[];
 };
 

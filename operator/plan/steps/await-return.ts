@@ -76,7 +76,7 @@ function readAnswerIgnoringHealth(view: View, pod: TargetPod, stable: Revision):
   return readAnswer(view, { ...pod, ready: true, startedAt: [] }, stable);
 }
 
-/** The rollback ends without this pod, so that a fix can begin. It follows if `blockers` recover. */
+/** The rollback ends without this pod, so that a fix can begin. It follows once others recover. */
 function sayKept({ name }: TargetPod, blockers: readonly TargetPod[]): PodAnswer {
   const names = blockers.length === 1 ? blockers[0]?.name : `${blockers.length} pods`;
   const message = `${name} still serves the edit, because going back has made ${names} unready`;
