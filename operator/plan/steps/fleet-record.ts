@@ -138,7 +138,8 @@ function findReplacesSince(view: View, { record }: FleetSituation): Millis | nul
   const holds = (currentHold(view)?.reasons ?? []).filter(({ reason }) => reason !== 'NoRoom');
   if (stopsDeadline(holds) || awaitsApproval(view)) return null;
   if (hasJustBegun(view) && !isCounted(record, view.now)) return view.now;
-  return record.replacesSince ?? view.now;
+  // Another hold may hide the fleet's. So a rollout gets its room back only when it moves again.
+  return record.replacesSince ?? (holds.length === 0 ? view.now : null);
 }
 
 function canProve(view: View): boolean {

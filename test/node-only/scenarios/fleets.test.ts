@@ -359,6 +359,17 @@ test('a new rollout does not inherit room that has expired', async () => {
   await expect(60, 'good 3', 0, 0, 0);
 });
 
+test('a stopped rollout has no room to hand to its fix', async () => {
+  const { shops, a, b, c, expect } = await createShops({ maxConcurrent: 1, sources: [] }, [], SLOW);
+  a.policy = { ...a.policy, ...APPROVED };
+  shops.edit('good 2', [a]);
+  await expect(60, 'good 2', 2, 0, 0);
+  shops.edit('good 2', [b, c]);
+  await expect(60, 'good 2', 2, 3, 0);
+  a.text = 'good 3';
+  await expect(60, 'good 3', 0, 0, 0);
+});
+
 test("a person's edit of another Secret does not bring a stopped change", async () => {
   const { shops, b, expect } = await createShops();
   shops.edit('bad 2');
