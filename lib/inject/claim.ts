@@ -287,11 +287,13 @@ function isUsedBy({ refersTo = [] }: Pod): (source: Source) => boolean {
   return (source) => isLive(source) || hasStable(source);
 }
 
-/** The sources have content that was refused, so no pod should read them live. */
+/** The sources have content that was refused here or stopped by the fleet. No pod should read it. */
 export function hasRefusedEdit(policy: ReloadPolicy): boolean {
   const { sourceRevision, stableRevision, quarantined = [] } = policy.status ?? {};
   const isQuarantined = quarantined.some(({ revision }) => revision === sourceRevision);
-  const isRefused = isQuarantined || hasReason(policy, 'PreflightFailed', 'AwaitingDecision');
+  const isStopped = hasReason(policy, 'FleetStopped', 'FleetSourceFailed', 'StageHeld');
+  const isRefused =
+    isQuarantined || isStopped || hasReason(policy, 'PreflightFailed', 'AwaitingDecision');
   return isRefused && sourceRevision !== stableRevision;
 }
 

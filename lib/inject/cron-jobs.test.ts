@@ -45,3 +45,16 @@ for (const [spec, isPinned, why] of [
     const pod = { metadata: { ownerReferences }, spec } as PodManifest;
     assert.equal(pinCronJobPod(pod, [POLICY], MINUTE * 60_000) !== null, isPinned);
   });
+
+for (const [reason, isPinned] of [
+  ['FleetStopped', true],
+  ['FleetSourceFailed', true],
+  ['AwaitingStage', false],
+] as const)
+  test(`with the fleet's hold ${reason}, a CronJob ${isPinned ? 'starts on stable' : 'reads the edit'}`, () => {
+    const ownerReferences = [{ kind: 'Job', name: `report-${MINUTE}`, controller: true }];
+    const pod = { metadata: { ownerReferences }, spec: withFile('OLD') } as PodManifest;
+    const status = { ...POLICY.status, quarantined: [], reasons: [{ reason }] };
+    const policy = { ...POLICY, status } as ReloadPolicy;
+    assert.equal(pinCronJobPod(pod, [policy], MINUTE * 60_000) !== null, isPinned);
+  });

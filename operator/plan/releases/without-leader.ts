@@ -41,9 +41,7 @@ export function startWithoutLeader(
   );
   if (isInRollout && hasBegun && (changesPodSpec || isPacedByArgo)) return 'candidate';
   if (doFirstPodsGetCandidate(progress) && !hasSidecar) return 'candidate';
-  const hasFailedElsewhere = progress.reasons.some(
-    ({ reason }) => reason === 'RefusedElsewhere' || reason === 'FleetStopped',
-  );
+  const hasFailedElsewhere = progress.reasons.some(({ reason }) => reason === 'RefusedElsewhere');
   if (isLiveRefused || hasFailedElsewhere) return 'stable';
   if (isNeverReplaced) return 'live';
 
