@@ -9,11 +9,12 @@ export const FLEET_LABEL = 'fleetreload.dev/fleet';
 /** This label of a Namespace is a whole number. Lower stages go first, and no stage means last. */
 export const STAGE_LABEL = 'fleetreload.dev/stage';
 
-const SOURCE_PATTERN = '^(ConfigMap|Secret)/[-.a-z0-9]+$';
+const SOURCE_PATTERN = '^(ConfigMap|Secret)/[-.a-z0-9*]+$';
 
 const SharedSource = ruled(z.string().max(263), {
   cel: `self.matches('${SOURCE_PATTERN}')`,
-  message: 'write a source as ConfigMap/NAME or Secret/NAME, such as ConfigMap/base',
+  message:
+    'write a source as ConfigMap/NAME or Secret/NAME, such as ConfigMap/base or ConfigMap/*-config',
   holds: (source) => new RegExp(SOURCE_PATTERN).test(source),
 });
 
@@ -23,14 +24,14 @@ export const FleetSpec = z.object({
     .min(1)
     .optional()
     .describe(
-      'The maximum number of rollouts that replace pods at the same time. A rollout counts for at most ten minutes. Rollbacks, releases, retries, urgent edits and unlisted Secrets count, but never wait. If omitted, there is no limit.',
+      'The maximum number of rollouts that replace pods at the same time. A rollout counts for at most ten minutes. With a limit above 1, no namespace gets all of it. Rollbacks, retries, urgent edits and unlisted Secrets never wait. If omitted, there is no limit.',
     ),
   sources: z
     .array(SharedSource)
     .max(16)
     .default([])
     .describe(
-      'The sources whose changes are shared, such as ConfigMap/base. A shared change starts in one namespace, follows the stages, and stops if it fails. List a Secret only if all namespaces of the fleet may know its value.',
+      'The sources whose changes are shared, such as ConfigMap/base. A * stands for any text, as in ConfigMap/*-config, and all that one entry matches count as one source. A shared change starts in one namespace, follows the stages, and stops if it fails. List a Secret only if all namespaces of the fleet may know its value.',
     ),
   maxFailures: z
     .int()

@@ -25,7 +25,7 @@ for (const [verb, state, status, expected, why] of [
   ['undo', 'Done', { ...done, stableRevision: LATER }, 'skip', 'spares a later edit'],
   ['undo', 'Done', { ...done, sourceRevision: LATER }, 'skip', 'spares a later edit that waits'],
   ['undo', 'Failed', undone, undefined, 'does not go back twice'],
-  ['approve', 'Passed', awaiting, 'Approve 7 2', 'opens the wave that waits'],
+  ['approve', 'Running', awaiting, 'Approve 7 2', 'opens the wave that waits'],
   ['approve', 'Running', running, undefined, 'opens no wave in advance'],
   [
     'approve',

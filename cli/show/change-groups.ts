@@ -4,7 +4,13 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isSameChange, isUnderWay, type SharedChange } from '../../lib/model/fleet.ts';
+import {
+  isSameChange,
+  isUnderWay,
+  listedAs,
+  readsListed,
+  type SharedChange,
+} from '../../lib/model/fleet.ts';
 import { readReason, sayReasons } from '../../lib/model/reasons.ts';
 import { cut, shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -60,9 +66,10 @@ export function groupChanges(
   return distinct
     .toSorted((a, b) => b.arrivedAt - a.arrivedAt)
     .map((shared) => {
-      const { fleet, source } = shared;
+      const { fleet } = shared;
+      const source = listedAs(shared);
       const members = records
-        .filter(({ name, sources }) => name === fleet && source in sources)
+        .filter((record) => record.name === fleet && readsListed(record, source))
         .map(({ policy, stage, changes }) => {
           return { policy, stage, change: changes.findLast((it) => isSameChange(it, shared)) };
         });
@@ -83,9 +90,8 @@ function formatAddress({ name, id }: SharedChange): string {
 const STATES = {
   Failed: 'Failed',
   Running: 'Running',
-  Passed: 'Running',
+  FailedBefore: 'Failed',
   Retrying: 'Running',
-  Suspected: 'Waiting',
   Waiting: 'Waiting',
   Done: 'Done',
   Unproved: 'Done',

@@ -43,6 +43,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'Repair pods that are not Ready, add a replica, or relax the budget. One replica with `minAvailable: 1` never allows an eviction.',
   FleetStopped:
     '`kubectl reload get -A` shows where the change failed. Fix or revert the source, or retry the change there.',
+  FleetSourceFailed:
+    '`kubectl reload get -A` shows where the source has failed. A revert or a successful fix there ends this hold. To let single tenants fail, raise `fleet.maxFailures`.',
   StageHeld:
     '`kubectl reload get -A` shows what the earlier stage is waiting for. `kubectl reload retry` on the waiting policy lets it go on alone.',
   FleetUnusable: "Correct the namespace's label or the ReloadClass, as the message says.",
@@ -150,9 +152,13 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingQuiet: 'The wait ends after `trigger.maxWait` at the latest.',
   AwaitingInterval: 'Wait, or lower that interval.',
   AwaitingArgo: 'If the Rollout is paused, promote or abort it with `kubectl argo rollouts`.',
+  AwaitingStage: FOLLOW_FLEET,
   AwaitingFleetTurn: FOLLOW_FLEET,
   AwaitingFleetLimit: FOLLOW_FLEET,
-  AwaitingArrival: FOLLOW_FLEET,
+  AwaitingArrival:
+    'Deliver the change to the earlier stage. If each tenant has its own values, write the commit into the annotation `fleetreload.dev/change` of the source.',
+  StageHasNoPods:
+    'Scale the earlier stage up, so that it can try the change. To stop the change, revert it.',
   AwaitingTurn: 'If this persists, check the other policy.',
   PromotionHeld: 'Promote does not skip a pause, a freeze or a closed window.',
   RenewalComesAfter: 'Wait. See [renewed Secrets](../guides/renewed-secrets.md).',

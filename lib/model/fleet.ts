@@ -7,20 +7,18 @@ import type { Millis, Revision } from './policy.ts';
 
 /**
  * How far one policy has come with a shared change.
- * - `Passed`: the rollout is past its first wave, so the rest of the stage may follow.
- * - `Suspected`: the change was rolled back, and gets a second try.
- * - `Failed`: the change was refused, aborted or undone.
+ * - `Failed`: the change was rolled back, aborted or undone. A second try may still follow.
  * - `Retrying`: the change is rolling out again. Its failure counts until it succeeds.
+ * - `FailedBefore`: the source has since been reverted, or another change of it has succeeded.
  * - `Unproved`: the change became stable, but no pod was judged on it.
  * - `Withdrawn`: the source left the change before it had a result, or was reverted afterwards.
  */
 export type ChangeState =
   | 'Waiting'
   | 'Running'
-  | 'Passed'
-  | 'Suspected'
   | 'Failed'
   | 'Retrying'
+  | 'FailedBefore'
   | 'Done'
   | 'Unproved'
   | 'Withdrawn';
@@ -29,6 +27,8 @@ export type ChangeState =
 export type SharedChange = {
   /** Such as `ConfigMap/base`. */
   readonly source: string;
+  /** The pattern by which the fleet lists the source, such as `ConfigMap/*-config`. */
+  readonly pattern?: string | undefined;
   /** The digest with the namespace's key, as in the policy's revisions. */
   readonly digest: string;
   /** The digest with the fleet's key. Equal content has the same id in all namespaces. */
@@ -38,6 +38,8 @@ export type SharedChange = {
   /** The policy's revision that brings the change, or with which it failed. */
   readonly revision: Revision;
   readonly arrivedAt: Millis;
+  /** When its first rollout began. */
+  readonly begunAt?: Millis | undefined;
   readonly state: ChangeState;
   /** When the state began. */
   readonly since: Millis;
@@ -60,8 +62,10 @@ export type FleetRecord = {
    * By listed source that the policy reads: its last annotation `fleetreload.dev/change`, or empty.
    */
   readonly sources: Readonly<Record<string, string>>;
-  /** Since when the rollout counts against `maxConcurrent`. */
+  /** Since when the rollout replaces pods. */
   readonly replacesSince: Millis | null;
+  /** The rollout began without room, as an urgent one may. It takes no room from those that wait. */
+  readonly isExtra?: true | undefined;
   /** `needsRoom`: the waiting rollout will count against `maxConcurrent`. */
   readonly waits: {
     readonly rule: FleetRule;
@@ -91,21 +95,22 @@ export type FleetRules = {
 export type FleetMember = {
   readonly uid: string;
   readonly namespace: string;
-  readonly pods: number;
   readonly record: FleetRecord;
 };
 
 /**
  * What the rest of the fleet says about one policy's change.
- * - `stopped`: the change has failed in too many namespaces.
- * - `stageBusy`, `stageHeld`, `notArrived`: an earlier stage is still rolling it out, has no
- *   success and is not moving, or has yet to get it.
+ * - `stopped`: this very change has failed in too many namespaces.
+ * - `sourceFailed`: other changes of its source have, and are not reverted or fixed yet.
+ * - `stageBusy`, `stageHeld`: an earlier stage is rolling out, or has no success and is not moving.
+ * - `notArrived`, `noPods`: an earlier stage has yet to get the change, or has no pod to try it on.
  * - `turn`: another policy of the same stage goes first.
  */
 export type ChangeAnswer =
   | { readonly kind: 'go'; readonly skippedStage: number | null }
-  | { readonly kind: 'stopped'; readonly failures: number }
-  | { readonly kind: 'stageBusy' | 'stageHeld' | 'notArrived'; readonly stage: number }
+  | { readonly kind: 'stopped' | 'sourceFailed'; readonly failures: number }
+  | { readonly kind: 'stageBusy' | 'stageHeld'; readonly stage: number }
+  | { readonly kind: 'notArrived' | 'noPods'; readonly stage: number; readonly until: Millis }
   | { readonly kind: 'turn' };
 
 /** The planner's input about the policy's fleet. */
@@ -122,12 +127,35 @@ export type FleetSituation = {
   readonly answers: readonly ChangeAnswer[];
   /** The limit lets this policy replace pods now. */
   readonly hasRoom: boolean;
-  /** The pods of all its policies. */
-  readonly pods: number;
 };
 
+/** The entry of `fleet.sources` that the change belongs to. All that it matches are one source. */
+export function listedAs({ pattern, source }: SharedChange): string {
+  return pattern ?? source;
+}
+
+/** Whether an entry of `fleet.sources` matches the source. `*` stands for any text. */
+export function matchesListed(listed: string, source: string): boolean {
+  const [first = '', ...parts] = listed.split('*');
+  const last = parts.pop();
+  if (last === undefined) return listed === source;
+  if (!source.startsWith(first)) return false;
+  let position = first.length;
+  for (const part of parts) {
+    const found = source.indexOf(part, position);
+    if (found === -1) return false;
+    position = found + part.length;
+  }
+  return source.length - last.length >= position && source.endsWith(last);
+}
+
+/** The policy reads a source that this entry of `fleet.sources` matches. */
+export function readsListed({ sources }: Pick<FleetRecord, 'sources'>, listed: string): boolean {
+  return Object.keys(sources).some((source) => matchesListed(listed, source));
+}
+
 export function isSameChange(a: SharedChange, b: SharedChange): boolean {
-  return a.source === b.source && (a.id === b.id || (a.name !== null && a.name === b.name));
+  return listedAs(a) === listedAs(b) && (a.id === b.id || (a.name !== null && a.name === b.name));
 }
 
 /** The revision has the change's content. */
@@ -141,14 +169,19 @@ export function hasChange(
 
 /** The change is the candidate of a rollout. */
 export function isRollingOut({ state }: SharedChange): boolean {
-  return state === 'Running' || state === 'Passed' || state === 'Retrying';
+  return state === 'Running' || state === 'Retrying';
 }
 
 /** The change has yet to get its result. */
 export function isUnderWay(change: SharedChange): boolean {
-  return isRollingOut(change) || change.state === 'Waiting' || change.state === 'Suspected';
+  return isRollingOut(change) || change.state === 'Waiting';
 }
 
-export function hasFailed({ state }: SharedChange): boolean {
+/** The change has failed, and its source has been neither reverted nor fixed. */
+export function isOpenFailure({ state }: SharedChange): boolean {
   return state === 'Failed' || state === 'Retrying';
+}
+
+export function hasFailed(change: SharedChange): boolean {
+  return isOpenFailure(change) || change.state === 'FailedBefore';
 }

@@ -58,6 +58,7 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
     `to continue, run kubectl reload unfreeze ${frozenNamespace}`,
   RefusedElsewhere: GO_ALONE,
   FleetStopped: GO_ALONE,
+  FleetSourceFailed: GO_ALONE,
   StageHeld: GO_ALONE,
   FleetUnusable: GO_ALONE,
   BudgetExhausted: ({ name, namespace }) =>

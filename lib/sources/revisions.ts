@@ -239,8 +239,8 @@ export function createRevisions(
     /**
      * A digest that is equal in all namespaces of the fleet. No namespace has a `/` in its name.
      */
-    digestInFleet: (fleet: string, { kind, name, files }: SourceContent): string =>
-      digestOf(files, digestKeys(`fleet/${fleet}/${name}`, kind)),
+    digestInFleet: (fleet: string, listed: string, { kind, files }: SourceContent): string =>
+      digestOf(files, digestKeys(`fleet/${fleet}/${listed.slice(kind.length + 1)}`, kind)),
     hasOtherKey,
   };
 

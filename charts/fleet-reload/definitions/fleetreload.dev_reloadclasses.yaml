@@ -1403,12 +1403,12 @@ spec:
                   type: object
                   properties:
                     maxConcurrent:
-                      description: The maximum number of rollouts that replace pods at the same time. A rollout counts for at most ten minutes. Rollbacks, releases, retries, urgent edits and unlisted Secrets count, but never wait. If omitted, there is no limit.
+                      description: The maximum number of rollouts that replace pods at the same time. A rollout counts for at most ten minutes. With a limit above 1, no namespace gets all of it. Rollbacks, retries, urgent edits and unlisted Secrets never wait. If omitted, there is no limit.
                       type: integer
                       format: int64
                       minimum: 1
                     sources:
-                      description: The sources whose changes are shared, such as ConfigMap/base. A shared change starts in one namespace, follows the stages, and stops if it fails. List a Secret only if all namespaces of the fleet may know its value.
+                      description: The sources whose changes are shared, such as ConfigMap/base. A * stands for any text, as in ConfigMap/*-config, and all that one entry matches count as one source. A shared change starts in one namespace, follows the stages, and stops if it fails. List a Secret only if all namespaces of the fleet may know its value.
                       type: array
                       default: []
                       maxItems: 16
@@ -1416,8 +1416,8 @@ spec:
                         type: string
                         maxLength: 263
                         x-kubernetes-validations:
-                          - rule: self.matches('^(ConfigMap|Secret)/[-.a-z0-9]+$')
-                            message: write a source as ConfigMap/NAME or Secret/NAME, such as ConfigMap/base
+                          - rule: self.matches('^(ConfigMap|Secret)/[-.a-z0-9*]+$')
+                            message: write a source as ConfigMap/NAME or Secret/NAME, such as ConfigMap/base or ConfigMap/*-config
                       x-kubernetes-list-type: atomic
                     maxFailures:
                       description: The number of namespaces in which a shared change can fail without stopping it in the others.

@@ -12,7 +12,7 @@ import { createFleets } from './fleets.ts';
 const changesIn = (state: SharedChange['state']) => ({
   changes: [{ source: 'ConfigMap/base', id: 'c1', name: null, state, since: 0 } as SharedChange],
 });
-const RUNNING = { ...changesIn('Passed'), replacesSince: 0 };
+const RUNNING = { ...changesIn('Running'), replacesSince: 0 };
 const queuedAt = (since: number) => ({ waits: { rule: 'Queue', needsRoom: true, since } as const });
 
 /** `records` is keyed by `namespace/name`. The namespace `outside` has no label. */
@@ -83,7 +83,7 @@ test('keyed digests: an id confirms no guess for another fleet, source or namesp
   const { digestInFleet } = createRevisions({} as Kube, keys, () => null, Date.now);
   const files = [{ key: 'password', bytes: Buffer.from('guess') }];
   const idOf = (fleet: string, name: string, digest = 'in a') =>
-    digestInFleet(fleet, { kind: 'Secret', name, digest, files });
+    digestInFleet(fleet, `Secret/${name}`, { kind: 'Secret', name, digest, files });
   assert.equal(idOf('shops', 'ca'), idOf('shops', 'ca', 'in b'));
   const others = [
     idOf('banks', 'ca'),

@@ -98,7 +98,7 @@ function createJudge(
   return createFleetJudge({ members, rules, leaderSince: context.leaderSince, now: context.now() });
 }
 
-/** The summary stays the same while the member only moves through the queue. */
+/** The summary stays the same while the member waits for the same thing. */
 function summarizeAnswer(
   { member: { record }, hasCandidate }: Question,
   { answers, hasRoom }: ReturnType<Judge>,
@@ -107,7 +107,6 @@ function summarizeAnswer(
   const byChange = record.changes.map((change, i) => {
     const answer = answers[i];
     if (!isUnderWay(change) && !hasFailed(change)) return '';
-    if (answer?.kind === 'stageBusy' || answer?.kind === 'turn') return 'queued';
     return answer?.kind === 'go' ? byLimit : JSON.stringify(answer);
   });
   const isSharedChangeNext =
@@ -115,7 +114,7 @@ function summarizeAnswer(
   return [isSharedChangeNext ? '' : byLimit, ...byChange].join();
 }
 
-function toMember({ metadata, status }: ReloadPolicy, record: FleetRecord): FleetMember {
+function toMember({ metadata }: ReloadPolicy, record: FleetRecord): FleetMember {
   const { uid, namespace } = metadata;
-  return { uid, namespace, pods: status?.pods?.managed ?? 0, record };
+  return { uid, namespace, record };
 }

@@ -1,6 +1,11 @@
 /** Adds the changes that have just arrived in a policy's sources to its fleet record. */
 
-import type { FleetRecord, FleetSituation } from '../../../lib/model/fleet.ts';
+import {
+  type FleetRecord,
+  type FleetSituation,
+  listedAs,
+  matchesListed,
+} from '../../../lib/model/fleet.ts';
 import type { Millis, Progress } from '../../../lib/model/situation.ts';
 import type { Membership } from '../../../lib/policy/fleet-membership.ts';
 import type { RevisionContent, SourceContent } from '../../../lib/sources/content.ts';
@@ -18,7 +23,7 @@ type Arrivals = {
   readonly annotations: ReadonlyMap<string, string> | undefined;
   /** Stable, the candidate, and any others. */
   readonly revisions: readonly { readonly name: string; readonly sources: readonly SourceRef[] }[];
-  readonly digestInFleet: (fleet: string, source: SourceContent) => string;
+  readonly digestInFleet: (fleet: string, listed: string, source: SourceContent) => string;
   readonly now: Millis;
 };
 
@@ -52,8 +57,7 @@ export function observeSharedChanges(arrivals: Arrivals): FleetSituation {
     live: live?.name ?? null,
     digests,
     answers: [],
-    hasRoom: true,
-    pods: 0,
+    hasRoom: false,
   };
 }
 
@@ -64,14 +68,19 @@ function addChanges(
   { live, annotations, digestInFleet, now }: Arrivals,
 ): FleetRecord {
   if (live === null) return record;
-  const changes = record.changes.filter(({ source }) => listed.includes(source));
-  const sources = live.sources
-    .map((content) => ({
-      source: keyOfSource(content),
+  const findListed = (source: string) => listed.find((it) => matchesListed(it, source));
+  const changes = record.changes.filter((it) => findListed(it.source) === listedAs(it));
+  const sources = live.sources.flatMap((content) => {
+    const source = keyOfSource(content);
+    const entry = findListed(source);
+    if (entry === undefined) return [];
+    return {
+      source,
+      listed: entry,
       digest: content.digest,
-      annotation: annotations?.get(keyOfSource(content)),
-      computeId: () => digestInFleet(record.name, content),
-    }))
-    .filter(({ source }) => listed.includes(source));
+      annotation: annotations?.get(source),
+      computeId: () => digestInFleet(record.name, entry, content),
+    };
+  });
   return recordArrivals({ ...record, changes }, { revision: live.name, sources }, stable, now);
 }

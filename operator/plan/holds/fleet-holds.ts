@@ -1,22 +1,19 @@
 /**
- * Turns the answers of fleet-order.ts and fleet-limit.ts into holds. Not every change obeys them:
+ * Turns the answers of fleet-order.ts and fleet-limit.ts into holds. A change obeys all of them,
+ * however it is delivered, except these:
  *
- * | change                                               | order, limit | stop |
- * | ---------------------------------------------------- | ------------ | ---- |
- * | an edit of a ConfigMap, a change of a listed Secret  | yes          | yes  |
- * | a release, an urgent edit, an edit for the next pod  | no           | yes  |
- * | a person's edit that includes an unlisted Secret     | no           | yes  |
- * | an unlisted Secret's renewal, a Secret needed now    | no           | no   |
- * | a rollback, undo, retry, second try or rescue        | no           | no   |
+ * | change                                                         | obeys                     |
+ * | -------------------------------------------------------------- | ------------------------- |
+ * | an urgent edit, an edit for the next pod, an app that is down  | the stop of this very one |
+ * | going back, a retry, a dead Secret, unlisted Secrets alone     | nothing                   |
  */
 
 import { type ChangeAnswer, type FleetSituation, hasChange } from '../../../lib/model/fleet.ts';
 import type { Reason, Revision } from '../../../lib/model/situation.ts';
-import { isFailing, runsCandidate } from '../pods/index.ts';
+import { formatTime } from '../../../lib/model/words.ts';
+import { isFailing, isNextStart, runsCandidate } from '../pods/index.ts';
 import {
-  hasRenewedSource,
   hasUnpassedRelease,
-  hasUntriedTemplate,
   isNeededNow,
   isScaledToZero,
   isTriedOnFirstPods,
@@ -24,7 +21,6 @@ import {
 import {
   currentCause,
   findApprover,
-  findFailure,
   hasNewUrgentMark,
   hasRevokedSecret,
   isActive,
@@ -41,10 +37,13 @@ import { hasPodToProtect } from './pacing.ts';
 export function holdStartByFleet(snapshot: Snapshot): Hold | null {
   const { fleet, source, stable } = snapshot;
   if (fleet === undefined || source.kind !== 'present' || stable === null) return null;
-  const hasFailedBefore = findFailure(snapshot, source.revision) !== undefined;
-  const isAnotherTry = hasFailedBefore && !hasUntriedTemplate(snapshot);
-  if (isAnotherTry || isRevert(snapshot, source.revision)) return null;
-  return holdRevision(snapshot, fleet, source.revision, hasNewUrgentMark(snapshot));
+  if (isRevert(snapshot, source.revision)) return null;
+  return holdRevision(
+    snapshot,
+    fleet,
+    source.revision,
+    hasNewUrgentMark(snapshot) ? 'stop' : 'all',
+  );
 }
 
 /** Pauses a rollout whose change has failed elsewhere, or that needs room again after a hold. */
@@ -59,60 +58,49 @@ export function holdByFleet(snapshot: Snapshot): Hold | null {
   if (!awaitsFirstPod && !hasPodToProtect(snapshot)) return null;
   // A rollout that was admitted keeps its place. One that waits for a person needs none yet.
   const wasAdmitted = fleet.record.replacesSince !== null;
-  const skipsQueue = wasAdmitted || rollout.isUrgent || awaitsApproval(snapshot);
-  return holdRevision(snapshot, fleet, candidate, skipsQueue);
+  const obeys = wasAdmitted || awaitsApproval(snapshot) ? 'failures' : 'all';
+  return holdRevision(snapshot, fleet, candidate, rollout.isUrgent ? 'stop' : obeys);
 }
 
-/** `skipsQueue`: the caller has its own reason why only a stop may hold the revision. */
+/** The most that may hold the revision: its own `stop`, any `failures` of its source, or `all`. */
 function holdRevision(
   snapshot: Snapshot,
   fleet: FleetSituation,
   revision: Revision,
-  skipsQueue: boolean,
+  obeys: 'stop' | 'failures' | 'all',
 ): Hold | null {
-  const obeyed = findObeyedRules(snapshot, fleet, revision);
-  if (obeyed === 'none') return null;
+  if (isNeverHeld(snapshot, fleet, revision)) return null;
   const answers = listAnswers(snapshot, fleet, revision);
-  const [stop] = answers.filter(({ kind }) => kind === 'stopped').flatMap(toReason);
-  if (stop !== undefined) return holdIndefinitely(stop);
-  if (skipsQueue || obeyed === 'onlyStop') return null;
+  const holdBy = (kinds: readonly ChangeAnswer['kind'][]) => {
+    const [reason] = answers.filter(({ kind }) => kinds.includes(kind)).flatMap(toReason);
+    return reason === undefined ? null : holdIndefinitely(reason);
+  };
+  if (obeys === 'stop' || cannotWait(snapshot)) return holdBy(['stopped']);
+  const byFailure = holdBy(['stopped']) ?? holdBy(['sourceFailed']);
+  if (byFailure !== null || obeys === 'failures') return byFailure;
 
   if (fleet.fault !== null) return holdIndefinitely({ reason: 'FleetUnusable', text: fleet.fault });
   const [wait] = answers.flatMap(toReason);
   if (wait !== undefined) return holdIndefinitely(wait);
   if (fleet.hasRoom || !replacesPodsFor(snapshot, revision)) return null;
-  const isShared = answers.length > 0;
-  return holdIndefinitely({ reason: isShared ? 'AwaitingFleetTurn' : 'AwaitingFleetLimit' });
+  return holdIndefinitely({ reason: 'AwaitingFleetLimit' });
 }
 
-/** The rows of the table above that depend on the content, or on the pods. */
-function findObeyedRules(
-  snapshot: Snapshot,
-  fleet: FleetSituation,
-  revision: Revision,
-): 'all' | 'onlyStop' | 'none' {
-  const { harm, pods } = snapshot;
-  const secrets = listChangedSecrets(snapshot, fleet, revision);
-  if (secrets.length > 0 && isSecretNeededNow(snapshot)) return 'none';
-  // The old value of an unlisted Secret may be a password that has stopped working.
-  const hasUnlistedSecret = secrets.some((source) => !(source in fleet.record.sources));
-  if (hasUnlistedSecret) return hasRenewedSource(snapshot.source) ? 'none' : 'onlyStop';
-
-  // The next pod may come at any time, an app that is down needs its fix, and the pipeline of a
-  // release has a timeout.
-  const isDown = pods.length > 0 && pods.every((pod) => isFailing(pod, snapshot));
-  return harm !== undefined || isDown || hasUnpassedRelease(snapshot) ? 'onlyStop' : 'all';
-}
-
-function listChangedSecrets(
-  { stable }: Snapshot,
-  { digests }: FleetSituation,
-  revision: Revision,
-): readonly string[] {
-  const before = digests.get(stable ?? '');
-  return [...(digests.get(revision) ?? [])]
-    .filter(([source, digest]) => source.startsWith('Secret/') && before?.get(source) !== digest)
+/** The old value of an unlisted Secret may be a password that has stopped working. */
+function isNeverHeld(snapshot: Snapshot, fleet: FleetSituation, revision: Revision): boolean {
+  const before = fleet.digests.get(snapshot.stable ?? '');
+  const changed = [...(fleet.digests.get(revision) ?? [])]
+    .filter(([source, digest]) => before?.get(source) !== digest)
     .map(([source]) => source);
+  const isSecret = (source: string) => source.startsWith('Secret/');
+  if (changed.every((it) => isSecret(it) && !(it in fleet.record.sources))) return true;
+  return changed.some(isSecret) && isSecretNeededNow(snapshot);
+}
+
+/** The next pod may come at any time, and an app that is down needs its fix. */
+function cannotWait(snapshot: Snapshot): boolean {
+  const { pods } = snapshot;
+  return isNextStart(snapshot) || (pods.length > 0 && pods.every((it) => isFailing(it, snapshot)));
 }
 
 /** The old value is revoked, has expired, or may be the reason why pods fail. */
@@ -159,11 +147,20 @@ function toReason(answer: ChangeAnswer): Reason | [] {
       return [];
     case 'stopped':
       return { reason: 'FleetStopped', text: String(answer.failures) };
+    case 'sourceFailed':
+      return { reason: 'FleetSourceFailed', text: String(answer.failures) };
+    case 'stageBusy':
+      return { reason: 'AwaitingStage', text: String(answer.stage) };
     case 'stageHeld':
       return { reason: 'StageHeld', text: String(answer.stage) };
     case 'notArrived':
-      return { reason: 'AwaitingArrival', text: String(answer.stage) };
-    case 'stageBusy':
+      return {
+        reason: 'AwaitingArrival',
+        text: String(answer.stage),
+        at: formatTime(answer.until),
+      };
+    case 'noPods':
+      return { reason: 'StageHasNoPods', text: String(answer.stage), at: formatTime(answer.until) };
     case 'turn':
       return { reason: 'AwaitingFleetTurn' };
   }

@@ -2,9 +2,15 @@
  * Decides which policies of a fleet may begin to replace pods under `maxConcurrent`. The namespace
  * and the source with the fewest running rollouts go first, and then the policy that has waited
  * longest. So a change to 200 namespaces does not keep one tenant's own edit waiting for an hour.
+ * One namespace never gets all of a limit above 1.
  */
 
-import { type FleetMember, type FleetRecord, isUnderWay } from '../../../lib/model/fleet.ts';
+import {
+  type FleetMember,
+  type FleetRecord,
+  isUnderWay,
+  listedAs,
+} from '../../../lib/model/fleet.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
 import { createChangeJudge, type FleetSnapshot, STRAGGLER_MS } from './fleet-order.ts';
 
@@ -14,11 +20,9 @@ export function createFleetJudge(snapshot: FleetSnapshot) {
   const hasRoom = createLimitJudge(snapshot, (member) =>
     member.record.changes.every((change) => judgeChange(member, change).kind === 'go'),
   );
-  const pods = snapshot.members.reduce((sum, member) => sum + member.pods, 0);
   return (member: FleetMember) => ({
     answers: member.record.changes.map((change) => judgeChange(member, change)),
     hasRoom: hasRoom(member),
-    pods,
   });
 }
 
@@ -31,6 +35,9 @@ function createLimitJudge(
   const free = rules.maxConcurrent - running.length;
   const byNamespace = Map.groupBy(running, ({ namespace }) => namespace);
   const bySource = Map.groupBy(running, findSharedSource);
+  const share = Math.max(1, rules.maxConcurrent - 1);
+  const hasItsShare = ({ namespace }: FleetMember) =>
+    (byNamespace.get(namespace)?.length ?? 0) >= share;
   const countRunning = (member: FleetMember) =>
     (byNamespace.get(member.namespace)?.length ?? 0) +
     (bySource.get(findSharedSource(member))?.length ?? 0);
@@ -43,13 +50,13 @@ function createLimitJudge(
   const listQueue = () =>
     members
       .filter(({ record: { waits } }) => waits?.rule === 'Queue' && waits.needsRoom)
-      .filter(hasItsTurn)
+      .filter((member) => !hasItsShare(member) && hasItsTurn(member))
       .toSorted(byPriority);
   // The queue is sorted only when needed, because that judges the changes of all its members.
   let queue: readonly FleetMember[] | undefined;
   return (member: FleetMember): boolean => {
     if (isCounted(member.record, now)) return true;
-    if (free <= 0) return false;
+    if (free <= 0 || hasItsShare(member)) return false;
     queue ??= listQueue();
     // With room for 3, the first three in the queue may begin, and so may any member ahead of them.
     const lastAdmitted = queue[free - 1];
@@ -59,11 +66,11 @@ function createLimitJudge(
 }
 
 /** Whether the policy's rollout counts against the limit. */
-export function isCounted({ replacesSince }: FleetRecord, now: Millis): boolean {
-  return replacesSince !== null && now < replacesSince + STRAGGLER_MS;
+export function isCounted({ replacesSince, isExtra }: FleetRecord, now: Millis): boolean {
+  return !isExtra && replacesSince !== null && now < replacesSince + STRAGGLER_MS;
 }
 
 /** Undefined for all edits that are not shared, which thus count as one source. */
 function findSharedSource({ record }: FleetMember): string | undefined {
-  return record.changes.find(isUnderWay)?.source;
+  return record.changes.filter(isUnderWay).map(listedAs)[0];
 }

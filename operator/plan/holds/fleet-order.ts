@@ -1,8 +1,12 @@
 /**
  * Decides from the records of a fleet's policies whether a shared change may go on in one of them:
- * 1. It stops if it has failed in more than `maxFailures` namespaces of this or earlier stages.
- * 2. Each earlier stage needs one success on real pods, and nobody there may still be busy with it.
- * 3. Within a stage, one policy goes first.
+ * 1. It stops if its source has failed in more than `maxFailures` namespaces of this or earlier
+ *    stages.
+ * 2. It waits while an earlier stage is busy with its source, and until that stage has a success.
+ * 3. Within a stage, one policy finishes first.
+ *
+ * The rules go by the listed source, because each tenant may have its own values. Equal content, or
+ * an equal annotation, only adds that this very change has passed or failed.
  *
  * A policy waits only for earlier stages, or for a rollout that has begun. So there is no deadlock.
  */
@@ -12,12 +16,15 @@ import {
   type FleetMember,
   type FleetRules,
   hasFailed,
+  isOpenFailure,
   isRollingOut,
-  isSameChange,
   isUnderWay,
+  listedAs,
+  readsListed,
   type SharedChange,
 } from '../../../lib/model/fleet.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
+import { earliest, latest } from '../../../lib/model/words.ts';
 
 /** One slow policy delays the others for this long at most, unless they need its result. */
 export const STRAGGLER_MS: Millis = 600_000;
@@ -37,54 +44,49 @@ export type FleetSnapshot = {
 /** One policy's record of a change. */
 type Trial = Pick<FleetMember, 'namespace' | 'record'> & { readonly change: SharedChange };
 
-/** How far a stage has come with a change. */
-type StageSummary = {
-  /** The namespaces in which the change has failed. */
-  readonly failedIn: readonly string[];
-  /** Why later stages wait, or null. */
-  readonly delay: 'stageBusy' | 'stageHeld' | 'notArrived' | null;
-  /** `wanted`: nobody has begun, but a policy with pods is about to. */
-  readonly turn: 'taken' | 'wanted' | 'free';
-};
+type Stage = ReturnType<typeof summarizeStage>;
 
 /** The returned function summarizes each stage once, so it is cheap to call for all members. */
 export function createChangeJudge({ members, rules, leaderSince, now }: FleetSnapshot) {
   const byStage = Map.groupBy(members, stageOf);
   const stages = [...byStage.keys()].toSorted((a, b) => a - b);
-  const summaries = new Map<string, StageSummary>();
-
-  const summarize = (stage: number, change: SharedChange): StageSummary => {
-    const key = `${stage} ${change.source} ${change.id} ${change.name}`;
-    const summary = summaries.get(key) ?? summarizeStage(byStage.get(stage) ?? [], change, now);
-    summaries.set(key, summary);
-    return summary;
-  };
+  const summaries = new Map<string, Stage>();
+  const summarize = (stage: number, listed: string): Stage =>
+    remember(summaries, `${stage} ${listed}`, () =>
+      summarizeStage(byStage.get(stage) ?? [], listed, now),
+    );
 
   return (member: FleetMember, change: SharedChange): ChangeAnswer => {
     if (!isUnderWay(change) && !hasFailed(change)) return GO;
-    const ownStage = stageOf(member);
-    const earlierStages = stages.filter((stage) => stage < ownStage);
-    const failedIn = [...earlierStages, ownStage].flatMap((it) => summarize(it, change).failedIn);
-    const failures = new Set(failedIn).size;
-    // A policy may try again what has failed in it. Otherwise two failures would block each other's
-    // fix.
+    const earlierStages = stages.filter((stage) => stage < stageOf(member));
+    const ownStage = summarize(stageOf(member), listedAs(change));
+    const upToOwn = [...earlierStages.map((it) => summarize(it, listedAs(change))), ownStage];
+    const count = (failedIn: (stage: Stage) => ReadonlySet<string>) =>
+      upToOwn.reduce((sum, stage) => sum + failedIn(stage).size, 0);
+    // Whoever has failed may try again. Otherwise two failures would block each other's fix.
+    const failures = count((stage) => stage.knowledgeOf(change).failedIn);
     if (failures > rules.maxFailures && !hasFailed(change)) return { kind: 'stopped', failures };
+    const ofSource = count(({ failingIn }) => failingIn);
+    if (ofSource > rules.maxFailures && !ownStage.failingIn.has(member.namespace))
+      return { kind: 'sourceFailed', failures: ofSource };
 
     const { canProve } = member.record;
     // A rollout that has begun on real pods no longer queues.
     if (canProve && isRollingOut(change)) return GO;
 
     // A new leader may not have seen yet what arrived while nobody was leading.
-    const hasWaitedLong = now >= Math.max(change.arrivedAt, leaderSince) + rules.maxWaitMs;
+    const until = Math.max(change.arrivedAt, leaderSince) + rules.maxWaitMs;
     let skippedStage: number | null = null;
     for (const stage of earlierStages) {
-      const { delay } = summarize(stage, change);
-      if (delay === 'notArrived' && hasWaitedLong) skippedStage ??= stage;
-      else if (delay !== null) return { kind: delay, stage };
+      const kind = summarize(stage, listedAs(change)).findDelay(change, until);
+      if (kind === 'stageBusy' || kind === 'stageHeld') return { kind, stage };
+      if (kind !== null && now < until) return { kind, stage, until };
+      if (kind !== null) skippedStage ??= stage;
     }
-    const { turn } = summarize(ownStage, change);
-    const mustWait = turn === 'taken' || (turn === 'wanted' && !canProve);
-    return mustWait ? { kind: 'turn' } : { kind: 'go', skippedStage };
+    const mustWait = ownStage.isTurnTaken || (ownStage.isTurnWanted && !canProve);
+    return mustWait && !ownStage.hasGoneFirst(change)
+      ? { kind: 'turn' }
+      : { kind: 'go', skippedStage };
   };
 }
 
@@ -92,25 +94,79 @@ function stageOf({ record }: FleetMember): number {
   return record.stage ?? Infinity;
 }
 
-function summarizeStage(
-  members: readonly FleetMember[],
-  wanted: SharedChange,
-  now: Millis,
-): StageSummary {
-  const trials: Trial[] = [];
-  for (const member of members) {
-    const { namespace, record } = member;
-    const change = record.changes.findLast((it) => isSameChange(it, wanted));
-    if (change && !provesNothing(member, change, now)) trials.push({ namespace, record, change });
-  }
-  const hasReaders = members.some(
-    ({ record }) => record.canProve && wanted.source in record.sources,
+function remember<T>(known: Map<string, T>, key: string, compute: () => T): T {
+  const value = known.get(key) ?? compute();
+  known.set(key, value);
+  return value;
+}
+
+/** How far one stage has come with the changes of one listed source. */
+function summarizeStage(members: readonly FleetMember[], listed: string, now: Millis) {
+  const readers = members.filter(({ record }) => readsListed(record, listed));
+  const trials = members.flatMap((member) =>
+    member.record.changes
+      .filter((change) => listedAs(change) === listed && !provesNothing(member, change, now))
+      .map((change) => ({ ...member, change })),
   );
-  return {
-    failedIn: trials.filter(({ change }) => hasFailed(change)).map(({ namespace }) => namespace),
-    delay: hasReaders ? findDelay(trials, now) : null,
-    turn: findTurn(trials, now),
+  const underWay = listUnderWay(trials);
+  const byId = Map.groupBy(trials, ({ change }) => change.id);
+  const byName = Map.groupBy(trials, ({ change }) => change.name ?? '');
+  const known = new Map<string, ReturnType<typeof summarizeChange>>();
+  const knowledgeOf = ({ id, name }: SharedChange) =>
+    remember(known, `${id} ${name}`, () => {
+      const named = name === null ? [] : (byName.get(name) ?? []);
+      return summarizeChange([...new Set([...(byId.get(id) ?? []), ...named])], now);
+    });
+
+  const finished = trials.filter(({ change }) => change.state === 'Done');
+  const lastBegunAt = latest(finished.map(({ change }) => change.begunAt ?? 0));
+  /** With own values, another rollout stands in if it began after this change had arrived. */
+  const hasGoneFirst = (change: SharedChange) => {
+    const { isProved, namespaces } = knowledgeOf(change);
+    return isProved || (namespaces.size <= 1 && lastBegunAt >= change.arrivedAt);
   };
+
+  const firstArrival = (some: readonly Trial[]) =>
+    earliest(some.map(({ change }) => change.arrivedAt)) ?? Infinity;
+  const busySince = firstArrival(underWay.filter((it) => isBusy(it, null, now)));
+  const underWaySince = firstArrival(underWay);
+  const hasPods = readers.some(({ record }) => record.canProve);
+  return {
+    knowledgeOf,
+    hasGoneFirst,
+    failingIn: listNamespaces(trials.filter(({ change }) => isOpenFailure(change))),
+    isTurnTaken: underWay.some((it) => keepsTurn(it, now) && !hasGoneFirst(it.change)),
+    /** Nobody has begun, but a policy with pods is about to. */
+    isTurnWanted: underWay.some(isMoving),
+    /** Why a later stage waits with its change. Any change that arrives here by `until` may be it. */
+    findDelay: (change: SharedChange, until: Millis) => {
+      const same = knowledgeOf(change);
+      if (readers.length === 0) return null;
+      if (same.isBusy) return 'stageBusy';
+      if (same.isProved) return null;
+      if (busySince <= until) return 'stageBusy';
+      if (same.couldProve || underWaySince <= until) return 'stageHeld';
+      return hasPods ? 'notArrived' : 'noPods';
+    },
+  };
+}
+
+/** What the trials of one very change have shown. */
+function summarizeChange(trials: readonly Trial[], now: Millis) {
+  const successes = trials.filter(({ change }) => change.state === 'Done');
+  const provedAt =
+    successes.length > 0 ? latest(successes.map(({ change }) => change.since)) : null;
+  return {
+    namespaces: listNamespaces(trials),
+    failedIn: listNamespaces(trials.filter(({ change }) => hasFailed(change))),
+    isProved: successes.length > 0,
+    isBusy: listUnderWay(trials).some((it) => isBusy(it, provedAt, now)),
+    couldProve: trials.some(({ record }) => record.canProve),
+  };
+}
+
+function listNamespaces(trials: readonly Trial[]): ReadonlySet<string> {
+  return new Set(trials.map(({ namespace }) => namespace));
 }
 
 /** No pod was judged on the change, or its success is too old: see `OLD_SUCCESS_MS`. */
@@ -123,39 +179,30 @@ function provesNothing({ record }: FleetMember, change: SharedChange, now: Milli
 }
 
 /**
- * A stage is busy while a policy in it is queued or moving. Once the stage has a success, a moving
- * policy counts only for `STRAGGLER_MS`. A stage that is not busy needs a success.
+ * The policy is queued or moving. Once its stage has a success, a moving policy counts only for
+ * `STRAGGLER_MS`.
  */
-function findDelay(trials: readonly Trial[], now: Millis): StageSummary['delay'] {
-  const successes = trials.filter(({ change }) => change.state === 'Done');
-  const isProved = successes.length > 0;
+function isBusy({ record, change }: Trial, provedAt: Millis | null, now: Millis): boolean {
+  if (record.waits === null) return !record.isHeld && (provedAt === null || isRecent(change, now));
   // A successful retry lifts a stop. The stopped policies need a moment to queue again.
-  const isJustProved = successes.some(({ change }) => isRecent(change, now));
-  const isBusy = ({ record: { waits, isHeld }, change }: Trial) => {
-    if (waits !== null) return waits.rule !== 'Stop' || isJustProved;
-    return !isHeld && (!isProved || isRecent(change, now));
-  };
-  if (listUnderWay(trials).some(isBusy)) return 'stageBusy';
-  if (isProved) return null;
-  return trials.some(({ record }) => record.canProve) ? 'stageHeld' : 'notArrived';
+  return record.waits.rule !== 'Stop' || (provedAt !== null && now < provedAt + STRAGGLER_MS);
 }
 
 /**
- * The first policy that begins takes the turn, until a first wave has passed. It keeps the turn for
- * `STRAGGLER_MS`, and after that only while its rollout moves.
+ * The first policy that begins takes the turn. It keeps it for `STRAGGLER_MS`, and after that only
+ * while its rollout moves. It gives the turn up when its next change arrives.
  */
-function findTurn(trials: readonly Trial[], now: Millis): StageSummary['turn'] {
-  if (trials.some(({ change }) => change.state === 'Passed' || change.state === 'Done'))
-    return 'free';
-  // A rollout that waits for its next change may be waiting for the policy that asks.
-  const isMoving = ({ record: { isHeld, waits, changes } }: Trial) =>
-    !isHeld && (waits === null || changes.filter(isUnderWay).length === 1);
-  const keepsTurn = (trial: Trial) =>
-    isRecent(trial.change, now) || (isRollingOut(trial.change) && isMoving(trial));
-  const underWay = listUnderWay(trials);
-  const begun = underWay.filter(({ change }) => change.state !== 'Waiting');
-  if (begun.some(keepsTurn)) return 'taken';
-  return underWay.some(isMoving) ? 'wanted' : 'free';
+function keepsTurn(trial: Trial, now: Millis): boolean {
+  const { change, record } = trial;
+  const hasNext = record.changes.some(
+    (it) => it.state === 'Waiting' && listedAs(it) === listedAs(change),
+  );
+  return isRollingOut(change) && !hasNext && (isRecent(change, now) || isMoving(trial));
+}
+
+/** A rollout that waits for its next change may be waiting for the policy that asks. */
+function isMoving({ record: { isHeld, waits, changes } }: Trial): boolean {
+  return !isHeld && (waits === null || changes.filter(isUnderWay).length === 1);
 }
 
 function listUnderWay(trials: readonly Trial[]): readonly Trial[] {

@@ -10,8 +10,7 @@ import {
   isUnderWay,
   type SharedChange,
 } from '../../../lib/model/fleet.ts';
-import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
-import { findFleetRule, isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
+import { findFleetRule, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Millis, Reason, Revision } from '../../../lib/model/situation.ts';
 import {
   awaitsApproval,
@@ -21,14 +20,9 @@ import {
   replacesPodsFor,
   stopsDeadline,
 } from '../holds/index.ts';
+import { isNextStart } from '../pods/index.ts';
 import { isScaledToZero, isTriedOnFirstPods } from '../releases/index.ts';
-import {
-  type ActiveView,
-  areAllUnmanaged,
-  causeOf,
-  hasCandidate,
-  type View,
-} from '../state/index.ts';
+import { areAllUnmanaged, causeOf, hasCandidate, type View } from '../state/index.ts';
 
 /** The record keeps this many failed changes, and as many other finished ones. */
 const MAX_FINISHED = 8;
@@ -40,10 +34,14 @@ export function recordForFleet(view: View, reasons: readonly Reason[]): FleetRec
   const rule = findFleetRule(reasons);
   const since = record.waits?.since ?? view.edited?.first ?? now;
   const needsRoom = fleet.live !== null && replacesPodsFor(view, fleet.live);
+  const replacesSince = findReplacesSince(view, fleet);
+  const isExtra = replacesSince === record.replacesSince ? record.isExtra : !fleet.hasRoom;
+  const { isExtra: _, ...kept } = record;
   return {
-    ...record,
+    ...kept,
     changes: dropOldChanges(record.changes.flatMap((it) => followChange(view, fleet, it) ?? [])),
-    replacesSince: findReplacesSince(view, fleet),
+    replacesSince,
+    ...(replacesSince !== null && isExtra && { isExtra }),
     waits: rule === undefined ? null : { rule, since, needsRoom },
     isHeld: ['Paused', 'Degraded'].includes(phaseOf(reasons)),
     canProve: canProve(view),
@@ -54,14 +52,14 @@ export function recordForFleet(view: View, reasons: readonly Reason[]): FleetRec
 /**
  * Gives the change its new state. The first matching row wins.
  *
- * | The change                                   | Its state                               |
- * | -------------------------------------------- | --------------------------------------- |
- * | is in stable                                 | usually Done: see `findStableState`     |
- * | is in the candidate                          | usually Running: see `findRunningState` |
- * | is refused, or has failed and is not retried | Failed                                  |
- * | is in the sources                            | Waiting, or Suspected                   |
- * | has failed, and a person has retried it      | none: the result is null                |
- * | was under way, or is being reverted          | Withdrawn                               |
+ * | The change                                       | Its state                           |
+ * | ------------------------------------------------ | ----------------------------------- |
+ * | is in stable                                     | usually Done: see `findStableState` |
+ * | is in the candidate                              | Running, Retrying or Failed         |
+ * | is rolled back, or has failed and is not retried | Failed, or FailedBefore             |
+ * | is in the sources                                | Waiting                             |
+ * | has failed, and a person has retried it          | none: the result is null            |
+ * | was under way, or is being reverted              | Withdrawn                           |
  */
 function followChange(
   view: View,
@@ -74,21 +72,24 @@ function followChange(
     return { ...change, state, revision, since };
   };
   if (hasChange(fleet, stable, change)) return withState(findStableState(view, fleet, change));
-  if (hasCandidate(view) && hasChange(fleet, view.candidate, change))
-    return withState(findRunningState(view, fleet, change), view.candidate);
+  if (hasCandidate(view) && hasChange(fleet, view.candidate, change)) {
+    const running = hasFailed(change) ? 'Retrying' : 'Running';
+    const state = view.rollout.failed === null ? running : 'Failed';
+    return { ...withState(state, view.candidate), begunAt: change.begunAt ?? now };
+  }
 
   // The sources' revision, if it has the change.
   const live = hasChange(fleet, fleet.live, change) ? fleet.live : null;
   const failure = quarantined.findLast(
     ({ revision }) => revision === change.revision || revision === live,
   );
-  const isRefused = failure !== undefined && (hasFailed(change) || !isUnproved(failure.reason));
-  if (isRefused) return withState('Failed', failure.revision);
+  const failed = isFailureOver(view, fleet, change) ? 'FailedBefore' : 'Failed';
+  if (failure !== undefined) return withState(failed, failure.revision);
   // A read error is no change, but a rollout that has ended must not stay in the record as running.
   if (fleet.live === null && !isRollingOut(change)) return change;
   // A tool may apply a refused change again by itself. Only a person ends its failure.
-  if (hasFailed(change) && !hasJustAcceptedRequest(view)) return withState('Failed');
-  if (live !== null) return withState(failure ? 'Suspected' : 'Waiting', live);
+  if (hasFailed(change) && !hasJustAcceptedRequest(view)) return withState(failed);
+  if (live !== null) return withState('Waiting', live);
 
   if (hasFailed(change)) return null;
   const isReverted = rollout.noWaves === 'GoingBack';
@@ -110,17 +111,16 @@ function isProved({ situation, pods }: View, change: SharedChange): boolean {
   return change.state === 'Done' || (isRollingOut(change) && hasReachedPods && pods.length > 0);
 }
 
-function findRunningState(
-  { rollout }: ActiveView,
-  fleet: FleetSituation,
-  change: SharedChange,
-): ChangeState {
-  if (rollout.failed !== null) return 'Failed';
-  if (hasFailed(change)) return 'Retrying';
-  const [firstWave] = rollout.waves;
-  // After a short bake, a large fleet waits until the change is stable here.
-  const isTooEarly = firstWave?.shortened !== undefined && fleet.pods >= LARGE_FLEET_PODS;
-  return firstWave?.passedAt == null || isTooEarly ? 'Running' : 'Passed';
+/** The source has been reverted, or a later change of it has succeeded. */
+function isFailureOver({ stable }: View, fleet: FleetSituation, change: SharedChange): boolean {
+  const { live, digests, record } = fleet;
+  if (hasChange(fleet, live, change)) return false;
+  const digestIn = (revision: Revision | null) => digests.get(revision ?? '')?.get(change.source);
+  const isFixed = record.changes
+    .slice(record.changes.indexOf(change) + 1)
+    .some(({ source, state }) => source === change.source && state === 'Done');
+  const isReverted = live !== null && digestIn(live) === digestIn(stable);
+  return change.state === 'FailedBefore' || isFixed || isReverted;
 }
 
 function dropOldChanges(changes: readonly SharedChange[]): readonly SharedChange[] {
@@ -143,10 +143,10 @@ function findReplacesSince(view: View, { record }: FleetSituation): Millis | nul
 }
 
 function canProve(view: View): boolean {
-  const { harm, pods, workloads, isLeaving = false } = view;
+  const { pods, workloads, isLeaving = false } = view;
   const hasNoTarget = pods.length === 0 && workloads.length === 0;
   if (hasNoTarget || isScaledToZero(view) || isTriedOnFirstPods(view)) return false;
-  return harm === undefined && !isLeaving && !areAllUnmanaged(pods);
+  return !isNextStart(view) && !isLeaving && !areAllUnmanaged(pods);
 }
 
 /** The answer at the start of the rollout is kept until its end. */
@@ -172,6 +172,8 @@ type SharedContent = {
   readonly revision: Revision;
   readonly sources: readonly {
     readonly source: string;
+    /** The entry of `fleet.sources` that matches it. */
+    readonly listed: string;
     readonly digest: string | null;
     /** The annotation `fleetreload.dev/change`. Undefined if it must not be read now. */
     readonly annotation: string | undefined;
@@ -193,7 +195,7 @@ export function recordArrivals(
   let { changes } = record;
   const sources: Record<string, string> = {};
   for (const content of live.sources) {
-    const { source, digest } = content;
+    const { source, listed, digest } = content;
     const annotation = content.annotation ?? record.sources[source] ?? '';
     sources[source] = annotation;
     if (digest === null || stable === undefined || stable.get(source) === digest) continue;
@@ -214,7 +216,8 @@ export function recordArrivals(
       arrivedAt: now,
       since: now,
     } as const;
-    const arrived: SharedChange = { source, digest, id, name, ...arrival };
+    const pattern = listed !== source && { pattern: listed };
+    const arrived: SharedChange = { source, ...pattern, digest, id, name, ...arrival };
     changes = [...changes.filter((it) => it !== known), arrived];
   }
   return { ...record, changes, sources };

@@ -110,7 +110,7 @@ export class ManyNamespaces {
       revisions: [progress?.stable, progress?.candidate].flatMap(
         (name) => contents.get(name ?? '') ?? [],
       ),
-      digestInFleet: (_, { digest }) => `id-${digest}`,
+      digestInFleet: (_, __, { digest }) => `id-${digest}`,
       now: this.now,
     });
   }

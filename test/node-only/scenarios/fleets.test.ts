@@ -5,6 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { hasRefusedEdit } from '../../../lib/inject/claim.ts';
 import type { Policy } from '../../../lib/model/situation.ts';
 import { startWithoutLeader } from '../../../operator/plan/releases/index.ts';
 import {
@@ -20,6 +22,7 @@ const wave = (upTo: 1 | '50%' | '100%', seconds: number, approval = false) => {
 };
 const QUICK = { waves: [wave(1, 10), wave('100%', 10)] };
 const SLOW = { waves: [wave(1, 10), wave('100%', 3_000)] };
+const LONG_WATCH = { waves: [wave(1, 10), wave('100%', 120)] };
 const APPROVED = { waves: [wave(1, 10), wave('50%', 10), wave('100%', 10, true)] };
 
 /** Three namespaces of three pods. `stages` has their labels. */
@@ -54,33 +57,133 @@ test('a change that fails in the first namespace reaches no other (I27)', async 
 
 test('an abort pauses the running rollouts, until its retry has succeeded', async () => {
   const waves = [wave(1, 30), wave('100%', 60)];
-  const { shops, a, expect } = await createShops({}, [], { waves });
+  const { shops, b, expect } = await createShops({}, [], { waves });
   shops.edit('good 2');
-  await expect(50, 'good 2', 3, 1, 1);
-  a.say({ abort: ALICE });
-  await expect(4_000, 'good 2', 0, 1, 1);
-  request(a);
-  await expect(60, 'good 2', 3, 1, 1);
+  await expect(120, 'good 2', 3, 1, 1);
+  b.say({ abort: ALICE });
+  await expect(4_000, 'good 2', 3, 0, 1);
+  request(b);
+  await expect(60, 'good 2', 3, 3, 1);
   await expect(200, 'good 2', 3, 3, 3);
 });
 
-test('a fleet of 20 pods waits for the whole watch after a shortened bake', async () => {
+test('the first workload of a stage finishes before the others start', async () => {
   const waves = [{ ...wave(1, 120), minBakeMs: 30_000 }, wave('100%', 30)];
-  const { shops, c, expect } = await createShops({}, [], { waves });
-  c.workload = { ...c.workload, wanted: 14 };
-  await shops.runs(10);
+  const { shops, expect } = await createShops({}, [], { waves });
   shops.edit('good 2');
   await expect(140, 'good 2', 3, 0, 0);
-  await expect(150, 'good 2', 3, 3, 14);
+  await expect(150, 'good 2', 3, 3, 3);
 });
 
-test('different content is one change under a new annotation, and not under an old one', async () => {
-  const { shops, b, expect } = await createShops();
-  for (const it of shops.tenants) Object.assign(it, { text: `bad ${it.name}`, annotation: 'c2' });
-  await shops.runs(200);
+test('a rollback stops the others, also while its second try is pending', async () => {
+  const { shops, a, b, expect } = await createShops({}, [], LONG_WATCH);
+  shops.edit('good 2');
+  await expect(40, 'good 2', 3, 0, 0);
+  a.app.poison = 'good 2';
+  assert.ok(await shops.runs(100, () => listReasons(a).includes('Undecided')));
+  a.app.poison = null;
+  await shops.runs(5);
   assertSays(b, 'FleetStopped');
+  await expect(900, 'good 2', 3, 3, 3);
+});
+
+/** Each tenant gets its own text. */
+function editOwnValues({ tenants }: ManyNamespaces, text: string): void {
+  for (const it of tenants) it.text = `${text} of ${it.name}`;
+}
+
+const countEdited = ({ tenants }: ManyNamespaces) => tenants.map((it) => it.with(it.text));
+
+for (const [remedy, text] of [
+  ['revert', 'good 1'],
+  ['fix', 'good 3'],
+] as const)
+  test(`own values: a failure in staging holds the source, until a ${remedy} there`, async () => {
+    const { shops, a, b } = await createShops({}, ['1', '2', '2']);
+    editOwnValues(shops, 'good 2');
+    a.text = 'bad 2';
+    await shops.runs(1_000);
+    assert.deepEqual(countEdited(shops), [0, 0, 0]);
+    assertSays(b, 'FleetSourceFailed');
+    a.text = text;
+    await shops.runs(100);
+    assert.deepEqual(countEdited(shops), [3, 3, 3]);
+  });
+
+test('own values: a slow staging is waited for beyond maxWait', async () => {
+  const { shops, a, b } = await createShops({}, ['1', '2', '2']);
+  a.policy = { ...a.policy, ...SLOW };
+  editOwnValues(shops, 'good 2');
+  await shops.runs(1_000);
+  assertSays(b, 'AwaitingStage');
+});
+
+test('own values: one tenant finishes first, and then the others go together', async () => {
+  const { shops } = await createShops({}, [], LONG_WATCH);
+  editOwnValues(shops, 'good 2');
+  await shops.runs(100);
+  assert.deepEqual(countEdited(shops), [3, 0, 0]);
+  await shops.runs(100);
+  assert.deepEqual(countEdited(shops), [3, 3, 3]);
+});
+
+test('own values: an annotation saves the wait, and keeps the stop after a revert', async () => {
+  const { shops, a, b } = await createShops({}, ['1', '2', '2']);
+  for (const it of shops.tenants) it.annotation = 'c2';
+  editOwnValues(shops, 'good 2');
+  await shops.runs(120);
+  assert.deepEqual(countEdited(shops), [3, 3, 3]);
+  for (const it of shops.tenants) it.annotation = 'c3';
+  editOwnValues(shops, 'bad 3');
+  await shops.runs(200);
+  a.text = 'good 2 of tenant-0';
+  await shops.runs(600);
+  assertSays(b, 'FleetStopped');
+  // The annotation has stayed, so it does not name this change.
+  b.text = 'good 4';
+  await shops.runs(400);
+  assert.equal(b.with('good 4'), 3);
+});
+
+test("own values: maxFailures lets one tenant's edit fail alone", async () => {
+  const { shops, a, b, expect } = await createShops({ maxFailures: 1 });
+  a.text = 'bad 2';
+  await shops.runs(200);
   b.text = 'good 3';
   await expect(60, 'good 3', 0, 3, 0);
+});
+
+test('a pattern lists the source', async () => {
+  const { shops, b, expect } = await createShops({ sources: ['ConfigMap/w*'] });
+  shops.edit('bad 2');
+  await expect(8, 'bad 2', 1, 0, 0);
+  await shops.runs(200);
+  assertSays(b, 'FleetStopped');
+});
+
+test('an only pod that we must not restart waits, if it reloads', async () => {
+  const shops = new ManyNamespaces();
+  for (const stage of ['1', '', '']) {
+    const tenant = shops.add(stage, QUICK, 1);
+    Object.assign(tenant, { hasRestartOn: true, onlyReloads: true, isGenerated: true });
+    const observe = tenant.situation;
+    tenant.situation = () => ({ ...observe(), harm: 'OnlyPodHoldsState' });
+  }
+  await shops.runs(30);
+  shops.edit('good 2');
+  await shops.runs(8);
+  assert.deepEqual(shops.count('good 2'), [1, 0, 0]);
+});
+
+test('staging at zero replicas is skipped only after maxWait, and with a warning', async () => {
+  const { shops, a, b, expect } = await createShops({}, ['1', '2', '2']);
+  a.workload = { ...a.workload, wanted: 0 };
+  await shops.runs(10);
+  shops.edit('good 2');
+  await expect(295, 'good 2', 0, 0, 0);
+  assertSays(b, 'StageHasNoPods');
+  await expect(10, 'good 2', 0, 1, 0);
+  assert.equal(b.last?.fleet?.skippedStage, 1);
 });
 
 test('deadlock: two refusals do not block their retries', async () => {
@@ -104,7 +207,7 @@ test('deadlock: a later stage takes no room while it waits for an earlier one', 
 });
 
 test('starvation: an approval frees the room, and the approved rollouts queue again', async () => {
-  const { shops, expect } = await createShops({ maxConcurrent: 1 }, [], APPROVED);
+  const { shops, expect } = await createShops({ maxConcurrent: 1, sources: [] }, [], APPROVED);
   shops.edit('good 2');
   await expect(120, 'good 2', 2, 2, 2);
   for (const it of shops.tenants) it.say({ approve: { ...ALICE, wave: 3 } });
@@ -159,13 +262,43 @@ test("a tenant learns: its status has no other tenant's name, error or reason", 
   assert.match(b.message, /failed or was aborted in 1 of the fleet's namespaces/);
 });
 
-test('Helm: a release never queues, and a queued policy is not Healthy', async () => {
-  const { shops, b, c, expect } = await createShops({ maxConcurrent: 1 }, ['1', '2', '2'], SLOW);
+test('Helm: a release waits for staging, and a queued policy is not Healthy', async () => {
+  const { shops, b, expect } = await createShops({}, ['1', '2', '2'], LONG_WATCH);
   shops.edit('good 2');
-  await shops.runs(8);
+  for (const it of shops.tenants) it.release('v1#2');
+  await expect(100, 'good 2', 3, 0, 0);
+  assert.equal(b.progress?.phase, 'Progressing');
+  await expect(100, 'good 2', 3, 3, 0);
+  await expect(100, 'good 2', 3, 3, 3);
+});
+
+test('Helm: a template without new config never waits', async () => {
+  const policy = { ...SLOW, releases: 'All' } as const;
+  const { shops, a, b } = await createShops({ maxConcurrent: 1 }, ['1', '2', '2'], policy);
+  a.text = 'good 2';
+  await shops.runs(20);
   b.release('v2');
-  await expect(60, 'good 2', 3, 3, 0);
-  assert.equal(c.progress?.phase, 'Progressing');
+  await shops.runs(40);
+  assert.ok(b.pods.every(({ templateHash }) => templateHash === 'v2'));
+});
+
+test("a person's edit of another Secret waits with the listed source", async () => {
+  const { shops, b, expect } = await createShops({}, ['1', '2', '2'], SLOW);
+  b.isSecretRenewed = false;
+  b.secret = 'password 2';
+  shops.edit('good 2');
+  await expect(60, 'good 2', 3, 0, 0);
+});
+
+test('a tenant blocks: its own Secrets take no room from an edit that waits', async () => {
+  const { shops, a, b, c, expect } = await createShops({ maxConcurrent: 1, sources: [] });
+  for (const it of [b, c]) it.policy = { ...it.policy, waves: [wave('100%', 100)] };
+  b.secret = 'password 2';
+  await shops.runs(20);
+  a.text = 'good 2';
+  await expect(50, 'good 2', 0, 0, 0);
+  c.secret = 'password 2';
+  await expect(70, 'good 2', 3, 0, 0);
 });
 
 test('Helm: a release obeys the stop', async () => {
@@ -384,7 +517,10 @@ test('without a leader, a new pod does not read a stopped change', async () => {
   const { shops, b } = await createShops();
   shops.edit('bad 2');
   await shops.runs(200);
-  const known = { progress: b.progress ?? assert.fail(), isLiveRefused: false, podSpecs: ['v1'] };
+  const progress = b.progress ?? assert.fail();
+  const status = { reasons: progress.reasons, stableRevision: 'r1', sourceRevision: 'r2' };
+  const isLiveRefused = hasRefusedEdit({ status } as unknown as ReloadPolicy);
+  const known = { progress, isLiveRefused, podSpecs: ['v1'] };
   assert.equal(startWithoutLeader(known, { template: null, spec: 'v2' }), 'stable');
 });
 
@@ -396,11 +532,17 @@ test("a mistake in staging's label does not let production go first", async () =
   assertSays(b, 'StageHeld');
 });
 
-test('a queued policy writes nothing on its way through the stages, the turn and the limit', async () => {
+test('a queued policy names the one thing that it waits for, and writes only when that changes', async () => {
   const { shops, c, expect } = await createShops({ maxConcurrent: 1 }, ['1', '2', '2']);
   shops.edit('good 2');
   await shops.runs(8);
   const { writes } = c;
-  shops.check = () => assert.ok(c.progress?.rollout === 1 || c.writes === writes);
+  const waits = new Set<string>();
+  shops.check = () => {
+    if (c.progress?.rollout === 1) return;
+    waits.add(listReasons(c).at(-1) ?? '');
+    assert.equal(c.writes, writes + waits.size - 1);
+  };
   await expect(120, 'good 2', 3, 3, 3);
+  assert.deepEqual([...waits], ['AwaitingStage', 'AwaitingFleetTurn']);
 });
