@@ -287,7 +287,7 @@ function isUsedBy({ refersTo = [] }: Pod): (source: Source) => boolean {
   return (source) => isLive(source) || hasStable(source);
 }
 
-/** The sources have content that was refused here or stopped by the fleet. No pod should read it. */
+/** The sources have content that was refused, or stopped by the fleet. No pod should read it. */
 export function hasRefusedEdit(policy: ReloadPolicy): boolean {
   const { sourceRevision, stableRevision, quarantined = [] } = policy.status ?? {};
   const isQuarantined = quarantined.some(({ revision }) => revision === sourceRevision);

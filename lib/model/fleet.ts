@@ -64,7 +64,7 @@ export type FleetRecord = {
   readonly sources: Readonly<Record<string, string>>;
   /** Since when the rollout replaces pods. */
   readonly replacesSince: Millis | null;
-  /** The rollout began without room, as an urgent one may. It takes no room from those that wait. */
+  /** The rollout began without room, as an urgent one may. It takes none from the queue. */
   readonly isExtra?: true | undefined;
   /** `needsRoom`: the waiting rollout will count against `maxConcurrent`. */
   readonly waits: {

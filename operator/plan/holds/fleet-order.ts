@@ -138,7 +138,7 @@ function summarizeStage(members: readonly FleetMember[], listed: string, now: Mi
     isTurnTaken: underWay.some((it) => keepsTurn(it, now) && !hasGoneFirst(it.change)),
     /** Nobody has begun, but a policy with pods is about to. */
     isTurnWanted: underWay.some(isMoving),
-    /** Why a later stage waits with its change. Any change that arrives here by `until` may be it. */
+    /** Why a later stage waits. Any change that arrives here by `until` may be the same one. */
     findDelay: (change: SharedChange, until: Millis) => {
       const same = knowledgeOf(change);
       if (readers.length === 0) return null;
