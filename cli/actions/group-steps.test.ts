@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { groupChanges } from '../show/change-groups.ts';
 import { aMember } from '../testing/fleet-members.ts';
 import { aReload, CANDIDATE, STABLE } from '../testing/objects.ts';
+import { listChanges } from './change-address.ts';
 import { chooseStep } from './group-steps.ts';
 
 const LATER = 'aa01d2e4b6a83f2a';
@@ -38,8 +38,7 @@ for (const [verb, state, status, expected, why] of [
   ['retry', 'Waiting', {}, undefined, 'lets no member skip the queue'],
 ] as const)
   test(`${verb} of a shared change ${why}`, () => {
-    const member = groupChanges([aMember('shop', { state }, status)], 'change/1a2b3c4d')[0]
-      ?.members[0];
+    const member = listChanges([aMember('shop', { state }, status)])[0];
     assert.ok(member);
     const step = chooseStep(verb, member, [aReload(7, {}, { outcome: 'Succeeded' })]);
     assert.equal(

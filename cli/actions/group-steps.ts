@@ -7,7 +7,7 @@ import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isUnderWay, type SharedChange } from '../../lib/model/fleet.ts';
 import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
-import type { GroupMember } from '../show/change-groups.ts';
+import type { PolicyChange } from './change-address.ts';
 import { findWaveToApprove, type RequestFields, retryableRevisions } from './request.ts';
 
 export type GroupVerb = 'abort' | 'approve' | 'retry' | 'undo';
@@ -20,15 +20,14 @@ export type GroupStep =
   | { readonly kind: 'request'; readonly text: string; readonly request: RequestFields }
   | { readonly kind: 'skip' | 'blocked'; readonly text: string };
 
-/** Null if the verb does not concern the member. Only `undo` needs the namespace's `reloads`. */
+/** Null if the verb does not concern the policy. Only `undo` needs the namespace's `reloads`. */
 export function chooseStep(
   verb: GroupVerb,
-  { policy, change }: GroupMember,
+  { policy, change }: PolicyChange,
   reloads: readonly Reload[],
 ): GroupStep | null {
-  if (verb === 'approve') return change ? approveWave(policy, change) : null;
-  if (verb === 'retry') return change ? retryFailure(policy, change) : null;
-  if (change === undefined) return skip('the change has not arrived');
+  if (verb === 'approve') return approveWave(policy, change);
+  if (verb === 'retry') return retryFailure(policy, change);
   const isStable = change.state === 'Done' || change.state === 'Unproved';
   if (!isStable) return stopChange(policy, change);
   return verb === 'undo' ? goBack(policy, change, reloads) : skip('the change is done: use undo');

@@ -26,7 +26,8 @@ import { previewProtection } from '../doctor/preview-protection.ts';
 import { listExcludedNamespaces, needsLabel, readProtection } from '../doctor/protection.ts';
 import type { ProtectionRow } from '../doctor/protection-row.ts';
 import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
-import { groupChanges, renderGroups, viewGroups } from '../show/change-groups.ts';
+import { groupChanges, viewGroups } from '../show/change-groups.ts';
+import { renderGroups } from '../show/change-table.ts';
 import { renderFailure } from '../show/failure.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
 import {
@@ -79,8 +80,10 @@ async function listInCluster(call: ClusterCall<ListOptions>): Promise<Outcome> {
   if (text !== null) return done(text);
   if (policies.length > 0) {
     const table = renderPolicies(policies, { everywhere, wide, now: Date.now() });
-    const changes = showsChanges ? renderGroups(viewGroups(groupChanges(policies)), wide) : '';
-    return done(changes === '' ? table : `${table}\n${changes}`);
+    const changes = showsChanges
+      ? renderGroups(viewGroups(groupChanges(policies)), wide, Date.now())
+      : '';
+    return done(changes === '' ? table : `${changes}\n${table}`);
   }
   if (!everywhere) await requireNamespace(cluster);
   const where = everywhere ? '' : ` in the namespace ${cluster.namespace}`;

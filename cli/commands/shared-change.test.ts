@@ -37,17 +37,17 @@ async function run(command: string) {
 }
 
 test('an abort goes on past a missing right and an error, and names both', async () => {
-  const { written, text, exitCode } = await run('abort change/1a2b3c4d --yes');
+  const { written, text, exitCode } = await run('abort change/id:1a2b3c4d --yes');
   assert.deepEqual([written, exitCode], [['shop'], 1]);
   assert.match(text, /you may not .*: locked\/web\n1 of 3 .*\nbroken: the quota/);
 });
 
 test('-n limits a shared change to one namespace', async () => {
-  const { written, exitCode } = await run('abort change/1a2b3c4d --yes -n shop');
+  const { written, exitCode } = await run('abort change/id:1a2b3c4d --yes -n shop');
   assert.deepEqual([written, exitCode], [['shop'], 0]);
 });
 
 test('an option for one workload is refused for a shared change', async () => {
-  const { written, exitCode } = await run('undo change/1a2b3c4d --yes --to 3f2a');
+  const { written, exitCode } = await run('undo change/id:1a2b3c4d --yes --to 3f2a');
   assert.deepEqual([written, exitCode], [[], 2]);
 });

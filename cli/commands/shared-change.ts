@@ -8,18 +8,20 @@ import pLimit from 'p-limit';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import {
+  CHANGE_PREFIX,
+  hasAddress,
+  noSuchChange,
+  type PolicyChange,
+  selectChange,
+} from '../actions/change-address.ts';
 import { chooseStep, type GroupStep, type GroupVerb } from '../actions/group-steps.ts';
 import { mayCreateRequests, requestRevision } from '../actions/request.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies, listReloads } from '../cluster/objects.ts';
 import { readNamespaces } from '../cluster/service-state.ts';
-import {
-  CHANGE_PREFIX,
-  type GroupMember,
-  groupChanges,
-  renderGroups,
-  viewGroups,
-} from '../show/change-groups.ts';
+import { groupChanges, viewGroups } from '../show/change-groups.ts';
+import { renderGroups, sayFirstNames } from '../show/change-table.ts';
 import { type Format, renderStructured } from '../show/screen.ts';
 import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import type { ClusterCall } from './command.ts';
@@ -54,22 +56,23 @@ export async function listVisiblePolicies({ cluster, print }: ClusterCall<object
   }
 }
 
-async function findGroups(call: ClusterCall<object>) {
-  const { cluster, args, options, print } = call;
+async function listPoliciesInScope(call: ClusterCall<object>) {
+  const { cluster, options, print } = call;
   const isNarrowed = 'namespace' in options;
   if (isNarrowed) print(done('', `with -n, this covers only the namespace ${cluster.namespace}`));
-  const policies = await (isNarrowed ? listPolicies(cluster) : listVisiblePolicies(call));
-  const groups = groupChanges(policies, args[0]);
-  if (groups.length > 0) return groups;
-  throw new Error(`there is no ${args[0]}: kubectl reload get -A lists the shared changes`);
+  return await (isNarrowed ? listPolicies(cluster) : listVisiblePolicies(call));
 }
 
 export async function showChange(
   call: ClusterCall<{ readonly output?: Format }>,
 ): Promise<Outcome> {
   const { output } = call.options;
-  const views = viewGroups(await findGroups(call));
-  return done(renderStructured(views, output) ?? renderGroups(views, output === 'wide'));
+  const [address = ''] = call.args;
+  const views = viewGroups(groupChanges(await listPoliciesInScope(call), address));
+  if (views.length === 0) throw noSuchChange(address);
+  return done(
+    renderStructured(views, output) ?? renderGroups(views, output === 'wide', Date.now()),
+  );
 }
 
 type SteerOptions = { readonly reason?: string; readonly yes?: true };
@@ -86,17 +89,18 @@ export async function steerChange(
   const { cluster, args, options, print } = call;
   const misplaced = SINGLE_POLICY_OPTIONS.find((it) => it in options);
   if (misplaced) return misused(`--${misplaced} needs one workload: leave it out for ${args[0]}`);
-  const groups = await findGroups(call);
+  const [address = ''] = args;
+  const policies = await listPoliciesInScope(call);
+  const { fleet, source, changes } = selectChange(policies, address);
   const limit = pLimit(MAX_CALLS_AT_ONCE);
-  const members = groups.flatMap((it) => it.members);
-  const planned = await limit.map(members, (member) => planStep(verb, cluster, member));
-  // A policy may be in two groups of one name. It gets only its most urgent step.
+  const planned = await limit.map(changes, (member) => planStep(verb, cluster, member));
+  // A pattern can match several sources of a policy. It gets only its most urgent step.
   const steps = planned
     .flatMap((it) => it ?? [])
     .toSorted((a, b) => rankStep(a) - rankStep(b))
     .filter((step, i, all) => all.findIndex((it) => it.policy === step.policy) === i);
-  const titles = groups.map((it) => `${it.address} (${it.source}, fleet ${it.fleet})`);
-  print(done([...titles, ...renderSteps(steps)].join('\n')));
+  const title = `${address} (${source}, fleet ${fleet})`;
+  print(done([title, ...renderSteps(steps), ...describeReach(policies, address)].join('\n')));
   const requests = steps.filter((it) => it.kind === 'request');
   if (requests.length === 0) return refused(`${args[0]} has nothing that you can ${verb} now`);
   if (!options.yes) return done('Nothing was changed. To do it, add --yes');
@@ -116,11 +120,32 @@ export async function steerChange(
   return { ...outcome, exitCode: accepted === needed ? 0 : 1 };
 }
 
+/** Says where the address selects less than `get` shows as one change, or several contents. */
+function describeReach(policies: readonly ReloadPolicy[], address: string): readonly string[] {
+  const groups = groupChanges(policies, address);
+  const selected = groups.flatMap((it) => it.changes).filter((it) => hasAddress(it, address));
+  const contents = new Set(selected.map(({ change }) => change.id)).size;
+  const cells = viewGroups(groups).flatMap(({ stages }) => stages.flatMap((it) => it.cells));
+  const reached = new Set(selected.map(({ policy }) => policy.metadata.namespace));
+  const missed = cells.filter(({ namespace }) => !reached.has(namespace));
+  const absent = missed.filter(({ state }) => state === 'NotReceived');
+  const others = groups.flatMap((it) => it.changes).filter((it) => !hasAddress(it, address));
+  const otherNames = [...new Set(others.map(({ policy }) => policy.metadata.namespace))];
+  return [
+    absent.length > 0 &&
+      `  skip (the change has not arrived): ${sayFirstNames(absent.map((it) => it.namespace))}`,
+    others.length > 0 &&
+      `  skip (its change has another address): ${sayFirstNames(otherNames)}. To see these addresses, run kubectl reload get ${address} -o wide`,
+    contents > 1 &&
+      `This name stands for ${contents} different contents. Each namespace writes the name itself.`,
+  ].filter((line) => line !== false);
+}
+
 /** An error in one namespace must not keep the others from being steered. */
 async function planStep(
   verb: GroupVerb,
   { kube }: Cluster,
-  member: GroupMember,
+  member: PolicyChange,
 ): Promise<PolicyStep | null> {
   const { policy } = member;
   const { namespace } = policy.metadata;

@@ -1,192 +1,279 @@
 /**
- * Groups the policies of a fleet by shared change, for the commands and the dashboard. The
- * functions here are pure.
+ * Groups what the policies of a fleet have recorded into commits, for `get` and the dashboard. With
+ * own values that is a guess, so no command selects by it: see change-address.ts. The functions
+ * here are pure.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isOpenFailure, isUnderWay, listedAs, readsListed } from '../../lib/model/fleet.ts';
+import type { Millis } from '../../lib/model/policy.ts';
+import { earliest } from '../../lib/model/words.ts';
 import {
-  isSameChange,
-  isUnderWay,
-  listedAs,
-  readsListed,
-  type SharedChange,
-} from '../../lib/model/fleet.ts';
-import { readReason, sayReasons } from '../../lib/model/reasons.ts';
-import { cut, shortenDigests } from '../../lib/text/cut.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import { renderTable } from './screen.ts';
+  formatReader,
+  formatScope,
+  hasAddress,
+  listAddresses,
+  listChanges,
+  type PolicyChange,
+} from '../actions/change-address.ts';
+import {
+  type ChangeProgress,
+  describeProgress,
+  NOT_RECEIVED,
+  type ProgressState,
+  rankState,
+} from './change-progress.ts';
 
-export const CHANGE_PREFIX = 'change/';
-
-/** A policy that reads the source. `change` is undefined if the policy has not received it. */
-export type GroupMember = {
-  readonly policy: ReloadPolicy;
-  readonly stage: number | null;
-  readonly change: SharedChange | undefined;
-};
+/** Different contents of a source count as one commit if they arrive within this time. */
+const SAME_COMMIT_MS = 10 * 60_000;
 
 export type ChangeGroup = {
-  /** Such as `change/1a2b3c4d`. */
-  readonly address: string;
+  /**
+   * Together they select all of `changes`. The one that selects most comes first. A button must act
+   * on one address, through `selectChange`.
+   */
+  readonly addresses: readonly string[];
   readonly fleet: string;
+  /** As the fleet lists it. */
   readonly source: string;
-  /** In the order of their stages. */
-  readonly members: readonly GroupMember[];
+  readonly changes: readonly PolicyChange[];
+  /** All policies that read the source, with or without the change. */
+  readonly readers: readonly ReloadPolicy[];
 };
 
-/**
- * Returns the changes with that address, or else all current changes, newest first. One name can
- * stand for several changes, as when a commit edits two sources.
- */
+/** Returns the groups that the address touches, or else all current groups. */
 export function groupChanges(
   policies: readonly ReloadPolicy[],
   address?: string,
 ): readonly ChangeGroup[] {
-  const records = policies
-    .flatMap((policy) => {
-      const record = policy.status?.memory?.fleet;
-      return record === undefined ? [] : { ...record, policy };
-    })
-    .toSorted((a, b) => (a.stage ?? Number.MAX_VALUE) - (b.stage ?? Number.MAX_VALUE));
-  const isWanted = (change: SharedChange, policy: ReloadPolicy) =>
-    address === undefined
-      ? isCurrent(change, policy)
-      : [change.name, change.id.slice(0, 8)].includes(address.slice(CHANGE_PREFIX.length));
-  const wanted = records
-    .flatMap(({ name: fleet, changes, policy }) =>
-      changes.filter((it) => isWanted(it, policy)).map((it) => ({ ...it, fleet })),
-    )
-    // A name joins different contents, so a named change stands for its group.
-    .toSorted((a, b) => Number(a.name === null) - Number(b.name === null));
-  const distinct: typeof wanted = [];
-  for (const change of wanted)
-    if (!distinct.some((it) => it.fleet === change.fleet && isSameChange(it, change)))
-      distinct.push(change);
+  const all = listChanges(policies);
+  const scopesByAddress = Map.groupBy(
+    all.flatMap((it) => listAddresses(it.change).map((key) => ({ key, scope: formatScope(it) }))),
+    ({ key }) => key,
+  );
+  const isWanted = (it: PolicyChange) =>
+    address === undefined ? isCurrent(it) : hasAddress(it, address);
 
-  return distinct
-    .toSorted((a, b) => b.arrivedAt - a.arrivedAt)
-    .map((shared) => {
-      const { fleet } = shared;
-      const source = listedAs(shared);
-      const members = records
-        .filter((record) => record.name === fleet && readsListed(record, source))
-        .map(({ policy, stage, changes }) => {
-          return { policy, stage, change: changes.findLast((it) => isSameChange(it, shared)) };
-        });
-      return { address: formatAddress(shared), fleet, source, members };
+  return [...Map.groupBy(all, formatScope)].flatMap(([scope, ofSource]) => {
+    const [first] = ofSource;
+    if (first === undefined) return [];
+    const { fleet } = first;
+    const source = listedAs(first.change);
+    const readers = policies.filter(({ status }) => {
+      const record = status?.memory?.fleet;
+      return record?.name === fleet && readsListed(record, source);
+    });
+    const qualify = (key: string) =>
+      scopesByAddress.get(key)?.some((it) => it.scope !== scope) ? `${key}@${scope}` : key;
+    return splitIntoCommits(ofSource)
+      .filter((changes) => changes.some(isWanted))
+      .map((changes) => {
+        return {
+          addresses: chooseAddresses(changes).map(qualify),
+          fleet,
+          source,
+          changes,
+          readers,
+        };
+      });
+  });
+}
+
+/** The change still matters, or the policy's sources have not been edited since. */
+function isCurrent({ change, policy }: PolicyChange): boolean {
+  const isLatest = change.revision === policy.status?.sourceRevision;
+  return isLatest || isUnderWay(change) || isOpenFailure(change);
+}
+
+/**
+ * Equal content or an equal name is one commit. Other content joins the commit that arrived just
+ * before it, unless both have a name, or one policy has seen both in the same source.
+ */
+function splitIntoCommits(changes: readonly PolicyChange[]): readonly (readonly PolicyChange[])[] {
+  const commits: PolicyChange[][] = [];
+  const hasName = (some: readonly PolicyChange[]) => some.some((it) => it.change.name !== null);
+  for (const same of joinEqualChanges(changes)) {
+    const last = commits.at(-1) ?? [];
+    const readers = new Set(last.map(formatReader));
+    const isSoonAfter = findArrival(same) - findArrival(last) <= SAME_COMMIT_MS;
+    const isOther =
+      (hasName(same) && hasName(last)) || same.some((it) => readers.has(formatReader(it)));
+    if (last.length > 0 && isSoonAfter && !isOther) last.push(...same);
+    else commits.push([...same]);
+  }
+  return commits;
+}
+
+/** Oldest first. A name that one tenant copies must not join two changes of the other tenants. */
+function joinEqualChanges(changes: readonly PolicyChange[]): readonly (readonly PolicyChange[])[] {
+  const oldestFirst = changes.toSorted((a, b) => a.change.arrivedAt - b.change.arrivedAt);
+  const byAddress = Map.groupBy(oldestFirst, ({ change }) => listAddresses(change)[0]);
+  const byContents = Map.groupBy(byAddress.values(), (same) =>
+    [...new Set(same.map(({ change }) => change.id))].toSorted().join(),
+  );
+  return [...byContents.values()].map((groups) => groups.flat());
+}
+
+function findArrival(changes: readonly PolicyChange[]): Millis {
+  return earliest(changes.map(({ change }) => change.arrivedAt)) ?? 0;
+}
+
+/** A name that only one tenant has written must not become the address of everybody's change. */
+function chooseAddresses(changes: readonly PolicyChange[]): readonly string[] {
+  const pairs = changes.flatMap((it) => listAddresses(it.change).map((key) => ({ key, it })));
+  const widestFirst = [...Map.groupBy(pairs, ({ key }) => key)].toSorted(
+    ([, a], [, b]) => b.length - a.length,
+  );
+  const left = new Set(changes);
+  return widestFirst
+    .filter(([, selected]) => selected.filter(({ it }) => left.delete(it)).length > 0)
+    .map(([key]) => key);
+}
+
+/** One namespace. Its state, `why` and `since` are those of its first policy. */
+export type Cell = ChangeProgress & {
+  readonly namespace: string;
+  /** The worst comes first. `address` selects the policy's change, and is null without one. */
+  readonly policies: readonly (ChangeProgress & {
+    readonly name: string;
+    readonly address: string | null;
+  })[];
+};
+
+/** Counts namespaces. `failed` includes aborts, undos and second tries. */
+export type Counts = Readonly<
+  Record<'total' | 'done' | 'running' | 'waiting' | 'stopped' | 'failed' | 'withdrawn', number>
+>;
+
+export type StageView = {
+  /** A number, or `last`. */
+  readonly stage: string;
+  /** The worst comes first. */
+  readonly cells: readonly Cell[];
+  readonly counts: Counts;
+};
+
+export type GroupView = Pick<ChangeGroup, 'addresses' | 'fleet' | 'source'> & {
+  /** The first of `addresses`. With own values and no name, it selects only a part of the group. */
+  readonly address: string;
+  readonly state: 'Failed' | 'Aborted' | 'Reverting' | 'Running' | 'Waiting' | 'Reverted' | 'Done';
+  /** Such as `8 namespaces: 1 rolled back, 5 stopped, 2 done`. */
+  readonly summary: string;
+  readonly counts: Counts;
+  /** When the first namespace got the change. */
+  readonly startedAt: Millis;
+  /** When the last namespace got its result. Null unless `isFinished`. */
+  readonly finishedAt: Millis | null;
+  /** Nothing is moving or waiting, and no failure is open. */
+  readonly isFinished: boolean;
+  readonly stages: readonly StageView[];
+};
+
+const GROUP_ORDER = ['Failed', 'Aborted', 'Reverting', 'Running', 'Waiting'];
+
+/** Failures come first, and finished changes last. Otherwise the newest comes first. */
+export function viewGroups(groups: readonly ChangeGroup[]): readonly GroupView[] {
+  const rank = (it: GroupView) =>
+    it.isFinished ? GROUP_ORDER.length : GROUP_ORDER.indexOf(it.state);
+  return groups.map(viewGroup).toSorted((a, b) => rank(a) - rank(b) || b.startedAt - a.startedAt);
+}
+
+function viewGroup(group: ChangeGroup): GroupView {
+  const { addresses, fleet, source, changes } = group;
+  const stages = viewStages(group);
+  const cells = stages.flatMap((it) => it.cells);
+  const parts = cells.flatMap((it) => it.policies);
+  const isFinished = parts.every((it) => it.isOver);
+  return {
+    address: addresses[0] ?? '',
+    addresses,
+    fleet,
+    source,
+    state: findGroupState(parts),
+    summary: summarize(cells),
+    counts: countCells(cells),
+    startedAt: findArrival(changes),
+    finishedAt: isFinished ? Math.max(...parts.map(({ since }) => since ?? 0)) : null,
+    isFinished,
+    stages,
+  };
+}
+
+function viewStages({ addresses, changes, readers }: ChangeGroup): readonly StageView[] {
+  const changesByPolicy = Map.groupBy(changes, ({ policy }) => policy);
+  const worstFirst = (a: ChangeProgress, b: ChangeProgress) =>
+    rankState(a.state) - rankState(b.state);
+  const viewPolicy = (policy: ReloadPolicy) => {
+    // A pattern can match several sources of one policy.
+    const [worst = { ...NOT_RECEIVED, address: null }] = (changesByPolicy.get(policy) ?? [])
+      .map((it) => ({
+        ...describeProgress(policy, it.change),
+        address: addresses.find((address) => hasAddress(it, address)) ?? null,
+      }))
+      .toSorted(worstFirst);
+    return { name: policy.metadata.name, ...worst };
+  };
+  const viewCell = ([namespace, inNamespace]: [string, ReloadPolicy[]]): Cell => {
+    const policies = inNamespace.map(viewPolicy).toSorted(worstFirst);
+    const { state, reason, why, since, isOver } = policies[0] ?? NOT_RECEIVED;
+    return { namespace, state, reason, why, since, isOver, policies };
+  };
+
+  const members = new Set([...readers, ...changesByPolicy.keys()]);
+  return [...Map.groupBy(members, ({ status }) => status?.memory?.fleet?.stage ?? null)]
+    .toSorted(([a], [b]) => (a ?? Number.MAX_VALUE) - (b ?? Number.MAX_VALUE))
+    .map(([stage, inStage]) => {
+      const cells = [...Map.groupBy(inStage, ({ metadata }) => metadata.namespace)]
+        .map(viewCell)
+        .toSorted(
+          (a, b) =>
+            worstFirst(a, b) || a.namespace.localeCompare(b.namespace, 'en', { numeric: true }),
+        );
+      return { stage: String(stage ?? 'last'), cells, counts: countCells(cells) };
     });
 }
 
-/** The change is under way, or the policy's sources have not been edited since. */
-function isCurrent(change: SharedChange, { status }: ReloadPolicy): boolean {
-  return isUnderWay(change) || change.revision === status?.sourceRevision;
+function findGroupState(parts: readonly ChangeProgress[]): GroupView['state'] {
+  const open = parts.filter(({ isOver }) => !isOver);
+  const has = (some: readonly ChangeProgress[], ...states: readonly ProgressState[]) =>
+    some.some(({ state }) => states.includes(state));
+  if (has(open, 'Failed', 'RolledBack', 'Retrying')) return 'Failed';
+  if (has(open, 'Aborted', 'Undone')) return 'Aborted';
+  if (has(open, 'Stopped')) return 'Failed';
+  if (has(open, 'Reverting')) return 'Reverting';
+  if (has(open, 'Running')) return 'Running';
+  if (open.length > 0) return 'Waiting';
+  return parts.every(({ state }) => state === 'Done' || state === 'NotReceived')
+    ? 'Done'
+    : 'Reverted';
 }
 
-/** A tenant writes the name, and an admin pastes the address into a shell. */
-function formatAddress({ name, id }: SharedChange): string {
-  return CHANGE_PREFIX + (name !== null && /^[\w.-]+$/.test(name) ? name : id.slice(0, 8));
-}
-
-const STATES = {
-  Failed: 'Failed',
-  Running: 'Running',
-  FailedBefore: 'Failed',
-  Retrying: 'Running',
-  Waiting: 'Waiting',
-  Done: 'Done',
-  Unproved: 'Done',
-  Withdrawn: 'Withdrawn',
-  NotReceived: 'NotReceived',
-} as const;
-
-/**
- * The members of a stage with the same state and reason. `policy` and `why` belong to the first
- * one.
- */
-type GroupRow = {
-  readonly stage: string;
-  readonly state: (typeof STATES)[keyof typeof STATES];
-  readonly namespaces: readonly string[];
-  /** `NAMESPACE/NAME` */
-  readonly policy: string;
-  readonly why: string;
+/** For each state: its count, and its words in a summary. */
+const COUNTED: Readonly<Record<ProgressState, readonly [keyof Counts, string]>> = {
+  Failed: ['failed', 'failed'],
+  RolledBack: ['failed', 'rolled back'],
+  Retrying: ['failed', 'trying again'],
+  Aborted: ['failed', 'aborted'],
+  Undone: ['failed', 'undone'],
+  Stopped: ['stopped', 'stopped'],
+  Reverting: ['running', 'reverting'],
+  Paused: ['waiting', 'paused'],
+  Running: ['running', 'running'],
+  Waiting: ['waiting', 'waiting'],
+  Withdrawn: ['withdrawn', 'withdrawn'],
+  Done: ['done', 'done'],
+  NotReceived: ['total', 'without it'],
 };
 
-export type GroupView = Omit<ChangeGroup, 'members'> & {
-  /** Such as `2 of 8 namespaces done`. */
-  readonly summary: string;
-  /** No member is running, waiting or failed. */
-  readonly isFinished: boolean;
-  readonly rows: readonly GroupRow[];
-};
-
-/** Unfinished changes come first. */
-export function viewGroups(groups: readonly ChangeGroup[]): readonly GroupView[] {
-  return groups.map(viewGroup).toSorted((a, b) => Number(a.isFinished) - Number(b.isFinished));
+function countCells(cells: readonly Cell[]): Counts {
+  const counts = { total: 0, done: 0, running: 0, waiting: 0, stopped: 0, failed: 0, withdrawn: 0 };
+  for (const { state } of cells) counts[COUNTED[state][0]] += 1;
+  return { ...counts, total: cells.length };
 }
 
-function viewGroup({ members, ...group }: ChangeGroup): GroupView {
-  const rowsByKey = new Map<string, GroupRow>();
-  for (const member of members) {
-    const { namespace, name } = member.policy.metadata;
-    const stage = String(member.stage ?? 'last');
-    const state = STATES[member.change?.state ?? 'NotReceived'];
-    const { reason, message } = explainState(member);
-    const key = `${stage} ${state} ${reason}`;
-    const why = oneLine(shortenDigests(message));
-    const row = rowsByKey.get(key) ?? {
-      stage,
-      state,
-      policy: `${namespace}/${name}`,
-      why,
-      namespaces: [],
-    };
-    rowsByKey.set(key, { ...row, namespaces: [...new Set(row.namespaces).add(namespace)] });
-  }
-  const rows = [...rowsByKey.values()];
-  const count = (some: readonly GroupRow[]) => new Set(some.flatMap((it) => it.namespaces)).size;
-  const done = count(rows) - count(rows.filter(({ state }) => state !== 'Done'));
-  const isFinished = !rows.some(({ state }) => ['Failed', 'Running', 'Waiting'].includes(state));
-  return { ...group, summary: `${done} of ${count(rows)} namespaces done`, isFinished, rows };
-}
-
-function explainState({ policy: { status = {} }, change }: GroupMember) {
-  if (change?.state === 'Unproved')
-    return { reason: 'Unproved', message: 'no pod was judged on it' };
-  const isOpen = change !== undefined && (isUnderWay(change) || change.state === 'Failed');
-  if (!isOpen) return { reason: '', message: '' };
-  const failure = status.quarantined?.find(({ revision }) => revision === change.revision);
-  if (change.state === 'Failed' && failure !== undefined) return failure;
-  // `RevisionWaits` only names the revision, which differs in each namespace.
-  const reasons = (status.reasons ?? [])
-    .flatMap((it) => readReason(it) ?? [])
-    .filter(({ reason }) => reason !== 'RevisionWaits');
-  return { reason: reasons.map(({ reason }) => reason).join(), message: sayReasons(reasons) };
-}
-
-const MAX_GROUPS = 5;
-const MAX_NAMES = 3;
-const MAX_WHY = 120;
-
-/** Unless `wide` is set, the length does not grow with the number of namespaces. */
-export function renderGroups(groups: readonly GroupView[], wide: boolean): string {
-  const shown = wide ? groups : groups.slice(0, MAX_GROUPS);
-  const texts = shown.map(({ address, source, fleet, summary, isFinished, rows }) => {
-    const title = `${address} (${source}, fleet ${fleet}): ${summary}\n`;
-    if (isFinished && !wide) return title;
-    const cells = rows.map(({ stage, state, namespaces, why }) =>
-      wide
-        ? [stage, state, namespaces.join(', '), why]
-        : [stage, state, sayFirstNames(namespaces), cut(why, MAX_WHY)],
-    );
-    return title + renderTable(['STAGE', 'STATE', 'NAMESPACES', 'WHY'], cells);
-  });
-  if (shown.length < groups.length)
-    texts.push(`To see all ${groups.length} changes, add -o wide\n`);
-  return texts.join('\n');
-}
-
-function sayFirstNames(names: readonly string[]): string {
-  const more = names.length - MAX_NAMES;
-  return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
+function summarize(cells: readonly Cell[]): string {
+  const parts = [...Map.groupBy(cells, ({ state }) => state)]
+    .toSorted(([a], [b]) => rankState(a) - rankState(b))
+    .map(([state, same]) => `${same.length} ${COUNTED[state][1]}`);
+  return `${cells.length} ${cells.length === 1 ? 'namespace' : 'namespaces'}: ${parts.join(', ')}`;
 }

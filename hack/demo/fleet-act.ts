@@ -4,7 +4,8 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { groupChanges, renderGroups, viewGroups } from '../../cli/show/change-groups.ts';
+import { groupChanges, viewGroups } from '../../cli/show/change-groups.ts';
+import { renderGroups } from '../../cli/show/change-table.ts';
 import { FLEET_LABEL, STAGE_LABEL } from '../../crds/fleet.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -59,7 +60,7 @@ export async function performFleetAct(
       'the fleet stopped the other namespaces': spared.length === 2,
     },
   );
-  const table = renderGroups(viewGroups(groupChanges(members)), false);
+  const table = renderGroups(viewGroups(groupChanges(members)), false, Date.now());
   for (const line of table.trimEnd().split('\n')) say(cut(`   ${line}`, 80));
   return broken;
 }

@@ -21,11 +21,14 @@ export function sharedChanges({ changes, namespace }) {
  * @param {GroupView} change
  * @param {string | null} namespace
  */
-function card({ address, source, fleet, summary, isFinished, rows }, namespace) {
+function card({ address, source, fleet, summary, isFinished, stages }, namespace) {
+  const rows = stages.flatMap(({ stage, cells }) =>
+    [...Map.groupBy(cells, (it) => it.state + it.reason).values()].map((same) => row(stage, same)),
+  );
   const heads = ['Stage', 'State', 'Namespaces', 'Why'].map((it) => h('th', { scope: 'col' }, it));
   const command = h('code', {}, `kubectl reload abort ${address}`);
   const body = [
-    h('table', {}, h('thead', {}, h('tr', {}, heads)), h('tbody', {}, rows.map(row))),
+    h('table', {}, h('thead', {}, h('tr', {}, heads)), h('tbody', {}, rows)),
     h('p.muted', {}, 'To stop it everywhere: ', command, '. Approve, retry and undo work alike.'),
   ];
   const scope =
@@ -38,9 +41,14 @@ function card({ address, source, fleet, summary, isFinished, rows }, namespace) 
   );
 }
 
-/** @param {GroupView['rows'][number]} row */
-function row({ stage, state, namespaces, policy, why }) {
-  const [first, ...others] = namespaces;
+/**
+ * @param {string} stage
+ * @param {GroupView['stages'][number]['cells']} cells
+ */
+function row(stage, cells) {
+  const [first, ...others] = cells.map((it) => it.namespace);
+  const { state = '', why = '', policies = [] } = cells[0] ?? {};
+  const policy = `${first}/${policies[0]?.name}`;
   const link = h('button.link', { type: 'button', 'data-policy': policy }, first);
   const names = others.map((name) => h('code', {}, ` ${name}`));
   return h(

@@ -54,7 +54,7 @@ story('a shared change is aborted, retried, approved and undone as one', async (
 
   for (const shop of shops) await shop.apply(configOf('web', '2'));
   await reach('AwaitingApproval', 'StageHeld', 'StageHeld');
-  const change = `change/${changes()[0]?.id.slice(0, 8)}`;
+  const change = `change/id:${changes()[0]?.id.slice(0, 8)}`;
   assert.match(
     await reload('get -A'),
     new RegExp(`${change} .*\n.*\n1 +Running .*approval\n2 +Waiting +${eu}, ${us} `),
