@@ -116,6 +116,13 @@ export class ManyNamespaces {
   }
 }
 
+/** The tenant's pod reloads, and must not be replaced. Call this before the first second. */
+export function makeOnlyPod(tenant: Tenant): void {
+  Object.assign(tenant, { hasRestartOn: true, onlyReloads: true, isGenerated: true });
+  const observe = tenant.situation;
+  tenant.situation = () => ({ ...observe(), harm: 'OnlyPodHoldsState' });
+}
+
 /** By default, this retries the tenant's last rollout. */
 export function request(tenant: Tenant, fields: Partial<RevisionRequest> = {}): void {
   const rollout = tenant.progress?.rollout ?? 0;

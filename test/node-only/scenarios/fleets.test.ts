@@ -13,6 +13,7 @@ import {
   ALICE,
   listReasons,
   ManyNamespaces,
+  makeOnlyPod,
   request,
   type Tenant,
 } from '../fleet/many-namespaces.ts';
@@ -163,12 +164,7 @@ test('a pattern lists the source', async () => {
 
 test('an only pod that we must not restart waits, if it reloads', async () => {
   const shops = new ManyNamespaces();
-  for (const stage of ['1', '', '']) {
-    const tenant = shops.add(stage, QUICK, 1);
-    Object.assign(tenant, { hasRestartOn: true, onlyReloads: true, isGenerated: true });
-    const observe = tenant.situation;
-    tenant.situation = () => ({ ...observe(), harm: 'OnlyPodHoldsState' });
-  }
+  for (const stage of ['1', '', '']) makeOnlyPod(shops.add(stage, QUICK, 1));
   await shops.runs(30);
   shops.edit('good 2');
   await shops.runs(8);

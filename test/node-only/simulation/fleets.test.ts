@@ -1,15 +1,22 @@
 /**
- * Plays shared changes on a fleet of 4 to 11 namespaces. It draws stages, limits, arrival times,
- * failures, reverts, freezes and restarts of the leader. The checks read the pods and the rollouts,
- * and not the fleet's own records.
+ * Plays shared changes on a fleet of 4 to 11 namespaces. It draws stages, limits, releases, own
+ * values, only pods, arrival times, failures, reverts, freezes and restarts of the leader. The
+ * checks read the pods and the rollouts, and not the fleet's own records.
  */
 
 import { test } from 'node:test';
 import { sayNextCommand } from '../../../lib/model/next-command.ts';
-import { findFleetRule, isUnproved } from '../../../lib/model/reasons.ts';
+import { findFleetRule } from '../../../lib/model/reasons.ts';
 import type { Progress } from '../../../lib/model/situation.ts';
+import { liveRevision } from '../../../operator/plan/state/index.ts';
 import { createArmedChecks } from '../../support/armed-checks.ts';
-import { ALICE, ManyNamespaces, request, type Tenant } from '../fleet/many-namespaces.ts';
+import {
+  ALICE,
+  ManyNamespaces,
+  makeOnlyPod,
+  request,
+  type Tenant,
+} from '../fleet/many-namespaces.ts';
 import { promisesOf } from './fleet-report.ts';
 import { applyLag, drawLag, hasLag } from './lag.ts';
 import { type Random, seeded } from './random.ts';
@@ -34,6 +41,14 @@ const HAPPENINGS = [
   'leader',
 ] as const;
 
+/** How the tenants get their commits. */
+type Pipeline = {
+  readonly hasChecksum: boolean;
+  readonly hasOwnValues: boolean;
+  /** The annotation `fleetreload.dev/change` names the commit. */
+  readonly isNamed: boolean;
+};
+
 test('a fleet keeps its stop (I27) and its limit, and every wait ends or names a command', (t) =>
   playSeeds(t, { simulation: 'fleets', variant: 'of namespaces', seeds }, playStory));
 testFloors(armed, seeds);
@@ -42,30 +57,42 @@ async function playStory(seed: number): Promise<void> {
   const random = seeded(seed);
   const rules = { maxConcurrent: 1 + random.below(3), maxFailures: random.pick([0, 0, 1]) };
   const shops = new ManyNamespaces({ ...rules, maxWait: '40s' });
+  const pipeline = {
+    hasChecksum: random.chance(0.4),
+    hasOwnValues: random.chance(0.4),
+    isNamed: random.chance(0.5),
+  };
   const seen = { hasStopped: false, wasFull: false };
   for (let left = 4 + random.below(8); left > 0; left--) {
-    const policy = { waves: WAVES, timeoutMs: 10_000 };
-    const tenant = shops.add(random.pick(['1', '2', '', '']), policy, 1 + random.below(4));
+    const tenant = addTenant(shops, random, pipeline);
     if (hasLag(seed)) applyLag(tenant, drawLag(seed));
-    if (random.chance(0.3)) tenant.app.fits = (text) => !text.startsWith('picky');
     const failedHere = new Set<string>();
+    let hasOpenFailure = false;
     let servingBefore = new Set<string>();
     tenant.checkPlan = ({ progress: before }, { progress, restarts }) => {
       const promise = promisesOf(tenant);
       for (const { revision } of progress.quarantined) failedHere.add(revision);
+      hasOpenFailure ||= progress.quarantined.some((it) => it.rollout === progress.rollout);
+      if (progress.stable === liveRevision(tenant.source)) hasOpenFailure = false;
       if (!isEdit(progress) || progress.candidate === null) return;
-      // A repeat in a namespace that has failed is a retry.
-      const isStopped =
-        !failedHere.has(progress.candidate) &&
-        countFailures(shops, tenant, progress.candidate) > rules.maxFailures;
+      // A repeat in a namespace that has failed is a retry. So is any change that it cannot know.
+      const isKnown = pipeline.isNamed || !pipeline.hasOwnValues;
+      const mayTry = failedHere.has(progress.candidate) || (!isKnown && hasOpenFailure);
+      const failures = countFailures(shops, tenant, progress.candidate, isKnown);
+      const isStopped = !mayTry && failures > rules.maxFailures;
       const opensWave = before?.rollout !== progress.rollout || before.wave < progress.wave;
       const hasOtherPods = tenant.serving.some(
         (pod) => !pod.isDetached && tenant.revisionOf(pod) !== progress.candidate,
       );
       promise(!(isStopped && opensWave && hasOtherPods), 'a stopped change opens no wave (I27)');
+      const begins = before?.rollout !== progress.rollout && hasOtherPods;
+      promise(
+        !begins || !isTriedEarlier(shops, tenant, progress.candidate),
+        'no change begins while an earlier stage is trying it',
+      );
 
       const removesServing = restarts?.replace.some(({ uid }) => servingBefore.has(uid)) === true;
-      if (!removesServing) return;
+      if (!removesServing && !(pipeline.hasChecksum && opensWave)) return;
       const moving = shops.tenants.filter(isReplacingForEdit).length;
       seen.wasFull ||= moving === rules.maxConcurrent;
       promise(moving <= rules.maxConcurrent, 'at most maxConcurrent edits replace pods');
@@ -80,7 +107,8 @@ async function playStory(seed: number): Promise<void> {
   }
   let arrivals: { at: number; tenant: Tenant; text: string }[] = [];
   shops.check = () => {
-    for (const { at, tenant, text } of arrivals) if (at === shops.now) tenant.text = text;
+    for (const { at, tenant, text } of arrivals)
+      if (at === shops.now) deliver(tenant, text, pipeline);
     for (const tenant of shops.tenants) tenant.check();
   };
   await shops.runs(50);
@@ -101,9 +129,33 @@ async function playStory(seed: number): Promise<void> {
     await shops.runs(1 + random.below(150));
   }
   await shops.runs(71);
-  await checkEnd(shops);
+  await checkEnd(shops, pipeline);
   armed.count('a stop', seen.hasStopped);
   armed.count('a full limit', seen.wasFull);
+}
+
+/** Some tenants have an only pod with a volume, which reloads and is never replaced for an edit. */
+function addTenant(shops: ManyNamespaces, random: Random, { hasChecksum }: Pipeline): Tenant {
+  const isOnlyPod = !hasChecksum && random.chance(0.2);
+  const policy = { waves: WAVES, timeoutMs: 10_000 };
+  const replicas = isOnlyPod ? 1 : 1 + random.below(4);
+  const tenant = shops.add(random.pick(['1', '2', '', '']), policy, replicas);
+  if (random.chance(0.3)) tenant.app.fits = (text) => !text.startsWith('picky');
+  if (isOnlyPod) makeOnlyPod(tenant);
+  return tenant;
+}
+
+function deliver(tenant: Tenant, commit: string, pipeline: Pipeline): void {
+  const isFirst = commit === 'good 1';
+  tenant.text = pipeline.hasOwnValues && !isFirst ? `${commit} of ${tenant.name}` : commit;
+  if (pipeline.isNamed) tenant.annotation = commit;
+  const template = isFirst ? 'v1' : `v1#${commit}`;
+  const isNewTemplate = !tenant.templates.at(-1)?.name.endsWith(template);
+  if (pipeline.hasChecksum && isNewTemplate) tenant.release(template);
+}
+
+function commitOf({ contents }: Tenant, revision: string): string | undefined {
+  return contents.get(revision)?.text.split(' of ')[0];
 }
 
 function disturb(shops: ManyNamespaces, happening: string, random: Random): void {
@@ -119,7 +171,7 @@ function disturb(shops: ManyNamespaces, happening: string, random: Random): void
     (frozen ?? running ?? random.pick(shops.tenants)).freeze = frozen ? null : 'a holiday';
 }
 
-async function checkEnd(shops: ManyNamespaces): Promise<void> {
+async function checkEnd(shops: ManyNamespaces, pipeline: Pipeline): Promise<void> {
   const isAtRest = ({ progress, name }: Tenant) =>
     progress?.phase === 'Healthy' ||
     sayNextCommand(progress?.reasons ?? [], { policy: 'web', namespace: name }) !== null;
@@ -130,31 +182,57 @@ async function checkEnd(shops: ManyNamespaces): Promise<void> {
     tenant.freeze = null;
   }
 
-  shops.edit('good at last');
+  for (const tenant of shops.tenants) deliver(tenant, 'good at last', pipeline);
   const isUpToDate = (it: Tenant) =>
-    it.progress?.phase === 'Healthy' && it.with('good at last') === it.workload.wanted;
+    it.progress?.phase === 'Healthy' && it.with(it.text) === it.workload.wanted;
   await shops.runs(4_000, () => shops.tenants.every(isUpToDate));
   for (const tenant of shops.tenants)
     promisesOf(tenant)(isUpToDate(tenant), 'a good edit reaches every namespace');
 }
 
 function isEdit(progress: Progress | null): boolean {
-  return progress?.startedBy?.kind === 'Edit';
+  return progress?.startedBy?.kind === 'Edit' || progress?.startedBy?.kind === 'Release';
 }
 
 /** The edit is moving, and has serving pods left to replace. */
 function isReplacingForEdit(tenant: Tenant): boolean {
-  const { progress, serving } = tenant;
+  const { progress, serving, onlyReloads } = tenant;
+  if (onlyReloads) return false;
   if (progress?.candidate == null || progress.pace !== 'Moving' || !isEdit(progress)) return false;
   return serving.some((pod) => tenant.revisionOf(pod) !== progress.candidate);
 }
 
-/** The other namespaces of the same or an earlier stage that have refused the revision. */
-function countFailures({ tenants }: ManyNamespaces, tenant: Tenant, revision: string): number {
-  const stageOf = ({ stage }: Tenant) => Number(stage || Infinity);
-  return tenants
-    .filter((other) => other !== tenant && stageOf(other) <= stageOf(tenant))
-    .filter(({ progress }) =>
-      progress?.quarantined.some((it) => it.revision === revision && !isUnproved(it.reason)),
-    ).length;
+const stageOf = ({ stage }: Tenant) => Number(stage || Infinity);
+
+/** An earlier stage is in the first moving rollout of the revision's commit. */
+function isTriedEarlier({ tenants }: ManyNamespaces, tenant: Tenant, revision: string): boolean {
+  const isCommit = (other: Tenant, it: string | null | undefined) =>
+    commitOf(other, it ?? '') === commitOf(tenant, revision);
+  const earlier = tenants.filter((other) => stageOf(other) < stageOf(tenant));
+  const wasStable = (other: Tenant) =>
+    [other.progress?.stable, ...(other.progress?.earlier ?? []).map((it) => it.revision)].some(
+      (it) => isCommit(other, it),
+    );
+  const isTrying = (other: Tenant) =>
+    other.progress?.pace === 'Moving' && isCommit(other, other.progress.candidate);
+  return earlier.some(isTrying) && !earlier.some(wasStable);
+}
+
+/**
+ * The other namespaces of the same or an earlier stage that have rolled the revision's commit back.
+ * Unless the fleet can tell commits apart (`isKnown`), that counts only while they have the commit.
+ */
+function countFailures(
+  { tenants }: ManyNamespaces,
+  tenant: Tenant,
+  revision: string,
+  isKnown: boolean,
+): number {
+  const hasRolledBack = (other: Tenant) =>
+    other.progress?.quarantined
+      .filter((it) => isKnown || it.revision === liveRevision(other.source))
+      .some((it) => commitOf(other, it.revision) === commitOf(tenant, revision));
+  return tenants.filter(
+    (other) => other !== tenant && stageOf(other) <= stageOf(tenant) && hasRolledBack(other),
+  ).length;
 }
