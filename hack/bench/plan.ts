@@ -87,6 +87,10 @@ function moments(): ReadonlyMap<string, Situation> {
   recordMoment('wave 3: 5,000 to ask');
   fleet.reconcile();
   recordMoment('wave 3: 5,000 asked');
+  const situation = fleet.situation();
+  const restarted = { ready: false, unreadySince: fleet.now, startedAt: [fleet.now] };
+  const pods = situation.pods.map((pod) => ({ ...pod, ...restarted }));
+  found.set('wave 3: all apps are starting', { ...situation, pods });
   answerAll(fleet, (it, pod) =>
     refuse(it, pod, `unknown key "timeout" in line ${it.scriptedPods.size}`),
   );

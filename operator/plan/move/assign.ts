@@ -51,9 +51,12 @@ type Admission = {
 };
 
 export function assignRevisions(view: View): readonly Assignment[] {
-  const { candidate } = view;
-  const pods = view.pods.filter((pod) => mayBeAssigned(view, pod));
-  const reached = view.reached.filter((pod) => mayBeAssigned(view, pod));
+  const { candidate, stable } = view;
+  const reached = view.reached.filter((pod) => mayBeAssigned(view, pod, candidate));
+  const inWave = new Set(view.reached);
+  const pods = view.pods.filter((pod) =>
+    mayBeAssigned(view, pod, inWave.has(pod) ? candidate : stable),
+  );
   const admission = candidate === null ? admitNobody(view) : admitPods(view, candidate, reached);
   const keptOffStable = new Set(podsThatSkipStable(view).map(({ uid }) => uid));
   // The pods take budget in turn, so their order must be the same in each reconcile.
@@ -64,9 +67,8 @@ export function assignRevisions(view: View): readonly Assignment[] {
 }
 
 /** An app that is starting gets no new assignment, and so takes no budget from other pods. */
-function mayBeAssigned(view: View, pod: TargetPod): boolean {
+function mayBeAssigned(view: View, pod: TargetPod, wanted: Revision | null): boolean {
   if (startingUntil(view, pod) === null) return true;
-  const wanted = view.reached.includes(pod) ? view.candidate : view.stable;
   return wanted !== null && !needsSending(pod, createAssignment(view, pod, wanted));
 }
 
