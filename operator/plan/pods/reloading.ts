@@ -11,6 +11,7 @@
 import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive, type Snapshot, wasGivenUp } from '../state/index.ts';
 import { isUnreported, reportsDeadline } from './sidecar-reports.ts';
+import { countRepeats } from './starting.ts';
 import { reloadsInPlace, timeoutMs } from './state.ts';
 
 /** The time that a probe's result needs to reach the operator. */
@@ -79,9 +80,12 @@ export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | nul
 }
 
 /** After a refusal the sidecar reloads the last good files, and does not wait for a slow app. */
-function mayRestoreUntil({ refused, ready, probes }: TargetPod, policy: Policy): Millis | null {
+function mayRestoreUntil(pod: TargetPod, policy: Policy): Millis | null {
+  const { refused, ready, probes } = pod;
   // An obstacle has kept the app from reloading at all.
   if (refused === null || refused.obstacle || probes?.readiness === undefined) return null;
+  // A failed login is repeated without a limit, so this pod would never leave the budget to others.
+  if (refused.isLoginFailure && countRepeats(pod) > 0) return null;
   const unnoticedMs = ready ? probes.readiness.failureMs + STATUS_LAG_MS : Infinity;
   return refused.at + Math.min(unnoticedMs, policy.timeoutMs);
 }
