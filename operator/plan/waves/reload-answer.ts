@@ -83,11 +83,17 @@ export function readSidecarAnswer(
  * The app is ready, and another part of its pod has been unready since before the rollout, as
  * during an outage of the load balancer. That is no excuse if an earlier edit may be the cause.
  */
-function wasPartUnreadyBefore({ rollout, quarantined }: Snapshot, pod: TargetPod): boolean {
-  if (pod.unreadyPart === undefined || !wasUnhealthyBefore(pod, rollout.startedAt ?? 0))
-    return false;
-  const wasOnceReady = (pod.unreadySince ?? 0) > (pod.startedAt[0] ?? Infinity);
-  return !wasOnceReady || !quarantined.some(({ at }) => isSince(at, pod.unreadySince ?? 0));
+function wasPartUnreadyBefore({ rollout, quarantined, policy }: Snapshot, pod: TargetPod): boolean {
+  const startedAt = rollout.startedAt ?? 0;
+  if (pod.unreadyPart === undefined || !wasUnhealthyBefore(pod, startedAt)) return false;
+  const unreadySince = pod.unreadySince ?? 0;
+  const wasOnceReady = unreadySince > (pod.startedAt[0] ?? Infinity);
+  if (!wasOnceReady) return true;
+  const hasEditFailed = quarantined.some(({ at }) => isSince(at, unreadySince));
+  // This rollout may have superseded an edit whose pod still had time to recover.
+  const recoveryMs = timeoutMs(policy) + (pod.probes?.readiness?.recoveryMs ?? 0);
+  const mayHaveSuperseded = rollout.number > 1 && startedAt < unreadySince + recoveryMs;
+  return !hasEditFailed && !mayHaveSuperseded;
 }
 
 /**
