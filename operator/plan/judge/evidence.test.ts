@@ -14,6 +14,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
+import { plan } from '../steps/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 60_000, approval: false, spread: null },
@@ -65,7 +66,7 @@ test('if stable pods are unhealthy too, the canary rolls back and the edit is re
   assert.equal(fleet.with('good 2'), 0, timeline(fleet));
   assert.match(
     fleet.message,
-    /is not Ready any more; but only 0 of 5 pods on stable are healthy; .* will be tried again when the pods on stable have been healthy/,
+    /is not Ready any more; but only 0 of 5 pods on stable are healthy; .* will be tried again when the pods on stable have been Ready for 1m/,
   );
   assert.equal(fleet.progress?.phase, 'Progressing');
   const before = deletions(fleet);
@@ -213,3 +214,21 @@ for (const onFailure of ['Rollback', 'Pause'] as const)
     assert.ok(failure && fleet.message.startsWith(failure.message), fleet.message);
     assert.equal(failure.pod, 'web-2');
   });
+
+test('an app that takes 20 s to give up on its database gets a second try at its second exit on stable', async () => {
+  const fleet = await inTheLastBake(3);
+  fleet.app.fits = (text) => text !== 'good 2';
+  const isBack = () => fleet.progress?.outcome === 'RolledBack' && fleet.with('good 1') === 3;
+  assert.ok(await fleet.runs(120, isBack), timeline(fleet));
+
+  // The fake app exits at once, so the slow exits are written by hand.
+  const situation = fleet.situation();
+  const pods = situation.pods.map(({ pin, ...pod }) => ({
+    ...pod,
+    ready: false,
+    startedAt: [pod.bornAt + 21_000],
+    pin: { ...(pin ?? assert.fail()), exits: 2, readyAt: null, firstReadyAt: null },
+  }));
+  const { progress } = plan({ ...situation, pods, now: fleet.now + 41_000 });
+  assert.equal(progress.quarantined.at(-1)?.reason, 'Undecided');
+});

@@ -12,9 +12,10 @@ import type {
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { appendToMessage, earliestAfter, latest } from '../../../lib/model/words.ts';
+import { appendToMessage, earliest, earliestAfter, latest } from '../../../lib/model/words.ts';
 import {
   hasReloaded,
+  isCrashing,
   isFailing,
   isSince,
   podsHealthyBefore,
@@ -22,6 +23,7 @@ import {
   runsStable,
   startedPods,
   UNREADY_MS,
+  wasEverReady,
 } from '../pods/index.ts';
 import { causeOf, hasPassedWave, lastFailure, type Snapshot } from '../state/index.ts';
 
@@ -59,12 +61,20 @@ function findSuccessors(snapshot: Snapshot, { reason, at }: Quarantined): readon
   if (reason !== 'PodRestarted' || replicas < 2 || rollout.noWaves !== null) return [];
   const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
   if (!onStable.every(({ bornAt }) => isSince(bornAt, at))) return [];
-  return onStable.filter((pod) => pod.ready || isFailing(pod, snapshot) || hasCrashedOnStable(pod));
+  const failsWithoutExit = (pod: TargetPod) =>
+    pod.pin?.exits === undefined && isFailing(pod, snapshot);
+  return onStable.filter((pod) => pod.ready || hasCrashedOnStable(pod) || failsWithoutExit(pod));
 }
 
-/** A pod that is replaced has had one revision all its life. */
-function hasCrashedOnStable({ pin }: TargetPod): boolean {
-  return pin?.exits !== undefined;
+/**
+ * A pod that is replaced has had one revision all its life. One failed start does not count: many
+ * apps exit once, for example because their mesh's proxy is not up yet.
+ */
+function hasCrashedOnStable(pod: TargetPod): boolean {
+  const { pin, startedAt } = pod;
+  if (pin?.exits === undefined) return false;
+  const hasRestartedAfterReady = startedAt.some((at) => at > (pin.firstReadyAt ?? Infinity));
+  return pin.exits > 1 || hasRestartedAfterReady || (wasEverReady(pod) && isCrashing(pod));
 }
 
 /** The pods that never got the edit. If there are none, the rolled-back pods may stand in. */
@@ -114,7 +124,9 @@ function recentHealthFailure(snapshot: Snapshot): Quarantined | null {
 /** When the pod came back to stable. 0 if it is too new to be a part of the rollback. */
 function returnedAt(pod: TargetPod, failedAt: Millis): Millis {
   if (reloadsInPlace(pod)) return hasReloaded(pod) ? (pod.running?.at ?? 0) : 0;
-  return pod.bornAt < failedAt + MAX_ROLLBACK_MS ? (pod.pin?.firstReadyAt ?? pod.bornAt) : 0;
+  if (pod.bornAt >= failedAt + MAX_ROLLBACK_MS) return 0;
+  // A pod whose first start has failed gets time to show how its second start ends.
+  return pod.pin?.firstReadyAt ?? earliest(pod.startedAt) ?? pod.bornAt;
 }
 
 /**
