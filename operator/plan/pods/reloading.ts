@@ -4,11 +4,11 @@
  * readiness from before the reload says nothing about the new config.
  *
  * The proof `Confirmed` means that the reload has ended. `Delivered` means only that it has begun.
- * A pod without a readiness probe can show nothing. It is waited for only in a rollback, which has
- * had no canary.
+ * A pod without a readiness probe can show nothing. It is waited for only on the way back to a
+ * stable revision, which has no canary.
  */
 
-import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, Policy, Running, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive, type Snapshot, wasGivenUp } from '../state/index.ts';
 import { isUnreported, reportsDeadline } from './sidecar-reports.ts';
 import { countRepeats } from './starting.ts';
@@ -56,7 +56,7 @@ export function readyDeadline({ running, probes }: TargetPod, policy: Policy): M
  * known to serve: it is Ready, and its sidecar or the kubelet has seen the probe pass.
  */
 export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | null {
-  const { now, policy, rollout, stable } = snapshot;
+  const { now, policy, rollout } = snapshot;
   const { running, ready, probes } = pod;
   // The last leader may just have told this pod to reload.
   if (probes?.readiness !== undefined && isUnreported(snapshot, pod))
@@ -65,9 +65,8 @@ export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | nul
   if (restoredBy !== null && now < restoredBy) return restoredBy;
   if (running === null) return null;
   const timesOutAt = running.at + policy.timeoutMs;
-  const isBack = wasGivenUp(rollout) && running.revision === stable;
   const showsNothing = probes?.readiness === undefined && isUnconfirmed(pod);
-  if (isBack && showsNothing) return now < timesOutAt ? timesOutAt : null;
+  if (showsNothing && hasGoneBack(snapshot, running)) return now < timesOutAt ? timesOutAt : null;
 
   const knownBy = ready ? mayTurnUnreadyUntil(pod) : mayRecoverUntil(pod, policy);
   if (knownBy === null) return null;
@@ -77,6 +76,12 @@ export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | nul
     : wasGivenUp(rollout) && ready;
   const until = isInHaste ? Math.min(knownBy, timesOutAt) : knownBy;
   return now < until ? until : null;
+}
+
+/** The pod got its files by a rollback, an undo or a revert. An urgent edit does not count. */
+function hasGoneBack({ rollout, stable, candidate }: Snapshot, { revision }: Running): boolean {
+  if (!isActive(rollout)) return wasGivenUp(rollout) && revision === stable;
+  return rollout.noWaves === 'GoingBack' && !rollout.isUrgent && revision === candidate;
 }
 
 /** After a refusal the sidecar reloads the last good files, and does not wait for a slow app. */
