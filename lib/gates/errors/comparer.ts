@@ -47,7 +47,9 @@ type RoundContext = {
   readonly lastPods: readonly ChosenPod[];
 };
 
-export const NOTHING_TO_COMPARE = notJudged('no Ready pod is on stable, and there is no baseline');
+export const NOTHING_TO_COMPARE = notJudged(
+  'it needs a Ready canary, and a Ready pod on stable or a baseline',
+);
 
 export function createComparer(baselines: Baselines) {
   const byOwner = new Map<string, History>();

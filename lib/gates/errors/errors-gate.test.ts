@@ -243,8 +243,10 @@ test('a pod is compared only with Ready pods of its own workload', async () => {
   const alone = await measure(5, { control: ['web-unready', 'worker-1'], log: failsOn('web-7') });
   assert.deepEqual(
     [alone.message, alone.logsRead],
-    ['not judged: no Ready pod is on stable, and there is no baseline', []],
+    ['not judged: it needs a Ready canary, and a Ready pod on stable or a baseline', []],
   );
+  const unready = await measure(5, { canary: ['web-unready'], log: failsOn('web-7') });
+  assert.match(unready.message, /needs a Ready canary/);
   const both = await measure(5, {
     canary: ['web-7', 'worker-7'],
     control: ['web-1', 'worker-1'],
