@@ -19,7 +19,9 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
+import { wasUnhealthyBefore } from './pod-health.ts';
 import { awaitsApp, countRepeats, OBSTACLE_RETRY_MS } from './starting.ts';
+import { isSince } from './state.ts';
 
 /**
  * Rollback retries at least twice, even if the policy allows fewer retries: the app may be
@@ -51,7 +53,7 @@ export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revisi
   if (retryWaitsUntil(snapshot, pod) !== null) return refused.attempt;
   if (refused.isLoginFailure || awaitsApp(snapshot, pod))
     return `${attemptSeries(snapshot, pod)}${refusals}-${countRepeats(pod) + 1}`;
-  return refusals <= allowedRetries(snapshot) ? newAttempt : refused.attempt;
+  return refusals <= allowedRetries(snapshot, pod) ? newAttempt : refused.attempt;
 }
 
 /** The pod refused the revision in this rollout. Refusals of earlier rollouts do not count. */
@@ -72,7 +74,7 @@ export function isExhausted(snapshot: Snapshot, pod: TargetPod, revision: Revisi
   const refusals = countRefusedTries(snapshot, pod, revision);
   // A rollback that still cannot log in is reported as failed, although its pod keeps trying.
   const failedLogins = pod.refused?.isLoginFailure ? countRepeats(pod) : 0;
-  return refusals > 0 && refusals + failedLogins > allowedRetries(snapshot);
+  return refusals > 0 && refusals + failedLogins > allowedRetries(snapshot, pod);
 }
 
 /** When a pod that has refused may be asked again. Null if it need not wait. */
@@ -102,9 +104,23 @@ export function needsSending(
   return running?.revision !== revision;
 }
 
-function allowedRetries({ rollout, policy }: Snapshot): number {
-  const { retries } = policy;
-  return wasGivenUp(rollout) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
+function allowedRetries(snapshot: Snapshot, pod: TargetPod): number {
+  const { retries } = snapshot.policy;
+  if (wasGivenUp(snapshot.rollout)) return Math.max(retries, ROLLBACK_RETRIES);
+  return hasCrashedOnCandidate(snapshot, pod) ? 0 : retries;
+}
+
+/**
+ * The sidecar and the kubelet agree that the candidate has ended a healthy app. The sidecar has
+ * restored the last good files. A retry would replace them while the app is down, and so start a
+ * crash loop.
+ */
+function hasCrashedOnCandidate({ candidate, rollout, policy }: Snapshot, pod: TargetPod): boolean {
+  const { refused, startedAt, endedAt, firstStarts = 1 } = pod;
+  if (!refused?.isAppDown || refused.revision !== candidate) return false;
+  const since = rollout.startedAt ?? 0;
+  const exits = [...startedAt.slice(firstStarts), ...endedAt].filter((at) => isSince(at, since));
+  return exits.length > policy.restarts && !wasUnhealthyBefore(pod, since);
 }
 
 /** The part of an attempt before its count: `7.` in a rollout, `7.r` in a rollback, or `7.u`. */

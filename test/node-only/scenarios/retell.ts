@@ -119,6 +119,9 @@ export function retell(script: string): string {
         for (const pod of askedPods(fleet))
           refuse(fleet, pod, args.join(' '), action === 'misfire' ? { isUnfired: true } : {});
         return [];
+      case 'killed':
+        for (const pod of askedPods(fleet)) refuse(fleet, pod, args.join(' '), { isAppDown: true });
+        return [];
       case 'nologin':
         for (const pod of askedPods(fleet))
           refuse(fleet, pod, args.join(' '), { isLoginFailure: true });
