@@ -229,19 +229,24 @@ export function readRemainingContents(
 }
 
 /**
- * Reads the sources as they are now. The resourceVersion stands in for the digest, which only the
- * operator can compute.
+ * Reads the sources as they are now, with the names and keys that a revision would have. The
+ * resourceVersion stands in for the digest, which only the operator can compute.
  */
 export function readLiveContents(
   { kube, namespace }: Cluster,
-  { status }: ReloadPolicy,
+  policy: ReloadPolicy,
 ): Promise<readonly SourceContent[]> {
+  const sources = sourcesOfPolicy(policy);
   return Promise.all(
-    (status?.observedSources ?? []).map(async ({ kind, name }) => {
-      const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
+    (policy.status?.observedSources ?? []).map(async ({ kind, name: objectName }) => {
+      const findSource = (name: string) =>
+        sources.find((it) => it.kind === kind && it.name === name);
+      const source = findSource(objectName) ?? findSource(withoutHash(objectName));
+      const { name = objectName, keys = null } = source ?? {};
+      const object = await kube.get<SourceData>(sourcePath(kind, namespace, objectName));
       if (object === null) return { kind, name, digest: null, files: [] };
-      const digest = object.metadata.resourceVersion;
-      return { kind, name, digest, files: kinds[kind].filesOf(object) };
+      const files = kinds[kind].filesOf(object).filter(({ key }) => keys?.includes(key) ?? true);
+      return { kind, name, digest: object.metadata.resourceVersion, files };
     }),
   );
 }

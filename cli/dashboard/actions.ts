@@ -31,7 +31,7 @@ const ActionRequest = z.object({
 });
 
 /** `offers` lists the actions for a policy. `act` runs the action of an `ActionRequest`. */
-export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloads'>) {
+export function createActions(kube: Kube, caches: Pick<Live, 'findPolicy' | 'reloads'>) {
   const rightsByNamespace = new Map<string, Promise<ReadonlySet<Right>>>();
 
   const listActions = async (policy: ReloadPolicy): Promise<readonly OfferedAction[]> => {
@@ -45,9 +45,7 @@ export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloa
   };
   return {
     offers: async (namespace: string, name: string) => {
-      const policy = caches
-        .policies()
-        .find(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
+      const policy = caches.findPolicy(namespace, name);
       return policy === undefined ? [] : await listActions(policy);
     },
     act: async (body: unknown): Promise<Outcome> => {

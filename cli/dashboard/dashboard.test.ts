@@ -7,9 +7,18 @@ import { type TestContext, test } from 'node:test';
 import timers from 'node:timers/promises';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadRequest } from '../../crds/reload-request.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 import { until } from '../../test/support/until.ts';
 import type { Outcome } from '../terminal/outcome.ts';
-import { aPolicy, aReload, CANDIDATE, pausedByUser, rolling, STABLE } from '../testing/objects.ts';
+import {
+  aPolicy,
+  aReload,
+  CANDIDATE,
+  healthy,
+  pausedByUser,
+  rolling,
+  STABLE,
+} from '../testing/objects.ts';
 import { createDashboard, type PageUpdate } from './dashboard.ts';
 import { POLL_INTERVAL_MS } from './live.ts';
 import type { OfferedAction } from './offered-actions.ts';
@@ -157,6 +166,44 @@ test('the page receives only the name and sizes of a Secret', async (t) => {
   assert.match(text, /Secret web-tls, key: changed, 7 → 13 bytes/);
   assert.match(text, /{"kind":"green","text":"\+ workers 2"}/);
   assert.doesNotMatch(text, /hunter2|correct horse/);
+});
+
+/** The diff of an edit that has no rollout yet. kustomize has given the ConfigMap a new name. */
+async function readPendingDiff(t: TestContext, mayReadSecrets: boolean): Promise<string> {
+  const observedSources = [
+    { kind: 'Secret' as const, name: 'web-tls', resourceVersion: '2' },
+    { kind: 'ConfigMap' as const, name: 'web-config-7c8d9bk4t2', resourceVersion: '2' },
+  ];
+  const status = { ...healthy, revisions: revisions.slice(0, 1), observedSources };
+  const sources = [{ configMap: { name: 'web-config' } }, { secret: { name: 'web-tls' } }];
+  const live = Object.fromEntries([
+    anImmutableCopy('secrets', 'web-tls', 'correct horse'),
+    anImmutableCopy('configmaps', 'web-config-7c8d9bk4t2', 'workers 2'),
+  ]);
+  const api = apiWith(
+    { reloadpolicies: [aPolicy(status, 'web', { sources })], reloads: [], pods: [] },
+    { found: { ...found, ...live } },
+  );
+  const get = <T>(path: string) =>
+    !mayReadSecrets && path.includes('/secrets/')
+      ? Promise.reject(new KubeError('forbidden', { status: 403, reason: 'Forbidden' }))
+      : api.kube.get<T>(path);
+  const dashboard = await startDashboard(t, { ...api, kube: { ...api.kube, get } });
+  await streamUpdates(dashboard).next();
+  const headers = { authorization: dashboard.authorization };
+  const url = `${dashboard.baseUrl}/pending-diff?namespace=shop&policy=web`;
+  return await (await fetch(url, { headers })).text();
+}
+
+test('the diff of a queued edit has the changed lines, and no content of a Secret', async (t) => {
+  const text = await readPendingDiff(t, true);
+  assert.match(text, /ConfigMap web-config, key: changed.*- workers 1.*\+ workers 2/);
+  assert.match(text, /Secret web-tls, key: changed, 7 → 13 bytes/);
+  assert.doesNotMatch(text, /hunter2|correct horse/);
+});
+
+test('a user who may not read Secrets sees the queued edit of a ConfigMap', async (t) => {
+  assert.match(await readPendingDiff(t, false), /\+ workers 2.*Secrets are not compared/);
 });
 
 test('a diff from a deleted revision to an unknown one leaves no unhandled rejection', async (t) => {

@@ -3,9 +3,10 @@
 
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isKube } from '../../lib/kube/errors.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { indexRevisions, readRemainingContents } from '../cluster/objects.ts';
+import { indexRevisions, readLiveContents, readRemainingContents } from '../cluster/objects.ts';
 import { type DiffLine, listChanges } from '../show/changes.ts';
 import { createActions } from './actions.ts';
 import { type Live, type LiveView, watchCluster } from './live.ts';
@@ -82,7 +83,13 @@ export function createSite(
   };
   const diff = (query: URLSearchParams) =>
     diffRevisions({ kube, namespace: query.get('namespace') ?? '' }, clusterWatch, query);
-  const site: Site = { getHandlers: new Map([['/diff', diff]]), stream: streamUpdates };
+  const pendingDiff = (query: URLSearchParams) =>
+    diffPendingEdit({ kube, namespace: query.get('namespace') ?? '' }, clusterWatch, query);
+  const getHandlers = new Map([
+    ['/diff', diff],
+    ['/pending-diff', pendingDiff],
+  ]);
+  const site: Site = { getHandlers, stream: streamUpdates };
   // A read-only dashboard has no POST handler.
   if (!canAct) return site;
 
@@ -116,4 +123,34 @@ async function diffRevisions(
   const contentReads = sides.map((sources) => readRemainingContents({ kube, namespace }, sources));
   const [before = [], after = []] = await Promise.all(contentReads);
   return { lines: listChanges(before, after) };
+}
+
+/**
+ * Compares stable with the live sources, because an edit has no copy until its rollout begins. A
+ * user who may not read Secrets still sees the ConfigMaps.
+ */
+async function diffPendingEdit(
+  cluster: Cluster,
+  clusterWatch: Live,
+  query: URLSearchParams,
+): Promise<{ lines: DiffLine[] }> {
+  const policy = clusterWatch.findPolicy(cluster.namespace, query.get('policy') ?? '');
+  const { stableRevision, revisions = [], observedSources = [] } = policy?.status ?? {};
+  const stable = revisions.find(({ name }) => name === stableRevision);
+  if (policy === undefined || stable === undefined) throw new Error('stable is not recorded');
+  const diffKind = async (kind: 'ConfigMap' | 'Secret'): Promise<DiffLine[]> => {
+    const isOfKind = (source: { readonly kind: string }) => source.kind === kind;
+    const status = { ...policy.status, observedSources: observedSources.filter(isOfKind) };
+    try {
+      const [before, after] = await Promise.all([
+        readRemainingContents(cluster, stable.sources.filter(isOfKind)),
+        readLiveContents(cluster, { ...policy, status }),
+      ]);
+      return listChanges(before, after);
+    } catch (error) {
+      if (!isKube(error, 'Forbidden')) throw error;
+      return [{ kind: 'bold', text: `${kind}s are not compared: you may not read them` }];
+    }
+  };
+  return { lines: (await Promise.all([diffKind('ConfigMap'), diffKind('Secret')])).flat() };
 }

@@ -26,7 +26,7 @@ import { readSidecarReport, selectPods, withReports } from '../cluster/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { type GroupView, groupChanges, viewGroups } from '../show/change-groups.ts';
 import { createGateLines } from './gate-lines.ts';
-import { type PolicyView, policyView, stableIfAllPodsRunIt } from './view.ts';
+import { byUrgency, type PolicyView, policyView, stableIfAllPodsRunIt } from './view.ts';
 
 /** `failing` says why the data may be stale, and is null while the watches work. */
 export type LiveView = {
@@ -41,6 +41,7 @@ export type Live = {
   /** The current data of the page. */
   readonly currentView: () => LiveView;
   readonly policies: () => readonly ReloadPolicy[];
+  readonly findPolicy: (namespace: string, name: string) => ReloadPolicy | undefined;
   /** Oldest first. */
   readonly reloads: (namespace: string) => readonly Reload[];
   /** Resolves at the next change. */
@@ -133,13 +134,15 @@ export function watchCluster(
   return {
     isKnown: () => policies.isSynced() || policies.health().failing !== null,
     currentView: () => ({
-      policies: targets()
-        .map(viewOf)
-        .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)),
+      policies: targets().map(viewOf).toSorted(byUrgency),
       changes: viewGroups(groupChanges(policies.list())),
       failing: policies.health().failing ?? reloads.health().failing,
     }),
     policies: effectivePolicies,
+    findPolicy: (policyNamespace, name) => {
+      const policy = policies.list(policyNamespace).find((it) => it.metadata.name === name);
+      return policy && withEffectiveSpec(policy, classes.get);
+    },
     reloads: (reloadNamespace) => reloads.list(reloadNamespace).toSorted(byAge),
     changed: () => nextChange.promise,
   };

@@ -5,8 +5,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
 import { parseSidecarLog } from '../cluster/sidecar-log.ts';
+import { aMember } from '../testing/fleet-members.ts';
 import {
   aPolicy,
   aReload,
@@ -17,7 +19,7 @@ import {
   STABLE,
 } from '../testing/objects.ts';
 import { aLog } from './testing/api.ts';
-import { policyView } from './view.ts';
+import { byUrgency, policyView } from './view.ts';
 
 const aTargetPod = (name: string, report: ObservedPod['report']): ObservedPod => ({
   name,
@@ -177,3 +179,27 @@ for (const [outcome, state] of [
     });
     assert.equal(waves[1]?.state, state);
   });
+
+const failure = { revision: CANDIDATE, failureTime: '2026-11-02T10:44:00Z', reason: 'Suspected', message: 'not Ready' };
+const waiting = (reason: string): ReloadPolicyStatus => ({
+  phase: 'Progressing',
+  reasons: [{ reason }],
+});
+
+test('a rollback comes before a rollout, and a rollout before a queue, though all are Progressing', () => {
+  const views = [
+    aMember('a', {}, waiting('AwaitingFleetTurn')),
+    aMember('b', { state: 'Running' }, rolling),
+    aMember('c', { state: 'Retrying' }, rolling),
+    aMember('d', { state: 'Failed' }, { ...waiting('Suspected'), quarantined: [failure] }),
+  ].map((policy) => policyView({ policy, reloads: [], pods: [] }));
+  assert.deepEqual(
+    views.toSorted(byUrgency).map(({ namespace, state, pending }) => [namespace, state, pending]),
+    [
+      ['d', 'RolledBack', null],
+      ['c', 'Retrying', null],
+      ['b', 'Progressing', null],
+      ['a', 'Queued', CANDIDATE],
+    ],
+  );
+});

@@ -6,6 +6,7 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { findFleetRule } from '../../lib/model/reasons.ts';
 import { sayStart } from '../../lib/model/words.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -47,16 +48,36 @@ export type RolloutView = {
   readonly message: string;
 };
 
+/**
+ * What a policy is doing, most urgent first. The phase alone hides too much: a rollback before a
+ * second try, a running rollout and a queued edit are all Progressing.
+ */
+const STATES = [
+  'Failing',
+  'RolledBack',
+  'Degraded',
+  'Retrying',
+  'NeedsApproval',
+  'Progressing',
+  'Paused',
+  'Stopped',
+  'Queued',
+  'Unseen',
+  'Healthy',
+] as const;
+
 export type PolicyView = {
   readonly namespace: string;
   readonly name: string;
   /** Null until an operator has reconciled the policy. */
   readonly phase: NonNullable<ReloadPolicyStatus['phase']> | null;
-  /** Pods fail now. A policy whose edit was rolled back is Degraded, too, but its pods serve. */
-  readonly hasFailingPods: boolean;
+  /** `Failing`: pods fail now. After a rollback, the pods serve. */
+  readonly state: (typeof STATES)[number];
   readonly message: string;
   readonly stable: string | null;
   readonly candidate: string | null;
+  /** The revision of an edit whose rollout has not begun. */
+  readonly pending: string | null;
   /** The revision of the last rollout, if that rollout put it in quarantine. */
   readonly failed: string | null;
   /** A warning if the pods are not protected, or if nothing checks that the apps loaded an edit. */
@@ -107,10 +128,11 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     namespace: metadata.namespace,
     name: metadata.name,
     phase,
-    hasFailingPods: hasFailingPods(policy),
+    state: findState(status),
     message: oneLine(message),
     stable: stableRevision,
     candidate: candidateRevision,
+    pending: findPendingRevision(status),
     failed: findFailedRevision(status, lastReload),
     unproved: describeWarnings(policy).join('; ') || null,
     rollout,
@@ -142,9 +164,37 @@ function describeCause(status: ReloadPolicyStatus, reload: Reload | undefined): 
   return oneLine(withEditor(cause, reload?.spec.changedBy));
 }
 
-function hasFailingPods({ status = {} }: ReloadPolicy): boolean {
-  const isOutage = status.reasons?.[0]?.reason === 'Outage';
-  return (status.pods?.failing ?? 0) > 0 || isOutage;
+function findState(status: ReloadPolicyStatus): PolicyView['state'] {
+  const { phase, reasons = [], candidateRevision, sourceRevision, quarantined = [] } = status;
+  if ((status.pods?.failing ?? 0) > 0 || reasons[0]?.reason === 'Outage') return 'Failing';
+  if (phase === undefined) return 'Unseen';
+  if (phase === 'Healthy' || phase === 'Degraded') return phase;
+  const changes = status.memory?.fleet?.changes ?? [];
+  if (changes.some(({ state }) => state === 'Retrying')) return 'Retrying';
+  const isRefused = quarantined.some(({ revision }) => revision === sourceRevision);
+  if (isRefused && phase === 'Progressing' && candidateRevision === undefined) return 'RolledBack';
+  if (findWaveToApprove(status) !== null) return 'NeedsApproval';
+  const rule = findFleetRule(reasons);
+  if (rule === undefined) return phase;
+  return rule === 'Stop' ? 'Stopped' : 'Queued';
+}
+
+/** Policies that need attention come first. */
+export function byUrgency(a: PolicyView, b: PolicyView): number {
+  return (
+    STATES.indexOf(a.state) - STATES.indexOf(b.state) ||
+    byName.compare(a.namespace, b.namespace) ||
+    byName.compare(a.name, b.name)
+  );
+}
+const byName = new Intl.Collator('en', { numeric: true });
+
+function findPendingRevision(status: ReloadPolicyStatus): string | null {
+  const { sourceRevision, stableRevision, candidateRevision, quarantined = [] } = status;
+  if (sourceRevision === undefined || stableRevision === undefined) return null;
+  // The history shows the changes of a revision that has had a rollout.
+  const begun = [stableRevision, candidateRevision, ...quarantined.map((it) => it.revision)];
+  return begun.includes(sourceRevision) ? null : sourceRevision;
 }
 
 function podView(pod: ObservedPod, status: ReloadPolicyStatus): PodView {

@@ -92,7 +92,8 @@ function actionButton({ name, effect, whyUnavailable }) {
 export function openActionDialog(policy, actionName) {
   const action = offered.actions.find(({ name }) => name === actionName);
   if (action === undefined) return;
-  const subject = action.target === null ? policy.namespace : policy.name;
+  const subject =
+    action.target === null ? policy.namespace : `${policy.name} in ${policy.namespace}`;
   actionDialog.replaceChildren(
     h('h2', { id: 'action-title' }, `${capitalize(action.name)} ${subject}`),
     h('p', {}, action.whyUnavailable ?? action.effect),

@@ -32,7 +32,11 @@ function table({ policies, clusters }) {
  */
 function cell({ context, failing, cells }, policy) {
   if (cells[policy] === undefined)
-    return h('td.muted', {}, failing === null ? 'no such policy' : h('span.pill', {}, 'Unknown'));
+    return h(
+      'td.muted',
+      {},
+      failing === null ? 'no such policy' : h('span.pill.Unknown', {}, 'Unknown'),
+    );
   const { phase, change, message } = cells[policy];
   const href = `/#${new URLSearchParams({ token: hashParams.get('token') ?? '', context, policy })}`;
   return h(

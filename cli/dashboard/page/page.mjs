@@ -1,9 +1,10 @@
 import { actionButtons, actionDialog, fetchActions, openActionDialog } from './actions.mjs';
-import { byId, h, show } from './dom.mjs';
+import { byId, h, mark, show } from './dom.mjs';
 import { hashParams, listen, request } from './live.mjs';
 import { cellAfter, podMap } from './pod-map.mjs';
 import { diff, gates, history, waves } from './rollout.mjs';
 import { sharedChanges } from './shared-changes.mjs';
+import { lookOf, pill } from './states.mjs';
 import { count, formatTime, policyKey } from './words.mjs';
 
 /** @import { DiffLine } from '../../show/changes.ts' */
@@ -24,7 +25,7 @@ const state = {
   filter: '',
 };
 /**
- * The diffs, by query. `lines` is an array, an error message, or null during the first fetch.
+ * The diffs, by path. `lines` is an array, an error message, or null during the first fetch.
  * `retryAt` is the time of the retry after a failure.
  * @type {Map<string, { lines: DiffLine[] | string | null, retryAt: number }>}
  */
@@ -33,23 +34,10 @@ const DIFF_RETRY_MS = 5000;
 
 const now = () => (state.update?.now ?? 0) + (performance.now() - state.receivedAt);
 
-/** Policies that need attention come first. An outage comes before all of them. */
-const URGENCY = ['Degraded', 'Paused', 'Progressing', null, 'Healthy'];
-
+/** The server sends the most urgent policy first. */
 function chosenPolicy() {
   const policies = state.update?.policies ?? [];
-  return (
-    policies.find((policy) => policyKey(policy) === state.policy) ?? byUrgency(policies)[0] ?? null
-  );
-}
-
-/** @param {readonly PolicyView[]} policies */
-function byUrgency(policies) {
-  return policies.toSorted(
-    (a, b) =>
-      Number(b.hasFailingPods) - Number(a.hasFailingPods) ||
-      URGENCY.indexOf(a.phase) - URGENCY.indexOf(b.phase),
-  );
+  return policies.find((policy) => policyKey(policy) === state.policy) ?? policies[0] ?? null;
 }
 
 function draw() {
@@ -79,7 +67,7 @@ function draw() {
 
 /** @param {PolicyView} policy */
 function drawPolicy(policy) {
-  document.title = `${policy.name} ${policy.phase ?? ''} · Fleet Reload`;
+  document.title = `${lookOf(policy.state).label}: ${policyKey(policy)} · Fleet Reload`;
   const rollout = comparedRollout(policy);
   // The history goes into the shorter column.
   const isRightShorter =
@@ -90,9 +78,9 @@ function drawPolicy(policy) {
     history(policy, rollout?.rollout ?? null, now()),
   );
   const left = [
+    pendingCard(policy),
     h('section.card.fleet', { 'data-key': 'fleet' }, podMap(policy, state.pod)),
-    rollout &&
-      h('section.card.changes', { 'data-key': 'diff' }, diff(rollout, changesOf(policy, rollout))),
+    rollout && changesCard(policy, rollout),
   ];
   const right = [
     h('section.card.rollout', { 'data-key': 'waves', 'data-ticks': true }, waves(policy, now())),
@@ -104,9 +92,8 @@ function drawPolicy(policy) {
     h(
       'header.policy',
       {},
-      h('h1', {}, policy.name),
-      pill(policy.phase),
-      h('span.muted', {}, policy.namespace),
+      h('h1', {}, h('span.muted', {}, `${policy.namespace} / `), policy.name),
+      pill(policy.state),
     ),
     h('p.lead', { 'aria-live': 'polite' }, policy.message || 'It has not been reconciled yet.'),
     state.update?.canAct && actionButtons(policy),
@@ -127,14 +114,9 @@ function drawConnection(failing) {
   show(byId('notice'), notice);
 }
 
-/** @param {PolicyView['phase']} phase */
-function pill(phase) {
-  return h(`span.pill.${phase ?? 'Unseen'}`, {}, phase ?? 'not seen yet');
-}
-
 /** @param {readonly PolicyView[]} policies */
 function policyList(policies) {
-  const shown = byUrgency(policies).filter((policy) => policyKey(policy).includes(state.filter));
+  const shown = policies.filter((policy) => policyKey(policy).includes(state.filter));
   const chosen = chosenPolicy();
   const items = shown.map((policy) =>
     h('li', { 'data-key': policyKey(policy) }, policyButton(policy, policy === chosen)),
@@ -158,17 +140,14 @@ function policyList(policies) {
  * @param {boolean} isChosen
  */
 function policyButton(policy, isChosen) {
+  const { label, symbol, tone } = lookOf(policy.state);
+  const hasAllNamespaces = state.update?.namespace === null;
   return h(
     'button',
     { type: 'button', 'data-policy': policyKey(policy), 'aria-current': isChosen ? 'true' : null },
-    h(`i.dot.${policy.phase ?? 'Unseen'}`, { 'aria-hidden': 'true' }),
-    h('b', {}, policy.name),
-    h(
-      'small',
-      {},
-      state.update?.namespace === null ? `${policy.namespace} · ` : '',
-      policy.phase ?? 'not seen yet',
-    ),
+    mark(symbol, tone),
+    h('b', {}, hasAllNamespaces ? policy.namespace : policy.name),
+    h('small', {}, hasAllNamespaces && `${policy.name} · `, h(`span.${tone}`, {}, label)),
   );
 }
 
@@ -184,27 +163,50 @@ function comparedRollout({ history: all }) {
   );
 }
 
+/** @param {PolicyView} policy */
+function pendingCard({ namespace, name, stable, pending }) {
+  if (pending === null) return null;
+  // The server ignores the revisions. They are in the path so that a new edit is fetched anew.
+  const query = new URLSearchParams({ namespace, policy: name, from: stable ?? '', to: pending });
+  const heading = ['What will change', h('span.count', {}, 'its rollout has not begun')];
+  return h(
+    'section.card.pending',
+    { 'data-key': 'pending' },
+    diff(heading, { from: stable, revision: pending }, linesAt(`/pending-diff?${query}`)),
+  );
+}
+
 /**
  * @param {PolicyView} policy
  * @param {RolloutView} rollout
  */
-function changesOf({ namespace }, { from, revision }) {
-  const query = new URLSearchParams({ namespace, from: from ?? '', to: revision }).toString();
-  const { lines = null, retryAt = 0 } = diffs.get(query) ?? {};
+function changesCard({ namespace }, rollout) {
+  const query = new URLSearchParams({ namespace, from: rollout.from ?? '', to: rollout.revision });
+  const heading = ['What changed', h('span.count', {}, `rollout ${rollout.rollout}`)];
+  return h(
+    'section.card.changes',
+    { 'data-key': 'diff' },
+    diff(heading, rollout, linesAt(`/diff?${query}`)),
+  );
+}
+
+/** @param {string} path */
+function linesAt(path) {
+  const { lines = null, retryAt = 0 } = diffs.get(path) ?? {};
   if (performance.now() >= retryAt) {
-    diffs.set(query, { lines, retryAt: Infinity });
-    void compare(query).then((answer) => {
-      diffs.set(query, answer);
+    diffs.set(path, { lines, retryAt: Infinity });
+    void compare(path).then((answer) => {
+      diffs.set(path, answer);
       draw();
     });
   }
   return lines;
 }
 
-/** @param {string} query */
-async function compare(query) {
+/** @param {string} path */
+async function compare(path) {
   /** @type {{ lines: DiffLine[] } | { message: string }} */
-  const answer = await request(`/diff?${query}`)
+  const answer = await request(path)
     .then((response) => response.json())
     .catch(() => ({ message: 'The program does not answer.' }));
   if ('message' in answer)

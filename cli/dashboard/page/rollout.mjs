@@ -318,17 +318,18 @@ function historyItem(
 
 /**
  * `lines` is an array of lines, an error message, or null during the fetch.
- * @param {RolloutView} rollout
+ * @param {Child} heading
+ * @param {Pick<RolloutView, 'from' | 'revision'>} range
  * @param {DiffLine[] | string | null} lines
  */
-export function diff(rollout, lines) {
+export function diff(heading, range, lines) {
   /** @param {string} revision */
   const name = (revision) => h('code', { title: revision }, short(revision));
   /** @param {DiffLine} line */
   const diffLine = ({ kind, text }) => h(`div.${kind}`, {}, text);
   return [
-    h('h2', {}, 'What changed', h('span.count', {}, `rollout ${rollout.rollout}`)),
-    h('p.muted', {}, name(rollout.from ?? ''), ' → ', name(rollout.revision)),
+    h('h2', {}, heading),
+    h('p.muted', {}, name(range.from ?? ''), ' → ', name(range.revision)),
     Array.isArray(lines)
       ? h(
           'div.diff',
