@@ -76,7 +76,7 @@ export async function showChange(
 }
 
 type SteerOptions = { readonly reason?: string; readonly yes?: true };
-type PolicyStep = GroupStep & { readonly policy: ReloadPolicy };
+export type PolicyStep = GroupStep & PolicyChange;
 
 export function namesChange({ args: [name = ''] }: ClusterCall<object>): boolean {
   return name.startsWith(CHANGE_PREFIX);
@@ -91,26 +91,44 @@ export async function steerChange(
   if (misplaced) return misused(`--${misplaced} needs one workload: leave it out for ${args[0]}`);
   const [address = ''] = args;
   const policies = await listPoliciesInScope(call);
+  const { title, steps, notes } = await planChange(verb, cluster, policies, address);
+  print(done([title, ...renderSteps(steps), ...notes].join('\n')));
+  const hasRequest = steps.some((it) => it.kind === 'request');
+  if (!hasRequest) return refused(`${address} has nothing that you can ${verb} now`);
+  if (!options.yes) return done('Nothing was changed. To do it, add --yes');
+  return await sendSteps(cluster, steps, options.reason || `${verb} of ${address}`);
+}
+
+/** What the verb would do in each policy. The dashboard's buttons use this, too. */
+export async function planChange(
+  verb: GroupVerb,
+  cluster: Cluster,
+  policies: readonly ReloadPolicy[],
+  address: string,
+) {
   const { fleet, source, changes } = selectChange(policies, address);
-  const limit = pLimit(MAX_CALLS_AT_ONCE);
-  const planned = await limit.map(changes, (member) => planStep(verb, cluster, member));
+  const planned = await pLimit(MAX_CALLS_AT_ONCE).map(changes, (it) => planStep(verb, cluster, it));
   // A pattern can match several sources of a policy. It gets only its most urgent step.
   const steps = planned
     .flatMap((it) => it ?? [])
     .toSorted((a, b) => rankStep(a) - rankStep(b))
     .filter((step, i, all) => all.findIndex((it) => it.policy === step.policy) === i);
   const title = `${address} (${source}, fleet ${fleet})`;
-  print(done([title, ...renderSteps(steps), ...describeReach(policies, address)].join('\n')));
-  const requests = steps.filter((it) => it.kind === 'request');
-  if (requests.length === 0) return refused(`${args[0]} has nothing that you can ${verb} now`);
-  if (!options.yes) return done('Nothing was changed. To do it, add --yes');
+  return { title, steps, notes: describeReach(policies, address) };
+}
 
-  const reason = oneLine(options.reason || `${verb} of ${args[0]}`);
-  const answers = await limit.map(requests, async ({ policy, request }) => {
+/** Sends the requests among the steps. The outcome is a failure if a step is blocked or refused. */
+export async function sendSteps(
+  cluster: Cluster,
+  steps: readonly PolicyStep[],
+  reason: string,
+): Promise<Outcome> {
+  const requests = steps.filter((it) => it.kind === 'request');
+  const answers = await pLimit(MAX_CALLS_AT_ONCE).map(requests, async ({ policy, request }) => {
     const { namespace } = policy.metadata;
     const { stderr } = await requestRevision({ ...cluster, namespace }, policy, {
       ...request,
-      reason,
+      reason: oneLine(reason),
     }).catch((error: unknown) => refused(describeError(error)));
     return stderr.map((line) => `${namespace}: ${line}`);
   });
@@ -153,10 +171,10 @@ async function planStep(
     const reloads = verb === 'undo' ? await listReloads({ kube, namespace }) : [];
     const step = chooseStep(verb, member, reloads);
     if (step?.kind === 'request' && !(await mayCreateRequests({ kube, namespace })))
-      return { policy, kind: 'blocked', text: 'you may not create ReloadRequests' };
-    return step && { ...step, policy };
+      return { ...member, kind: 'blocked', text: 'you may not create ReloadRequests' };
+    return step && { ...member, ...step };
   } catch (error) {
-    return { policy, kind: 'blocked', text: describeError(error) };
+    return { ...member, kind: 'blocked', text: describeError(error) };
   }
 }
 

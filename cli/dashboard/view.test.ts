@@ -180,7 +180,12 @@ for (const [outcome, state] of [
     assert.equal(waves[1]?.state, state);
   });
 
-const failure = { revision: CANDIDATE, failureTime: '2026-11-02T10:44:00Z', reason: 'Suspected', message: 'not Ready' };
+const failure = {
+  revision: CANDIDATE,
+  failureTime: '2026-11-02T10:44:00Z',
+  reason: 'Suspected',
+  message: 'not Ready',
+};
 const waiting = (reason: string): ReloadPolicyStatus => ({
   phase: 'Progressing',
   reasons: [{ reason }],
