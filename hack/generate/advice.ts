@@ -42,11 +42,11 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   BudgetExhausted:
     'Repair pods that are not Ready, add a replica, or relax the budget. One replica with `minAvailable: 1` never allows an eviction.',
   FleetStopped:
-    '`kubectl reload get -A` shows where the change failed. Fix or revert the source, or retry the change there.',
+    '`kubectl reload get -A` shows where the change failed. Fix or revert the source. If the change is right, retry it there.',
   FleetSourceFailed:
     '`kubectl reload get -A` shows where the source has failed. A revert or a successful fix there ends this hold. To let single tenants fail, raise `fleet.maxFailures`.',
   StageHeld:
-    '`kubectl reload get -A` shows what the earlier stage is waiting for. `kubectl reload retry` on the waiting policy lets it go on alone.',
+    '`kubectl reload get -A` shows what the earlier stage is waiting for. End the wait there, or revert the source here, too.',
   FleetUnusable: "Correct the namespace's label or the ReloadClass, as the message says.",
   RefusedElsewhere:
     'Fix the source, or retry the edit in the other policy. If only that app is fragile, `kubectl reload retry` on the waiting policy lets it go on alone.',

@@ -4,7 +4,7 @@ import { withNextCommand } from './next-command.ts';
 import { FINDINGS, type PublicStatus } from './public-status.ts';
 import { listReasons, phaseOf, type Reason, sayReasons } from './reasons.ts';
 
-const GIVEN = { policy: 'web', namespace: 'shop', refused: 'r2' };
+const GIVEN = { policy: 'web', namespace: 'shop', isRefused: true };
 const FIELDS = {
   revision: 'r2',
   wave: 1,
@@ -54,7 +54,18 @@ test('a message with a finding gets no second command', () => {
 
 test('a long message is cut before its command', () => {
   assert.equal(show([FAILURE]).length, 512);
-  assert.match(show([FAILURE]), /…; .* retry r2 --policy web -n shop --reason TEXT$/);
+  assert.match(show([FAILURE]), /…; fix or revert the change: .* diff web -n shop$/);
+});
+
+test('no status advises a retry, which would repeat a failure or bypass a stop', () => {
+  const advising = listReasons()
+    .map(({ code }) => code)
+    .filter((reason) => /reload retry/.test(show([{ ...FIELDS, reason } as Reason])));
+  assert.deepEqual(advising, []);
+});
+
+test('a failure does not advise a revert to a revoked Secret', () => {
+  assert.doesNotMatch(show([FAILURE, { reason: 'SecretRevoked', names: ['a'] }]), /revert/);
 });
 
 test('a failure that waits for a decision names the rollback', () => {

@@ -4,7 +4,6 @@
  */
 
 import { cut } from '../text/cut.ts';
-import type { Revision } from './policy.ts';
 import type { Finding, PublicStatus } from './public-status.ts';
 import type { Reason, StoppedCode } from './reasons.ts';
 
@@ -14,27 +13,33 @@ export type CommandArguments = {
   readonly namespace: string;
   /** The operator's namespace, if the whole cluster is frozen. */
   readonly frozenNamespace?: string | undefined;
-  /** The sources' revision, if it was refused in a rollout and may be retried now. */
-  readonly refused?: Revision | undefined;
+  /** The sources still have a revision that was refused. */
+  readonly isRefused?: boolean;
 };
 
-/** `name` is the first of the reason's `names`. Null: the reason's own message has the command. */
-type Say = (given: CommandArguments & { readonly name: string }) => string | null;
+/**
+ * `name` is the first of the reason's `names`. `isRevoked`: a revert would bring back a revoked
+ * Secret. Null: the reason's own message has the command.
+ */
+type Say = (
+  given: CommandArguments & { readonly name: string; readonly isRevoked?: boolean },
+) => string | null;
 
 const IN_MESSAGE: Say = () => null;
 const DOCTOR = sayReload('to check the policy', 'doctor');
 const EDIT: Say = ({ policy, namespace }) =>
   `to change the policy, run kubectl edit rp ${policy} -n ${namespace}`;
 const APPROVE = sayReload('to continue', 'approve');
-const RETRY: Say = (given) =>
-  given.refused === undefined
-    ? DOCTOR(given)
-    : `to try it again now, run kubectl reload retry ${given.refused} --policy ${given.policy} -n ${given.namespace} --reason TEXT`;
+/** No status advises `retry`: it would give pods a change that has failed, or bypass a stop. */
+const FIX: Say = (given) => {
+  if (!given.isRefused) return DOCTOR(given);
+  const step = given.isRevoked
+    ? 'fix the change, and keep the new Secret'
+    : 'fix or revert the change';
+  return sayReload(`${step}: to see it`, 'diff')(given);
+};
 
-const GO_ALONE: Say = ({ policy, namespace }) =>
-  `to try it here anyway, run kubectl reload retry ${policy} -n ${namespace} --reason TEXT`;
-
-const REVERT_OR_RETRY: Say = (given) => `to drop the edit, revert the sources; ${RETRY(given)}`;
+const SEE_FLEET: Say = () => 'to see the fleet, run kubectl reload get -A';
 
 /** Null for a wait that ends by itself. */
 const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
@@ -56,11 +61,12 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   SwitchedOff: ({ namespace }) => `to continue, run kubectl reload on ${namespace}`,
   Frozen: ({ namespace, frozenNamespace = namespace }) =>
     `to continue, run kubectl reload unfreeze ${frozenNamespace}`,
-  RefusedElsewhere: GO_ALONE,
-  FleetStopped: GO_ALONE,
-  FleetSourceFailed: GO_ALONE,
-  StageHeld: GO_ALONE,
-  FleetUnusable: GO_ALONE,
+  RefusedElsewhere: ({ name, namespace }) =>
+    `for details, run kubectl reload get ${name} -n ${namespace}`,
+  FleetStopped: SEE_FLEET,
+  FleetSourceFailed: SEE_FLEET,
+  StageHeld: SEE_FLEET,
+  FleetUnusable: DOCTOR,
   BudgetExhausted: ({ name, namespace }) =>
     `for details, run kubectl describe pdb ${name} -n ${namespace}`,
   NoRoom: sayList('events'),
@@ -85,19 +91,19 @@ const COMMANDS: Readonly<Record<StoppedCode, Say | null>> = {
   RevisionNotKept: DOCTOR,
   PodsNotBack: DOCTOR,
   RefusedEditLive: DOCTOR,
-  HeldByUndo: REVERT_OR_RETRY,
-  PodRefused: RETRY,
-  PodLost: RETRY,
-  PodRestarted: RETRY,
-  PodNotReady: RETRY,
-  GateFailed: RETRY,
-  WorseThanBefore: RETRY,
-  DeadlineExceeded: RETRY,
-  Aborted: RETRY,
-  Undone: RETRY,
-  TemplateRefused: RETRY,
-  RevisionRefused: RETRY,
-  NoStable: RETRY,
+  HeldByUndo: FIX,
+  PodRefused: FIX,
+  PodLost: FIX,
+  PodRestarted: FIX,
+  PodNotReady: FIX,
+  GateFailed: FIX,
+  WorseThanBefore: FIX,
+  DeadlineExceeded: FIX,
+  Aborted: FIX,
+  Undone: FIX,
+  TemplateRefused: FIX,
+  RevisionRefused: FIX,
+  NoStable: FIX,
 };
 
 /** Adds the command to the message, and to the conditions that repeat the message. */
@@ -123,15 +129,16 @@ export function withNextCommand(
 }
 
 /**
- * The command of the first reason that has one. A retry comes last, because a hold would block it.
+ * The command of the first reason that has one. A fix comes last, because a hold would block it.
  */
 export function sayNextCommand(reasons: readonly Reason[], given: CommandArguments): string | null {
   const entries = reasons.flatMap((it) => {
     const say = findCommand(it);
     return say ? { say, name: 'names' in it ? (it.names[0] ?? '') : '' } : [];
   });
-  const first = entries.find(({ say }) => say !== RETRY && say !== REVERT_OR_RETRY) ?? entries[0];
-  return first?.say({ ...given, name: first.name }) ?? null;
+  const first = entries.find(({ say }) => say !== FIX) ?? entries[0];
+  const isRevoked = reasons.some(({ reason }) => reason === 'SecretRevoked');
+  return first?.say({ ...given, name: first.name, isRevoked }) ?? null;
 }
 
 function findCommand({ reason }: Reason): Say | null {

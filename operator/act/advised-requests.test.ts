@@ -6,7 +6,7 @@ import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
 import type { Situation } from '../../lib/model/situation.ts';
 import { revisionName } from '../../lib/sources/content.ts';
 import { aRestartingFleet } from '../../test/node-only/fleet/index.ts';
-import { acceptsRetry, acceptsUndo } from './advised-requests.ts';
+import { acceptsUndo } from './advised-requests.ts';
 
 function aRevision(config: string, secret: string) {
   const sources = [
@@ -61,16 +61,3 @@ for (const [history, changes, isAdvised, why] of [
       isAdvised,
     );
   });
-
-test('a retry is not advised while a source is missing', async () => {
-  const failure = {
-    revision: 'r2',
-    reason: 'PodRestarted',
-    message: '',
-    at: 0,
-    rollout: 1,
-  } as const;
-  const progress = { ...PROGRESS, quarantined: [failure] };
-  assert.equal(acceptsRetry(await aSubject({}), progress, 'r2'), true);
-  assert.equal(acceptsRetry(await aSubject(MISSING), progress, 'r2'), false);
-});

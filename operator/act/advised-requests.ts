@@ -4,7 +4,7 @@
  */
 
 import type { Reload } from '../../crds/reload.ts';
-import type { Progress, Revision, RevisionRequest } from '../../lib/model/situation.ts';
+import type { Progress, RevisionRequest } from '../../lib/model/situation.ts';
 import { byAge, reloadsOf } from '../../lib/policy/policy-reloads.ts';
 import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -28,17 +28,5 @@ export function acceptsUndo(
   const missing = whyNotKept(revision, policy, history);
   const asked: RevisionRequest = { ...BLANK, kind: 'goTo', revision, missing };
   const request = findUndoTarget(asked, policy, history)?.request ?? asked;
-  return whyRefused(viewOf(situation, progress), request) === null;
-}
-
-/** Whether `kubectl reload retry` would be accepted for a revision in quarantine. */
-export function acceptsRetry(
-  { situation }: Subject,
-  progress: Progress,
-  revision: Revision | undefined,
-): boolean {
-  const failure = progress.quarantined.find((it) => it.revision === revision);
-  if (failure === undefined) return false;
-  const request: RevisionRequest = { ...BLANK, kind: 'retry', rollout: failure.rollout };
   return whyRefused(viewOf(situation, progress), request) === null;
 }

@@ -31,7 +31,7 @@ import { sayDifferentVerdicts } from '../observe/policies/other-policies.ts';
 import { doRenewalsNeedApproval } from '../plan/releases/index.ts';
 import { judgeStatus, type StatusInput, whyAllLive } from '../plan/status/index.ts';
 import type { ActContext } from './act-context.ts';
-import { acceptsRetry, acceptsUndo } from './advised-requests.ts';
+import { acceptsUndo } from './advised-requests.ts';
 import { findHandleFaults } from './check-handles.ts';
 import { renewHolds } from './renew-holds.ts';
 import { collectNotes } from './rollout-notes.ts';
@@ -333,7 +333,7 @@ function findCommandArguments(
     policy: policy.metadata.name,
     namespace: policy.metadata.namespace,
     frozenNamespace: isClusterFrozen ? context.namespace : undefined,
-    refused: acceptsRetry(observed, progress, live) ? live : undefined,
+    isRefused: progress.quarantined.some(({ revision }) => revision === live),
   };
 }
 
