@@ -7,8 +7,10 @@ import { aMember } from '../testing/fleet-members.ts';
 import { anAnswer } from '../testing/objects.ts';
 
 /** The user may only read the namespace `locked`, and a request in `broken` fails. */
-async function run(command: string) {
-  const policies = ['broken', 'locked', 'shop'].map((it) => aMember(it, {}));
+async function run(
+  command: string,
+  policies = ['broken', 'locked', 'shop'].map((it) => aMember(it, {})),
+) {
   const written: (string | undefined)[] = [];
   const kube: Partial<Kube> = {
     get: async <T>() => anAnswer() as T,
@@ -50,4 +52,42 @@ test('-n limits a shared change to one namespace', async () => {
 test('an option for one workload is refused for a shared change', async () => {
   const { written, exitCode } = await run('undo change/id:1a2b3c4d --yes --to 3f2a');
   assert.deepEqual([written, exitCode], [[], 2]);
+});
+
+test('a name selects only the policies whose own record has it', async () => {
+  const { written, text } = await run('abort change/v7 --yes', [
+    aMember('staging', { name: 'v7', id: 'aa' }),
+    aMember('hostile', { name: 'v7' }),
+    aMember('victim', {}),
+  ]);
+  assert.deepEqual(written, ['staging', 'hostile']);
+  assert.match(text, /This name stands for 2 different contents/);
+});
+
+test('a name cannot imitate an id', async () => {
+  const { written } = await run('abort change/id:1a2b3c4d --yes', [
+    aMember('staging', {}),
+    aMember('hostile', { id: 'aa', name: '1a2b3c4d' }),
+    aMember('sly', { id: 'bb', name: 'id:1a2b3c4d' }),
+  ]);
+  assert.deepEqual(written, ['staging']);
+});
+
+test('a name on two sources is refused, unless the address names the source', async () => {
+  const policies = [
+    aMember('staging', { name: 'v7', id: 'aa', source: 'ConfigMap/flags' }),
+    aMember('hostile', { name: 'v7' }),
+  ];
+  const { written, exitCode, text } = await run('abort change/v7 --yes', policies);
+  assert.deepEqual([written, exitCode], [[], 1]);
+  assert.match(text, /Name the source: .* change\/v7@shops\/ConfigMap\/flags/);
+  for (const address of ['change/v7@ConfigMap/flags', 'change/v7@shops/ConfigMap/flags'])
+    assert.deepEqual((await run(`abort ${address} --yes`, policies)).written, ['staging']);
+});
+
+test('own values that are shown as one change do not widen a command', async () => {
+  const policies = [aMember('staging', {}), aMember('tenant', { id: 'aa' })];
+  const { written, text } = await run('abort change/id:1a2b3c4d --yes', policies);
+  assert.deepEqual(written, ['staging']);
+  assert.match(text, /skip \(its change has another address\): tenant/);
 });

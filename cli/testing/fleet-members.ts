@@ -27,7 +27,7 @@ export function aMember(
     name,
     stage,
     changes: change === null ? [] : [{ ...CHANGE, ...change }],
-    sources: { [CHANGE.source]: '' },
+    sources: { [change?.source ?? CHANGE.source]: '' },
     replacesSince: null,
     waits: null,
     isHeld: false,
@@ -36,6 +36,17 @@ export function aMember(
   };
   const policy = aPolicy({ ...healthy, sourceRevision: CANDIDATE, ...status, memory: { fleet } });
   return { ...policy, metadata: { ...policy.metadata, namespace, uid: namespace } };
+}
+
+/** Replaces the changes of a member, oldest first. */
+export function withChanges(
+  member: ReloadPolicy,
+  ...changes: readonly Partial<SharedChange>[]
+): ReloadPolicy {
+  const record = member.status?.memory?.fleet;
+  if (record === undefined) return member;
+  const fleet = { ...record, changes: changes.map((it) => ({ ...CHANGE, ...it })) };
+  return { ...member, status: { ...member.status, memory: { fleet } } };
 }
 
 /** The change has passed stage 1, and has failed in one namespace of stage 2. */
