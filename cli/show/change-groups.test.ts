@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { aMember, aStoppedFleet } from '../testing/fleet-members.ts';
-import { NOW, STABLE } from '../testing/objects.ts';
+import { aMember, aStoppedFleet, withChanges } from '../testing/fleet-members.ts';
+import { CANDIDATE, NOW, STABLE } from '../testing/objects.ts';
 import { groupChanges, viewGroups } from './change-groups.ts';
 import { renderGroups } from './change-table.ts';
 
@@ -12,7 +12,7 @@ function listGroups(policies: readonly ReloadPolicy[], address?: string): readon
   });
 }
 
-test('a change to 200 namespaces takes seven lines', () => {
+test('a change to 200 namespaces takes eight lines', () => {
   const lines = renderGroups(viewGroups(groupChanges(aStoppedFleet(200))), false, NOW + 90_000)
     .trim()
     .split('\n');
@@ -26,6 +26,7 @@ test('a change to 200 namespaces takes seven lines', () => {
       '2 Stopped shop-us 90s this change failed',
       '3 Stopped tenant-1, tenant-2, tenant-3 and 193 more 90s this change failed',
       '3 NotReceived warehouse - -',
+      'Next step: fix or revert the source. For details, run kubectl reload get web -n shop-eu',
     ],
   );
 });
@@ -63,4 +64,88 @@ test('a change that an edit has followed is found only by its address', () => {
 
 test('a name that a shell would run is not shown as the address', () => {
   assert.deepEqual(listGroups([aMember('a', { name: '$(reboot)' })]), ['change/id:1a2b3c4d a']);
+});
+
+test('one commit with own values is one group, and the next commit is another', () => {
+  const later = { id: 'a2', arrivedAt: NOW + 60_000 };
+  const policies = [
+    withChanges(aMember('a', {}), { id: 'a1', state: 'Failed' }, later),
+    aMember('b', { id: 'b1', arrivedAt: NOW + 1000 }),
+  ];
+  assert.deepEqual(listGroups(policies), ['change/id:a1+change/id:b1 a,b', 'change/id:a2 a']);
+});
+
+test('own values that arrive an hour apart are two groups', () => {
+  const policies = [aMember('a', {}), aMember('b', { id: 'b1', arrivedAt: NOW + 3_600_000 })];
+  assert.equal(groupChanges(policies).length, 2);
+});
+
+test('sources with own names are one group, if one pattern lists them', () => {
+  const policies = ['a', 'b'].map((id) =>
+    aMember(id, {
+      id,
+      name: 'v7',
+      source: `ConfigMap/${id}-config`,
+      pattern: 'ConfigMap/*-config',
+    }),
+  );
+  assert.deepEqual(listGroups(policies), ['change/v7 a,b']);
+});
+
+test("one tenant's name does not become the address of everybody's change", () => {
+  const policies = [aMember('hostile', { name: 'v7' }), aMember('a', {})];
+  assert.deepEqual(listGroups(policies), ['change/id:1a2b3c4d hostile,a']);
+});
+
+const failure = (reason: string, message = '') => ({
+  quarantined: [{ revision: CANDIDATE, failureTime: '2026-11-02T10:44:00Z', reason, message }],
+});
+const because = (reason: string) => ({ reasons: [{ reason, text: '1', wave: 1, waves: 2 }] });
+
+for (const [change, status, expected, why] of [
+  [{ state: 'Failed' }, failure('Suspected'), 'RolledBack', 'a rollback before its second try'],
+  [
+    { state: 'Failed' },
+    { ...failure('GateFailed'), candidateRevision: CANDIDATE },
+    'Failed',
+    'a failure that stays on its pods',
+  ],
+  [{ state: 'Retrying' }, {}, 'Retrying', 'a second try'],
+  [{ state: 'Failed' }, failure('Aborted'), 'Aborted', 'an abort'],
+  [{ state: 'Failed' }, failure('Undone'), 'Aborted', 'a change that was refused as it waited'],
+  [{ state: 'Failed', begunAt: NOW }, failure('Undone'), 'Undone', 'an undo'],
+  [{ state: 'Running' }, because('FleetSourceFailed'), 'Stopped', 'a rollout that is stopped'],
+  [{ state: 'Waiting' }, because('StageHeld'), 'Waiting', 'a wait for a held stage'],
+  [{ state: 'Running' }, because('AwaitingApproval'), 'Paused', 'a wait for an approval'],
+] as const)
+  test(`${why} is shown as ${expected}`, () => {
+    const [view] = viewGroups(groupChanges([aMember('a', change, status)]));
+    assert.equal(view?.stages[0]?.cells[0]?.state, expected);
+  });
+
+test('a failed change comes before a newer one that is running', () => {
+  const policies = [
+    aMember('a', { name: 'new', id: 'a', state: 'Running', arrivedAt: NOW + 1 }),
+    aMember('b', { name: 'old', state: 'Failed' }),
+  ];
+  const states = viewGroups(groupChanges(policies)).map(({ state }) => state);
+  assert.deepEqual(states, ['Failed', 'Running']);
+});
+
+test('a row of several namespaces says whose pod it quotes', () => {
+  const policies = ['a', 'b'].map((it) =>
+    aMember(it, { state: 'Failed' }, failure('PodRestarted', `pod-${it} restarted`)),
+  );
+  const text = renderGroups(viewGroups(groupChanges(policies)), false, NOW);
+  assert.match(text, /a, b .* PodRestarted, for example in a: pod-a restarted/);
+});
+
+test('a revert is shown as the end of the change that it takes back', () => {
+  const view = (state: 'Running' | 'Done') => {
+    const revert = { id: 'old', state, isRevert: true } as const;
+    const policy = withChanges(aMember('a', {}), { state: 'Withdrawn', revision: STABLE }, revert);
+    return viewGroups(groupChanges([policy])).map((it) => `${it.address} ${it.state}`);
+  };
+  assert.deepEqual(view('Running'), ['change/id:1a2b3c4d Reverting']);
+  assert.deepEqual(view('Done'), ['change/id:1a2b3c4d Reverted']);
 });

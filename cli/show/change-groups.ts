@@ -19,6 +19,7 @@ import {
 import {
   type ChangeProgress,
   describeProgress,
+  findRevert,
   NOT_RECEIVED,
   type ProgressState,
   rankState,
@@ -46,9 +47,13 @@ export function groupChanges(
   policies: readonly ReloadPolicy[],
   address?: string,
 ): readonly ChangeGroup[] {
-  const all = listChanges(policies);
+  const recorded = listChanges(policies);
+  const reverts = new Set(recorded.map(({ policy, change }) => findRevert(policy, change)));
+  const all = recorded.filter(({ change }) => !reverts.has(change));
   const scopesByAddress = Map.groupBy(
-    all.flatMap((it) => listAddresses(it.change).map((key) => ({ key, scope: formatScope(it) }))),
+    recorded.flatMap((it) =>
+      listAddresses(it.change).map((key) => ({ key, scope: formatScope(it) })),
+    ),
     ({ key }) => key,
   );
   const isWanted = (it: PolicyChange) =>
@@ -81,8 +86,9 @@ export function groupChanges(
 
 /** The change still matters, or the policy's sources have not been edited since. */
 function isCurrent({ change, policy }: PolicyChange): boolean {
-  const isLatest = change.revision === policy.status?.sourceRevision;
-  return isLatest || isUnderWay(change) || isOpenFailure(change);
+  const latest = findRevert(policy, change) ?? change;
+  const isLive = latest.revision === policy.status?.sourceRevision;
+  return isLive || isUnderWay(latest) || isOpenFailure(latest);
 }
 
 /**
@@ -156,7 +162,15 @@ export type StageView = {
 export type GroupView = Pick<ChangeGroup, 'addresses' | 'fleet' | 'source'> & {
   /** The first of `addresses`. With own values and no name, it selects only a part of the group. */
   readonly address: string;
-  readonly state: 'Failed' | 'Aborted' | 'Reverting' | 'Running' | 'Waiting' | 'Reverted' | 'Done';
+  readonly state:
+    | 'Failed'
+    | 'Aborted'
+    | 'Stopped'
+    | 'Reverting'
+    | 'Running'
+    | 'Waiting'
+    | 'Reverted'
+    | 'Done';
   /** Such as `8 namespaces: 1 rolled back, 5 stopped, 2 done`. */
   readonly summary: string;
   readonly counts: Counts;
@@ -169,7 +183,7 @@ export type GroupView = Pick<ChangeGroup, 'addresses' | 'fleet' | 'source'> & {
   readonly stages: readonly StageView[];
 };
 
-const GROUP_ORDER = ['Failed', 'Aborted', 'Reverting', 'Running', 'Waiting'];
+const GROUP_ORDER = ['Failed', 'Aborted', 'Stopped', 'Reverting', 'Running', 'Waiting'];
 
 /** Failures come first, and finished changes last. Otherwise the newest comes first. */
 export function viewGroups(groups: readonly ChangeGroup[]): readonly GroupView[] {
@@ -239,13 +253,12 @@ function findGroupState(parts: readonly ChangeProgress[]): GroupView['state'] {
     some.some(({ state }) => states.includes(state));
   if (has(open, 'Failed', 'RolledBack', 'Retrying')) return 'Failed';
   if (has(open, 'Aborted', 'Undone')) return 'Aborted';
-  if (has(open, 'Stopped')) return 'Failed';
   if (has(open, 'Reverting')) return 'Reverting';
+  // A fix runs in the namespace that has failed, while the others are still stopped.
   if (has(open, 'Running')) return 'Running';
+  if (has(open, 'Stopped')) return 'Stopped';
   if (open.length > 0) return 'Waiting';
-  return parts.every(({ state }) => state === 'Done' || state === 'NotReceived')
-    ? 'Done'
-    : 'Reverted';
+  return has(parts, 'Done') ? 'Done' : 'Reverted';
 }
 
 /** For each state: its count, and its words in a summary. */

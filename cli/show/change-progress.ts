@@ -14,6 +14,7 @@ import {
 } from '../../lib/model/reasons.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import { listAddresses } from '../actions/change-address.ts';
 
 /**
  * The worst comes first.
@@ -64,12 +65,67 @@ export const NOT_RECEIVED: ChangeProgress = {
 };
 
 export function describeProgress(policy: ReloadPolicy, change: SharedChange): ChangeProgress {
-  const { state, reason = '', why = '' } = explainChange(policy, change);
-  const isOver = !isUnderWay(change) && change.state !== 'Failed';
-  return { state, reason, why: oneLine(shortenDigests(why)), since: change.since, isOver };
+  const revert = findRevert(policy, change);
+  const {
+    state,
+    reason = '',
+    why = '',
+  } = revert === undefined ? explainChange(policy, change) : explainRevert(policy, revert);
+  const latest = revert ?? change;
+  const isOver = !isUnderWay(latest) && latest.state !== 'Failed';
+  return { state, reason, why: oneLine(shortenDigests(why)), since: latest.since, isOver };
+}
+
+/** The later change that takes this one back. It is shown as the end of this change. */
+export function findRevert(
+  { status }: ReloadPolicy,
+  change: SharedChange,
+): SharedChange | undefined {
+  if (change.state !== 'Withdrawn' || change.isRevert) return undefined;
+  const all = status?.memory?.fleet?.changes ?? [];
+  const next = all.slice(all.indexOf(change) + 1).find(({ source }) => source === change.source);
+  // A revert that has failed is shown by itself.
+  return next?.isRevert && !hasFailed(next) ? next : undefined;
+}
+
+/** Where a policy stands in its fleet. */
+export type FleetPlace = {
+  readonly name: string;
+  /** A number, or `last`. */
+  readonly stage: string;
+  /** What is not over, the worst first. A wait for the limit may be for an unlisted source. */
+  readonly open: readonly (Pick<ChangeProgress, 'state' | 'why'> & {
+    readonly address: string | null;
+  })[];
+};
+
+export function findFleetPlace(policy: ReloadPolicy): FleetPlace | undefined {
+  const record = policy.status?.memory?.fleet;
+  if (record === undefined) return undefined;
+  const reverts = new Set(record.changes.map((it) => findRevert(policy, it)));
+  const open: FleetPlace['open'][number][] = record.changes
+    .filter((it) => !reverts.has(it))
+    .flatMap((change) => {
+      const { state, why, isOver } = describeProgress(policy, change);
+      return isOver ? [] : { state, why, address: listAddresses(change)[0] ?? null };
+    })
+    .toSorted((a, b) => rankState(a.state) - rankState(b.state));
+  if (open.length === 0 && record.waits !== null)
+    open.push({ state: 'Waiting', why: sayReasons(listOwnReasons(policy, true)), address: null });
+  return { name: record.name, stage: String(record.stage ?? 'last'), open };
+}
+
+/** The state is a failure, or follows from one. */
+export function isAlarming(state: ProgressState): boolean {
+  return rankState(state) <= rankState('Stopped');
 }
 
 type Explanation = { readonly state: ProgressState; reason?: string; why?: string };
+
+function explainRevert(policy: ReloadPolicy, revert: SharedChange): Explanation {
+  if (isUnderWay(revert)) return { ...explainChange(policy, revert), state: 'Reverting' };
+  return { state: 'Withdrawn', reason: 'Reverted', why: 'the source was reverted' };
+}
 
 function explainChange(policy: ReloadPolicy, change: SharedChange): Explanation {
   if (change.state === 'Done' || change.state === 'Withdrawn') return { state: change.state };
@@ -77,7 +133,7 @@ function explainChange(policy: ReloadPolicy, change: SharedChange): Explanation 
     return { state: 'Done', reason: 'Unproved', why: 'no pod was judged on it' };
   if (hasFailed(change) && change.state !== 'Retrying') return explainFailure(policy, change);
 
-  const reasons = listOwnReasons(policy, change);
+  const reasons = listOwnReasons(policy, change.state === 'Waiting');
   const said = reasons.length === 0 ? {} : { reason: codeOf(reasons), why: sayReasons(reasons) };
   const rule = findFleetRule(reasons);
   if (change.state === 'Retrying') return { state: 'Retrying', ...said };
@@ -95,18 +151,18 @@ function explainFailure({ status = {} }: ReloadPolicy, change: SharedChange): Ex
     change.state === 'FailedBefore'
       ? `reverted or fixed since${message && `: ${message}`}`
       : message;
-  if (isByPerson(reason)) return { state: reason === 'Undone' ? 'Undone' : 'Aborted', reason, why };
+  // `abort change/…` refuses a waiting change with an undo.
+  const wasUndone = reason === 'Undone' && change.begunAt !== undefined;
+  if (isByPerson(reason)) return { state: wasUndone ? 'Undone' : 'Aborted', reason, why };
   const isOnPods = status.candidateRevision === change.revision;
   return { state: isOnPods ? 'Failed' : 'RolledBack', reason, why };
 }
 
 /** A policy can roll out one change while the next one waits. Each has its own reasons. */
-function listOwnReasons({ status = {} }: ReloadPolicy, change: SharedChange): readonly Reason[] {
+function listOwnReasons({ status = {} }: ReloadPolicy, isQueued: boolean): readonly Reason[] {
   const all = (status.reasons ?? []).flatMap((it) => readReason(it) ?? []);
   const next = all.findIndex(({ reason }) => reason === 'RevisionComesNext');
   const [current, queued] = next === -1 ? [all, all] : [all.slice(0, next), all.slice(next + 1)];
   // `RevisionWaits` only names the revision, which differs in each namespace.
-  return (change.state === 'Waiting' ? queued : current).filter(
-    ({ reason }) => reason !== 'RevisionWaits',
-  );
+  return (isQueued ? queued : current).filter(({ reason }) => reason !== 'RevisionWaits');
 }

@@ -3,6 +3,7 @@
 import type { Millis } from '../../lib/model/policy.ts';
 import { cut } from '../../lib/text/cut.ts';
 import type { Cell, GroupView } from './change-groups.ts';
+import { isAlarming } from './change-progress.ts';
 import { formatDuration, renderTable } from './screen.ts';
 
 const MAX_GROUPS = 5;
@@ -49,7 +50,21 @@ function renderGroup(group: GroupView, wide: boolean, now: Millis): string {
     addresses.length > 1
       ? `The contents differ, so ${address} selects only a part. To see all ${addresses.length} addresses, add -o wide\n`
       : '';
-  return title + renderTable(['STAGE', 'STATE', 'NAMESPACES', 'FOR', 'WHY'], rows) + note;
+  return (
+    title +
+    renderTable(['STAGE', 'STATE', 'NAMESPACES', 'FOR', 'WHY'], rows) +
+    note +
+    sayNextStep(group)
+  );
+}
+
+function sayNextStep({ stages }: GroupView): string {
+  const failed = stages
+    .flatMap(({ cells }) => cells)
+    .find(({ state, isOver }) => !isOver && isAlarming(state) && state !== 'Stopped');
+  if (failed === undefined) return '';
+  const command = `kubectl reload get ${failed.policies[0]?.name} -n ${failed.namespace}`;
+  return `Next step: fix or revert the source. For details, run ${command}\n`;
 }
 
 /** A message that names a pod or a revision is true of one namespace only. */

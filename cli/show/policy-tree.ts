@@ -15,6 +15,7 @@ import { Problem } from '../../lib/text/problem.ts';
 import { describeWarnings } from '../cluster/objects.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
+import { findFleetPlace, isAlarming } from './change-progress.ts';
 import { withEditor } from './history.ts';
 import { type Branch, type Colour, formatDuration, type Piece, progressBar } from './screen.ts';
 
@@ -54,6 +55,7 @@ export function buildPolicyTree({ policy, reload, pods: podsOrProblem }: PolicyS
       ...(candidateRevision && candidateRevision !== stableRevision
         ? [{ line: [`candidate  ${candidateRevision}`] }]
         : []),
+      ...fleetBranches(policy),
       ...describeWarnings(policy).map((warning) => ({ line: [['yellow', warning]] }) as const),
       ...(rollout ? [rollout] : []),
       ...(podsOrProblem instanceof Problem
@@ -61,6 +63,15 @@ export function buildPolicyTree({ policy, reload, pods: podsOrProblem }: PolicyS
         : podList),
     ],
   };
+}
+
+function fleetBranches(policy: ReloadPolicy): readonly Branch[] {
+  const place = findFleetPlace(policy);
+  if (place === undefined) return [];
+  const branches = place.open.flatMap(({ address, state }): Branch | [] =>
+    address === null ? [] : { line: [`${address}  `, [isAlarming(state) ? 'red' : 'cyan', state]] },
+  );
+  return [{ line: [`fleet      ${place.name}, stage ${place.stage}`], branches }];
 }
 
 /** The branch of the current or last rollout. An ended rollout shows no waves and no pods. */

@@ -75,7 +75,8 @@ function followChange(
   if (hasCandidate(view) && hasChange(fleet, view.candidate, change)) {
     const running = hasFailed(change) ? 'Retrying' : 'Running';
     const state = view.rollout.failed === null ? running : 'Failed';
-    return { ...withState(state, view.candidate), begunAt: change.begunAt ?? now };
+    const revert = rollout.noWaves === 'GoingBack' && ({ isRevert: true } as const);
+    return { ...withState(state, view.candidate), begunAt: change.begunAt ?? now, ...revert };
   }
 
   // The sources' revision, if it has the change.

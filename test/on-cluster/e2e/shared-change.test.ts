@@ -57,7 +57,7 @@ story('a shared change is aborted, retried, approved and undone as one', async (
   const change = `change/id:${changes()[0]?.id.slice(0, 8)}`;
   assert.match(
     await reload('get -A'),
-    new RegExp(`${change} .*\n.*\n1 +Running .*approval\n2 +Waiting +${eu}, ${us} `),
+    new RegExp(`${change} .*\n.*\n1 +Paused .*approval\n2 +Waiting +${eu}, ${us} `),
   );
 
   assert.match(await reload(`abort ${change}`), /Nothing was changed/);
