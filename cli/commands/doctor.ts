@@ -22,6 +22,7 @@ import {
   type Finding,
   renderFinding,
 } from '../doctor/checks.ts';
+import { checkFleet } from '../doctor/fleet.ts';
 import { checkInstallation } from '../doctor/installation.ts';
 import { checkLeftBehind } from '../doctor/left-behind.ts';
 import { checkNetworkPolicies } from '../doctor/network-policies.ts';
@@ -54,6 +55,7 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
       ...(await checkLeftBehind(cluster)),
       ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
       ...(pod ? [] : [await checkProtection(cluster), ...(await checkOtherTools(cluster))]),
+      ...(pod ? [] : await checkFleet(cluster)),
       ...(await checkProcessOne(cluster, pod)),
       ...(await checkNetworkPolicies(cluster, { pod, system })),
     ];

@@ -27,7 +27,8 @@ import { listExcludedNamespaces, needsLabel, readProtection } from '../doctor/pr
 import type { ProtectionRow } from '../doctor/protection-row.ts';
 import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { groupChanges, viewGroups } from '../show/change-groups.ts';
-import { renderGroups } from '../show/change-table.ts';
+import { isAlarming, rankState } from '../show/change-progress.ts';
+import { renderGroups, sayFirstNames } from '../show/change-table.ts';
 import { renderFailure } from '../show/failure.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
 import {
@@ -205,6 +206,25 @@ function renderProblems(rows: readonly ProtectionRow[]): readonly string[] {
     );
 }
 
+/** What the fleet has rolled back, stopped or queued. Equal lines of many namespaces become one. */
+function renderFleetChanges(rows: readonly ProtectionRow[]): readonly string[] {
+  const open = rows
+    .flatMap(({ namespace, workload, fleet = [] }) =>
+      fleet.flatMap((place) => place.open.map((it) => ({ ...it, namespace, workload }))),
+    )
+    .toSorted((a, b) => rankState(a.state) - rankState(b.state));
+  return [...Map.groupBy(open, (it) => `${it.workload} ${it.state} ${it.why}`).values()].flatMap(
+    (same) => {
+      const [first] = same;
+      if (first === undefined) return [];
+      const { workload, state, why, address } = first;
+      const where = sayFirstNames([...new Set(same.map(({ namespace }) => namespace))]);
+      const line = `${isAlarming(state) ? '✗' : '○'} ${workload} in ${where}: ${state}${why && `: ${why}`}`;
+      return `${line}\n  See: kubectl reload get ${address ?? '-A'}`;
+    },
+  );
+}
+
 type ProtectionLayout = {
   readonly output: Format | undefined;
   /** Printed if there is no row. It says where we have looked. */
@@ -221,15 +241,19 @@ function showProtection(
   if (structured != null) return done(structured);
   if (rows.length === 0) return done('', ifEmpty);
 
+  const hasFleet = rows.some(({ fleet }) => fleet !== undefined);
+  const hidden = [...hiddenColumns, ...(hasFleet ? [] : ['FLEET', 'STAGE'])];
   const render = (heads: readonly string[], cells: readonly (readonly string[])[]) => {
     const shown = (row: readonly string[]) =>
-      row.filter((_, i) => !hiddenColumns.includes(heads[i] ?? ''));
+      row.filter((_, i) => !hidden.includes(heads[i] ?? ''));
     return cells.length === 0 ? [] : [renderTable(shown(heads), cells.map(shown)).trimEnd()];
   };
   const workloads = rows.map((row) => [
     row.namespace,
     row.workload,
     row.policies.join(),
+    row.fleet?.[0]?.name ?? '',
+    row.fleet?.[0]?.stage ?? '',
     row.isJob ? 'no' : `${row.protectedPods}/${row.pods}`,
     row.isExamined ? row.judgedBy.join(', ') || 'nothing' : 'unknown',
     sayGaps(row),
@@ -249,7 +273,11 @@ function showProtection(
   return done(
     [
       ...renderProblems(rows),
-      ...render(['NAMESPACE', 'WORKLOAD', 'POLICY', 'PROTECTED', 'JUDGED BY', 'GAP'], workloads),
+      ...renderFleetChanges(rows.filter(({ problem }) => problem === null)),
+      ...render(
+        ['NAMESPACE', 'WORKLOAD', 'POLICY', 'FLEET', 'STAGE', 'PROTECTED', 'JUDGED BY', 'GAP'],
+        workloads,
+      ),
       ...render(['NAMESPACE', 'WORKLOAD', 'SOURCE', 'DELIVERY', 'WHY'], sources),
       ...(isPreview
         ? ['For a workload without a policy, this shows what the label would do.']
@@ -271,7 +299,7 @@ export const get = multiClusterCommand<GetOptions>(
     usage: 'get [name]',
     summary: "List rollouts, or show one with the app's error",
     description:
-      "show a policy as a tree: its rollout, its waves, and which pod runs which revision. After a failure, also show the app's log and the next step. Without a name, list the policies. With -A, also list the shared changes of fleets. change/NAME shows one of them",
+      "show a policy as a tree: its rollout, its waves, and which pod runs which revision. After a failure, also show the app's log and the next step. Without a name, list the policies. With -A, begin with the shared changes of fleets. change/NAME shows one of them",
     example: 'kubectl reload get web -w',
     options: [
       new Option(

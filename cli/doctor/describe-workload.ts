@@ -15,6 +15,7 @@ import { findUnlistedSources, warnOfUnconfirmed } from '../cluster/objects.ts';
 import { isReady } from '../cluster/pods.ts';
 import { formatWorkload, type NamedWorkload } from '../cluster/workloads.ts';
 import { previewLabel, type Surroundings } from '../preview/label.ts';
+import { findFleetPlace } from '../show/change-progress.ts';
 import { findBlindness, listJudges } from './judges.ts';
 import { explainUnexamined, nameOtherWorkload } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
@@ -60,7 +61,13 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     ],
     isExamined: true,
     problem: findProblem(state, name),
+    ...describeFleet(policies),
   };
+}
+
+function describeFleet(policies: readonly ReloadPolicy[]): Pick<ProtectionRow, 'fleet'> {
+  const fleet = policies.flatMap((it) => findFleetPlace(it) ?? []);
+  return fleet.length === 0 ? {} : { fleet };
 }
 
 function sayUnprobed(judging: readonly ReloadPolicy[], isUnprobed: boolean): readonly string[] {
@@ -106,6 +113,7 @@ export function describeOtherWorkloads(
         ],
         deliveries: describeDeliveries({ policies }),
         gap: findGapOfOther(namespace, pods, enforcing),
+        ...describeFleet(policies),
       };
     });
   });
@@ -148,13 +156,15 @@ export function findProblem(
   const ready = pods.filter(isReady).length;
   const isDown = wanted > 0 && ready === 0;
   const degraded = policies.find(({ status }) => status?.phase === 'Degraded');
+  // After a rollback that proved nothing, the policy is Progressing until its second try.
+  const failed = degraded ?? policies.find((it) => hasReason(it, 'AwaitingStablePods'));
   const reporting =
-    degraded ?? policies.find((it) => hasReason(it, 'SourceMissing', 'SecretRevoked'));
+    failed ?? policies.find((it) => hasReason(it, 'SourceMissing', 'SecretRevoked'));
   const cause = reporting?.status?.message ?? pods.find((it) => it.trouble)?.trouble?.message;
   // A few unready pods are normal during a rolling update.
   const areMostUnready = ready < wanted / 2;
   if (!areMostUnready && cause === undefined) return null;
-  const isOnlyAtRisk = degraded === undefined && reporting !== undefined && ready >= wanted;
+  const isOnlyAtRisk = failed === undefined && reporting !== undefined && ready >= wanted;
   const health = isOnlyAtRisk ? 'at risk' : 'degraded';
   const state = `is ${isDown ? 'down' : health} (${ready} of ${wanted} pods are Ready)`;
   const pod = pods.find((it) => !isReady(it));

@@ -14,6 +14,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { Protectable } from '../../lib/policy/protection.ts';
 import type { ClassLookup } from '../../lib/policy/read-policy.ts';
 import type { LabelPreview } from '../preview/label.ts';
+import type { FleetPlace } from '../show/change-progress.ts';
 
 /**
  * `gap` says what is missing, and has the command that fixes it. `isChosen` marks a deliberate gap,
@@ -34,6 +35,8 @@ export type ProtectionRow = {
     readonly delivery: string;
     readonly why: string;
   }[];
+  /** One entry for each of its policies. Absent outside a fleet. */
+  readonly fleet?: readonly FleetPlace[];
   /** What is broken now, and the command that says more. */
   readonly problem: {
     readonly isDown: boolean;
