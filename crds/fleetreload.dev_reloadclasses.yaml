@@ -1361,7 +1361,7 @@ spec:
                     - All
                     - None
                 releaseBudget:
-                  description: The target duration of a release, such as 4m30s to fit Helm's five-minute timeout. The bakes of the default waves are shortened to fit; custom waves are not. If omitted, there is no limit. A duration from 1m to 24h.
+                  description: The target duration of a release, such as 4m30s to fit Helm's five-minute timeout. The bakes of the default waves are shortened to fit; custom waves are not. Time in a fleet's queue does not count. If omitted, there is no limit. A duration from 1m to 24h.
                   type: string
                   maxLength: 32
                   x-kubernetes-validations:

@@ -84,8 +84,8 @@ function maySkipWave(snapshot: Snapshot): boolean {
 
 /**
  * The budget counts from the oldest new template, as a pipeline's timeout does. If it ended before
- * the first wave, as in a freeze, haste saves no pipeline, and it counts from that wave. Null
- * without a budget or a release.
+ * the first wave, as in a freeze, haste saves no pipeline, and it counts from that wave. In a fleet
+ * it counts from {@link admittedAt}. Null without a budget or a release.
  */
 function budgetEndsAt(snapshot: Snapshot): Millis | null {
   const { policy, rollout, now } = snapshot;
@@ -93,7 +93,13 @@ function budgetEndsAt(snapshot: Snapshot): Millis | null {
   const changeTimes = openReleases(snapshot).map(({ template }) => template.since);
   if (budgetMs === undefined || changeTimes.length === 0) return null;
   const beganAt = rollout.waves[0]?.openedAt ?? now;
+  if (snapshot.fleet !== undefined) return Math.max(beganAt, admittedAt(snapshot)) + budgetMs;
   return Math.min(beganAt, ...changeTimes.filter((at) => at + budgetMs > beganAt)) + budgetMs;
+}
+
+/** When the fleet last let the rollout move, after the queue or a stop. 0 outside a fleet. */
+function admittedAt({ fleet, now }: Snapshot): Millis {
+  return fleet === undefined ? 0 : (fleet.record.replacesSince ?? now);
 }
 
 /** How long the pods of later waves will take to start. */
@@ -104,7 +110,8 @@ function remainingStartsMs(snapshot: Snapshot, owner: Owner, bakeStart: Millis):
   // The latest wave that started pods shows how long a round takes. That is the open wave, unless
   // it adds no pod and only continues an earlier wave's bake.
   const timedWave = rounds.findLastIndex((count, wave) => count > 0 && wave <= rollout.wave);
-  const waveMs = Math.max(0, bakeStart - (rollout.waves[timedWave]?.openedAt ?? bakeStart));
+  const openedAt = rollout.waves[timedWave]?.openedAt ?? bakeStart;
+  const waveMs = Math.max(0, bakeStart - Math.max(openedAt, admittedAt(snapshot)));
   const roundMs = waveMs / Math.max(1, rounds[timedWave] ?? 1);
   const factor = owner.kind === 'StatefulSet' ? STATEFUL_SET_FACTOR : 1;
   return roundMs * factor * sum(rounds.slice(rollout.wave + 1));

@@ -268,6 +268,34 @@ test('Helm: a release waits for staging, and a queued policy is not Healthy', as
   await expect(100, 'good 2', 3, 3, 3);
 });
 
+const BUDGETED = {
+  waves: [wave(1, 60), wave('50%', 60), wave('100%', 10)],
+  releaseBudgetMs: 150_000,
+};
+
+test('Helm: releaseBudget does not count the queue', async () => {
+  const { shops, b, expect } = await createShops({}, ['1', '2', '3'], BUDGETED);
+  shops.edit('good 2');
+  for (const it of shops.tenants) it.release('v1#2');
+  assert.ok(await shops.runs(149, () => b.with('good 2') === 1));
+  await expect(55, 'good 2', 3, 1, 0);
+  await expect(60, 'good 2', 3, 2, 0);
+});
+
+test('Helm: releaseBudget does not count a stop', async () => {
+  const { shops, a, b, c } = await createShops({}, ['1', '1', '1'], BUDGETED);
+  shops.edit('good 2');
+  for (const it of shops.tenants) it.release('v1#2');
+  assert.ok(await shops.runs(300, () => a.with('good 2') === 3 && c.with('good 2') === 1));
+  b.say({ abort: ALICE });
+  await shops.runs(600);
+  assertSays(c, 'FleetStopped');
+  request(b);
+  assert.ok(await shops.runs(300, () => c.with('good 2') > 1));
+  await shops.runs(55);
+  assert.equal(c.with('good 2'), 2);
+});
+
 test('Helm: a template without new config never waits', async () => {
   const policy = { ...SLOW, releases: 'All' } as const;
   const { shops, a, b } = await createShops({ maxConcurrent: 1 }, ['1', '2', '2'], policy);
