@@ -78,21 +78,25 @@ const BAKE_MARGIN_SECONDS = 60;
 
 /**
  * Tools wait for a held Deployment only up to its `progressDeadlineSeconds`. Returns a warning if
- * the policy can hold it for longer.
+ * the policy can hold it for longer. For a fleet, the chart's injection.yaml also tells the user who
+ * applies the Deployment.
  */
 export function warnOfDeadline(
   { waves, windows, releases, mode }: ReloadPolicy['spec'],
   owner: string,
   deadlineSeconds: number,
+  { isInFleet = false } = {},
 ): readonly string[] {
-  const waitsLong =
+  const waitsForPerson =
     (windows ?? []).length > 0 || waves.some(({ approval }) => approval === 'Required');
+  const waitsLong = isInFleet || waitsForPerson;
   const longestBakeMs = () => Math.max(...waves.map(({ bake }) => millis(bake)));
   const neededSeconds = waitsLong
     ? DAY_SECONDS
     : Math.ceil(longestBakeMs() / 1000) + BAKE_MARGIN_SECONDS;
   if (deadlineSeconds >= neededSeconds || releases === 'None' || mode === 'Observe') return [];
-  const cause = waitsLong ? 'an approval or a window' : 'a bake';
+  const ownCause = waitsForPerson ? 'an approval or a window' : 'a bake';
+  const cause = isInFleet ? "the fleet's queue" : ownCause;
   return [
     `${owner} looks failed to Helm, Flux and Argo CD if ${cause} holds a release for ${deadlineSeconds}s: set its progressDeadlineSeconds to ${neededSeconds}`,
   ];

@@ -297,7 +297,9 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
       ...(observed.ignoredUrgency ? [`the edit is not urgent: ${observed.ignoredUrgency}`] : []),
       ...gates.warnOfServers(policy),
       ...situation.workloads.flatMap(({ name }) =>
-        warnOfDeadline(policy.spec, name, observed.workloadOf(name)?.deadlineSeconds ?? Infinity),
+        warnOfDeadline(policy.spec, name, observed.workloadOf(name)?.deadlineSeconds ?? Infinity, {
+          isInFleet: fleetLabels.name !== '',
+        }),
       ),
     ],
   };

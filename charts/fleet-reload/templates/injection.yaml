@@ -167,6 +167,53 @@ metadata:
 spec:
   policyName: {{ $name }}-refused
   validationActions: [Deny]
+---
+# Only warns. Helm and kubectl print the warning before the release begins to wait.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-fleet-deadline
+  labels: {{- $labels | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/fleet, operator: Exists }
+        - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        - { key: fleetreload.dev/off, operator: NotIn, values: ["true", cluster] }
+        {{- with .Values.namespaces }}
+        - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
+        {{- end }}
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments] }
+  matchConditions:
+    - name: new-template
+      expression: oldObject == null || object.spec.template != oldObject.spec.template
+    - name: not-opted-out
+      expression: >-
+        object.metadata.?annotations[?'fleetreload.dev/protect'].orValue('') != 'false'
+        && object.spec.template.metadata.?labels[?'fleetreload.dev/inject'].orValue('') != 'false'
+    - name: reads-config
+      expression: >-
+        object.spec.template.spec.?volumes.orValue([]).exists(it, has(it.configMap) || has(it.secret) || has(it.projected))
+        || object.spec.template.spec.containers.exists(it, has(it.envFrom)
+        || it.?env.orValue([]).exists(env, env.?valueFrom.?configMapKeyRef.hasValue() || env.?valueFrom.?secretKeyRef.hasValue()))
+    - {{ include "fleet-reload.isInstalled" . }}
+  validations:
+    - expression: object.spec.progressDeadlineSeconds >= 86400
+      messageExpression: >-
+        'Deployment ' + object.metadata.name + " looks failed to Helm, Flux and Argo CD if the fleet's queue holds a release for "
+        + string(object.spec.progressDeadlineSeconds) + 's: set its progressDeadlineSeconds to 86400. In a pipeline, use kubectl reload wait in place of helm --wait'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}-fleet-deadline
+  labels: {{- $labels | nindent 4 }}
+spec:
+  policyName: {{ $name }}-fleet-deadline
+  validationActions: [Warn]
 {{- if $certManager.enabled }}
 {{- if not $certManager.issuerRef }}
 ---

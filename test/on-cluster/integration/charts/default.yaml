@@ -1490,6 +1490,47 @@ spec:
         || object.spec.replicas >= int(object.metadata.annotations['deployment.kubernetes.io/desired-replicas'])
       message: this pod template failed its rollout. Undo the release, release a fix, or remove the label fleetreload.dev/bound from this ReplicaSet
 ---
+# Source: fleet-reload/templates/injection.yaml
+# Only warns. Helm and kubectl print the warning before the release begins to wait.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-fleet-deadline
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/fleet, operator: Exists }
+        - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        - { key: fleetreload.dev/off, operator: NotIn, values: ["true", cluster] }
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments] }
+  matchConditions:
+    - name: new-template
+      expression: oldObject == null || object.spec.template != oldObject.spec.template
+    - name: not-opted-out
+      expression: >-
+        object.metadata.?annotations[?'fleetreload.dev/protect'].orValue('') != 'false'
+        && object.spec.template.metadata.?labels[?'fleetreload.dev/inject'].orValue('') != 'false'
+    - name: reads-config
+      expression: >-
+        object.spec.template.spec.?volumes.orValue([]).exists(it, has(it.configMap) || has(it.secret) || has(it.projected))
+        || object.spec.template.spec.containers.exists(it, has(it.envFrom)
+        || it.?env.orValue([]).exists(env, env.?valueFrom.?configMapKeyRef.hasValue() || env.?valueFrom.?secretKeyRef.hasValue()))
+    - { name: is-installed, expression: "authorizer.serviceAccount('fleet-reload-system', 'fleet-reload-webhook').group('').resource('secrets').namespace('fleet-reload-system').name('fleet-reload-webhook-keys').check('watch').allowed()" }
+  validations:
+    - expression: object.spec.progressDeadlineSeconds >= 86400
+      messageExpression: >-
+        'Deployment ' + object.metadata.name + " looks failed to Helm, Flux and Argo CD if the fleet's queue holds a release for "
+        + string(object.spec.progressDeadlineSeconds) + 's: set its progressDeadlineSeconds to 86400. In a pipeline, use kubectl reload wait in place of helm --wait'
+---
 # Source: fleet-reload/templates/kept.yaml
 # Protects the operator's revisions, stable copies and CA. Anyone who could modify them could bypass waves, gates and approvals.
 # The bindings select these objects, so other writes only incur a label and name check.
@@ -1851,6 +1892,21 @@ metadata:
 spec:
   policyName: fleet-reload-refused
   validationActions: [Deny]
+---
+# Source: fleet-reload/templates/injection.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-fleet-deadline
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  policyName: fleet-reload-fleet-deadline
+  validationActions: [Warn]
 ---
 # Source: fleet-reload/templates/kept.yaml
 # Matches the label before or after the write, so that nobody can remove it or add it to another object.
