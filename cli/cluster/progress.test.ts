@@ -61,6 +61,18 @@ for (const [status, versions, kind, why] of [
     'the policy is stalled',
   ],
   [
+    { conditions: [condition('Ready', 'False')], reasons: [{ reason: 'FleetStopped' }] },
+    LIVE_VERSIONS,
+    'failed',
+    'this very change has failed in the fleet',
+  ],
+  [
+    { conditions: [condition('Ready', 'False')], reasons: [{ reason: 'FleetSourceFailed' }] },
+    LIVE_VERSIONS,
+    'waits',
+    'another change has failed in the fleet, and this one may be its fix',
+  ],
+  [
     { conditions: [condition('Ready', 'False'), condition('Reconciling')] },
     LIVE_VERSIONS,
     'waits',

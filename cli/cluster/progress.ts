@@ -37,7 +37,7 @@ export type Progress =
   /**
    * - unseen: the operator has not seen the latest sources or spec, so the status is out of date.
    * - waits: there is no result yet.
-   * - failed: the policy is Stalled, or the edit was undone.
+   * - failed: the policy is Stalled, the edit was undone, or its fleet has stopped it.
    * - unprotected: there is nothing left to wait for, but the pods are not protected.
    */
   | { readonly kind: 'unseen' | 'waits' | 'failed' | 'unprotected'; readonly message: string };
@@ -57,7 +57,9 @@ export function judgeProgress(
   );
   // After an undo the pods are healthy, but they do not run the content of the sources.
   const isHeldByUndo = hasReason(policy, 'HeldByUndo');
-  if (stalled?.status === 'True' || isHeldByUndo) return { kind: 'failed', message };
+  // FleetSourceFailed is no verdict: it also holds a fix, until the earlier stage has passed it.
+  const isStopped = hasReason(policy, 'FleetStopped');
+  if (stalled?.status === 'True' || isHeldByUndo || isStopped) return { kind: 'failed', message };
   // If Ready is Unknown, nothing changes until a person acts.
   const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
   const hasGap =
