@@ -9,6 +9,7 @@ import { readFileSync } from 'node:fs';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { type ImageRef, imageValues } from '../install/images.ts';
+import type { FleetApp } from './fleet-act.ts';
 import {
   applyText,
   follow,
@@ -57,17 +58,18 @@ async function applyFiles(...files: readonly string[]): Promise<void> {
   await applyText(files.map(readManifests).join('\n---\n'));
 }
 
-/** Manifests for the namespace `shop`. `policy` includes the ConfigMap. */
-export type ShopManifests = Readonly<Record<'policy' | 'workload' | 'badEdit', string>>;
-
-export function readShopManifests(): ShopManifests {
-  const config = readManifests(`${EXAMPLE}/2-config.yaml`);
-  return {
-    policy: `${config}\n---\n${JSON.stringify(readQuickPolicy())}`,
-    workload: readManifests(`${EXAMPLE}/4-web.yaml`),
-    badEdit: readManifests('hack/demo/edits/2-bad.yaml'),
-  };
-}
+/** A release of hack/demo/chart in each namespace, with its own values. */
+export const HELM_TENANTS: FleetApp = {
+  subject: 'A helm upgrade with a typo',
+  source: 'ConfigMap/checkout',
+  policy: 'deployment-checkout',
+  install: async (namespace) => {
+    await kubectl('label', '--overwrite', 'namespace', namespace, 'fleetreload.dev/protect=true');
+    await upgradeCheckout(namespace, `replicas=1,version=${namespace}`, '--wait');
+  },
+  deliverTypo: (namespace) =>
+    upgradeCheckout(namespace, 'commit=9b07d31,more=keepalive_timeot 65;', '--reuse-values'),
+};
 
 async function createLoadPod(): Promise<void> {
   const ip = await kubectl('get', 'service/web', '-n', 'shop', '-o', 'jsonpath={.spec.clusterIP}');
@@ -142,14 +144,12 @@ export async function install(signal: AbortSignal): Promise<void> {
 
 /** Installs or upgrades hack/demo/chart, and waits for its pods. Throws if Helm fails. */
 export async function installCheckout(values: string, timeout: string): Promise<void> {
-  const options = [
-    '-n',
-    'shop',
-    '--set',
-    `image=${replaceImage('localhost/nginx:1')},${values}`,
-    '--wait',
-    `--timeout=${timeout}`,
-  ];
+  await upgradeCheckout('shop', values, '--wait', `--timeout=${timeout}`);
+}
+
+async function upgradeCheckout(namespace: string, values: string, ...flags: readonly string[]) {
+  const image = replaceImage('localhost/nginx:1');
+  const options = ['-n', namespace, '--set', `image=${image},${values}`, ...flags];
   await helm('upgrade', '--install', 'checkout', 'hack/demo/chart', ...options);
 }
 

@@ -11,7 +11,6 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import { cut } from '../../lib/text/cut.ts';
-import type { ShopManifests } from './cluster.ts';
 import { applyText, kubectl, until, waitUntilAdopted } from './kubectl.ts';
 import { reportAct } from './report.ts';
 import { live, say, title } from './screen.ts';
@@ -20,14 +19,21 @@ const FLEET = 'shops';
 const STAGES = { 'shop-staging': 1, 'shop-eu': 2, 'shop-us': 2 };
 const TIMEOUT_S = 120;
 
+/** The app of each namespace, and how it is delivered. */
+export type FleetApp = {
+  /** The first words of the act's title. */
+  readonly subject: string;
+  readonly source: string;
+  readonly policy: string;
+  readonly install: (namespace: string) => Promise<void>;
+  readonly deliverTypo: (namespace: string) => Promise<void>;
+};
+
 /** Prints the act, and returns its broken promises. */
-export async function performFleetAct(
-  number: number,
-  manifests: ShopManifests,
-): Promise<readonly string[]> {
-  title(number, 'One typo goes to a fleet of three namespaces at once');
+export async function performFleetAct(number: number, app: FleetApp): Promise<readonly string[]> {
+  title(number, `${app.subject} goes to a fleet of three namespaces at once`);
   live('one pod starts in each namespace');
-  const spec = { fleet: { sources: ['ConfigMap/web-config'] } };
+  const spec = { fleet: { sources: [app.source] } };
   await applyText(
     JSON.stringify({
       apiVersion: API_VERSION,
@@ -36,12 +42,10 @@ export async function performFleetAct(
       spec,
     }),
   );
-  await Promise.all(
-    Object.entries(STAGES).map(([name, stage]) => openShop(name, stage, manifests)),
-  );
+  await Promise.all(Object.entries(STAGES).map(([name, stage]) => openShop(name, stage, app)));
 
   live('the first stage is trying the edit');
-  await Promise.all(Object.keys(STAGES).map((name) => applyIn(name, manifests.badEdit)));
+  await Promise.all(Object.keys(STAGES).map(app.deliverTypo));
   const isStopped = (policy: ReloadPolicy) => hasReason(policy, 'FleetStopped');
   const isSettled = (policy: ReloadPolicy) =>
     isStopped(policy) || policy.status?.outcome !== undefined;
@@ -65,26 +69,13 @@ export async function performFleetAct(
   return broken;
 }
 
-async function openShop(namespace: string, stage: number, { policy, workload }: ShopManifests) {
-  await applyIn(namespace, readFileSync('examples/nginx/1-namespace.yaml', 'utf8'));
-  await kubectl(
-    'label',
-    'namespace',
-    namespace,
-    `${FLEET_LABEL}=${FLEET}`,
-    `${STAGE_LABEL}=${stage}`,
-  );
-  await applyIn(namespace, policy);
-  const flags = ['-n', namespace, `--timeout=${TIMEOUT_S}s`];
-  // A pod that starts before the CA exists gets it only much later.
-  await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', ...flags);
-  await applyIn(namespace, workload.replace(/replicas: \d+/, 'replicas: 1'));
-  await kubectl('rollout', 'status', 'deployment/web', ...flags);
-  await waitUntilAdopted('web', namespace, TIMEOUT_S);
-}
-
-function applyIn(namespace: string, manifests: string): Promise<void> {
-  return applyText(manifests.replaceAll(/\bshop\b/g, namespace));
+async function openShop(namespace: string, stage: number, app: FleetApp) {
+  const manifest = readFileSync('examples/nginx/1-namespace.yaml', 'utf8');
+  await applyText(manifest.replaceAll(/\bshop\b/g, namespace));
+  const labels = [`${FLEET_LABEL}=${FLEET}`, `${STAGE_LABEL}=${stage}`];
+  await kubectl('label', 'namespace', namespace, ...labels);
+  await app.install(namespace);
+  await waitUntilAdopted(app.policy, namespace, TIMEOUT_S);
 }
 
 async function listMembers(): Promise<readonly ReloadPolicy[]> {

@@ -13,10 +13,10 @@ import { ACTS, type Facts, perform, releaseBadly } from './acts.ts';
 import {
   askPod,
   createObserver,
+  HELM_TENANTS,
   install,
   podUrls,
   REQUESTS_A_SECOND,
-  readShopManifests,
   startLoadInPod,
 } from './cluster.ts';
 import { performFleetAct } from './fleet-act.ts';
@@ -59,7 +59,7 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
     if (facts.reload?.status?.outcome === 'Succeeded' && first !== null)
       firstPodTimesMs.push(first);
   }
-  broken.push(...(await performFleetAct(ACTS.length + 2, readShopManifests())));
+  broken.push(...(await performFleetAct(ACTS.length + 2, HELM_TENANTS)));
 
   say();
   await reportPlainPods();

@@ -5,11 +5,28 @@
 
 import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
-import { performFleetAct } from '../demo/fleet-act.ts';
+import { type FleetApp, performFleetAct } from '../demo/fleet-act.ts';
+import { applyText, kubectl } from '../demo/kubectl.ts';
 import { reportEdit, reportTotals } from '../demo/report.ts';
 import { runAsMain, say, seconds, title } from '../demo/screen.ts';
 import { LOCAL_ACTS, REQUESTS_A_SECOND, startShop } from './shop.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
+
+/** No Helm release here, because the stand-in for the kubelet cannot replace pods. */
+const RELOADING_APP: FleetApp = {
+  subject: 'One typo',
+  source: 'ConfigMap/web-config',
+  policy: 'web',
+  install: async (namespace) => {
+    await applyIn(namespace, 'policy.yaml');
+    const flags = ['-n', namespace, '--timeout=2m'];
+    // A pod that starts before the CA exists gets it only much later.
+    await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', ...flags);
+    await applyIn(namespace, 'web.yaml');
+    await kubectl('rollout', 'status', 'deployment/web', ...flags);
+  },
+  deliverTypo: (namespace) => applyIn(namespace, 'edits/2-bad.yaml'),
+};
 
 await runAsMain(async () => {
   const workspace = createWorkspace();
@@ -40,12 +57,15 @@ async function runDemo(workspace: Workspace): Promise<boolean> {
     title(index + 1, act.title);
     broken.push(...reportEdit(act, await shop.perform(act)));
   }
-  const manifests = {
-    policy: readFileSync('hack/local/policy.yaml', 'utf8'),
-    workload: readFileSync('hack/local/web.yaml', 'utf8'),
-    badEdit: readFileSync('hack/local/edits/2-bad.yaml', 'utf8'),
-  };
-  broken.push(...(await performFleetAct(LOCAL_ACTS.length + 1, manifests)));
+  broken.push(...(await performFleetAct(LOCAL_ACTS.length + 1, RELOADING_APP)));
   say();
   return reportTotals(await shop.load.report(), broken);
+}
+
+/** Applies a file of this folder in another namespace than `shop`, with one pod. */
+function applyIn(namespace: string, file: string): Promise<void> {
+  const manifests = readFileSync(`hack/local/${file}`, 'utf8');
+  return applyText(
+    manifests.replaceAll(/\bshop\b/g, namespace).replace(/replicas: \d+/, 'replicas: 1'),
+  );
 }

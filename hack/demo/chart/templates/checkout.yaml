@@ -1,7 +1,9 @@
 {{- $config := printf "server { listen 8080; %s location / { return 200 \"%s\"; } }" (.Values.more | default "") .Values.version }}
 apiVersion: v1
 kind: ConfigMap
-metadata: { name: checkout }
+metadata:
+  name: checkout
+  annotations: { fleetreload.dev/change: {{ .Values.commit | default .Chart.Version | quote }} }
 data:
   default.conf: {{ quote $config }}
 ---
@@ -9,7 +11,8 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: { name: checkout }
 spec:
-  replicas: 4
+  replicas: {{ .Values.replicas | default 4 }}
+  progressDeadlineSeconds: 86400
   selector: { matchLabels: { app: checkout } }
   template:
     metadata:
