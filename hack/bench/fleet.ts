@@ -193,19 +193,16 @@ function timeRollout(steps: readonly Step[], editedAt: number) {
   const passedAt = reach(1, startedAt);
   return {
     delay: (startedAt - editedAt) / 1000,
-    firstWave: (passedAt - startedAt) / 1000,
     whole: (reach(null, passedAt) - startedAt) / 1000,
   };
 }
 
 /**
  * The time of a perfect scheduler, if each rollout is as fast as one alone. In each stage, one
- * rollout passes its first wave before the others start. If the last round has only one rollout,
- * that head start costs nothing.
+ * rollout finishes before the others start.
  */
-function findDemandedSeconds({ delay, firstWave, whole }: ReturnType<typeof timeRollout>): number {
-  const timeStage = (size: number) =>
-    ((size - 1) % LIMIT === 0 ? 0 : firstWave) + Math.ceil(size / LIMIT) * whole;
+function findDemandedSeconds({ delay, whole }: ReturnType<typeof timeRollout>): number {
+  const timeStage = (size: number) => (1 + Math.ceil((size - 1) / LIMIT)) * whole;
   return STAGES.reduce((sum, size) => sum + timeStage(size), delay);
 }
 
