@@ -9,7 +9,6 @@ import { until } from '../../support/until.ts';
 const CLASS = {
   waves: [
     { upTo: 1, bake: '1s' },
-    // The rest of a stage starts when the second wave opens.
     { upTo: '50%', bake: '1s' },
     { upTo: '100%', bake: '1s', approval: 'Required' },
   ],

@@ -1,0 +1,70 @@
+/** The pipeline of docs/guides/fleets.md, with Helm. */
+
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { createTenants } from '../../support/helm-tenants.ts';
+import { HANG_TIMEOUT } from '../../support/kubectl.ts';
+import { plugin } from '../../support/plugin.ts';
+import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+const WARNING = /Deployment web looks failed .* if the fleet's queue holds a release for 1s/;
+
+story('a queued release warns, rolls back at once, and its wait ends at a stop', async (stage) => {
+  const tenants = await createTenants(stage);
+  const { names, shops } = tenants;
+  const tenant = shops[1] ?? assert.fail();
+  const cwd = mkdtempSync(join(tmpdir(), 'queued-release-'));
+  stage.t.after(() => rmSync(cwd, { recursive: true }));
+  const helm = (...args: readonly string[]) =>
+    promisify(execFile)(process.env['HELM'] ?? 'helm', args, { cwd });
+  /** Returns what Helm has warned of. */
+  const upgradeAll = async (version: string, deadlineSeconds = '86400') => {
+    for (const [path, text] of Object.entries(tenants.files(version))) {
+      mkdirSync(dirname(join(cwd, path)), { recursive: true });
+      writeFileSync(join(cwd, path), text.replace('86400', deadlineSeconds));
+    }
+    const upgrade = ['upgrade', '--install', 'shop', './chart', `--set=commit=${version}`];
+    const results = await Promise.all(
+      names.map((it) => helm(...upgrade, '-n', it, '-f', `chart/tenants/${it}.yaml`)),
+    );
+    return results.map(({ stderr }) => stderr).join('');
+  };
+  const wait = (timeout = HANG_TIMEOUT) =>
+    plugin(['wait', '--release=shop', '-n', tenant.namespace, `--timeout=${timeout}`]);
+  const protection = () => tenant.status().conditions?.find(({ type }) => type === 'Protected');
+
+  assert.doesNotMatch(await upgradeAll('v1'), /looks failed/);
+  await tenants.serve('v1');
+
+  assert.match(await upgradeAll('late', '1'), WARNING);
+  await tenants.othersSay('AwaitingStage');
+  await until('the status warns', () => WARNING.test(protection()?.message ?? ''));
+  await until('the deadline has passed', async () =>
+    (await tenant.run('get', 'deployment/web', '-ojson')).includes('ProgressDeadlineExceeded'),
+  );
+  const queued = await wait('0s');
+  assert.equal(queued.status, 6, queued.stderr);
+  assert.match(queued.stderr, /stage 1 of the fleet goes first/);
+
+  // Staging bakes for an hour, so this would time out if it waited for the fleet.
+  await helm('rollback', 'shop', '-n', tenant.namespace, '--wait');
+  assert.equal((await wait()).status, 0);
+
+  await upgradeAll('late', '1');
+  await tenants.breakStaging();
+  const stopped = await wait();
+  assert.equal(stopped.status, 1, stopped.stderr);
+  assert.match(stopped.stderr, /failed or was aborted in 1 of the fleet's namespaces/);
+  assert.deepEqual(tenants.countNewPods().slice(1), [0, 0]);
+
+  await tenants.setLastBake('1s');
+  await upgradeAll('v2');
+  const fixed = await wait();
+  assert.equal(fixed.status, 0, fixed.stderr);
+  await tenants.serve('v2');
+});
