@@ -92,7 +92,10 @@ export function refuse(
   fleet: Fleet,
   { name, asked }: TargetPod,
   message: string,
-  marks: Pick<NonNullable<TargetPod['refused']>, 'isUnfired' | 'isLoginFailure' | 'obstacle'> = {},
+  marks: Pick<
+    NonNullable<TargetPod['refused']>,
+    'isUnfired' | 'isLoginFailure' | 'isAppDown' | 'obstacle'
+  > = {},
 ): void {
   if (asked)
     change(fleet, name, {
