@@ -55,11 +55,10 @@ export function judgeProgress(
   const [ready, stalled, protection] = ['Ready', 'Stalled', 'Protected'].map((type) =>
     conditions.find((it) => it.type === type),
   );
-  // After an undo the pods are healthy, but they do not run the content of the sources.
-  const isHeldByUndo = hasReason(policy, 'HeldByUndo');
+  // After an undo or a fleet's stop the pods are healthy, but they do not get the sources' content.
   // FleetSourceFailed is no verdict: it also holds a fix, until the earlier stage has passed it.
-  const isStopped = hasReason(policy, 'FleetStopped');
-  if (stalled?.status === 'True' || isHeldByUndo || isStopped) return { kind: 'failed', message };
+  const isWithheld = (['HeldByUndo', 'FleetStopped'] as const).some((it) => hasReason(policy, it));
+  if (stalled?.status === 'True' || isWithheld) return { kind: 'failed', message };
   // If Ready is Unknown, nothing changes until a person acts.
   const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
   const hasGap =

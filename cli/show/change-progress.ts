@@ -140,8 +140,8 @@ function explainChange(policy: ReloadPolicy, change: SharedChange): Explanation 
   // An earlier stage that waits for its approval has not failed.
   if (rule === 'Stop' && said.reason !== 'StageHeld') return { state: 'Stopped', ...said };
   if (rule !== undefined) return { state: 'Waiting', ...said };
-  const isHeld = ['Paused', 'Degraded'].includes(phaseOf(reasons));
-  return { state: isHeld ? 'Paused' : change.state === 'Running' ? 'Running' : 'Waiting', ...said };
+  if (['Paused', 'Degraded'].includes(phaseOf(reasons))) return { state: 'Paused', ...said };
+  return { state: change.state === 'Running' ? 'Running' : 'Waiting', ...said };
 }
 
 function explainFailure({ status = {} }: ReloadPolicy, change: SharedChange): Explanation {

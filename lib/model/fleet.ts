@@ -156,7 +156,7 @@ export function readsListed({ sources }: Pick<FleetRecord, 'sources'>, listed: s
   return Object.keys(sources).some((source) => matchesListed(listed, source));
 }
 
-export function isSameChange(a: SharedChange, b: SharedChange): boolean {
+function isSameChange(a: SharedChange, b: SharedChange): boolean {
   return listedAs(a) === listedAs(b) && (a.id === b.id || (a.name !== null && a.name === b.name));
 }
 

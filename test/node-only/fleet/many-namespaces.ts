@@ -119,7 +119,7 @@ export class ManyNamespaces {
 /** The tenant's pod reloads, and must not be replaced. Call this before the first second. */
 export function makeOnlyPod(tenant: Tenant): void {
   Object.assign(tenant, { hasRestartOn: true, onlyReloads: true, isGenerated: true });
-  const observe = tenant.situation;
+  const observe = tenant.situation.bind(tenant);
   tenant.situation = () => ({ ...observe(), harm: 'OnlyPodHoldsState' });
 }
 
