@@ -76,7 +76,7 @@ export async function showChange(
 }
 
 type SteerOptions = { readonly reason?: string; readonly yes?: true };
-export type PolicyStep = GroupStep & PolicyChange;
+type PolicyStep = GroupStep & PolicyChange;
 
 export function namesChange({ args: [name = ''] }: ClusterCall<object>): boolean {
   return name.startsWith(CHANGE_PREFIX);
@@ -185,7 +185,7 @@ function rankStep(step: GroupStep): number {
 }
 
 /** One line for each kind of step, with all its policies. */
-function renderSteps(steps: readonly PolicyStep[]): readonly string[] {
+export function renderSteps(steps: readonly PolicyStep[]): readonly string[] {
   const byText = Map.groupBy(steps, ({ kind, text }) =>
     kind === 'request' ? text : `skip (${text})`,
   );

@@ -9,6 +9,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { indexRevisions, readLiveContents, readRemainingContents } from '../cluster/objects.ts';
 import { type DiffLine, listChanges } from '../show/changes.ts';
 import { createActions } from './actions.ts';
+import { createChangeActions } from './change-actions.ts';
 import { type Live, type LiveView, watchCluster } from './live.ts';
 import { type Dashboard, type ServeOptions, type Site, serve, type Write } from './server.ts';
 
@@ -96,10 +97,16 @@ export function createSite(
   const actions = createActions(kube, clusterWatch);
   const listActions = (query: URLSearchParams) =>
     actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
+  const changes = createChangeActions(kube);
   return {
     ...site,
-    getHandlers: new Map(site.getHandlers).set('/actions', listActions),
-    postHandlers: new Map([['/act', actions.act]]),
+    getHandlers: new Map(site.getHandlers)
+      .set('/actions', listActions)
+      .set('/change-plan', changes.plan),
+    postHandlers: new Map([
+      ['/act', actions.act],
+      ['/act-on-change', changes.act],
+    ]),
   };
 }
 

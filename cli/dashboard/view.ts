@@ -174,8 +174,12 @@ function findState(status: ReloadPolicyStatus): PolicyView['state'] {
   const isRefused = quarantined.some(({ revision }) => revision === sourceRevision);
   if (isRefused && phase === 'Progressing' && candidateRevision === undefined) return 'RolledBack';
   if (findWaveToApprove(status) !== null) return 'NeedsApproval';
+  return findFleetState(reasons) ?? phase;
+}
+
+function findFleetState(reasons: NonNullable<ReloadPolicyStatus['reasons']>) {
   const rule = findFleetRule(reasons);
-  if (rule === undefined) return phase;
+  if (rule === undefined) return null;
   return rule === 'Stop' ? 'Stopped' : 'Queued';
 }
 

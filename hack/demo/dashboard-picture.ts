@@ -5,10 +5,12 @@
 
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
+import { mock } from 'node:test';
 import { createDashboard } from '../../cli/dashboard/dashboard.ts';
 import { apiWith } from '../../cli/dashboard/testing/api.ts';
 import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
 import { aStoppedFleet } from '../../cli/testing/fleet-members.ts';
+import { NOW } from '../../cli/testing/objects.ts';
 import { openBrowser, openTab } from '../../test/support/browser.ts';
 
 /** `last` selects the element that the page renders last. */
@@ -49,10 +51,16 @@ try {
     savePicture(path, await page.screenshot({ fullPage: true }));
     await page.close();
   }
+  // The page's clock counts from the time of the fake data.
+  mock.timers.enable({ apis: ['Date'], now: NOW + 200_000 });
   const fleet = apiWith({ reloadpolicies: aStoppedFleet(200), reloads: [], pods: [] });
-  const { url } = await createDashboard(fleet, null, { port: 0, signal: ended.signal });
-  const { page } = await openTab(browser, url, { viewport: { width: 1280, height: 450 } });
-  await page.locator('#shared table').waitFor();
+  const { url } = await createDashboard(fleet, null, {
+    port: 0,
+    canAct: true,
+    signal: ended.signal,
+  });
+  const { page } = await openTab(browser, url, { viewport: { width: 1280, height: 720 } });
+  await page.getByRole('group', { name: 'Actions' }).waitFor();
   savePicture('docs/pictures/dashboard-fleet.png', await page.screenshot());
 } finally {
   ended.abort();

@@ -9,4 +9,4 @@ cd "$ROOT"
 hack/make/chromium.sh
 node --test --test-timeout=300000 test/third-party/dashboard/page.test.ts
 cluster_fresh dash
-node --test --test-timeout=600000 test/third-party/dashboard/real-cluster.test.ts
+node --test --test-concurrency=1 --test-timeout=600000 test/third-party/dashboard/real-*.test.ts

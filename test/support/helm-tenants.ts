@@ -1,9 +1,14 @@
 /**
  * The first example of docs/guides/fleets.md: a chart with a checksum, for staging and two tenants
- * with their own values. Each has two pods. The caller delivers the chart.
+ * with their own values. Each has two pods.
  */
 
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { isReady } from './containers.ts';
 import { kubectl } from './kubectl.ts';
@@ -60,9 +65,28 @@ export async function createTenants(stage: Stage) {
       others.every((shop) => shop.status().reasons?.some(({ reason }) => reason === code)),
     );
 
+  const cwd = mkdtempSync(join(tmpdir(), 'tenants-'));
+  stage.t.after(() => rmSync(cwd, { recursive: true }));
+  const helm = (...args: readonly string[]) =>
+    promisify(execFile)(process.env['HELM'] ?? 'helm', args, { cwd });
+  /** Returns what Helm has warned of. */
+  const upgradeAll = async (version: string, deadlineSeconds = '86400') => {
+    for (const [path, text] of Object.entries(describeChart(names, version))) {
+      mkdirSync(dirname(join(cwd, path)), { recursive: true });
+      writeFileSync(join(cwd, path), text.replace('86400', deadlineSeconds));
+    }
+    const upgrade = ['upgrade', '--install', 'shop', './chart', `--set=commit=${version}`];
+    const results = await Promise.all(
+      names.map((it) => helm(...upgrade, '-n', it, '-f', `chart/tenants/${it}.yaml`)),
+    );
+    return results.map(({ stderr }) => stderr).join('');
+  };
+
   return {
     names,
     shops,
+    helm,
+    upgradeAll,
     othersSay,
     files: (version: string) => describeChart(names, version),
     /** It is an hour at first, so staging does not pass a change by itself. */

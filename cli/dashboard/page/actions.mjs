@@ -1,16 +1,18 @@
-// The buttons of a policy, such as Approve and Abort, and the dialog that confirms each action.
+// The buttons of a policy, such as Approve and Abort, and the dialog that confirms each action of
+// a policy or of a shared change.
 
 import { byId, h, show } from './dom.mjs';
 import { request } from './live.mjs';
-import { policyKey } from './words.mjs';
+import { capitalize, policyKey } from './words.mjs';
 
 /** @import { Outcome } from '../../terminal/outcome.ts' */
 /** @import { ActionRequest } from '../actions.ts' */
+/** @import { ChangePlan, ChangeRequest } from '../change-actions.ts' */
 /** @import { OfferedAction } from '../offered-actions.ts' */
 /** @import { PolicyView } from '../view.ts' */
 
 const REASON_LABELS = {
-  required: 'Why should it succeed now?',
+  required: 'Why? (others see it)',
   optional: 'Why? (optional, others see it)',
 };
 /** These actions are confirmed with a red button. */
@@ -94,23 +96,66 @@ export function openActionDialog(policy, actionName) {
   if (action === undefined) return;
   const subject =
     action.target === null ? policy.namespace : `${policy.name} in ${policy.namespace}`;
+  const { name, effect, target, reason, whyUnavailable } = action;
+  const send = (/** @type {string} */ why) =>
+    post('/act', { namespace: policy.namespace, policy: policy.name, name, effect, target, why });
+  const form = confirmationForm(name, reason, terminalCommand(policy, action), send);
+  showDialog(
+    `${capitalize(name)} ${subject}`,
+    [whyUnavailable ?? effect],
+    whyUnavailable === null && form,
+  );
+}
+
+/**
+ * Lists what the verb would do in each namespace, and asks the user to confirm it.
+ * @param {ChangeRequest['verb']} verb
+ * @param {string} address
+ */
+export async function openChangeDialog(verb, address) {
+  const title = `${capitalize(verb)} ${address}`;
+  showDialog(title, ['Checking each namespace…'], false);
+  const heading = actionDialog.firstChild;
+  /** @type {ChangePlan | { message: string }} */
+  const plan = await request(`/change-plan?${new URLSearchParams({ verb, address })}`)
+    .then((response) => response.json())
+    .catch(() => ({ message: 'The program does not answer.' }));
+  // The user may have closed the dialog, or opened another one.
+  if (!actionDialog.open || actionDialog.firstChild !== heading) return;
+  if ('message' in plan) return showDialog(title, [plan.message], false);
+  const { lines, needsReason, digest } = plan;
+  if (digest === null)
+    return showDialog(title, [`There is nothing that you can ${verb} now.`, ...lines], false);
+  const command = `kubectl reload ${verb} ${address} --yes${needsReason ? " --reason '…'" : ''}`;
+  const send = (/** @type {string} */ why) =>
+    post('/act-on-change', { verb, address, digest, why });
+  const reason = needsReason ? 'required' : 'optional';
+  showDialog(title, lines.map(capitalize), confirmationForm(verb, reason, command, send));
+}
+
+/**
+ * @param {string} title
+ * @param {readonly string[]} lines
+ * @param {Node | false} form
+ */
+function showDialog(title, lines, form) {
+  actionDialog.close();
   actionDialog.replaceChildren(
-    h('h2', { id: 'action-title' }, `${capitalize(action.name)} ${subject}`),
-    h('p', {}, action.whyUnavailable ?? action.effect),
-    action.whyUnavailable === null
-      ? confirmationForm(policy, action)
-      : h('div.dialog-buttons', {}, closeButton('Close')),
+    h('h2', { id: 'action-title' }, title),
+    ...lines.map((line) => h('p.effect', {}, line)),
+    form || h('div.dialog-buttons', {}, closeButton('Close')),
   );
   actionDialog.showModal();
 }
 
 /**
  * The form sends the action once, and then shows the result.
- * @param {PolicyView} policy
- * @param {OfferedAction} action
+ * @param {string} name
+ * @param {OfferedAction['reason']} reason
+ * @param {string} command
+ * @param {(why: string) => Promise<string>} send
  */
-function confirmationForm(policy, action) {
-  const { name, effect, target, reason } = action;
+function confirmationForm(name, reason, command, send) {
   const confirmTag = DANGEROUS_ACTIONS.includes(name) ? 'button.confirm.danger' : 'button.confirm';
   const confirmButton = h(confirmTag, { type: 'submit' }, capitalize(name));
   const cancelButton = closeButton('Cancel');
@@ -120,16 +165,15 @@ function confirmationForm(policy, action) {
     {},
     reason !== 'none' && reasonField(reason),
     h('p.muted', {}, 'The same in a terminal:'),
-    h('code.command', {}, terminalCommand(policy, action)),
+    h('code.command', {}, command),
     result,
     h('div.dialog-buttons', {}, cancelButton, confirmButton),
   );
   const submit = async () => {
     const why = form.querySelector('input')?.value ?? '';
-    const body = { namespace: policy.namespace, policy: policy.name, name, effect, target, why };
     confirmButton.setAttribute('disabled', '');
     show(result, 'Sending the request…');
-    show(result, await sendAction(body));
+    show(result, await send(why));
     confirmButton.remove();
     cancelButton.textContent = 'Close';
     cancelButton.focus();
@@ -170,20 +214,16 @@ function terminalCommand({ namespace }, { args, reason, target }) {
 
 /**
  * Returns the command's output, or an error message.
- * @param {ActionRequest} body
+ * @param {string} path
+ * @param {ActionRequest | ChangeRequest} body
  */
-async function sendAction(body) {
+async function post(path, body) {
   try {
-    const response = await request('/act', { method: 'POST', body: JSON.stringify(body) });
+    const response = await request(path, { method: 'POST', body: JSON.stringify(body) });
     /** @type {Partial<Outcome> & { message?: string }} */
     const { stdout = '', stderr = [], message = '' } = await response.json();
     return [stdout, ...stderr, message].filter((it) => it !== '').join(' ');
   } catch {
     return 'The program does not answer. The action may not have been applied: check the rollout.';
   }
-}
-
-/** @param {string} word */
-function capitalize(word) {
-  return word.charAt(0).toUpperCase() + word.slice(1);
 }

@@ -1,4 +1,10 @@
-import { actionButtons, actionDialog, fetchActions, openActionDialog } from './actions.mjs';
+import {
+  actionButtons,
+  actionDialog,
+  fetchActions,
+  openActionDialog,
+  openChangeDialog,
+} from './actions.mjs';
 import { byId, h, mark, show } from './dom.mjs';
 import { hashParams, listen, request } from './live.mjs';
 import { cellAfter, podMap } from './pod-map.mjs';
@@ -7,6 +13,7 @@ import { sharedChanges } from './shared-changes.mjs';
 import { lookOf, pill } from './states.mjs';
 import { count, formatTime, policyKey } from './words.mjs';
 
+/** @import { GroupVerb } from '../../actions/group-steps.ts' */
 /** @import { DiffLine } from '../../show/changes.ts' */
 /** @import { PageUpdate } from '../dashboard.ts' */
 /** @import { PolicyView, RolloutView } from '../view.ts' */
@@ -50,7 +57,7 @@ function draw() {
     h('span.mode', {}, state.update.canAct ? 'actions are on' : 'read-only'),
   );
   drawConnection(failing);
-  show(byId('shared'), sharedChanges(state.update));
+  show(byId('shared'), sharedChanges(state.update, now()));
   show(byId('policies'), policyList(policies));
   const policy = chosenPolicy();
   if (policy === null) {
@@ -244,7 +251,13 @@ document.addEventListener('click', ({ target }) => {
   const { dataset } =
     closest(target, '[data-policy], [data-pod], [data-compare], [data-action], [data-close]') ?? {};
   if (dataset === undefined) return;
-  if (dataset.policy !== undefined) return choosePolicy(dataset.policy);
+  if (dataset.policy !== undefined) {
+    choosePolicy(dataset.policy);
+    if (closest(target, '#shared')) byId('policy').scrollIntoView({ block: 'nearest' });
+    return;
+  }
+  if (dataset.change !== undefined)
+    return void openChangeDialog(/** @type {GroupVerb} */ (dataset.action), dataset.change);
   const policy = chosenPolicy();
   if (dataset.action !== undefined && policy) return openActionDialog(policy, dataset.action);
   if (dataset.close !== undefined) {
@@ -278,12 +291,13 @@ document.addEventListener('input', ({ target }) => {
   draw();
 });
 
-// Between two updates, only the progress bars move.
+// Between two updates, only the clocks and the progress bars move.
 setInterval(() => {
+  if (state.update === null || state.connectionError !== null) return;
+  show(byId('shared'), sharedChanges(state.update, now()));
   const ticking = document.querySelector('[data-ticks]');
   const policy = chosenPolicy();
-  if (ticking && policy?.candidate && state.connectionError === null)
-    show(ticking, waves(policy, now()));
+  if (ticking && policy?.candidate) show(ticking, waves(policy, now()));
 }, 1000);
 
 void listen(

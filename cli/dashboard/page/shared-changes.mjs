@@ -1,67 +1,188 @@
-import { h } from './dom.mjs';
+// Draws each shared change of a fleet as a pipeline: a column for each stage, and a cell for each
+// namespace.
 
-/** @import { GroupView } from '../../show/change-groups.ts' */
+import { h, mark } from './dom.mjs';
+import { lookOf, pill } from './states.mjs';
+import { capitalize, count, duration } from './words.mjs';
+
+/** @import { Cell, Counts, GroupView, StageView } from '../../show/change-groups.ts' */
+/** @import { ProgressState } from '../../show/change-progress.ts' */
 /** @import { PageUpdate } from '../dashboard.ts' */
 
-const MAX_GROUPS = 5;
-const MAX_NAMES = 3;
-/**
- * A state has the colour of this phase.
- * @type {Record<string, string>}
- */
-const PHASES = { Done: 'Healthy', Running: 'Progressing', Waiting: 'Paused', Failed: 'Degraded' };
+const MAX_CHANGES = 5;
+/** In a larger stage, only failed and running namespaces show their names. The rest are squares. */
+const MAX_NAMES = 6;
+const MAX_REASONS = 3;
 
-/** @param {PageUpdate} update */
-export function sharedChanges({ changes, namespace }) {
-  const cards = changes.map((change) => card(change, namespace));
-  return [cards.slice(0, MAX_GROUPS), folded(cards.slice(MAX_GROUPS))];
+/**
+ * A button is shown if it may apply to a namespace. Its dialog then says exactly what it would do.
+ * @type {Record<string, (part: Cell['policies'][number]) => boolean>}
+ */
+const BUTTONS = {
+  abort: (it) => isIn(it, 'Failed', 'Retrying', 'Stopped', 'Paused', 'Running', 'Waiting'),
+  undo: (it) => isIn(it, 'Done'),
+  approve: (it) => it.reason === 'AwaitingApproval',
+  retry: (it) => !it.isOver && isIn(it, 'Failed', 'RolledBack', 'Aborted', 'Undone'),
+};
+
+/**
+ * The server sends failed changes first, and in each stage the failed namespaces first.
+ * @param {PageUpdate} update
+ * @param {number} now
+ */
+export function sharedChanges(update, now) {
+  const cards = update.changes.map((change) => card(change, update, now));
+  const rest = cards.slice(MAX_CHANGES);
+  return [
+    cards.slice(0, MAX_CHANGES),
+    rest.length > 0 && h('details', {}, h('summary', {}, count(rest.length, 'more change')), rest),
+  ];
 }
 
 /**
  * @param {GroupView} change
- * @param {string | null} namespace
+ * @param {PageUpdate} update
+ * @param {number} now
  */
-function card({ address, source, fleet, summary, isFinished, stages }, namespace) {
-  const rows = stages.flatMap(({ stage, cells }) =>
-    [...Map.groupBy(cells, (it) => it.state + it.reason).values()].map((same) => row(stage, same)),
-  );
-  const heads = ['Stage', 'State', 'Namespaces', 'Why'].map((it) => h('th', { scope: 'col' }, it));
-  const command = h('code', {}, `kubectl reload abort ${address}`);
-  const body = [
-    h('table', {}, h('thead', {}, h('tr', {}, heads)), h('tbody', {}, rows)),
-    h('p.muted', {}, 'To stop it everywhere: ', command, '. Approve, retry and undo work alike.'),
-  ];
+function card(change, { namespace, canAct }, now) {
+  const { address, source, fleet, state, summary, counts, stages, startedAt, finishedAt } = change;
+  const clock =
+    finishedAt === null
+      ? `began ${duration(now - startedAt)} ago`
+      : `took ${duration(finishedAt - startedAt)}`;
   const scope =
-    namespace === null ? summary : `only ${namespace} is shown. With -A, you see all namespaces`;
+    namespace === null ? summary : `Only ${namespace} is shown. With -A, you see all namespaces`;
   return h(
-    'section.card',
-    { 'aria-label': address },
-    h('h2', {}, address, h('span.count', {}, `${source} · fleet ${fleet} · ${scope}`)),
-    !isFinished && body,
+    `section.card.change.is-${lookOf(state).tone}`,
+    { 'aria-label': address, 'data-key': `${address} ${startedAt}` },
+    h(
+      'header',
+      {},
+      h('h2', {}, pill(state), address, h('span.count', {}, `${source} · fleet ${fleet}`)),
+      canAct && namespace === null && buttons(change),
+    ),
+    h('p.summary', {}, scope, h('time.muted', {}, clock)),
+    !change.isFinished && [
+      progress(counts),
+      h(
+        'ol.pipeline',
+        {},
+        stages.map((stage) => column(stage, now)),
+      ),
+      state === 'Failed' && h('p.advice', {}, 'Next step: fix or revert the source.'),
+    ],
+  );
+}
+
+/** @param {GroupView} change */
+function buttons({ address, stages }) {
+  const parts = stages.flatMap(({ cells }) => cells.flatMap((it) => it.policies));
+  const shown = Object.entries(BUTTONS).filter(([, applies]) => parts.some(applies));
+  return h(
+    'div.actions',
+    { role: 'group', 'aria-label': 'In all namespaces' },
+    shown.map(([verb]) =>
+      h(
+        'button',
+        { type: 'button', 'data-key': verb, 'data-action': verb, 'data-change': address },
+        `${capitalize(verb)} all`,
+      ),
+    ),
+  );
+}
+
+/** @param {Counts} counts */
+function progress({ total, failed, done, running, stopped }) {
+  const shares = Object.entries({ bad: failed, good: done, busy: running, warn: stopped });
+  return h(
+    'div.shares',
+    { role: 'progressbar', 'aria-label': 'Done', 'aria-valuenow': done, 'aria-valuemax': total },
+    shares.map(([tone, size]) => size > 0 && h(`i.is-${tone}`, { 'data-share': size / total })),
   );
 }
 
 /**
- * @param {string} stage
- * @param {GroupView['stages'][number]['cells']} cells
+ * @param {StageView} view
+ * @param {number} now
  */
-function row(stage, cells) {
-  const [first, ...others] = cells.map((it) => it.namespace);
-  const { state = '', why = '', policies = [] } = cells[0] ?? {};
-  const policy = `${first}/${policies[0]?.name}`;
-  const link = h('button.link', { type: 'button', 'data-policy': policy }, first);
-  const names = others.map((name) => h('code', {}, ` ${name}`));
+function column({ stage, cells, counts }, now) {
+  const title = stage === 'last' ? 'Last stage' : `Stage ${stage}`;
+  const isLarge = cells.length > MAX_NAMES;
+  const isNotable = (/** @type {Cell} */ it) => ['bad', 'busy'].includes(lookOf(it.state).tone);
+  const named = isLarge ? cells.filter(isNotable).slice(0, MAX_NAMES) : cells;
+  const squares = cells.filter((it) => !named.includes(it));
+  const explained = cells.filter(({ why }) => why !== '');
+  const reasons = [...Map.groupBy(explained, (it) => `${it.state} ${it.reason}`).values()];
   return h(
-    'tr',
-    {},
-    h('td', {}, stage),
-    h('td', {}, h(`span.pill.${PHASES[state] ?? 'Unseen'}`, {}, state)),
-    h('td', {}, link, names.slice(0, MAX_NAMES - 1), folded(names.slice(MAX_NAMES - 1))),
-    h('td', {}, why),
+    `li.stage.is-${lookOf(cells[0]?.state ?? 'Waiting').tone}${isLarge ? '.large' : ''}`,
+    { 'aria-label': title, 'data-key': stage },
+    h('h3', {}, title, h('span.count', {}, `${counts.done} of ${counts.total} done`)),
+    h(
+      'div.named',
+      {},
+      named.map((cell) => namedCell(cell, now)),
+    ),
+    h('div.squares', {}, squares.map(square)),
+    reasons.slice(0, MAX_REASONS).map(reason),
   );
 }
 
-/** @param {Node[]} nodes */
-function folded(nodes) {
-  return nodes.length > 0 && h('details', {}, h('summary', {}, `${nodes.length} more`), nodes);
+/**
+ * @param {Cell} cell
+ * @param {number} now
+ */
+function namedCell(cell, now) {
+  const { label, symbol, tone } = lookOf(cell.state);
+  const age = cell.isOver || cell.since === null ? '' : ` · ${duration(now - cell.since)}`;
+  return h(
+    `button.cell.is-${tone}`,
+    cellAttributes(cell),
+    mark(symbol),
+    h('b', {}, cell.namespace),
+    h('small', {}, label + age),
+  );
+}
+
+/**
+ * The Tab key skips the squares: the list of policies leads to the same pages.
+ * @param {Cell} cell
+ */
+function square(cell) {
+  const { symbol, tone } = lookOf(cell.state);
+  return h(`button.cell.is-${tone}`, { ...cellAttributes(cell), tabindex: -1 }, symbol);
+}
+
+/** @param {Cell} cell */
+function cellAttributes({ namespace, state, why, policies }) {
+  const name = `${namespace}: ${lookOf(state).label}`;
+  return {
+    type: 'button',
+    'data-key': namespace,
+    'data-policy': `${namespace}/${policies[0]?.name}`,
+    'aria-label': name,
+    title: why === '' ? name : `${name}: ${why}`,
+  };
+}
+
+/**
+ * A message that names a pod or a revision is true of one namespace only.
+ * @param {readonly Cell[]} cells
+ */
+function reason([first, ...others]) {
+  if (first === undefined) return null;
+  const { label, tone } = lookOf(first.state);
+  const subject =
+    others.length === 0 ? first.namespace : `${others.length + 1} ${label.toLowerCase()}`;
+  const example = others.every(({ why }) => why === first.why)
+    ? ''
+    : `, such as ${first.namespace}`;
+  return h('p.reason', {}, h(`b.${tone}`, {}, `${subject}${example}: `), first.why);
+}
+
+/**
+ * @param {{ state: ProgressState }} part
+ * @param {...ProgressState} states
+ */
+function isIn({ state }, ...states) {
+  return states.includes(state);
 }

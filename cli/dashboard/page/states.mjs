@@ -3,9 +3,11 @@
 
 import { h, mark } from './dom.mjs';
 
+/** @import { GroupView } from '../../show/change-groups.ts' */
+/** @import { ProgressState } from '../../show/change-progress.ts' */
 /** @import { PolicyView } from '../view.ts' */
 
-/** @typedef {PolicyView['state']} State */
+/** @typedef {PolicyView['state'] | GroupView['state'] | ProgressState} State */
 
 /** @type {Record<State, [label: string, symbol: string, tone: string]>} */
 const LOOKS = {
@@ -20,6 +22,16 @@ const LOOKS = {
   Queued: ['Queued', '○', 'muted'],
   Unseen: ['Not seen yet', '?', 'muted'],
   Healthy: ['Healthy', '✓', 'good'],
+  Failed: ['Failed', '✗', 'bad'],
+  Aborted: ['Aborted', '✗', 'bad'],
+  Undone: ['Undone', '↶', 'bad'],
+  Reverting: ['Reverting', '↶', 'busy'],
+  Running: ['Running', '●', 'busy'],
+  Waiting: ['Waiting', '○', 'muted'],
+  Withdrawn: ['Withdrawn', '↶', 'muted'],
+  Reverted: ['Reverted', '↶', 'muted'],
+  NotReceived: ['Not received', '–', 'muted'],
+  Done: ['Done', '✓', 'good'],
 };
 
 /** @param {State} state */

@@ -43,3 +43,8 @@ export function formatTime(time) {
 export function policyKey({ namespace, name }) {
   return `${namespace}/${name}`;
 }
+
+/** @param {string} word */
+export function capitalize(word) {
+  return word.charAt(0).toUpperCase() + word.slice(1);
+}

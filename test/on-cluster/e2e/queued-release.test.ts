@@ -1,11 +1,6 @@
 /** The pipeline of docs/guides/fleets.md, with Helm. */
 
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { createTenants } from '../../support/helm-tenants.ts';
 import { HANG_TIMEOUT } from '../../support/kubectl.ts';
 import { plugin } from '../../support/plugin.ts';
@@ -16,24 +11,8 @@ const WARNING = /Deployment web looks failed .* if the fleet's queue holds a rel
 
 story('a queued release warns, rolls back at once, and its wait ends at a stop', async (stage) => {
   const tenants = await createTenants(stage);
-  const { names, shops } = tenants;
+  const { shops, helm, upgradeAll } = tenants;
   const tenant = shops[1] ?? assert.fail();
-  const cwd = mkdtempSync(join(tmpdir(), 'queued-release-'));
-  stage.t.after(() => rmSync(cwd, { recursive: true }));
-  const helm = (...args: readonly string[]) =>
-    promisify(execFile)(process.env['HELM'] ?? 'helm', args, { cwd });
-  /** Returns what Helm has warned of. */
-  const upgradeAll = async (version: string, deadlineSeconds = '86400') => {
-    for (const [path, text] of Object.entries(tenants.files(version))) {
-      mkdirSync(dirname(join(cwd, path)), { recursive: true });
-      writeFileSync(join(cwd, path), text.replace('86400', deadlineSeconds));
-    }
-    const upgrade = ['upgrade', '--install', 'shop', './chart', `--set=commit=${version}`];
-    const results = await Promise.all(
-      names.map((it) => helm(...upgrade, '-n', it, '-f', `chart/tenants/${it}.yaml`)),
-    );
-    return results.map(({ stderr }) => stderr).join('');
-  };
   const wait = (timeout = HANG_TIMEOUT) =>
     plugin(['wait', '--release=shop', '-n', tenant.namespace, `--timeout=${timeout}`]);
   const protection = () => tenant.status().conditions?.find(({ type }) => type === 'Protected');
