@@ -156,10 +156,6 @@ export function readsListed({ sources }: Pick<FleetRecord, 'sources'>, listed: s
   return Object.keys(sources).some((source) => matchesListed(listed, source));
 }
 
-function isSameChange(a: SharedChange, b: SharedChange): boolean {
-  return listedAs(a) === listedAs(b) && (a.id === b.id || (a.name !== null && a.name === b.name));
-}
-
 /** The revision has the change's content. */
 export function hasChange(
   { digests }: FleetSituation,
