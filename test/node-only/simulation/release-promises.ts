@@ -66,8 +66,11 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
         .every((it) => isOnNewSpecOfStatefulSet(fleet, it));
       // A failing pod gets the change first, even beside the canaries of an earlier rollout.
       const hasNothingToLose = predecessorHadText || replaced?.trouble !== undefined;
+      // A sidecar takes those back, but only within maxUnavailable (I28). A pod that had the text
+      // before does not add to them.
       const countsOwnTemplateOnly =
-        (onNewSpec.includes(pod) || areOthersOnNewSpec || hasNothingToLose) && !fleet.onlyReloads;
+        predecessorHadText ||
+        ((onNewSpec.includes(pod) || areOthersOnNewSpec || hasNothingToLose) && !fleet.onlyReloads);
       const count = withText.filter(
         (it) => !countsOwnTemplateOnly || it.templateHash === pod.templateHash,
       ).length;
