@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { listChanges } from '../show/change-address.ts';
 import { aMember } from '../testing/fleet-members.ts';
 import { aReload, CANDIDATE, STABLE } from '../testing/objects.ts';
-import { listChanges } from './change-address.ts';
 import { chooseStep } from './group-steps.ts';
 
 const LATER = 'aa01d2e4b6a83f2a';

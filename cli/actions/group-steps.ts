@@ -7,7 +7,7 @@ import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isUnderWay, type SharedChange } from '../../lib/model/fleet.ts';
 import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
-import type { PolicyChange } from './change-address.ts';
+import type { PolicyChange } from '../show/change-address.ts';
 import { findWaveToApprove, type RequestFields, retryableRevisions } from './request.ts';
 
 export type GroupVerb = 'abort' | 'approve' | 'retry' | 'undo';

@@ -8,18 +8,18 @@ import pLimit from 'p-limit';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import { chooseStep, type GroupStep, type GroupVerb } from '../actions/group-steps.ts';
+import { mayCreateRequests, requestRevision } from '../actions/request.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { listPolicies, listReloads } from '../cluster/objects.ts';
+import { readNamespaces } from '../cluster/service-state.ts';
 import {
   CHANGE_PREFIX,
   hasAddress,
   noSuchChange,
   type PolicyChange,
   selectChange,
-} from '../actions/change-address.ts';
-import { chooseStep, type GroupStep, type GroupVerb } from '../actions/group-steps.ts';
-import { mayCreateRequests, requestRevision } from '../actions/request.ts';
-import type { Cluster } from '../cluster/cluster.ts';
-import { listPolicies, listReloads } from '../cluster/objects.ts';
-import { readNamespaces } from '../cluster/service-state.ts';
+} from '../show/change-address.ts';
 import { groupChanges, viewGroups } from '../show/change-groups.ts';
 import { renderGroups, sayFirstNames } from '../show/change-table.ts';
 import { type Format, renderStructured } from '../show/screen.ts';

@@ -15,7 +15,7 @@ import {
   listAddresses,
   listChanges,
   type PolicyChange,
-} from '../actions/change-address.ts';
+} from './change-address.ts';
 import {
   type ChangeProgress,
   describeProgress,

@@ -14,7 +14,7 @@ import {
 } from '../../lib/model/reasons.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { listAddresses } from '../actions/change-address.ts';
+import { listAddresses } from './change-address.ts';
 
 /**
  * The worst comes first.
@@ -52,7 +52,7 @@ export type ChangeProgress = {
   readonly why: string;
   /** When the state began. Null if the change has not arrived. */
   readonly since: Millis | null;
-  /** Nothing more will happen, and nobody needs to act. A failure is over after a revert or a fix. */
+  /** Nothing more will happen, and nobody needs to act. A revert or a fix ends a failure. */
   readonly isOver: boolean;
 };
 

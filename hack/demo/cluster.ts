@@ -9,7 +9,6 @@ import { readFileSync } from 'node:fs';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { type ImageRef, imageValues } from '../install/images.ts';
-import type { FleetApp } from './fleet-act.ts';
 import {
   applyText,
   follow,
@@ -23,6 +22,16 @@ import { fetchOnce, type Load, type LoadReport } from './load.ts';
 import { buildLoadPod } from './load-pod.ts';
 import { readQuickPolicy } from './quick-policy.ts';
 import { live } from './screen.ts';
+
+/** The app of each namespace, and how it is delivered. */
+export type FleetApp = {
+  /** The first words of the act's title. */
+  readonly subject: string;
+  readonly source: string;
+  readonly policy: string;
+  readonly install: (namespace: string) => Promise<void>;
+  readonly deliverTypo: (namespace: string) => Promise<void>;
+};
 
 type Images = Readonly<Record<'operator' | 'sidecar' | 'demo', ImageRef>>;
 const IMAGES = JSON.parse(process.env['DEMO_IMAGES'] ?? 'null') as Images | null;

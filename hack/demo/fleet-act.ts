@@ -11,6 +11,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import { cut } from '../../lib/text/cut.ts';
+import type { FleetApp } from './cluster.ts';
 import { applyText, kubectl, until, waitUntilAdopted } from './kubectl.ts';
 import { reportAct } from './report.ts';
 import { live, say, title } from './screen.ts';
@@ -18,16 +19,6 @@ import { live, say, title } from './screen.ts';
 const FLEET = 'shops';
 const STAGES = { 'shop-staging': 1, 'shop-eu': 2, 'shop-us': 2 };
 const TIMEOUT_S = 120;
-
-/** The app of each namespace, and how it is delivered. */
-export type FleetApp = {
-  /** The first words of the act's title. */
-  readonly subject: string;
-  readonly source: string;
-  readonly policy: string;
-  readonly install: (namespace: string) => Promise<void>;
-  readonly deliverTypo: (namespace: string) => Promise<void>;
-};
 
 /** Prints the act, and returns its broken promises. */
 export async function performFleetAct(number: number, app: FleetApp): Promise<readonly string[]> {

@@ -5,7 +5,8 @@
 
 import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
-import { type FleetApp, performFleetAct } from '../demo/fleet-act.ts';
+import type { FleetApp } from '../demo/cluster.ts';
+import { performFleetAct } from '../demo/fleet-act.ts';
 import { applyText, kubectl } from '../demo/kubectl.ts';
 import { reportEdit, reportTotals } from '../demo/report.ts';
 import { runAsMain, say, seconds, title } from '../demo/screen.ts';

@@ -78,8 +78,8 @@ const BAKE_MARGIN_SECONDS = 60;
 
 /**
  * Tools wait for a held Deployment only up to its `progressDeadlineSeconds`. Returns a warning if
- * the policy can hold it for longer. For a fleet, the chart's injection.yaml also tells the user who
- * applies the Deployment.
+ * the policy can hold it for longer. For a fleet, the chart's injection.yaml also tells the user
+ * who applies the Deployment.
  */
 export function warnOfDeadline(
   { waves, windows, releases, mode }: ReloadPolicy['spec'],
