@@ -97,17 +97,15 @@ export function createSite(
   const actions = createActions(kube, clusterWatch);
   const listActions = (query: URLSearchParams) =>
     actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
-  const changes = createChangeActions(kube);
-  return {
-    ...site,
-    getHandlers: new Map(site.getHandlers)
-      .set('/actions', listActions)
-      .set('/change-plan', changes.plan),
-    postHandlers: new Map([
-      ['/act', actions.act],
-      ['/act-on-change', changes.act],
-    ]),
-  };
+  const gets = new Map(site.getHandlers).set('/actions', listActions);
+  const posts = new Map([['/act', actions.act]]);
+  // A page for one namespace must not reach the others.
+  if (namespace === null) {
+    const changes = createChangeActions(kube);
+    gets.set('/change-plan', changes.plan);
+    posts.set('/act-on-change', changes.act);
+  }
+  return { ...site, getHandlers: gets, postHandlers: posts };
 }
 
 /** The lines of `kubectl reload diff`. For Secrets, only key names and sizes are returned. */

@@ -75,8 +75,11 @@ function card(change, { namespace, canAct }, now) {
 }
 
 /** @param {GroupView} change */
-function buttons({ address, stages }) {
+function buttons({ address, addresses, stages }) {
   const parts = stages.flatMap(({ cells }) => cells.flatMap((it) => it.policies));
+  // Only a guess joins own values without a name, and no action may go by a guess.
+  if (addresses.length > 1 && parts.filter((it) => it.address === address).length <= 1)
+    return h('span.muted', {}, 'These contents have no common name. Open a cell to act on it.');
   const shown = Object.entries(BUTTONS).filter(([, applies]) => parts.some(applies));
   return h(
     'div.actions',
