@@ -155,6 +155,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingStage: FOLLOW_FLEET,
   AwaitingFleetTurn: FOLLOW_FLEET,
   AwaitingFleetLimit: FOLLOW_FLEET,
+  PodSpecWaits:
+    'To release the new image alone, revert the source in the same release. Meanwhile, CronJobs read the edit: their new image may need it.',
   AwaitingArrival:
     'Deliver the change to the earlier stage. If each tenant has its own values, write the commit into the annotation `fleetreload.dev/change` of the source.',
   StageHasNoPods:

@@ -46,15 +46,20 @@ for (const [spec, isPinned, why] of [
     assert.equal(pinCronJobPod(pod, [POLICY], MINUTE * 60_000) !== null, isPinned);
   });
 
-for (const [reason, isPinned] of [
-  ['FleetStopped', true],
-  ['FleetSourceFailed', true],
-  ['AwaitingStage', false],
+for (const [codes, isPinned] of [
+  [['FleetStopped'], true],
+  [['FleetSourceFailed'], true],
+  [['AwaitingStage'], false],
+  [['StageHeld', 'PodSpecWaits'], false],
 ] as const)
-  test(`with the fleet's hold ${reason}, a CronJob ${isPinned ? 'starts on stable' : 'reads the edit'}`, () => {
+  test(`with the fleet's hold ${codes.join(' and ')}, a CronJob ${isPinned ? 'starts on stable' : 'reads the edit'}`, () => {
     const ownerReferences = [{ kind: 'Job', name: `report-${MINUTE}`, controller: true }];
     const pod = { metadata: { ownerReferences }, spec: withFile('OLD') } as PodManifest;
-    const status = { ...POLICY.status, quarantined: [], reasons: [{ reason }] };
+    const status = {
+      ...POLICY.status,
+      quarantined: [],
+      reasons: codes.map((reason) => ({ reason })),
+    };
     const policy = { ...POLICY, status } as ReloadPolicy;
     assert.equal(pinCronJobPod(pod, [policy], MINUTE * 60_000) !== null, isPinned);
   });

@@ -62,7 +62,8 @@ function belongsToCronJob({ metadata }: PodManifest, now: number): boolean {
 function hasRefusedConfigOnlyEdit(policy: ReloadPolicy): boolean {
   const releases = policy.status?.memory?.progress?.releases ?? [];
   const hasCopies = !takesNoPods(policy) && !hasReason(policy, 'RevisionGone', 'RevisionNotKept');
-  const haveTemplatesPassed = releases.every(({ isPassed }) => isPassed);
+  const haveTemplatesPassed =
+    releases.every(({ isPassed }) => isPassed) && !hasReason(policy, 'PodSpecWaits');
   return hasCopies && hasRefusedEdit(policy) && haveTemplatesPassed;
 }
 

@@ -40,7 +40,7 @@ export type SharedChange = {
   readonly arrivedAt: Millis;
   /** When its first rollout began. */
   readonly begunAt?: Millis | undefined;
-  /** It brings back content that was stable before. Only the CLI and the dashboard read this. */
+  /** It brings back content that was stable before. */
   readonly isRevert?: true | undefined;
   readonly state: ChangeState;
   /** When the state began. */

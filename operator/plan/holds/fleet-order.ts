@@ -44,6 +44,9 @@ export type FleetSnapshot = {
 /** One policy's record of a change. */
 type Trial = Pick<FleetMember, 'namespace' | 'record'> & { readonly change: SharedChange };
 
+/** `newestName`: the annotation of a later commit, which has left the content as it was. */
+type Asked = SharedChange & { readonly newestName?: string | undefined };
+
 type Stage = ReturnType<typeof summarizeStage>;
 
 /** The returned function summarizes each stage once, so it is cheap to call for all members. */
@@ -56,8 +59,9 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
       summarizeStage(byStage.get(stage) ?? [], listed, now),
     );
 
-  return (member: FleetMember, change: SharedChange): ChangeAnswer => {
-    if (!isUnderWay(change) && !hasFailed(change)) return GO;
+  return (member: FleetMember, recorded: SharedChange): ChangeAnswer => {
+    if (!isUnderWay(recorded) && !hasFailed(recorded)) return GO;
+    const change = withNewestName(member, recorded);
     const earlierStages = stages.filter((stage) => stage < stageOf(member));
     const ownStage = summarize(stageOf(member), listedAs(change));
     const upToOwn = [...earlierStages.map((it) => summarize(it, listedAs(change))), ownStage];
@@ -76,9 +80,10 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
 
     // A new leader may not have seen yet what arrived while nobody was leading.
     const until = Math.max(change.arrivedAt, leaderSince) + rules.maxWaitMs;
+    const failedAt = latest(member.record.changes.filter(isOpenFailure).map((it) => it.since));
     let skippedStage: number | null = null;
     for (const stage of earlierStages) {
-      const kind = summarize(stage, listedAs(change)).findDelay(change, until);
+      const kind = summarize(stage, listedAs(change)).findDelay(change, failedAt, until);
       if (kind === 'stageBusy' || kind === 'stageHeld') return { kind, stage };
       if (kind !== null && now < until) return { kind, stage, until };
       if (kind !== null) skippedStage ??= stage;
@@ -88,6 +93,12 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
       ? { kind: 'turn' }
       : { kind: 'go', skippedStage };
   };
+}
+
+function withNewestName({ record }: FleetMember, change: SharedChange): Asked {
+  const isNewest = record.changes.findLast((it) => it.source === change.source) === change;
+  const name = record.sources[change.source];
+  return isNewest && name !== '' && name !== change.name ? { ...change, newestName: name } : change;
 }
 
 function stageOf({ record }: FleetMember): number {
@@ -112,16 +123,22 @@ function summarizeStage(members: readonly FleetMember[], listed: string, now: Mi
   const byId = Map.groupBy(trials, ({ change }) => change.id);
   const byName = Map.groupBy(trials, ({ change }) => change.name ?? '');
   const known = new Map<string, ReturnType<typeof summarizeChange>>();
-  const knowledgeOf = ({ id, name }: SharedChange) =>
-    remember(known, `${id} ${name}`, () => {
-      const named = name === null ? [] : (byName.get(name) ?? []);
-      return summarizeChange([...new Set([...(byId.get(id) ?? []), ...named])], now);
+  const listNamed = (name?: string | null) => (name == null ? [] : (byName.get(name) ?? []));
+  const knowledgeOf = ({ id, name, newestName }: Asked) =>
+    remember(known, JSON.stringify([id, name, newestName]), () => {
+      // Where the later commit has passed, the result of the earlier one is out of date.
+      const newer = listNamed(newestName).filter(
+        ({ change }) => change.state === 'Done' && !change.isRevert,
+      );
+      const updated = new Set(newer.map(({ record }) => record));
+      const named = listNamed(name).filter(({ record }) => !updated.has(record));
+      return summarizeChange([...new Set([...(byId.get(id) ?? []), ...named, ...newer])], now);
     });
 
   const finished = trials.filter(({ change }) => change.state === 'Done');
   const lastBegunAt = latest(finished.map(({ change }) => change.begunAt ?? 0));
   /** With own values, another rollout stands in if it began after this change had arrived. */
-  const hasGoneFirst = (change: SharedChange) => {
+  const hasGoneFirst = (change: Asked) => {
     const { isProved, namespaces } = knowledgeOf(change);
     return isProved || (namespaces.size <= 1 && lastBegunAt >= change.arrivedAt);
   };
@@ -130,22 +147,28 @@ function summarizeStage(members: readonly FleetMember[], listed: string, now: Mi
     earliest(some.map(({ change }) => change.arrivedAt)) ?? Infinity;
   const busySince = firstArrival(underWay.filter((it) => isBusy(it, null, now)));
   const underWaySince = firstArrival(underWay);
+  const failures = trials.filter(({ change }) => isOpenFailure(change));
   const hasPods = readers.some(({ record }) => record.canProve);
   return {
     knowledgeOf,
     hasGoneFirst,
-    failingIn: listNamespaces(trials.filter(({ change }) => isOpenFailure(change))),
+    failingIn: listNamespaces(failures),
     isTurnTaken: underWay.some((it) => keepsTurn(it, now) && !hasGoneFirst(it.change)),
     /** Nobody has begun, but a policy with pods is about to. */
     isTurnWanted: underWay.some(isMoving),
-    /** Why a later stage waits. Any change that arrives here by `until` may be the same one. */
-    findDelay: (change: SharedChange, until: Millis) => {
+    /**
+     * Why a later stage waits. Any change that arrives here by `until` may be the same one, unless
+     * it came before the asking policy's own failure at `failedAt`: that policy now has a fix.
+     */
+    findDelay: (change: Asked, failedAt: Millis, until: Millis) => {
       const same = knowledgeOf(change);
       if (readers.length === 0) return null;
       if (same.isBusy) return 'stageBusy';
       if (same.isProved) return null;
       if (busySince <= until) return 'stageBusy';
-      if (same.couldProve || underWaySince <= until) return 'stageHeld';
+      const from = Math.max(failedAt, lastBegunAt);
+      const failingSince = firstArrival(failures.filter((it) => it.change.arrivedAt > from));
+      if (same.couldProve || Math.min(underWaySince, failingSince) <= until) return 'stageHeld';
       return hasPods ? 'notArrived' : 'noPods';
     },
   };

@@ -42,7 +42,7 @@ import {
   holdByUnpinnedPods,
   holdStartByUnpinnedPods,
 } from './fault-holds.ts';
-import { holdByFleet, holdStartByFleet } from './fleet-holds.ts';
+import { holdByFleet, holdStartByFleet, withFleetStop } from './fleet-holds.ts';
 import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
 import {
   hasPodToProtect,
@@ -69,7 +69,7 @@ export function holdOfRetries(snapshot: Snapshot): Hold | null {
     holdBySources(snapshot, currentCause(rollout)) ??
     holdByFailure(snapshot) ??
     holdByUnpinnedPods(snapshot) ??
-    currentStop(snapshot) ??
+    withFleetStop(currentStop(snapshot), () => holdByFleet(snapshot)) ??
     holdByRefusedCandidate(snapshot) ??
     holdByPausedWorkload(snapshot) ??
     holdByBlockedWebhook(snapshot) ??
@@ -106,8 +106,9 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   const hold =
     holdBySources(snapshot, cause) ??
     holdStartByUnpinnedPods(snapshot) ??
-    currentStop(snapshot, cause) ??
-    holdStartByPausedWorkload(snapshot, cause) ??
+    withFleetStop(currentStop(snapshot, cause) ?? holdStartByPausedWorkload(snapshot, cause), () =>
+      holdStartByFleet(snapshot),
+    ) ??
     holdStartByArgo(snapshot, cause) ??
     holdByEditRate(snapshot);
   if (hold !== null) return hold;

@@ -5,7 +5,12 @@
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
-import { isUnproved, joinReasons, type ReasonCode } from '../../../lib/model/reasons.ts';
+import {
+  findFleetRule,
+  isUnproved,
+  joinReasons,
+  type ReasonCode,
+} from '../../../lib/model/reasons.ts';
 import type { NoWaves, Progress, Reason } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
 import { hasOtherTemplate } from '../judge/index.ts';
@@ -35,6 +40,7 @@ const DERIVED: readonly ReasonCode[] = [
   'Leaving',
   'NoWaves',
   'TemplateRefused',
+  'PodSpecWaits',
   'RefusedEditLive',
   'SecretRevoked',
 ];
@@ -57,6 +63,7 @@ export function deriveReasons(view: View): readonly Reason[] {
     isAboutToAddSidecars(view) ? [{ reason: 'Pinning' }] : [],
     sayNoWaves(view),
     sayRefusedTemplates(view),
+    sayWaitingSpecs(view),
     sayLiveRefusal(view),
     sayRevoked(view, view.stable),
   );
@@ -96,6 +103,14 @@ function sayNoWaves(view: View): readonly Reason[] {
   if (why === undefined) return [];
   const names = open.filter(({ noWaves }) => noWaves === why).map(({ owner }) => owner.name);
   return say(why, names);
+}
+
+/** A fleet's stop also holds a new image that came with the edit. */
+function sayWaitingSpecs(view: View): readonly Reason[] {
+  if (findFleetRule(view.state.reasons) !== 'Stop') return [];
+  const waiting = waitingReleases(view).filter(({ isSameSpec }) => !isSameSpec);
+  const names = firstNames(waiting.map(({ owner }) => owner.name));
+  return names.length === 0 ? [] : [{ reason: 'PodSpecWaits', names }];
 }
 
 /** Names a workload whose new template is held back, and the pods that got that template anyway. */

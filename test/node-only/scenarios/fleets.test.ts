@@ -146,6 +146,96 @@ test('own values: an annotation saves the wait, and keeps the stop after a rever
   assert.equal(b.with('good 4'), 3);
 });
 
+/** A new annotation wakes the policy, as any write to its source does. */
+function commit(tenants: readonly Tenant[], name: string): void {
+  for (const it of tenants) Object.assign(it, { annotation: name, reconciledInputs: null });
+}
+
+test("own values: a second commit that changes only staging's values holds nobody", async () => {
+  const { shops, a } = await createShops({}, ['1', '2', '2'], LONG_WATCH);
+  commit(shops.tenants, 'c2');
+  editOwnValues(shops, 'good 2');
+  await shops.runs(20);
+  commit(shops.tenants, 'c3');
+  a.text = 'good 3';
+  await shops.runs(600);
+  assert.deepEqual(countEdited(shops), [3, 3, 3]);
+});
+
+for (const [where, index] of [
+  ['staging', 0],
+  ['the first shop', 1],
+] as const)
+  test(`own values: a commit that fixes a typo in ${where} frees all who have that commit`, async () => {
+    const { shops, a, b, c } = await createShops({}, ['1', '2', '2']);
+    const broken = index === 0 ? a : b;
+    commit(shops.tenants, 'c2');
+    editOwnValues(shops, 'good 2');
+    broken.text = 'bad 2';
+    await shops.runs(400);
+    commit([a, b], 'c3');
+    broken.text = 'good 3';
+    await shops.runs(600);
+    assertSays(c, 'FleetStopped');
+    commit([c], 'c3');
+    await shops.runs(60);
+    assert.deepEqual(countEdited(shops), [3, 3, 3]);
+  });
+
+test('own values: a commit that only reverts staging keeps the stop', async () => {
+  const { shops, a, b } = await createShops({}, ['1', '2', '2']);
+  commit(shops.tenants, 'c2');
+  editOwnValues(shops, 'bad 2');
+  await shops.runs(200);
+  commit(shops.tenants, 'c3');
+  a.text = 'good 1';
+  await shops.runs(600);
+  assertSays(b, 'FleetStopped');
+});
+
+test('own values: a failure in staging holds production, whatever maxFailures allows', async () => {
+  const { shops, b } = await createShops({ maxFailures: 1 }, ['1', '2', '2']);
+  editOwnValues(shops, 'bad 2');
+  await shops.runs(1_000);
+  assert.deepEqual([b.progress?.rollout, listReasons(b)], [0, ['RevisionWaits', 'StageHeld']]);
+});
+
+test("own values: a tenant's earlier failure is no way around a new one in staging", async () => {
+  const { shops, a, b } = await createShops({}, ['1', '2', '2']);
+  b.text = 'bad 2';
+  await shops.runs(900);
+  const rollouts = b.progress?.rollout;
+  editOwnValues(shops, 'bad 3');
+  await shops.runs(1_000);
+  assert.equal(b.progress?.rollout, rollouts);
+  a.text = 'good 1';
+  b.text = 'good 4';
+  await shops.runs(400);
+  assert.equal(b.with('good 4'), 3);
+});
+
+test('a freeze or a closed window does not hide the stop', async () => {
+  const { shops, b, c } = await createShops({}, ['1', '2', '2']);
+  b.window = { open: false, changesAt: shops.now + 86_400_000 };
+  c.freeze = 'holiday';
+  shops.edit('bad 2');
+  await shops.runs(200);
+  assertSays(b, 'WindowClosed');
+  for (const it of [b, c]) assertSays(it, 'FleetStopped');
+});
+
+test('a held policy says if a new pod spec waits with the edit', async () => {
+  const { shops, b, c } = await createShops({}, ['1', '2', '2']);
+  shops.edit('bad 2');
+  b.release('v2');
+  c.release('v1#2');
+  await shops.runs(200);
+  assert.deepEqual(
+    [b, c].map((it) => listReasons(it).includes('PodSpecWaits')),
+    [true, false],
+  );
+});
+
 test("own values: maxFailures lets one tenant's edit fail alone", async () => {
   const { shops, a, b, expect } = await createShops({ maxFailures: 1 });
   a.text = 'bad 2';
