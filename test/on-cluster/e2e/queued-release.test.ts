@@ -42,8 +42,12 @@ story('a queued release warns, rolls back at once, and its wait ends at a stop',
   assert.deepEqual(tenants.countNewPods().slice(1), [0, 0]);
 
   await tenants.setLastBake('1s');
-  await upgradeAll('v2');
+  // The next commit changes only staging's values. The others get just its name.
+  const mend = ['upgrade', 'shop', './chart', '--reuse-values', '--set=commit=mended', '-n'];
+  const [staging = '', ...others] = tenants.names;
+  await helm(...mend, staging, '--set=config.token=new');
+  for (const namespace of others) await helm(...mend, namespace);
+  await tenants.serve('late');
   const fixed = await wait();
   assert.equal(fixed.status, 0, fixed.stderr);
-  await tenants.serve('v2');
 });
