@@ -25,6 +25,7 @@ import { chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 20));
 const armed = createArmedChecks({ 'a stop': 30, 'a full limit': 30, 'a wait for a person': 5 });
 
+const MAX_WAIT_MS = 40_000;
 const WAVES = ([1, '50%', '100%'] as const).map((upTo) => {
   return { upTo, bakeMs: 8_000, approval: false, spread: null };
 });
@@ -56,12 +57,13 @@ testFloors(armed, seeds);
 async function playStory(seed: number): Promise<void> {
   const random = seeded(seed);
   const rules = { maxConcurrent: 1 + random.below(3), maxFailures: random.pick([0, 0, 1]) };
-  const shops = new ManyNamespaces({ ...rules, maxWait: '40s' });
+  const shops = new ManyNamespaces({ ...rules, maxWait: `${MAX_WAIT_MS / 1_000}s` });
   const pipeline = {
     hasChecksum: random.chance(0.4),
     hasOwnValues: random.chance(0.4),
     isNamed: random.chance(0.5),
   };
+  let arrivals: { at: number; tenant: Tenant; text: string }[] = [];
   const seen = { hasStopped: false, wasFull: false };
   for (let left = 4 + random.below(8); left > 0; left--) {
     const tenant = addTenant(shops, random, pipeline);
@@ -86,8 +88,13 @@ async function playStory(seed: number): Promise<void> {
       );
       promise(!(isStopped && opensWave && hasOtherPods), 'a stopped change opens no wave (I27)');
       const begins = before?.rollout !== progress.rollout && hasOtherPods;
+      // Own values without a name are one change only if they arrive within maxWait.
+      const arrivedAt = (at: Tenant) => arrivals.find((it) => it.tenant === at)?.at ?? 0;
+      const inTime = shops.tenants.filter(
+        (other) => isKnown || arrivedAt(other) < arrivedAt(tenant) + MAX_WAIT_MS,
+      );
       promise(
-        !begins || !isTriedEarlier(shops, tenant, progress.candidate),
+        !begins || !isTriedEarlier(inTime, tenant, progress.candidate),
         'no change begins while an earlier stage is trying it',
       );
 
@@ -105,7 +112,6 @@ async function playStory(seed: number): Promise<void> {
       seen.hasStopped ||= tenant.message.includes('failed or was aborted');
     };
   }
-  let arrivals: { at: number; tenant: Tenant; text: string }[] = [];
   shops.check = () => {
     for (const { at, tenant, text } of arrivals)
       if (at === shops.now) deliver(tenant, text, pipeline);
@@ -205,7 +211,7 @@ function isReplacingForEdit(tenant: Tenant): boolean {
 const stageOf = ({ stage }: Tenant) => Number(stage || Infinity);
 
 /** An earlier stage is in the first moving rollout of the revision's commit. */
-function isTriedEarlier({ tenants }: ManyNamespaces, tenant: Tenant, revision: string): boolean {
+function isTriedEarlier(tenants: readonly Tenant[], tenant: Tenant, revision: string): boolean {
   const isCommit = (other: Tenant, it: string | null | undefined) =>
     commitOf(other, it ?? '') === commitOf(tenant, revision);
   const earlier = tenants.filter((other) => stageOf(other) < stageOf(tenant));
