@@ -80,7 +80,10 @@ async function playStory(seed: number): Promise<void> {
       // A repeat in a namespace that has failed is a retry. So is any change that it cannot know.
       const isKnown = pipeline.isNamed || !pipeline.hasOwnValues;
       const mayTry = failedHere.has(progress.candidate) || (!isKnown && hasOpenFailure);
-      const failures = countFailures(shops, tenant, progress.candidate, isKnown);
+      const arrivedAt = (at: Tenant) => arrivals.find((it) => it.tenant === at)?.at ?? 0;
+      // A namespace that has got the commit in the last second may not have reported it yet.
+      const reported = shops.tenants.filter((it) => isKnown || arrivedAt(it) !== shops.now - 1_000);
+      const failures = countFailures(reported, tenant, progress.candidate, isKnown);
       const isStopped = !mayTry && failures > rules.maxFailures;
       const opensWave = before?.rollout !== progress.rollout || before.wave < progress.wave;
       const hasOtherPods = tenant.serving.some(
@@ -89,7 +92,6 @@ async function playStory(seed: number): Promise<void> {
       promise(!(isStopped && opensWave && hasOtherPods), 'a stopped change opens no wave (I27)');
       const begins = before?.rollout !== progress.rollout && hasOtherPods;
       // Own values without a name are one change only if they arrive within maxWait.
-      const arrivedAt = (at: Tenant) => arrivals.find((it) => it.tenant === at)?.at ?? 0;
       const inTime = shops.tenants.filter(
         (other) => isKnown || arrivedAt(other) < arrivedAt(tenant) + MAX_WAIT_MS,
       );
@@ -229,7 +231,7 @@ function isTriedEarlier(tenants: readonly Tenant[], tenant: Tenant, revision: st
  * Unless the fleet can tell commits apart (`isKnown`), that counts only while they have the commit.
  */
 function countFailures(
-  { tenants }: ManyNamespaces,
+  tenants: readonly Tenant[],
   tenant: Tenant,
   revision: string,
   isKnown: boolean,
