@@ -217,9 +217,10 @@ function isBusy({ record, change }: Trial, provedAt: Millis | null, now: Millis)
  */
 function keepsTurn(trial: Trial, now: Millis): boolean {
   const { change, record } = trial;
-  const hasNext = record.changes.some(
-    (it) => it.state === 'Waiting' && listedAs(it) === listedAs(change),
-  );
+  // A failed change that is applied again stays Failed while it queues.
+  const isQueued = ({ state }: SharedChange) =>
+    state === 'Waiting' || (state === 'Failed' && record.waits !== null);
+  const hasNext = record.changes.some((it) => isQueued(it) && listedAs(it) === listedAs(change));
   return isRollingOut(change) && !hasNext && (isRecent(change, now) || isMoving(trial));
 }
 

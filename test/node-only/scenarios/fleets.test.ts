@@ -284,6 +284,20 @@ test('deadlock: two refusals do not block their retries', async () => {
   await expect(100, 'good 2', 3, 3, 3);
 });
 
+test('deadlock: a failed change that is applied again does not wait for its own fix', async () => {
+  const { shops, a } = await createShops({}, [], { waves: [wave(1, 3_000), wave('100%', 10)] });
+  for (const [text, template] of [
+    ['bad 2', 'v1#2'],
+    ['good 3', 'v1#3'],
+    ['bad 2', 'v1#2'],
+  ] as const) {
+    a.text = text;
+    a.release(template);
+    await shops.runs(200);
+  }
+  assert.equal(a.progress?.rollout, 3, a.message);
+});
+
 test('deadlock: a later stage takes no room while it waits for an earlier one', async () => {
   const { shops, expect } = await createShops({ maxConcurrent: 1 }, ['', '2', '1']);
   shops.edit('good 2');
