@@ -20,7 +20,7 @@ story('a shared change is aborted, retried, approved and undone as one', async (
   const [eu, us] = [`${fleet}-eu`, `${fleet}-us`];
   const openShop = async (namespace: string) => {
     const shop = await createShop({ ...stage, namespace }, CLASS);
-    const stageLabel = `fleetreload.dev/stage=${namespace === fleet ? 1 : 2}`;
+    const stageLabel = `fleetreload.dev/stage=${[fleet, eu, us].indexOf(namespace) + 1}`;
     await shop.run('label', 'namespace', namespace, `fleetreload.dev/fleet=${fleet}`, stageLabel);
     await shop.protect();
     await shop.apply(
@@ -56,7 +56,7 @@ story('a shared change is aborted, retried, approved and undone as one', async (
   const change = `change/id:${changes()[0]?.id.slice(0, 8)}`;
   assert.match(
     await reload('get -A'),
-    new RegExp(`${change} .*\n.*\n1 +Paused .*approval\n2 +Waiting +${eu}, ${us} `),
+    new RegExp(`${change} .*\n.*\n1 +Paused .*approval\n2 +Waiting +${eu} .*\n3 +Waiting +${us} `),
   );
 
   assert.match(await reload(`abort ${change}`), /Nothing was changed/);
@@ -73,7 +73,7 @@ story('a shared change is aborted, retried, approved and undone as one', async (
     [2, 0, 0],
   );
   await reload(`approve ${change} --yes`);
-  await reach('Done', 'AwaitingApproval', 'AwaitingApproval');
+  await reach('Done', 'AwaitingApproval', 'StageHeld');
 
   for (const command of ['get -A', `get ${change}`, `approve ${change} --yes`]) {
     const output = await reload(command, tenant);
