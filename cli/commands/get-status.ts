@@ -220,7 +220,8 @@ function renderFleetChanges(rows: readonly ProtectionRow[]): readonly string[] {
       const { workload, state, why, address } = first;
       const where = sayFirstNames([...new Set(same.map(({ namespace }) => namespace))]);
       const line = `${isAlarming(state) ? '✗' : '○'} ${workload} in ${where}: ${state}${why && `: ${why}`}`;
-      return `${line}\n  See: kubectl reload get ${address ?? '-A'}`;
+      const isOneChange = address !== null && same.every((it) => it.address === address);
+      return `${line}\n  See: kubectl reload get ${isOneChange ? address : '-A'}`;
     },
   );
 }
