@@ -20,6 +20,7 @@ import {
   isRollingOut,
   isUnderWay,
   listedAs,
+  matchesListed,
   readsListed,
   type SharedChange,
 } from '../../../lib/model/fleet.ts';
@@ -83,9 +84,11 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
     const failedAt = latest(member.record.changes.filter(isOpenFailure).map((it) => it.since));
     let skippedStage: number | null = null;
     for (const stage of earlierStages) {
-      const kind = summarize(stage, listedAs(change)).findDelay(change, failedAt, until);
+      const { findDelay, hasCommit } = summarize(stage, listedAs(change));
+      const kind = findDelay(change, failedAt, until);
       if (kind === 'stageBusy' || kind === 'stageHeld') return { kind, stage };
-      if (kind !== null && now < until) return { kind, stage, until };
+      const mayArrive = now < until && (kind === 'noPods' || !hasCommit(change));
+      if (kind !== null && mayArrive) return { kind, stage, until };
       if (kind !== null) skippedStage ??= stage;
     }
     const mustWait = ownStage.isTurnTaken || (ownStage.isTurnWanted && !canProve);
@@ -149,9 +152,19 @@ function summarizeStage(members: readonly FleetMember[], listed: string, now: Mi
   const underWaySince = firstArrival(underWay);
   const failures = trials.filter(({ change }) => isOpenFailure(change));
   const hasPods = readers.some(({ record }) => record.canProve);
+  const annotations = new Set(
+    readers.flatMap(({ record }) =>
+      Object.entries(record.sources).flatMap(([it, name]) =>
+        matchesListed(listed, it) ? name : [],
+      ),
+    ),
+  );
   return {
     knowledgeOf,
     hasGoneFirst,
+    /** Each source has the change's annotation, so nothing more of that commit will arrive. */
+    hasCommit: ({ name }: SharedChange) =>
+      name !== null && annotations.size === 1 && annotations.has(name),
     failingIn: listNamespaces(failures),
     isTurnTaken: underWay.some((it) => keepsTurn(it, now) && !hasGoneFirst(it.change)),
     /** Nobody has begun, but a policy with pods is about to. */

@@ -182,6 +182,16 @@ for (const [where, index] of [
     assert.deepEqual(countEdited(shops), [3, 3, 3]);
   });
 
+test('own values: a commit that leaves staging as it is does not wait for maxWait', async () => {
+  const { shops, a, b, expect } = await createShops({}, ['1', '2', '2']);
+  commit([b], 'c2');
+  b.text = 'good 2';
+  await expect(60, 'good 2', 0, 0, 0);
+  commit([a], 'c2');
+  await expect(10, 'good 2', 0, 1, 0);
+  assert.equal(b.last?.fleet?.skippedStage, 1);
+});
+
 test('own values: a commit that only reverts staging keeps the stop', async () => {
   const { shops, a, b } = await createShops({}, ['1', '2', '2']);
   commit(shops.tenants, 'c2');
