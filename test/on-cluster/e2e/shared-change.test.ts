@@ -59,6 +59,10 @@ story('a shared change is aborted, retried, approved and undone as one', async (
     new RegExp(`${change} .*\n.*\n1 +Paused .*approval\n2 +Waiting +${eu} .*\n3 +Waiting +${us} `),
   );
 
+  const { stdout: status } = await plugin(['status', '-n', eu]);
+  assert.match(status, new RegExp(`Waiting: stage 1 .*\n +See: kubectl reload get ${change}\n`));
+  assert.match(status, new RegExp(`deployment/web .*${fleet} +2 `));
+
   assert.match(await reload(`abort ${change}`), /Nothing was changed/);
   for (const shop of shops) assert.equal(await shop.run('get', 'reloadrequests', '-oname'), '');
   await reload(`abort ${change} --yes`);
