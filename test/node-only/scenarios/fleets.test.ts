@@ -183,7 +183,7 @@ for (const [where, index] of [
   });
 
 test('own values: a commit that leaves staging as it is does not wait for maxWait', async () => {
-  const { shops, a, b, expect } = await createShops({}, ['1', '2', '2']);
+  const { a, b, expect } = await createShops({}, ['1', '2', '2']);
   commit([b], 'c2');
   b.text = 'good 2';
   await expect(60, 'good 2', 0, 0, 0);
