@@ -60,6 +60,27 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
       summarizeStage(byStage.get(stage) ?? [], listed, now),
     );
 
+  /** The first of the earlier stages that the change waits for. */
+  const judgeStages = (
+    { record }: FleetMember,
+    change: Asked,
+    earlierStages: readonly number[],
+  ): ChangeAnswer => {
+    // A new leader may not have seen yet what arrived while nobody was leading.
+    const until = Math.max(change.arrivedAt, leaderSince) + rules.maxWaitMs;
+    const failedAt = latest(record.changes.filter(isOpenFailure).map((it) => it.since));
+    let skippedStage: number | null = null;
+    for (const stage of earlierStages) {
+      const { findDelay, hasCommit } = summarize(stage, listedAs(change));
+      const kind = findDelay(change, failedAt, until);
+      if (kind === null) continue;
+      if (kind === 'stageBusy' || kind === 'stageHeld') return { kind, stage };
+      if (now < until && (kind === 'noPods' || !hasCommit(change))) return { kind, stage, until };
+      skippedStage ??= stage;
+    }
+    return { kind: 'go', skippedStage };
+  };
+
   return (member: FleetMember, recorded: SharedChange): ChangeAnswer => {
     if (!isUnderWay(recorded) && !hasFailed(recorded)) return GO;
     const change = withNewestName(member, recorded);
@@ -79,22 +100,10 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
     // A rollout that has begun on real pods no longer queues.
     if (canProve && isRollingOut(change)) return GO;
 
-    // A new leader may not have seen yet what arrived while nobody was leading.
-    const until = Math.max(change.arrivedAt, leaderSince) + rules.maxWaitMs;
-    const failedAt = latest(member.record.changes.filter(isOpenFailure).map((it) => it.since));
-    let skippedStage: number | null = null;
-    for (const stage of earlierStages) {
-      const { findDelay, hasCommit } = summarize(stage, listedAs(change));
-      const kind = findDelay(change, failedAt, until);
-      if (kind === 'stageBusy' || kind === 'stageHeld') return { kind, stage };
-      const mayArrive = now < until && (kind === 'noPods' || !hasCommit(change));
-      if (kind !== null && mayArrive) return { kind, stage, until };
-      if (kind !== null) skippedStage ??= stage;
-    }
+    const byStages = judgeStages(member, change, earlierStages);
+    if (byStages.kind !== 'go') return byStages;
     const mustWait = ownStage.isTurnTaken || (ownStage.isTurnWanted && !canProve);
-    return mustWait && !ownStage.hasGoneFirst(change)
-      ? { kind: 'turn' }
-      : { kind: 'go', skippedStage };
+    return mustWait && !ownStage.hasGoneFirst(change) ? { kind: 'turn' } : byStages;
   };
 }
 
