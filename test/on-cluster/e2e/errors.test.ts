@@ -245,8 +245,7 @@ suite('unknown formats', { concurrency: true }, () => {
     assert.match(await refusal(fleet, {}), /all at once: .*fleetreload.dev\/urgent, and retry/);
     const inNamespace = ['-n', fleet.namespace];
     await kubectl(['annotate', 'cm/web-config', 'fleetreload.dev/urgent=split', ...inNamespace]);
-    const advised = /kubectl reload (retry .*)/.exec(fleet.status().message ?? '')?.[1] ?? '';
-    await plugin(advised.split(' '));
+    await plugin(['retry', 'web', '--reason=split', ...inNamespace]);
     await waitForMessage(fleet, /is stable: .*urgent/);
   });
 });

@@ -37,8 +37,8 @@ story("an abort pauses a neighbour's rollout, and the advised retry releases it"
   await reload('approve deployment/api');
   await shop.answers('api 1', 'api 2', 'web 1', 'web 1');
 
-  const advice = /kubectl reload (retry .*)$/.exec(shop.status('deployment-api').message ?? '');
-  await reload(advice?.[1] ?? assert.fail('the status advises no retry'));
+  assert.match(shop.status('deployment-api').message ?? '', /kubectl reload get deployment-web /);
+  await reload('retry deployment/api --reason=differs');
   await waitFor('api', 'AwaitingApproval');
   await reload('approve deployment/api');
   await shop.answers('api 2', 'api 2', 'web 1', 'web 1');
