@@ -13,7 +13,7 @@ const WAVES = [
   { upTo: '100%', bake: '1s', approval: 'Required' },
 ];
 
-story("an abort pauses a neighbour's rollout, and the advised retry releases it", async (stage) => {
+story("an abort pauses a neighbour's rollout, and a retry releases it", async (stage) => {
   const shop = await createShop(stage, { waves: WAVES });
   const reload = async (command: string) => {
     const { status, stderr } = await plugin([...command.split(' '), '-n', stage.namespace]);
