@@ -74,7 +74,7 @@ export const HELM_TENANTS: FleetApp = {
   policy: 'deployment-checkout',
   install: async (namespace) => {
     await kubectl('label', '--overwrite', 'namespace', namespace, 'fleetreload.dev/protect=true');
-    await upgradeCheckout(namespace, `replicas=1,version=${namespace}`, '--wait');
+    await upgradeCheckout(namespace, `replicas=2,version=${namespace}`, '--wait');
   },
   deliverTypo: (namespace) =>
     upgradeCheckout(namespace, 'commit=9b07d31,more=keepalive_timeot 65;', '--reuse-values'),

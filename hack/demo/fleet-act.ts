@@ -1,6 +1,5 @@
 /**
- * The last act of both demos: one bad edit goes to a fleet of three namespaces, with one pod in
- * each.
+ * The last act of both demos: one bad edit goes to a fleet of three namespaces.
  */
 
 import { readFileSync } from 'node:fs';
@@ -23,7 +22,7 @@ const TIMEOUT_S = 120;
 /** Prints the act, and returns its broken promises. */
 export async function performFleetAct(number: number, app: FleetApp): Promise<readonly string[]> {
   title(number, `${app.subject} goes to a fleet of three namespaces at once`);
-  live('one pod starts in each namespace');
+  live('the app starts in each namespace');
   const spec = { fleet: { sources: [app.source] } };
   await applyText(
     JSON.stringify({
