@@ -6,7 +6,11 @@ import type { Millis, Progress, Revision, Situation } from '../../../lib/model/s
  * Edits that have not started a rollout yet, as this leader saw them. `revision`: the result of the
  * last edit.
  */
-export type Burst = NonNullable<Situation['edited']> & { readonly revision: Revision };
+export type Burst = NonNullable<Situation['edited']> & {
+  readonly revision: Revision;
+  /** The sources have gone back to stable before their edit could begin. */
+  readonly isWithdrawn?: true;
+};
 
 /**
  * Returns the burst after the sources were read as `revision`. Usually null if that needs no new
@@ -18,13 +22,23 @@ export function burstOf(
   progress: Progress | null,
   now: Millis,
 ): Burst | null {
-  if (needsNoRollout(revision, progress)) return returnToCandidate(before, revision, progress, now);
-  if (before === null) return { revision, first: now, last: now };
+  if (needsNoRollout(revision, progress))
+    return progress?.candidate === null && revision === progress.stable
+      ? returnToStable(before, revision, now)
+      : returnToCandidate(before, revision, progress, now);
+  if (before === null || before.isWithdrawn) return { revision, first: now, last: now };
   return before.revision === revision ? before : { ...before, revision, last: now };
 }
 
 /** If an edit is applied together with a pod template, the template arrives within this time. */
 const TEMPLATE_LAG_MS: Millis = 5_000;
+
+/** The time is kept briefly, because a template that waited with the edit may go back, too. */
+function returnToStable(before: Burst | null, revision: Revision, now: Millis): Burst | null {
+  if (before === null) return null;
+  if (before.revision !== revision) return { revision, first: now, last: now, isWithdrawn: true };
+  return before.isWithdrawn && now < before.last + TEMPLATE_LAG_MS ? before : null;
+}
 
 /**
  * Handles sources that were edited during a rollout, and then edited back to the candidate. That

@@ -410,6 +410,19 @@ test('Helm: releaseBudget does not count a stop', async () => {
   assert.equal(c.with('good 2'), 2);
 });
 
+test('Helm: a rollback of a queued release replaces no pod, also if its config comes first', async () => {
+  const { shops, a, b } = await createShops({}, ['1', '2', '2'], SLOW);
+  const before = b.pods.map(({ uid }) => uid);
+  shops.edit('good 2');
+  for (const it of [a, b]) it.release('v1#2');
+  await shops.runs(30);
+  b.text = 'good 1';
+  await shops.runs(2);
+  b.release('v1');
+  await shops.runs(30);
+  assert.deepEqual([b.pods.map(({ uid }) => uid), b.progress?.phase], [before, 'Healthy']);
+});
+
 test('Helm: a template without new config never waits', async () => {
   const policy = { ...SLOW, releases: 'All' } as const;
   const { shops, a, b } = await createShops({ maxConcurrent: 1 }, ['1', '2', '2'], policy);
