@@ -45,7 +45,7 @@ const PodCounts = z.object({
   ),
   applied: count().describe('The number of pods that have applied their assigned revision.'),
   confirmed: count().describe(
-    'The number of pods that are confirmed to be running their assigned revision, because handle.verify passed or they started with it and became Ready.',
+    'The number of pods that are confirmed to be running their assigned revision, because handle.verify or the command of handle.exec passed, or they started with it and became Ready.',
   ),
   unknown: count()
     .optional()

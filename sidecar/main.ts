@@ -16,6 +16,7 @@ import type {
   Want,
 } from '../lib/protocol/protocol.ts';
 import { errorSummary } from '../lib/text/one-line.ts';
+import { withoutQuotes } from '../lib/text/quote.ts';
 import { mayStart, resume } from './decide/decide.ts';
 import { withVolumeErrors } from './files/folder.ts';
 import { volumesByHand } from './files/read-volumes.ts';
@@ -68,7 +69,12 @@ function main(): void {
   const probeRepeater = createProbeRepeater({
     now: monotonic,
     sleep,
-    passes: passesProbe,
+    passes: (probe) =>
+      passesProbe(probe, {
+        commands: options.commands,
+        container: options.container ?? 'fleet-reload',
+        now: monotonic,
+      }),
     send: (frame) => stream?.send(frame),
   });
   const send = (frame: Want | Ack): boolean => {
@@ -141,6 +147,7 @@ function startStateMachine({ options, folders, log }: Setup, send: (frame: Want 
     logins: options.logins,
     tokens: createTokenCache(),
     models: options.models,
+    commands: options.commands,
   };
   const runner = createEffectRunner({
     folders,
@@ -312,11 +319,20 @@ async function answerGateQuestion(
   return { type: 'answer', id, wrong: answer.message, login: answer.login };
 }
 
-/** `kubectl reload get` reads these lines. An ack is the result of an assignment. */
+/**
+ * `kubectl reload get` reads these lines. An ack is the result of an assignment. The app's words stay
+ * out, because only the operator knows whether the pod has other Secrets than the policy's.
+ */
 function logAck({ revision, attempt, outcome, tookMs }: Ack, log: Log): void {
   if (outcome.kind === 'applied')
     log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
-  else log('warn', 'refused', { event: 'Refused', revision, attempt, message: outcome.message });
+  else
+    log('warn', 'refused', {
+      event: 'Refused',
+      revision,
+      attempt,
+      message: withoutQuotes(outcome.message),
+    });
 }
 
 const LIVE_POLL_MS = 5_000;

@@ -48,6 +48,8 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
     ca: path.join(root, 'ca', 'ca.crt'),
     /** The volume for downloaded models. */
     models: path.join(root, 'models'),
+    /** The volume through which the handle `exec` asks for commands. */
+    commands: path.join(root, 'commands'),
     /** Null for `none`, which injected pods use: their probe connects to a Unix socket. */
     healthPort,
   };

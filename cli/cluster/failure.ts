@@ -4,7 +4,7 @@
  */
 
 import type { CoreV1Event } from '@kubernetes/client-node';
-import { signalTarget } from '../../crds/handles/handle.ts';
+import { targetContainer } from '../../crds/handles/handle.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
@@ -100,7 +100,7 @@ async function readAppLog(
   if (kept !== undefined) return { ...kept, lines: await decryptLog(kube, namespace, kept) };
   const failing = pods.find((pod) => !isReady(pod) && pod.begunAt !== undefined);
   if (failing === undefined) return null;
-  const named = signalTarget(spec.handle)?.container;
+  const named = targetContainer(spec.handle);
   // The kubelet may notice an exit some seconds late.
   const since = (failing.unreadySince ?? 0) - KUBELET_LAG_MS;
   return await readFailedLog(kube, failing, { named, since });

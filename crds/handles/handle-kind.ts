@@ -11,6 +11,9 @@ export type Target = {
   readonly by: string;
 };
 
+/** A command that runs in one of the app's containers. The webhook writes it into the pod. */
+export type Command = { readonly container: string; readonly command: readonly string[] };
+
 /**
  * A handle is a way to make an app reload its config, such as a signal or an HTTP request. This
  * type defines a kind of handle for the API and the operator. The code that runs the handle is in
@@ -27,6 +30,8 @@ export type HandleKind<Schema extends z.ZodType, Wire extends object> = {
   readonly docs: { readonly when: string; readonly needs: string };
   /** Returns the process to signal. Absent if the handle sends no signal. */
   readonly target?: (spec: z.output<Schema>) => Target;
+  /** Returns the command that reloads the app. Absent if the handle runs none. */
+  readonly command?: (spec: z.output<Schema>) => Command;
   /**
    * The handle signals a master process that has workers, so `verify.workers` can check the reload.
    */
@@ -48,7 +53,7 @@ export type HandleKind<Schema extends z.ZodType, Wire extends object> = {
   /** Returns the name of an additional volume that the sidecar writes to, or null. */
   readonly writes?: (spec: z.output<Schema>) => string | null;
   /** Converts the spec into the data that the operator sends to the sidecar. */
-  readonly toWire: (spec: z.output<Schema>) => Wire;
+  readonly toWire: (spec: z.output<Schema>, timeoutMs: number) => Wire;
 };
 
 /**

@@ -3,11 +3,12 @@
 
 import { z } from 'zod';
 import { keysOf, type MountedKey } from '../access.ts';
-import { durationField } from '../duration.ts';
+import { durationField, millis } from '../duration.ts';
 import { access, caNeedsHttps, certificateNeedsHttps, httpPath, jsonPath, port } from '../http.ts';
 import { dataKey, objectName } from '../names.ts';
 import { eitherOr, exactlyOneOf, fieldsOfKinds, matches, ruled, setOf } from '../rule.ts';
-import { type HandleKind, handleKind, type Target } from './handle-kind.ts';
+import { exec } from './exec.ts';
+import { type Command, type HandleKind, handleKind, type Target } from './handle-kind.ts';
 import { http } from './http.ts';
 import { model } from './model.ts';
 import { signal } from './signal.ts';
@@ -92,6 +93,7 @@ const fileWatch = handleKind({
 export const HANDLES = {
   signal,
   http,
+  exec,
   fileWatch,
   model,
 } as const;
@@ -164,7 +166,7 @@ export const Handle = ruled(
     ),
     ...fieldsOfKinds(HANDLES),
     verify: Verify.optional().describe(
-      'How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed, and kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The model and restart handles need no verify.',
+      'How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed, and kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The exec, model and restart handles need no verify.',
     ),
     timeout: durationField('timeout', { from: '1s', upTo: '10m' })
       .default('20s')
@@ -214,7 +216,7 @@ type HandleSpec = z.output<typeof Handle>;
 export function handleToWire(handle: HandleSpec): { readonly kind: HandleName } {
   const chosen = handleKindIn(handle);
   if (chosen === null) throw new Error('the handle restart is never sent to a sidecar');
-  return { ...chosen.kind.toWire(chosen.spec), kind: chosen.name };
+  return { ...chosen.kind.toWire(chosen.spec, millis(handle.timeout)), kind: chosen.name };
 }
 
 /**
@@ -252,6 +254,17 @@ export function signalTarget(
 ): (Target & { readonly handle: HandleName }) | null {
   const chosen = handleKindIn(handle);
   return chosen?.kind.target ? { ...chosen.kind.target(chosen.spec), handle: chosen.name } : null;
+}
+
+/** Returns the command that reloads the app. Null if the handle runs none. */
+export function commandOf(handle: HandleSpec): Command | null {
+  const chosen = handleKindIn(handle);
+  return chosen?.kind.command?.(chosen.spec) ?? null;
+}
+
+/** The name of the container that gets the signal or runs the command, if the handle names one. */
+export function targetContainer(handle: HandleSpec): string | undefined {
+  return (commandOf(handle) ?? signalTarget(handle))?.container;
 }
 
 /**

@@ -3,7 +3,7 @@
  * ConfigMap or Secret as a source.
  */
 
-import { signalTarget } from '../../crds/handles/handle.ts';
+import { targetContainer } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import { byName } from '../kube/containers.ts';
@@ -74,12 +74,12 @@ type ClaimedVolume = {
 };
 
 /**
- * The containers that a policy is for: the one that it signals, or else those that mount a volume
+ * The containers that a policy is for: the one that its handle names, or else those that mount a volume
  * that no other policy claims.
  */
 function findOwnApps(policy: ReloadPolicy, volumes: readonly ClaimedVolume[]): ReadonlySet<string> {
-  const signalled = signalTarget(policy.spec.handle)?.container;
-  if (signalled !== undefined) return new Set([signalled]);
+  const named = targetContainer(policy.spec.handle);
+  if (named !== undefined) return new Set([named]);
   const uncontested = volumes.filter(
     ({ claimants }) => claimants.length === 1 && claimants[0] === policy,
   );

@@ -22,6 +22,7 @@ import { templateOf } from '../kube/templates.ts';
 import type { Exemption } from '../model/starts.ts';
 import { findSource } from '../sources/content.ts';
 import { isForOtherOwner } from './claim.ts';
+import { checkCommand } from './command-hook.ts';
 import {
   allFilledBy,
   alreadyFilled,
@@ -48,6 +49,7 @@ export function checkEligibility(input: InjectionInput): string | null {
     checkVariableSize(input) ??
     checkModelVolume(input) ??
     checkProcesses(input) ??
+    checkCommand(input) ??
     checkDns(input)
   );
 }

@@ -34,6 +34,7 @@ import {
   policiesSelecting,
   sidecarOf,
 } from './claim.ts';
+import { withCommandHook } from './command-hook.ts';
 import { type Contested, checkContested, contestedIn, hideVolumes } from './contested-volumes.ts';
 import { checkEligibility, exemptedBy } from './eligibility.ts';
 import {
@@ -251,8 +252,8 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
   const alreadyFilledNames = alreadyFilled(found);
   const newVolumes = found.kind === 'injected' ? [] : ownVolumes(input).map(({ volume }) => volume);
   const existingVolumes = new Set((spec.volumes ?? []).map(({ name }) => name));
-  const mountReadOnly = (container: Container) =>
-    withReadOnlyMounts(container, filledNames, alreadyFilledNames);
+  const adapt = (container: Container) =>
+    withCommandHook(withReadOnlyMounts(container, filledNames, alreadyFilledNames), input);
   const others = (spec.initContainers ?? []).filter(({ name }) => name !== input.container);
   const written = input.writes === null ? filledNames : new Set([...filledNames, input.writes]);
   return {
@@ -262,9 +263,9 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
       ...addPullSecrets(input),
       ...(signalTarget(input.handle) !== null && { shareProcessNamespace: true }),
       initContainers: others
-        .map(mountReadOnly)
+        .map(adapt)
         .toSpliced(findPosition(others, written, findAddedContainers(pod)), 0, sidecar),
-      containers: spec.containers.map(mountReadOnly),
+      containers: spec.containers.map(adapt),
       volumes: [
         ...(spec.volumes ?? []).map((volume) =>
           showsAnySource(volume, sources) ? inMemory(volume, input.files) : volume,

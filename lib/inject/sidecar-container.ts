@@ -1,11 +1,18 @@
 /** Builds the sidecar's container, and the volumes that the sidecar needs for itself. */
 
 import type { SourcePath } from '../../crds/access.ts';
-import { signalTarget } from '../../crds/handles/handle.ts';
+import { commandOf, signalTarget } from '../../crds/handles/handle.ts';
+import type { Command } from '../../crds/handles/handle-kind.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Source } from '../../crds/source.ts';
 import type { ContainerBounds } from '../kube/namespace-limits.ts';
-import { SIDECAR_CONTAINER, shortHash, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
+import {
+  COMMANDS_FOLDER,
+  digestCommand,
+  SIDECAR_CONTAINER,
+  shortHash,
+  VOLUMES_FOLDER,
+} from '../kube/pod-marks.ts';
 import type {
   Container,
   Mount,
@@ -147,6 +154,7 @@ export function ownVolumes({
   files,
   nameBootstrapCopy,
   logins,
+  handle,
 }: InjectionInput): readonly OwnVolume[] {
   const bootstrap = sources.map((source) => {
     const volume = bootstrapVolume(
@@ -177,7 +185,21 @@ export function ownVolumes({
     ...(logins.length === 0
       ? []
       : [readOnlyAt('/fleet/logins', loginVolume(ownVolumeName(container, 'logins'), logins))]),
+    ...commandVolumes(container, commandOf(handle)),
   ];
+}
+
+/** The output of a command may have Secrets, so it must not be on a disk. */
+function commandVolumes(container: string, command: Command | null): readonly OwnVolume[] {
+  if (command === null) return [];
+  const name = commandVolumeName(container, command);
+  const volume = { name, emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } };
+  // A pipe can be written in a read-only mount.
+  return [readOnlyAt(COMMANDS_FOLDER, volume)];
+}
+
+export function commandVolumeName(container: string, command: Command): string {
+  return ownVolumeName(container, `command-${digestCommand(command)}`);
 }
 
 type OwnVolume = { readonly volume: Volume; readonly mount: Mount };
@@ -235,7 +257,7 @@ export function bootstrapVolume(name: string, source: Source, stable: string): V
 }
 
 /** A volume's name, such as `fleet-state`. It has a digest where the pod has several sidecars. */
-function ownVolumeName(container: string, use: 'state' | 'logins'): string {
+function ownVolumeName(container: string, use: string): string {
   return container === SIDECAR_CONTAINER
     ? `fleet-${use}`
     : `fleet-${shortHash(container, 8)}-${use}`;

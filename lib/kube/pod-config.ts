@@ -8,6 +8,7 @@ import { findAddedContainers, findConfigReader, listAddedSources } from './pod-a
 import {
   boundReferences,
   boundVariables,
+  isCommandMount,
   LEFT_OUT_ANNOTATION,
   LIVE_SECRET_ANNOTATION,
   MAX_NAME_LENGTH,
@@ -44,6 +45,8 @@ export type PodConfig = FromAnnotations & {
   readonly variables?: readonly string[];
   /** Which of several containers reads the files of our sidecar. */
   readonly configReader?: string;
+  /** The digests of the commands that the pod's sidecars can ask for: see `digestCommand`. */
+  readonly commands?: readonly string[];
   /** The spec exceeds the limit of pod-size.ts. */
   readonly isTooLarge?: true;
   /** The pod runs to completion, as a Job's pod does. */
@@ -89,7 +92,9 @@ export function readPodConfig(
   const { addedSources = [], addedContainers = [] } =
     before ?? readAdditions(metadata, spec, refersTo);
   const configReader = hasSidecar ? (before?.configReader ?? findConfigReader(spec)) : undefined;
+  const commands = hasSidecar ? readCommands(spec) : [];
   return {
+    ...(commands.length > 0 && { commands }),
     ...(configReader !== undefined && { configReader }),
     ...(addedSources.length > 0 && { addedSources }),
     ...(addedContainers.length > 0 && { addedContainers }),
@@ -133,6 +138,12 @@ function readReferences(spec: Partial<PodSpec>, hasSidecar: boolean, before?: Po
     optional: before?.optional ?? intersect(refersTo, optionalIn(spec)),
     variables: before?.variables ?? (hasSidecar ? boundVariables(variablesIn(spec)) : []),
   };
+}
+
+function readCommands({ initContainers = [] }: Partial<PodSpec>): readonly string[] {
+  return initContainers
+    .flatMap(({ volumeMounts = [] }) => volumeMounts.find(isCommandMount)?.name.slice(-8) ?? [])
+    .slice(0, MAX_SIDECARS);
 }
 
 function readAdditions(metadata: Metadata, spec: Partial<PodSpec>, refersTo: readonly string[]) {

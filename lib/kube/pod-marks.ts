@@ -4,6 +4,7 @@
  */
 
 import { hash } from 'node:crypto';
+import type { Command } from '../../crds/handles/handle-kind.ts';
 import type { Labels, OwnerReference } from './client.ts';
 
 /** The name of the sidecar's container, in every pod that has one. */
@@ -126,6 +127,23 @@ export const PROFILE_ANNOTATION = 'fleetreload.dev/profile';
  * hand, there is one for each source.
  */
 export const VOLUMES_FOLDER = '/fleet/volumes/';
+
+/** Where a sidecar mounts the volume through which it asks the app's container to run commands. */
+export const COMMANDS_FOLDER = '/fleet/commands';
+
+export function isCommandMount({ mountPath }: MountPoint): boolean {
+  return mountPath === COMMANDS_FOLDER;
+}
+
+/** Where the app's container mounts that volume. Each sidecar of a pod has its own. */
+export function commandMountPath(sidecar: string): string {
+  return `/.${sidecar}`;
+}
+
+/** The name of that volume ends in this digest, which shows the command that the pod has. */
+export function digestCommand({ container, command }: Command): string {
+  return shortHash(JSON.stringify([container, command]), 8);
+}
 
 /** The name of a source's immutable copy ends in a digest. */
 export const PIN_SUFFIX = /-[0-9a-f]{16}$/;

@@ -7,7 +7,7 @@ import {
   MAX_PROBES_LENGTH,
   type ProbeRequest,
 } from '../protocol/protocol.ts';
-import { isSidecarContainer } from './pod-marks.ts';
+import { commandMountPath, isSidecar, isSidecarContainer } from './pod-marks.ts';
 import { type Container, containersIn, type PodSpec } from './pod-spec.ts';
 
 export type PodProbes = {
@@ -107,10 +107,12 @@ function encodeRequests(probed: readonly Container[]): string | null {
   return json.length > MAX_PROBES_LENGTH ? null : json;
 }
 
-/** Null for a command, and for a probe that asks another host. */
-function toRequest({ readinessProbe = {}, ports = [] }: Container): ProbeRequest | null {
-  const { httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = readinessProbe;
+/** Null for a probe that asks another host, and for a command without the handle `exec`. */
+function toRequest(container: Container): ProbeRequest | null {
+  const { readinessProbe = {}, ports = [] } = container;
+  const { httpGet, tcpSocket, grpc, exec, timeoutSeconds = 1 } = readinessProbe;
   const timeoutMs = Math.min(timeoutSeconds * 1000, MAX_PROBE_TIMEOUT_MS);
+  if (exec !== undefined) return toCommandRequest(container, timeoutMs);
   if (grpc !== undefined)
     return { kind: 'grpc', port: grpc.port, timeoutMs, service: grpc.service ?? '' };
   const target = httpGet ?? tcpSocket;
@@ -126,6 +128,18 @@ function toRequest({ readinessProbe = {}, ports = [] }: Container): ProbeRequest
     path: path.startsWith('/') ? path : `/${path}`,
     headers: httpHeaders,
   };
+}
+
+function toCommandRequest(
+  { volumeMounts = [] }: Container,
+  timeoutMs: number,
+): ProbeRequest | null {
+  const prefix = commandMountPath('');
+  const sidecars = volumeMounts
+    .filter(({ mountPath }) => mountPath.startsWith(prefix))
+    .map(({ mountPath }) => mountPath.slice(prefix.length));
+  const sidecar = sidecars.find(isSidecar);
+  return sidecar === undefined ? null : { kind: 'exec', sidecar, timeoutMs };
 }
 
 function isOwnHost(host = ''): boolean {

@@ -5,7 +5,7 @@
  */
 
 import { isObject, pickFields } from '../text/json.ts';
-import { isSidecarContainer, isSidecarMount, MAX_CONTAINERS } from './pod-marks.ts';
+import { isCommandMount, isSidecarContainer, isSidecarMount, MAX_CONTAINERS } from './pod-marks.ts';
 import { type Container, isLiveVolume, type PodSpec } from './pod-spec.ts';
 
 /** The most fields and list items, at all depths together. A variable from a ConfigMap has six. */
@@ -50,7 +50,7 @@ function outlineContainer(container: Container): Container {
     terminationMessagePolicy: 'FallbackToLogsOnError',
     ...pickFields(container, ['startupProbe', 'livenessProbe', 'readinessProbe']),
     volumeMounts: isSidecarContainer(container)
-      ? volumeMounts.filter(isSidecarMount).slice(0, 1)
+      ? [volumeMounts.find(isCommandMount) ?? volumeMounts.find(isSidecarMount) ?? []].flat()
       : [],
   };
 }

@@ -236,6 +236,8 @@ export type Running = {
   readonly at: Millis;
   /** How certain it is that the app uses the files. See `Proof` in lib/protocol/protocol.ts. */
   readonly proof: 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
+  /** A command has confirmed that the app accepts the files. The app may still be loading them. */
+  readonly isConfirmedEarly?: true;
   /** The sidecar has seen the pod's readiness probes pass since the reload. */
   readonly isServing?: true;
 };

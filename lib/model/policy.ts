@@ -23,6 +23,8 @@ export type Policy = {
   readonly handleDigest?: string;
   /** `Confirmed` means only that new workers have started. They may still reject the files. */
   readonly verifiesWorkers?: true;
+  /** The sidecar cannot see whether an app is still starting. */
+  readonly isBlindToStart?: true;
   /** Tries after the first. */
   readonly retries: number;
   /** How often an app's container may start again between its ack and the end of the bake. */

@@ -24,6 +24,7 @@ export const FINDINGS = [
   'PinLeftOver',
   'WorkloadMissing',
   'NoPods',
+  'CommandOutdated',
   'HandleUnusable',
   'NoReadinessProbe',
   'InvalidDelivery',

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Cron } from 'croner';
 import { millis } from '../../crds/duration.ts';
-import { handleToWire } from '../../crds/handles/handle.ts';
+import { commandOf, handleToWire } from '../../crds/handles/handle.ts';
 import { LISTED_MESSAGE_MAX } from '../../crds/kind.ts';
 import {
   DEFAULT_WAVES,
@@ -40,8 +40,11 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
     timeoutMs:
       millis(spec.handle.restart?.timeout ?? spec.handle.timeout) +
       (files > FEW_FILES ? files * WRITE_MS_PER_FILE : 0),
-    ...(!spec.handle.restart && { handleDigest: digestHandle(handleToWire(spec.handle)) }),
+    ...(!spec.handle.restart && {
+      handleDigest: digestHandle({ ...handleToWire(spec.handle), ...commandOf(spec.handle) }),
+    }),
     ...(spec.handle.verify?.workers && { verifiesWorkers: true }),
+    ...(commandOf(spec.handle) && { isBlindToStart: true }),
     retries: spec.handle.retries,
     restarts: spec.gates.readiness.restarts,
     maxUnavailable: spec.maxUnavailable,

@@ -132,8 +132,13 @@ export type Assign = {
   readonly probes?: readonly ProbeRequest[] | undefined;
 };
 
-/** A readiness probe that the sidecar can repeat over the pod's loopback. */
-export type ProbeRequest = { readonly port: number; readonly timeoutMs: number } & (
+/** A readiness probe that the sidecar can repeat. */
+export type ProbeRequest = NetworkProbe | CommandProbe;
+
+/** The probe is in the pod's spec. Only the sidecar with this name can ask for it. */
+type CommandProbe = { readonly kind: 'exec'; readonly sidecar: string; readonly timeoutMs: number };
+
+type NetworkProbe = { readonly port: number; readonly timeoutMs: number } & (
   | { readonly kind: 'tcp' }
   | { readonly kind: 'grpc'; readonly service: string }
   | {
@@ -149,7 +154,7 @@ export type ProbeRequest = { readonly port: number; readonly timeoutMs: number }
  */
 export const FIRST_PROBE_KINDS = ['tcp', 'http', 'https'] as const;
 
-/** May follow an ack with the proof `Delivered`: all of `Assign.probes` have passed since. */
+/** May follow an ack that came before the reload ended: all of `Assign.probes` have passed since. */
 export type Serving = { readonly type: 'serving'; readonly content: string };
 
 /** A sidecar refuses with this message if it does not know the handle. */
@@ -199,7 +204,7 @@ export type Want = {
  * How sure it is that the app runs the files. To fire the handle means to tell the app to reload,
  * for example by a signal.
  * - Delivered: the files were swapped, and the handle was fired without an error.
- * - Confirmed: `verify` passed too.
+ * - Confirmed: `verify` passed too, or the handle got the app's own answer.
  * - Booted: the files were in place before the app started, so nothing was fired.
  * - Adopted: the pod had these files already.
  */

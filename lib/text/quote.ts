@@ -9,8 +9,8 @@ import { summaryLine } from './one-line.ts';
 export type Quote = (text: string) => string | null;
 
 /** Returns `message: first line of the app's text`, or only `message` if nothing can be quoted. */
-export function appendQuote(message: string, text: string, quote: Quote): string {
-  const line = summaryLine(text);
+export function appendQuote(message: string, text: string, quote: Quote, limit?: number): string {
+  const line = summaryLine(text, limit);
   const quoted = line === '' ? null : quote(line);
   return quoted === null ? message : `${message}: ${quoted}`;
 }

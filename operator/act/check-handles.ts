@@ -1,6 +1,6 @@
 /** Lets the sidecar of each Ready pod check the policy's handle, and reads the results. */
 
-import { signalTarget } from '../../crds/handles/handle.ts';
+import { targetContainer } from '../../crds/handles/handle.ts';
 import type { Millis, Uid } from '../../lib/model/situation.ts';
 import { type Check, digestHandle } from '../../lib/protocol/protocol.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -16,7 +16,7 @@ export function checkHandles(
 ): void {
   const handle = handleOf(spec);
   const digest = digestHandle(handle);
-  const container = signalTarget(spec.handle)?.container;
+  const container = targetContainer(spec.handle);
   let last: Check | undefined;
   for (const [uid, address] of addresses) {
     const pod = pods.get(uid);

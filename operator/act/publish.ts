@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { accessToWire } from '../../crds/access.ts';
 import { millis } from '../../crds/duration.ts';
-import { handleToWire, signalTarget } from '../../crds/handles/handle.ts';
+import { handleToWire, targetContainer } from '../../crds/handles/handle.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import type { Container } from '../../lib/kube/containers.ts';
@@ -49,7 +49,7 @@ export async function publish(
     for (const [uid, address] of addresses) if (!assigned.has(uid)) link.withdraw(address);
   }
   const handle = handleOf(spec);
-  const container = signalTarget(spec.handle)?.container;
+  const container = targetContainer(spec.handle);
   const timeoutMs = millis(spec.handle.timeout);
   const policySources = sourcesOf(spec.sources).map(pathOfSource);
   // A source that was removed from the policy is still part of the stable revision.

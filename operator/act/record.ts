@@ -280,6 +280,7 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     ),
     handleFaults: findHandleFaults(observed, context),
     unprobed: new Set(vitals.filter(({ isUnprobed }) => isUnprobed).map(({ uid }) => uid)),
+    withOldCommand: observed.withOldCommand,
     awaitingSidecar: observed.awaitingSidecar,
     unsafeToRestart: observed.unsafeToRestart,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,

@@ -3,11 +3,18 @@
  * status only names the command that shows it, and the Reload keeps it encrypted.
  */
 
-import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
+import { commandOf, handleKindIn, targetContainer } from '../../crds/handles/handle.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sidecarOf } from '../../lib/inject/claim.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { findFailedContainer, readFailedLog } from '../../lib/kube/pod-log.ts';
+import { commandMountPath } from '../../lib/kube/pod-marks.ts';
+import { hasSecret } from '../../lib/kube/pod-spec.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 import type { Measured, Progress, TargetPod } from '../../lib/model/situation.ts';
 import { encryptLog } from '../../lib/policy/encrypted-log.ts';
+import { REFUSAL_FILE } from '../../lib/protocol/command-loop.ts';
+import { mayQuote } from '../../lib/text/one-line.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from './context.ts';
 import { findNewFailure } from './new-failure.ts';
@@ -20,6 +27,7 @@ import { findNewFailure } from './new-failure.ts';
 export function withLogCommands(observed: Observed): Observed {
   const { policy, situation } = observed;
   const hasAppAnswered = handleKindIn(policy.spec.handle)?.kind.respondsAfterReload;
+  const runsCommand = commandOf(policy.spec.handle) !== null;
   const pods = situation.pods.map((pod): TargetPod => {
     const { refused, pin, startedAt, endedAt } = pod;
     const mayHaveExited = pin === undefined && (startedAt.length > 1 || endedAt.length > 0);
@@ -29,6 +37,8 @@ export function withLogCommands(observed: Observed): Observed {
     const { container, exit } = findFailedContainer(cached, describeSuspicion(observed, pod));
     const isDown = exit !== undefined || refused?.isAppDown === true;
     if (container === undefined || (!isDown && hasAppAnswered)) return pod;
+    const hasCommandFailed = runsCommand && refused?.isUnfired === true;
+    if (!isDown && hasCommandFailed) return withOutputCommand(pod, cached, policy, container.name);
     // By the time a person reads this, the kubelet has restarted the container.
     const command = `kubectl logs -n ${cached.namespace} ${pod.name} -c ${container.name}${isDown ? ' --previous' : ''}`;
     const cause = exit ? `container ${container.name} exited with code ${exit.code}; ` : '';
@@ -42,8 +52,23 @@ export function withLogCommands(observed: Observed): Observed {
   return { ...observed, situation: { ...situation, pods } };
 }
 
+/** The message quotes no output if the pod has a Secret. The output then stays in the container. */
+function withOutputCommand(
+  pod: TargetPod,
+  cached: Pod,
+  policy: ReloadPolicy,
+  container: string,
+): TargetPod {
+  const { refused, name } = pod;
+  const sidecar = sidecarOf(policy)(cached);
+  if (refused === null || sidecar === null || (!hasSecret(cached) && mayQuote(policy))) return pod;
+  const file = `${commandMountPath(sidecar)}/${REFUSAL_FILE}`;
+  const command = `kubectl exec -n ${cached.namespace} ${name} -c ${container} -- tail ${file}`;
+  return { ...pod, refused: { ...refused, message: `${refused.message}; ${command} may say why` } };
+}
+
 function describeSuspicion({ policy, situation }: Observed, { refused }: TargetPod) {
-  const named = signalTarget(policy.spec.handle)?.container;
+  const named = targetContainer(policy.spec.handle);
   return { named, since: situation.progress?.startedAt ?? 0, hasRefused: refused !== null };
 }
 

@@ -14,7 +14,8 @@
  *
  * `enterStep` records a step before its work begins. So after a restart, the work of the recorded
  * step may be done or not, and no later work has begun. A try reloads the app with its files at
- * most once. To keep that true, never go from `fire` or `verify` to an earlier step.
+ * most once. To keep that true, never go from `fire` or `verify` to an earlier step. Only a handle
+ * that is idempotent repeats its `fire`, which then waits for the result of the first.
  *
  * A try ends in one of four ways:
  * - `endAsApplied` reports success, with a proof: `Confirmed` (the app has reloaded), `Delivered`
@@ -25,6 +26,7 @@
  */
 
 import type { Assign, Obstacle } from '../../lib/protocol/protocol.ts';
+import { runnerFor } from '../handles/index.ts';
 import {
   type AppProcesses,
   type DiskRevision,
@@ -185,9 +187,16 @@ function afterFailure(
 
 /** An app that is absent after it was told may have been broken by the files. */
 function findObstacle(currentTry: Try, failure: Failure): Obstacle | undefined {
+  if (mayHaveFailedForStart(currentTry)) return 'Absent';
   const wasAbsentBefore =
     currentTry.step === 'verify' ? currentTry.wasPortClosed : !failure.appReached;
   return failure.obstacle ?? (failure.absent && wasAbsentBefore ? 'Absent' : undefined);
+}
+
+/** A command fails for an app that has never been Ready, whether the files are good or bad. */
+function mayHaveFailedForStart({ step, assign }: Try): boolean {
+  const isBlind = runnerFor(assign.handle).isBlindToStart === true;
+  return step === 'fire' && isBlind && assign.isYetToBeReady === true;
 }
 
 /**
@@ -202,7 +211,10 @@ function deliverUntold(
 ): Decision | null {
   const { assign } = currentTry;
   if (assign.appRuns && !assign.isYetToBeReady) return null;
-  if (currentTry.step === 'verify') return endAsUntold(state, currentTry, untold, now);
+  const isSwapped =
+    currentTry.step === 'verify' ||
+    (currentTry.step === 'fire' && mayHaveFailedForStart(currentTry));
+  if (isSwapped) return endAsUntold(state, currentTry, untold, now);
   if (currentTry.step !== 'precheck' || areInPlace(state, assign)) return null;
   const { onDisk } = currentTry;
   return enterStep(state, { step: 'swap', assign, onDisk, before: null, untold }, now);
@@ -219,11 +231,12 @@ function isRollbackAfterExit(state: SidecarState, { step, assign }: Try): boolea
 }
 
 /**
- * The kubelet restarts a container while it reports the exit. So an app with a closed port may be
- * starting on the old files. It counts as down only if a later attempt finds it down again.
+ * The kubelet restarts a container while it reports the exit. So an app with a closed port, or
+ * without its loop for commands, may be starting on the old files. It counts as down only if a later attempt finds it down again.
  */
 function mayHaveJustStarted(state: SidecarState, { step, assign }: Try): boolean {
-  return step === 'precheck' && assign.handle.kind === 'http' && !areInPlace(state, assign);
+  const appearsLate = ['http', 'exec'].includes(assign.handle.kind);
+  return step === 'precheck' && appearsLate && !areInPlace(state, assign);
 }
 
 function areInPlace({ journal }: SidecarState, { content }: Assign): boolean {
@@ -290,6 +303,8 @@ function resumeReload(
   now: number,
 ): Decision {
   const { assign } = currentTry;
+  if (currentTry.step === 'fire' && runnerFor(assign.handle).isIdempotent)
+    return enterStep(state, currentTry, now);
   const isComplete = assign.handle.verify === null && isReloadedBySwap(state.journal, assign);
   if (isComplete) return endAsApplied(state, currentTry, 'Delivered', now);
   // With `resumed`, the step checks the files first and gets a new timeout. If it fails, the

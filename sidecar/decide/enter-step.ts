@@ -26,7 +26,7 @@ const MAX_FIRED_TRIES = 64;
 /**
  * The timeout to reload and verify the last good files after a failure. It is short, because the
  * refusal is sent afterwards, and the operator waits only 5 s (ACK_GRACE_MS) beyond the timeout of
- * the policy.
+ * the policy. The reload also gets the time that the failed one has left over.
  */
 const ROLLBACK_TIMEOUT_MS = 1500;
 
@@ -103,8 +103,8 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
     case 'swap':
       return { kind: 'swap', to: currentTry.onDisk, checked: true };
     case 'fire': {
-      const { onDisk, before } = currentTry;
-      return { kind: 'fire', assign, onDisk, before, timeoutMs };
+      const { onDisk, before, since } = currentTry;
+      return { kind: 'fire', assign, onDisk, before, since, timeoutMs };
     }
     case 'verify': {
       const { onDisk, before, resumed, since } = currentTry;
@@ -135,8 +135,11 @@ function workToGoBack(
       return { kind: 'swap', to: lastGood, checked: false };
     case 'precheckBack':
       return { kind: 'precheck', ...target, isRollback: true, timeoutMs: assign.timeoutMs };
-    case 'fireBack':
-      return { kind: 'fire', ...target, before: currentTry.before, timeoutMs: ROLLBACK_TIMEOUT_MS };
+    case 'fireBack': {
+      const { before, since, timesOutAt = now } = currentTry;
+      const timeoutMs = Math.max(ROLLBACK_TIMEOUT_MS, timesOutAt - now);
+      return { kind: 'fire', ...target, before, since, timeoutMs };
+    }
     case 'verifyBack': {
       const timeoutMs = ROLLBACK_TIMEOUT_MS - (now - currentTry.since);
       return { kind: 'verify', ...target, before: currentTry.before, timeoutMs, resumed: false };

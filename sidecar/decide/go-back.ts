@@ -45,8 +45,11 @@ export function failTry(
     case 'swap':
       // With several volumes, the first ones may already be swapped.
       return goBack(state, currentTry, { ...failed, fired: swapReloads }, now);
-    case 'fire':
-      return goBack(state, currentTry, { ...failed, fired: appReached || swapReloads }, now);
+    case 'fire': {
+      const timesOutAt = currentTry.since + assign.timeoutMs;
+      const fired = appReached || swapReloads;
+      return goBack(state, currentTry, { ...failed, timesOutAt, fired }, now);
+    }
     case 'verify': {
       const { firedAt, onDisk, resumed } = currentTry;
       const isUnknown = resumed && !swapReloads;

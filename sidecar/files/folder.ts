@@ -186,6 +186,12 @@ export function eachPiece(folder: Folder, name: string, visit: (piece: Buffer) =
   });
 }
 
+/** Returns at most the first `maxBytes` of a regular file, as text. */
+export function readStart(folder: Folder, name: string, maxBytes: number): string {
+  const bytes = Buffer.allocUnsafe(maxBytes);
+  return withFile(folder, name, (fd) => bytes.toString('utf8', 0, fs.readSync(fd, bytes)));
+}
+
 export function sizeOf(folder: Folder, name: string): number {
   return withFile(folder, name, (_, size) => size);
 }

@@ -6,6 +6,7 @@
 import type { HandleName } from '../../crds/handles/handle.ts';
 import { type Handle, TOO_OLD, type Verify } from '../../lib/protocol/protocol.ts';
 import { failed } from '../state/work.ts';
+import { exec } from './exec/exec.ts';
 import type { Fields } from './frame-fields.ts';
 import { http } from './http/http.ts';
 import { type HandleRunner, handleRunner } from './kind.ts';
@@ -29,6 +30,7 @@ const fileWatch = handleRunner({
 const RUNNERS = {
   signal,
   http,
+  exec,
   fileWatch,
   model,
 } as const satisfies Record<HandleName, unknown>;
@@ -38,10 +40,7 @@ const RUNNERS = {
  * they match.
  */
 type AnyRunner = HandleRunner<object>;
-type RunnerActions = Pick<
-  AnyRunner,
-  'name' | 'findFault' | 'precheck' | 'fire' | 'reloadsOnSwap' | 'keep'
->;
+type RunnerActions = Omit<AnyRunner, 'read'>;
 
 /**
  * Parses the `handle` of a frame. An unknown kind keeps only its name, and `runnerFor` returns a

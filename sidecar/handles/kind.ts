@@ -39,6 +39,10 @@ export type HandleContext = {
   readonly tokens?: TokenCache;
   /** The folder where the volume for downloaded models is mounted. */
   readonly models: string;
+  /** The folder where the volume for the handle `exec` is mounted. */
+  readonly commands: string;
+  /** When the reload began, by `now`. It stays the same if the sidecar restarts. */
+  readonly since: number;
   /** The time for this step, and the signal that cancels it. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
@@ -47,10 +51,10 @@ export type HandleContext = {
 /** The part of the context that is the same for all tries. */
 export type PodContext = Omit<
   HandleContext,
-  'quote' | 'onDisk' | 'isRollback' | 'timeoutMs' | 'signal'
+  'quote' | 'onDisk' | 'isRollback' | 'since' | 'timeoutMs' | 'signal'
 >;
 
-export type CheckContext = Pick<HandleContext, 'proc' | 'self' | 'kill'>;
+export type CheckContext = Pick<HandleContext, 'proc' | 'self' | 'kill' | 'now' | 'commands'>;
 
 /** `seen` means that the precheck has passed. */
 export type PrecheckResult = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
@@ -62,6 +66,12 @@ export type FireResult = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
 export type HandleRunner<Spec extends object> = {
   /** True if the app watches its files, so that the swap itself starts the reload. */
   readonly reloadsOnSwap?: true;
+  /** A second `fire` with the same `since` has no effect, and returns the result of the first. */
+  readonly isIdempotent?: true;
+  /** `precheck` passes for an app that is still starting. `fire` then fails, as for a bad edit. */
+  readonly isBlindToStart?: true;
+  /** `fire` confirms that the app accepts the files. The app may still be loading them. */
+  readonly confirmsEarly?: true;
   /** Parses the fields of this kind in the operator's frame. Throws if one is invalid. */
   readonly read: (fields: Fields) => Spec;
   /** Names the reload in messages, such as `SIGHUP`. */

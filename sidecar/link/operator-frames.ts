@@ -106,10 +106,14 @@ function readProbes(value: unknown): Pick<Assign, 'probes'> {
 
 function readProbe(value: unknown): ProbeRequest | null {
   const fields = object(value, 'probe');
-  const kind = ([...FIRST_PROBE_KINDS, 'grpc'] as const).find((it) => it === fields['kind']);
+  const kind = ([...FIRST_PROBE_KINDS, 'grpc', 'exec'] as const).find(
+    (it) => it === fields['kind'],
+  );
   if (kind === undefined) return null;
-  const port = integer(fields['port'], 'port', 1, 65535);
   const timeoutMs = integer(fields['timeoutMs'], 'timeoutMs', 1, MAX_PROBE_TIMEOUT_MS);
+  if (kind === 'exec')
+    return { kind, timeoutMs, sidecar: string(fields['sidecar'], 'sidecar', MAX_PROBES_LENGTH) };
+  const port = integer(fields['port'], 'port', 1, 65535);
   if (kind === 'tcp') return { kind, port, timeoutMs };
   if (kind === 'grpc')
     return {

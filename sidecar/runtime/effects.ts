@@ -44,7 +44,11 @@ type EffectDependencies = {
   readonly ended: (ticket: number, result: WorkResult) => void;
 };
 
-type HandleWork = StagedTry & { readonly timeoutMs: number; readonly isRollback?: boolean };
+type HandleWork = StagedTry & {
+  readonly timeoutMs: number;
+  readonly isRollback?: boolean;
+  readonly since?: number;
+};
 
 type ReceiveWork = Extract<Work, { kind: 'receive' }>;
 
@@ -69,9 +73,17 @@ export function createEffectRunner(dependencies: EffectDependencies) {
    * the pod's volumes or the assignment have a Secret among their sources.
    */
   const contextFor = (work: HandleWork): HandleContext => {
-    const { assign, onDisk, timeoutMs, isRollback = false } = work;
+    const { assign, onDisk, timeoutMs, isRollback = false, since = context.now() } = work;
     const quote = createQuote([...mountedSources, ...assign.sources]);
-    return { ...context, onDisk, isRollback, quote, timeoutMs, signal: abortController.signal };
+    return {
+      ...context,
+      onDisk,
+      isRollback,
+      since,
+      quote,
+      timeoutMs,
+      signal: abortController.signal,
+    };
   };
 
   /**

@@ -19,7 +19,7 @@ async function check(proc: string, handle: Handle, given: Given = {}) {
   const faults: (string | null)[] = [];
   let pauses = 0;
   const checker = createHandleChecker({
-    context: { proc, self: 2, kill },
+    context: { proc, self: 2, kill, now: Date.now, commands: '' },
     sleep: async () => {
       if (++pauses === 2) later?.();
       if (pauses === (isLost ? 2 : 3)) checker.stop();

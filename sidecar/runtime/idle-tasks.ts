@@ -47,6 +47,7 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
       quote,
       timeoutMs: KEEP_TIMEOUT_MS,
       signal,
+      since: context.now(),
     };
     try {
       const { handle, at } = lastGood;

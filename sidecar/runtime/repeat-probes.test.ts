@@ -4,11 +4,14 @@ import http2, { type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
-import type { Proof } from '../../lib/protocol/protocol.ts';
+import type { ProbeRequest, Proof } from '../../lib/protocol/protocol.ts';
 import { listening } from '../testing/listening.ts';
 import { createProbeRepeater, passesProbe } from './repeat-probes.ts';
 
 const TCP = { kind: 'tcp', port: 1, timeoutMs: 60_000 } as const;
+
+const passes = (probe: ProbeRequest) =>
+  passesProbe(probe, { commands: '', container: 'fleet-reload', now: Date.now });
 
 /** Returns the times at which `serving` was sent. The app is down from `downAt` until `upAt`. */
 async function reload({
@@ -48,6 +51,7 @@ for (const [app, expected, title] of [
   [{ upAt: 21_000 }, [], 'the probes end with the timeout'],
   [{ upAt: 9_000, supersededAt: 5_000 }, [], 'the probes end with the next assignment'],
   [{ proof: 'Confirmed' }, [], 'a confirmed reload needs no probe'],
+  [{ kind: 'exec', proof: 'Confirmed' }, [1_000], 'a command may end before the reload does'],
   [{ hasProbes: false }, [], 'an operator that sends no probes gets no frame `serving`'],
 ] as const)
   test(title, async () => assert.deepEqual(await reload(app), expected));
@@ -59,14 +63,14 @@ test('a repeated probe has its own headers, and passes only with a success', asy
     return [Number(path.slice(1))];
   });
   const headers = [{ name: 'host', value: 'shop' }];
-  const ask = (path: string) => passesProbe({ ...TCP, kind: 'http', port, path, headers });
+  const ask = (path: string) => passes({ ...TCP, kind: 'http', port, path, headers });
   assert.deepEqual([await ask('/200'), await ask('/302'), await ask('/503')], [true, false, false]);
   assert.deepEqual(seen[0], [['shop'], ['kube-probe/fleet-reload']]);
 });
 
 test('a repeated TCP probe passes only if the port is open', async (t) => {
   const port = await listening(t, () => [200]);
-  assert.deepEqual([await passesProbe({ ...TCP, port }), await passesProbe(TCP)], [true, false]);
+  assert.deepEqual([await passes({ ...TCP, port }), await passes(TCP)], [true, false]);
 });
 
 const SERVING = '00000000020801';
@@ -98,7 +102,7 @@ async function probeGrpc(t: TestContext, answer: Answer, given = {}) {
   const closed = new Promise((resolve) => server.on('session', (it) => it.on('close', resolve)));
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  const passes = await passesProbe({ ...TCP, kind: 'grpc', port, service: '', ...given });
+  const passes = await passes({ ...TCP, kind: 'grpc', port, service: '', ...given });
   await closed;
   return { passes, requests };
 }
@@ -135,7 +139,7 @@ for (const [what, answer] of Object.entries<Answer>({
 
 test('a repeated gRPC probe fails if the port is closed, or speaks HTTP/1', async (t) => {
   for (const port of [1, await listening(t, () => [200])])
-    assert.equal(await passesProbe({ ...TCP, kind: 'grpc', port, service: '' }), false);
+    assert.equal(await passes({ ...TCP, kind: 'grpc', port, service: '' }), false);
 });
 
 test('a repeated gRPC probe fails if the app never answers', async (t) => {
@@ -144,5 +148,5 @@ test('a repeated gRPC probe fails if the app never answers', async (t) => {
   server.on('stream', (stream: ServerHttp2Stream) => stream.on('error', () => {}));
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  assert.equal(await passesProbe({ kind: 'grpc', port, service: '', timeoutMs: 20 }), false);
+  assert.equal(await passes({ kind: 'grpc', port, service: '', timeoutMs: 20 }), false);
 });

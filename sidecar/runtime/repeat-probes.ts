@@ -8,6 +8,7 @@
 
 import type { Ack, Assign, ProbeRequest, Serving } from '../../lib/protocol/protocol.ts';
 import { findConnectError } from '../handles/check-port.ts';
+import { askLoop, type LoopContext } from '../handles/exec/ask-loop.ts';
 import { PLAIN_HTTP } from '../handles/frame-fields.ts';
 import { callGrpc, field, withPrefix } from '../handles/grpc.ts';
 import { runnerFor } from '../handles/index.ts';
@@ -48,10 +49,12 @@ export function createProbeRepeater({ now, sleep, passes, send }: Dependencies) 
     /** Probes until the app serves, or the assignment's timeout has passed. */
     async acked({ content, outcome }: Pick<Ack, 'content' | 'outcome'>): Promise<void> {
       const assigned = newest;
-      const isDelivered = outcome.kind === 'applied' && outcome.proof === 'Delivered';
-      if (!isDelivered || assigned?.content !== content || !assigned.probes?.length) return;
+      if (outcome.kind !== 'applied' || assigned?.content !== content) return;
+      const runner = runnerFor(assigned.handle);
+      const mayStillReload = outcome.proof === (runner.confirmsEarly ? 'Confirmed' : 'Delivered');
+      if (!mayStillReload || !assigned.probes?.length) return;
       const deadline = now() - outcome.agoMs + assigned.timeoutMs;
-      let pauseMs = runnerFor(assigned.handle).reloadsOnSwap ? WATCHER_PAUSE_MS : PAUSE_MS;
+      let pauseMs = runner.reloadsOnSwap ? WATCHER_PAUSE_MS : PAUSE_MS;
       while (now() < deadline) {
         await sleep(pauseMs);
         const results = await Promise.all(assigned.probes.map(passes));
@@ -63,8 +66,13 @@ export function createProbeRepeater({ now, sleep, passes, send }: Dependencies) 
   };
 }
 
-/** Sends one probe over the pod's loopback. Unlike the kubelet, it accepts no redirect. */
-export async function passesProbe(probe: ProbeRequest): Promise<boolean> {
+/** `container` is the sidecar's own name. */
+type ProbeContext = LoopContext & { readonly container: string };
+
+/** Repeats one probe. Unlike the kubelet, it accepts no redirect. */
+export async function passesProbe(probe: ProbeRequest, context: ProbeContext): Promise<boolean> {
+  if (probe.kind === 'exec')
+    return probe.sidecar === context.container && (await passesCommand(probe.timeoutMs, context));
   const { port, timeoutMs } = probe;
   if (probe.kind === 'tcp') return (await findConnectError('127.0.0.1', port, timeoutMs)) === null;
   if (probe.kind === 'grpc') return await isServing(port, probe.service, timeoutMs);
@@ -76,6 +84,12 @@ export async function passesProbe(probe: ProbeRequest): Promise<boolean> {
     { timeoutMs, signal: new AbortController().signal, quote: () => null, logins: '' },
   );
   return answer.kind === 'answer';
+}
+
+async function passesCommand(limitMs: number, context: LoopContext): Promise<boolean> {
+  const times = { id: context.now(), limitMs, waitMs: limitMs + PAUSE_MS };
+  const answer = await askLoop({ verb: 'probe', ...times }, context);
+  return answer.kind === 'exited' && answer.code === 0;
 }
 
 async function isServing(port: number, service: string, timeoutMs: number): Promise<boolean> {

@@ -157,6 +157,8 @@ export type FailedTry = {
   /** The try did not find the app's process or port, so the app was told nothing. */
   readonly hasMissedApp?: true;
   readonly obstacle?: Obstacle;
+  /** When the time of the failed reload would have ended. Absent if the app was not reloaded. */
+  readonly timesOutAt?: number;
 };
 
 /** The fields of a refusal that the operator's decisions depend on. */

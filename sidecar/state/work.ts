@@ -66,7 +66,7 @@ type Swap = {
 };
 
 /** Tells the app to reload, for example with a signal. Result: `fired`. */
-type Fire = AppWork & ProcessesBefore & { readonly kind: 'fire' };
+type Fire = AppWork & ProcessesBefore & { readonly kind: 'fire'; readonly since: number };
 
 /** Waits until the app shows that it has reloaded. Result: `proved`. */
 type Verify = AppWork &

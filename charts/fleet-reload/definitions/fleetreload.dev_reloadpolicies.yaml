@@ -266,7 +266,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 handle:
-                  description: How the app picks up a new revision. Specify exactly one of restart, signal, http, fileWatch, model. Defaults to restart.
+                  description: How the app picks up a new revision. Specify exactly one of restart, signal, http, exec, fileWatch, model. Defaults to restart.
                   type: object
                   properties:
                     restart:
@@ -596,6 +596,30 @@ spec:
                           message: auth.type can only be Certificate when scheme is HTTPS
                         - rule: "!has(self.body) || self.method != 'GET'"
                           message: handle.http.body can only be set when method is POST or PUT
+                    exec:
+                      description: Reloads the app by running a command in its container. Exit code 0 confirms the reload, unless verify is also set. Any other code refuses the edit, and the command's output is the message.
+                      type: object
+                      required:
+                        - container
+                        - command
+                      properties:
+                        container:
+                          description: The container in which the command runs, such as httpd.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
+                              message: container must be a valid container name, consisting of lowercase letters, digits or hyphens
+                        command:
+                          description: "The program and its arguments, such as [sh, -c, 'httpd -t && httpd -k graceful']. It runs with the container's user, variables and working directory, after the new files are in place. A changed command only reaches new pods: run kubectl reload pin."
+                          type: array
+                          minItems: 1
+                          maxItems: 16
+                          items:
+                            type: string
+                            maxLength: 4096
+                          x-kubernetes-list-type: atomic
                     fileWatch:
                       description: For apps that watch their own files. No signal or request is sent. Use verify.http to confirm the reload; otherwise, only readiness and the gates are checked.
                       type: object
@@ -948,7 +972,7 @@ spec:
                         - rule: "!has(self.samples) || (self.server != 'RayServe' && (!has(self.steps) || has(self.steps.infer)))"
                           message: handle.model.samples is not supported for RayServe, and requires steps.infer when server is HTTP
                     verify:
-                      description: How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed, and kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The model and restart handles need no verify.
+                      description: How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed, and kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The exec, model and restart handles need no verify.
                       type: object
                       properties:
                         workers:
@@ -1290,8 +1314,8 @@ spec:
                         - rule: "!has(self.sources) || self.variables"
                           message: restartOn.sources can only be set when variables is true
                   x-kubernetes-validations:
-                    - rule: "[has(self.restart), has(self.signal), has(self.http), has(self.fileWatch), has(self.model)].filter(given, given).size() == 1"
-                      message: handle must specify exactly one of restart, signal, http, fileWatch, model
+                    - rule: "[has(self.restart), has(self.signal), has(self.http), has(self.exec), has(self.fileWatch), has(self.model)].filter(given, given).size() == 1"
+                      message: handle must specify exactly one of restart, signal, http, exec, fileWatch, model
                     - rule: "!has(self.verify) || !has(self.verify.workers) || has(self.signal)"
                       message: handle.verify.workers requires handle.signal; use verify.http with other handles
                     - rule: "!has(self.verify) || !has(self.verify.http) || has(self.verify.http.equals) || has(self.http)"
@@ -3105,7 +3129,7 @@ spec:
                       format: int64
                       minimum: 0
                     confirmed:
-                      description: The number of pods that are confirmed to be running their assigned revision, because handle.verify passed or they started with it and became Ready.
+                      description: The number of pods that are confirmed to be running their assigned revision, because handle.verify or the command of handle.exec passed, or they started with it and became Ready.
                       type: integer
                       format: int64
                       minimum: 0

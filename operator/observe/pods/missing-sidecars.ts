@@ -1,12 +1,13 @@
 /**
- * A pod that is older than its policy has no sidecar, and only its successor can get one. This file
- * finds such pods. The status names them, and `mode: Pin` replaces them.
+ * A pod that is older than its policy has no sidecar, or lacks the command of `handle.exec`. Only its
+ * successor can get them. This file finds such pods. The status names them, and `mode: Pin` replaces them.
  */
 
+import { commandOf } from '../../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { harmOfReplacing } from '../../../lib/delivery/choose-deliveries.ts';
 import { alwaysReplacesPods, sidecarOf } from '../../../lib/inject/claim.ts';
-import { hasOptedIn } from '../../../lib/kube/pod-marks.ts';
+import { digestCommand, hasOptedIn } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Harm } from '../../../lib/model/delivery.ts';
 import type { Uid } from '../../../lib/model/situation.ts';
@@ -14,8 +15,10 @@ import { templateOfPod } from '../workloads/observe-workloads.ts';
 import type { PodInput } from './restarting-pods.ts';
 import { whyWithoutSidecar } from './selected-pods.ts';
 
-/** Pods without the policy's sidecar, whose successors will have it. */
+/** Pods without the policy's sidecar or command, whose successors will have it. */
 export type MissingSidecars = {
+  /** These have the sidecar, which goes on with the command that the pod was created with. */
+  readonly withOldCommand: ReadonlySet<Uid>;
   /** We may replace these. */
   readonly awaitingSidecar: ReadonlySet<Uid>;
   /** Only a person may replace these. */
@@ -31,13 +34,14 @@ export function findPodsWithoutSidecar(
   const withoutSidecar = alwaysReplacesPods(policy)
     ? []
     : pods.filter((pod) => findSidecar(pod) === null);
+  const withOldCommand = listOldCommands(policy, pods);
   // If the webhook has left one pod out, it will leave out the next pod of that template, too.
   const leftOutTemplates = new Set(
     withoutSidecar.filter((pod) => whyWithoutSidecar(policy, pod) !== null).map(templateOfPod),
   );
   const awaitingSidecar = new Set<Uid>();
   const unsafeToRestart = new Map<Uid, Harm>();
-  for (const pod of withoutSidecar) {
+  for (const pod of [...withoutSidecar, ...withOldCommand]) {
     const workload = pod.owner === null ? undefined : workloadOf(pod.owner.key);
     const isInjected =
       hasOptedIn(pod.labels, isLabelled) && !leftOutTemplates.has(templateOfPod(pod));
@@ -48,5 +52,17 @@ export function findPodsWithoutSidecar(
     if (podHarm === null) awaitingSidecar.add(pod.uid);
     else unsafeToRestart.set(pod.uid, podHarm);
   }
-  return { awaitingSidecar, unsafeToRestart };
+  return {
+    awaitingSidecar,
+    unsafeToRestart,
+    withOldCommand: new Set(withOldCommand.map(({ uid }) => uid)),
+  };
+}
+
+function listOldCommands(policy: ReloadPolicy, pods: readonly Pod[]): readonly Pod[] {
+  const command = commandOf(policy.spec.handle);
+  if (command === null) return [];
+  const digest = digestCommand(command);
+  const findSidecar = sidecarOf(policy);
+  return pods.filter((pod) => findSidecar(pod) !== null && !pod.commands?.includes(digest));
 }

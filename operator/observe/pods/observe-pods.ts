@@ -1,6 +1,6 @@
 /** Converts the selected pods for the planner, and asks it whether they reload or are replaced. */
 
-import { signalTarget } from '../../../crds/handles/handle.ts';
+import { commandOf, targetContainer } from '../../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../../crds/source.ts';
 import { isGenerated, ownedBy } from '../../../lib/inject/claim.ts';
@@ -82,7 +82,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const isObserving = policy.spec.mode === 'Observe';
 
   const input = buildPodInput(reconcileInput, context);
-  const signalledContainer = signalTarget(policy.spec.handle)?.container;
+  const namedContainer = targetContainer(policy.spec.handle);
+  const confirmsEarly = commandOf(policy.spec.handle) !== null && !policy.spec.handle.verify;
   const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
   const missing = findPodsWithoutSidecar(policy, isSystemNamespace ? [] : pods, input);
   const hasAnySidecar = addresses.size > 0;
@@ -109,22 +110,24 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       running: runningOf(pod),
       startedAt: progress?.startedAt ?? null,
     });
-    if (isAddingSidecars)
-      return {
-        ...podOfRelease(pod, reloaded(), input),
-        managed: hasSidecar || missing.awaitingSidecar.has(pod.uid),
-      };
+    if (isAddingSidecars) {
+      const isAwaiting = missing.awaitingSidecar.has(pod.uid);
+      const { pin, ...converted } = podOfRelease(pod, reloaded(), input);
+      const isPinned = hasSidecar && !isAwaiting;
+      return { ...converted, pin: { ...pin, isPinned }, managed: hasSidecar || isAwaiting };
+    }
     if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);
     if (isReleased(progress, templateOfPod(pod))) return podOfRelease(pod, reloaded(), input);
-    return sidecarPod(
+    const converted = sidecarPod(
       pod,
       hasSidecar,
       context.link.report(address ?? ''),
       input.topologyOf(pod),
       revisionNameOf,
-      signalledContainer,
+      namedContainer,
     );
+    return confirmsEarly ? withEarlyConfirmation(converted) : converted;
   };
   return {
     /** The link address of the policy's sidecar, by pod uid. */
@@ -152,6 +155,13 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       ...(isObserving && { isObserving }),
     } satisfies Partial<Situation>,
   };
+}
+
+/** A command such as `httpd -k graceful` ends before the reload does. */
+function withEarlyConfirmation(pod: TargetPod): TargetPod {
+  const { running } = pod;
+  if (running?.proof !== 'Confirmed') return pod;
+  return { ...pod, running: { ...running, isConfirmedEarly: true } };
 }
 
 /** Returns a function that finds our name for the revision that a sidecar reports. */

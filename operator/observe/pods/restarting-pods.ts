@@ -177,7 +177,7 @@ export function reloadedPod(
  * the candidate instead of reloading it, and counts as pinned if it has the sidecar. The same holds
  * while `mode: Pin` adds the sidecars.
  */
-export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): TargetPod {
+export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): ReplacedPod {
   const { pin, ...converted } = reloadedPod(pod, reloaded, input);
   const startupMs = Math.max(pin.startupMs, RELEASE_STARTUP_MS);
   const isPinned = reloaded.hasSidecar;

@@ -46,7 +46,7 @@ export function planSwaps(view: View): Pick<Measure, 'swaps'> {
 
 function mayHaveRejected(pod: TargetPod, { verifiesWorkers }: Policy): boolean {
   const isConfirmed = reloadsInPlace(pod) && pod.running?.proof === 'Confirmed';
-  return isConfirmed ? verifiesWorkers === true : isUnconfirmed(pod);
+  return isUnconfirmed(pod) || (isConfirmed && verifiesWorkers === true);
 }
 
 /** 0 if the pod started with its files, or had them already. */

@@ -24,7 +24,8 @@ export function hasReloaded({ running }: TargetPod): boolean {
 
 /** The app was told to reload, and nothing confirms that it has finished. */
 export function isUnconfirmed(pod: TargetPod): boolean {
-  return reloadsInPlace(pod) && pod.running?.proof === 'Delivered';
+  const { proof, isConfirmedEarly = false } = pod.running ?? {};
+  return reloadsInPlace(pod) && (proof === 'Delivered' || isConfirmedEarly);
 }
 
 /** The kubelet has seen the pod become Ready on its present files. */

@@ -25,7 +25,9 @@ const RESTART_LAG_MS: Millis = 3_000;
 
 /** The end of the time in which the pod's app is not told to reload. Null if it may be told. */
 export function startingUntil({ policy, now }: Snapshot, pod: TargetPod): Millis | null {
-  const starts = startsWithoutReady(pod);
+  // Without a probe, Ready says nothing. Only the time is left if the sidecar sees nothing, too.
+  const isHidden = policy.isBlindToStart && pod.isUnprobed && reloadsInPlace(pod);
+  const starts = isHidden ? pod.startedAt : startsWithoutReady(pod);
   if (starts.length === 0 || !areContainersUp(pod)) return null;
   // The time of a startup probe counts only once. The kubelet restarts an app that hangs when that
   // time ends, so such an app would always be starting.
@@ -75,7 +77,8 @@ export function countRepeats({ refused }: TargetPod): number {
 
 /** Says what a starting app is waited for. Null for any other pod. */
 export function describeWait(snapshot: Snapshot, pod: TargetPod): string | null {
-  if (startingUntil(snapshot, pod) !== null) return `${pod.name} has not been Ready yet`;
+  if (startingUntil(snapshot, pod) !== null)
+    return `${pod.name} ${pod.ready ? 'has only just started' : 'has not been Ready yet'}`;
   return awaitsApp(snapshot, pod) ? `${pod.name}: ${pod.refused?.message}` : null;
 }
 

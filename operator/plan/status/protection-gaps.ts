@@ -30,6 +30,7 @@ export const GAP_EFFECTS = {
   PodsMayBeOlder: 'pauses',
   PinLeftOver: 'pauses',
   WebhookBlocked: 'pauses',
+  CommandOutdated: 'pauses',
   HandleUnusable: 'pauses',
   ReadsLive: 'isReported',
   SidecarMissing: 'isReported',
@@ -56,6 +57,8 @@ export type StatusInput = {
   readonly unguarded: ReadonlySet<Uid>;
   /** Why the sidecars of these pods could not reload their apps. */
   readonly handleFaults?: ReadonlyMap<Uid, string>;
+  /** The pods whose sidecar cannot ask for the present command of `handle.exec`. */
+  readonly withOldCommand?: ReadonlySet<Uid>;
   /** The pods without a readiness probe. */
   readonly unprobed?: ReadonlySet<Uid>;
   /** The pods without the sidecar that `pinCommand` replaces. */
@@ -99,6 +102,7 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
   return [
     ...findWebhookGaps(situation),
     ...mistakes,
+    ...findOldCommands(pods, input),
     ...findUnusableHandles(pods, input),
     ...findMissingSidecars(situation, input),
     ...findUnknownStrategies(situation),
@@ -151,11 +155,22 @@ function findWebhookGaps({ isWebhookAway, blockedWebhookPort }: Situation): read
   return isWebhookAway ? [{ reason: 'WebhookDown', text }] : [];
 }
 
+function findOldCommands(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+  const affected = pods.filter(({ uid }) => input.withOldCommand?.has(uid));
+  const [first] = affected.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  if (first === undefined) return [];
+  const problem = 'were created without the present command of handle.exec';
+  const remedy = input.awaitingSidecar?.has(first.uid)
+    ? sayHowToPin(input)
+    : { text: 'only their successors can get it, so delete each pod when that is safe' };
+  return [{ reason: 'CommandOutdated', ...sayPods(affected, pods, problem, remedy) }];
+}
+
 function findUnusableHandles(
   pods: readonly TargetPod[],
-  { handleFaults }: StatusInput,
+  { handleFaults, withOldCommand }: StatusInput,
 ): readonly Gap[] {
-  const affected = pods.filter(({ uid }) => handleFaults?.has(uid));
+  const affected = pods.filter(({ uid }) => handleFaults?.has(uid) && !withOldCommand?.has(uid));
   const [fault] = affected.flatMap(({ uid }) => handleFaults?.get(uid) ?? []).toSorted();
   if (fault === undefined) return [];
   const problem = 'cannot be reloaded with spec.handle';

@@ -57,7 +57,9 @@ function countProtectedPods(input: StatusInput): number {
   const seesAllSources = input.unseen.length === 0;
   const readsAllConfigLive = whyAllLive(input) !== null;
   if (!seesAllSources || readsAllConfigLive) return 0;
-  const unprotected = input.unguarded.union(input.handleFaults ?? new Set());
+  const unprotected = input.unguarded
+    .union(input.handleFaults ?? new Set())
+    .union(input.withOldCommand ?? new Set());
   return input.vitals.length + input.departing.length - unprotected.size;
 }
 

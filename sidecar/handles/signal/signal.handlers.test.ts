@@ -73,5 +73,8 @@ for (const [masks, message, obstacle] of [
     const pod = { proc: aProcess(t, [masks], 'ep_poll'), self: 30, kill: () => {} };
     const result = await signal.precheck(handle, null, pod as unknown as HandleContext);
     assert.deepEqual(result, { kind: 'failed', message, appReached: false, obstacle });
-    assert.equal(await signal.findFault?.(handle, null, pod), message);
+    assert.equal(
+      await signal.findFault?.(handle, null, { ...pod, now: Date.now, commands: '' }),
+      message,
+    );
   });

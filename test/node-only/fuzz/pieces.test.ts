@@ -140,6 +140,7 @@ const POD_CONTEXT: PodContext = {
   wallClock: () => Date.parse('2026-11-24T22:48:33Z'),
   kill: () => assert.fail('nobody is told'),
   logins: '/nowhere',
+  commands: '',
   models: '/nowhere',
   read: () => '',
   known: () => [],

@@ -1,0 +1,181 @@
+# A command needs no shared processes. The app's own hook runs last, and its probe can be repeated.
+policy:
+  sources: [{ configMap: { name: web-config } }]
+  handle: { exec: { container: app, command: [sh, -c, "echo 'it''s' && reload"] } }
+pod:
+  metadata: { name: exec, labels: { app: web } }
+  spec:
+    containers:
+      - name: app
+        image: localhost/busybox:1
+        env: [{ name: DB, value: shop }]
+        lifecycle: { postStart: { exec: { command: [touch, /tmp/started] } }, preStop: { sleep: { seconds: 1 } } }
+        readinessProbe: { exec: { command: [ready, $(DB), $$(DB), $(date)] } }
+        volumeMounts: [{ name: conf, mountPath: /etc/app }]
+    volumes: [{ name: conf, configMap: { name: web-config } }]
+---
+kind: injected
+policy: web
+pod:
+  metadata:
+    name: exec
+    labels:
+      app: web
+  spec:
+    containers:
+      - name: app
+        image: localhost/busybox:1
+        env:
+          - name: DB
+            value: shop
+        lifecycle:
+          postStart:
+            exec:
+              command:
+                - sh
+                - -c
+                - (FLEETRELOAD_LOOP=$1 sh -c 'eval "$FLEETRELOAD_LOOP"' </dev/null >/dev/null 2>&1 &); shift; exec "$@"
+                - fleet-reload
+                - |-
+                  unset FLEETRELOAD_LOOP
+                  _home=$PWD
+                  _check() { command -v 'sh' >/dev/null; }
+                  _reload() { exec 'sh' '-c' 'echo '\''it'\'''\''s'\'' && reload'; }
+                  _probe() { exec 'ready' 'shop' '$(DB)' '$(date)'; }
+                  _end() {
+                    kill -STOP "$1"
+                    for _p in /proc/[0-9]*; do
+                      read -r _stat <"$_p/stat" && set -- "$1" ${_stat##*) } && [ "$3" = "$1" ] && (_end "${_p##*/}")
+                    done
+                    if [ "$1" = "$_job" ]; then kill -CONT "$1"; else kill -KILL "$1"; fi
+                  }
+                  cd '/.fleet-reload' && command -v sleep && command -v tail || exit
+                  [ -f loop/reload ] && read -r _last _result <loop/reload
+                  rm -rf loop && mkdir -m 755 loop && cd loop && [ -O . ] && [ ! -h ../loop ] || exit
+                  (umask 022; for _verb in check reload probe; do : >$_verb >$_verb.out; done; umask 077; : >refused)
+                  echo "$_last lost" >reload
+                  mkfifo -m 600 out && mkfifo -m 622 ask && exec 3<>ask || exit
+                  while read -r _verb _id _seconds <&3; do
+                    case $_verb in
+                      check | probe) ;;
+                      reload) [ "$_id" = "$_last" ] && continue; _last=$_id; echo "$_id" >reload ;;
+                      *) continue ;;
+                    esac
+                    sleep "$_seconds" 3<&- & _timer=$!
+                    { tail -c 16384 <out >$_verb.out; kill -KILL $_timer; } 3<&- & _reader=$!
+                    { (cd "$_home"; _$_verb); exit $?; } >out 2>&1 3<&- & _job=$!
+                    if wait $_timer; then
+                      for _p in /proc/[0-9]*; do
+                        [ "$_p/fd/1" -ef out ] || [ "$_p/fd/2" -ef out ] && (_end "${_p##*/}")
+                      done
+                      wait $_job; _result=late
+                    else
+                      wait $_job; _result=$?
+                    fi
+                    wait $_reader
+                    [ $_verb != reload ] || [ $_result = 0 ] || tail -c 16384 reload.out >refused
+                    echo "$_id $_result" >$_verb
+                  done
+                - touch
+                - /tmp/started
+          preStop:
+            sleep:
+              seconds: 1
+        readinessProbe:
+          exec:
+            command:
+              - ready
+              - $(DB)
+              - $$(DB)
+              - $(date)
+        volumeMounts:
+          - name: conf
+            mountPath: /etc/app
+            readOnly: true
+            subPath: files
+          - name: fleet-command-e53f3b4b
+            mountPath: /.fleet-reload
+    volumes:
+      - name: conf
+        emptyDir:
+          medium: Memory
+          sizeLimit: 24Mi
+      - name: web-config-stable
+        configMap:
+          name: web-config-stable
+          optional: true
+      - name: fleet-state
+        emptyDir:
+          medium: Memory
+          sizeLimit: 8Mi
+      - name: fleet-token
+        projected:
+          sources:
+            - serviceAccountToken:
+                audience: fleetreload.dev
+                expirationSeconds: 3600
+                path: token
+      - name: fleet-ca
+        configMap:
+          name: fleetreload-ca
+          optional: true
+      - name: fleet-command-e53f3b4b
+        emptyDir:
+          medium: Memory
+          sizeLimit: 1Mi
+    initContainers:
+      - name: fleet-reload
+        image: localhost/fleet-reload-sidecar:dev
+        restartPolicy: Always
+        env:
+          - name: FLEETRELOAD_OPERATOR
+            value: fleet-reload.fleet-reload-system.svc:8443
+          - name: FLEETRELOAD_HEALTH_PORT
+            value: none
+          - name: FLEETRELOAD_VOLUMES
+            value: '[{"name":"conf","sources":[{"source":"configmaps/web-config","optional":false,"mode":420}]}]'
+        startupProbe:
+          exec:
+            command:
+              - /usr/bin/node
+              - --disable-sigusr1
+              - /app/sidecar.cjs
+              - startup
+          periodSeconds: 1
+          timeoutSeconds: 15
+          failureThreshold: 86400
+        resources:
+          requests:
+            cpu: 5m
+            memory: 24Mi
+          limits:
+            memory: 104Mi
+        securityContext:
+          runAsNonRoot: true
+          allowPrivilegeEscalation: false
+          readOnlyRootFilesystem: true
+          capabilities:
+            drop:
+              - ALL
+          seccompProfile:
+            type: RuntimeDefault
+        volumeMounts:
+          - name: conf
+            mountPath: /fleet/volumes/conf
+          - name: web-config-stable
+            mountPath: /fleet/bootstrap/configmaps/web-config
+            readOnly: true
+          - name: fleet-state
+            mountPath: /fleet/state
+          - name: fleet-token
+            mountPath: /fleet/token
+            readOnly: true
+          - name: fleet-ca
+            mountPath: /fleet/ca
+            readOnly: true
+          - name: fleet-command-e53f3b4b
+            mountPath: /fleet/commands
+            readOnly: true
+          - name: fleet-token
+            mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+            readOnly: true
