@@ -1,8 +1,9 @@
 /** Tests the ReloadPolicy that `kubectl reload init` proposes for a workload. */
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { parse } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { ReloadClassSpec, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { BINDING_CLASS_LABEL, CLASS_ANNOTATION } from '../../lib/kube/pod-marks.ts';
@@ -78,6 +79,34 @@ for (const image of ['nginx', 'nginx:1.27', 'example.com:5000/library/nginx@sha2
       signal: { signal: 'SIGHUP', process: 'nginx', container: 'app' },
       verify: { workers: 'Renewed' },
     }));
+
+for (const [image, example] of [
+  ['httpd:2.4-alpine', 'httpd'],
+  ['php:8.4-fpm', 'php-fpm'],
+  ['example.com:5000/library/caddy@sha256:00', 'caddy'],
+  ['varnish', 'varnish'],
+  ['internetsystemsconsortium/bind9:9.20', 'bind'],
+  ['boky/postfix', 'postfix'],
+] as const)
+  test(`${image} gets the command of its tested example`, () => {
+    const file = new URL(`../../examples/programs/${example}/1-policy.yaml`, import.meta.url);
+    const { command } =
+      parseAllDocuments(readFileSync(file, 'utf8')).at(-1)?.toJS().spec.handle.exec ?? {};
+    const { spec } = propose(image);
+    assert.deepEqual(spec.handle, { exec: { container: 'app', command } });
+    assert.deepEqual(spec.sources, [{ configMap: { name: 'web' } }]);
+  });
+
+test('an image that only resembles a known one gets no command', () => {
+  for (const image of ['php:8.4-apache', 'varnish-exporter', 'busybox'])
+    assert.equal(propose(image, { command: ['httpd', '-f'] }).spec.handle, undefined);
+});
+
+test("Caddy's command names the container's own config file", () =>
+  assert.match(
+    JSON.stringify(propose('caddy', { args: ['caddy', 'run', '--config', '/c/x.json'] }).spec),
+    /"--config","\/c\/x.json"/,
+  ));
 
 test('an edit of a variable restarts an app that reloads its files', () => {
   const { spec } = propose('nginx', { envFrom: [{ secretRef: { name: 'db' } }] });

@@ -5,13 +5,20 @@ import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { DeliveryFields } from '../../lib/delivery/delivery-fields.ts';
 import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import type { PodSpec } from '../../lib/kube/pod-spec.ts';
 import type { RawWorkload, WorkloadKind } from '../../lib/kube/workloads.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
 import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
 import { fileOption, hasMetadata, parseObjects, readFiles } from '../manifests/files.ts';
 import { lintFiles } from '../manifests/lint.ts';
 import { type AnnotatedObject, migrateObjects, readNamespace } from '../migrate/migrate.ts';
-import { previewLabel, readSurroundings, type Surroundings } from '../preview/label.ts';
+import {
+  type LabelPreview,
+  previewLabel,
+  readSurroundings,
+  type Surroundings,
+} from '../preview/label.ts';
+import { type ProposedCommand, proposeCommand } from '../preview/reload-commands.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { filesOrClusterCommand, offlineCommand } from './command.ts';
 
@@ -90,7 +97,7 @@ function parseHttpGate(text: string): HttpGate {
 
 const MAX_NAME_LENGTH = 63;
 const RESTART_NOTE =
-  'this policy has no handle, so it replaces the pods for an edit of any ConfigMap or Secret that they read. If the app can reload, add sources and a handle (signal, http or fileWatch), as docs/guides/reloadpolicy.md describes';
+  'this policy has no handle, so it replaces the pods for an edit of any ConfigMap or Secret that they read. If the app can reload, add sources and a handle (signal, http, exec or fileWatch), as docs/guides/reloadpolicy.md describes';
 
 /**
  * Prints the policy that the operator would generate in a namespace with the label
@@ -126,23 +133,16 @@ export function proposePolicy(
     };
   };
 
-  // A second preview asks for the delivery Reload, unless the workload has made its own choice.
-  const annotations = { [DELIVERY_ANNOTATION]: 'Reload', ...raw.metadata.annotations };
-  const reloading = previewLabel(
-    kind,
-    { ...raw, metadata: { ...raw.metadata, annotations } },
-    surroundings,
-  );
-  const rereadsByItself = byLabel.deliveries.sources.some(
-    ({ reason }) => reason === 'ProgramWatches' || reason === 'ReloaderContainer',
-  );
-  const shouldReload = !httpGate && !rereadsByItself && reloading.deliveries.reloaded !== null;
-  const { deliveries, fields, sidecarRefusal } = shouldReload ? reloading : byLabel;
+  const chosen = httpGate
+    ? { ...byLabel, advice: [] }
+    : preferReload(kind, raw, surroundings, byLabel);
+  const { deliveries, fields, sidecarRefusal, advice } = chosen;
 
   if (fields.handle !== undefined && sidecarRefusal === null)
     return print(
       fields,
       ...deliveries.sources.map(({ source, delivery }) => `${source}: ${delivery}`),
+      ...advice,
     );
 
   // A policy without a `handle` restarts the pods.
@@ -155,4 +155,34 @@ export function proposePolicy(
       `this policy restarts the workload for each edit, although ${HARMS[deliveries.harm]}`,
     );
   return print({}, ...notes);
+}
+
+/** Prefers the handle of a program's profile, and then the program's own command. */
+function preferReload(
+  kind: WorkloadKind,
+  raw: RawWorkload,
+  surroundings: Surroundings,
+  byLabel: LabelPreview,
+): LabelPreview & { readonly advice: readonly string[] } {
+  const rereadsByItself = byLabel.deliveries.sources.some(
+    ({ reason }) => reason === 'ProgramWatches' || reason === 'ReloaderContainer',
+  );
+  if (rereadsByItself) return { ...byLabel, advice: [] };
+
+  // A second preview asks for the delivery Reload, unless the workload has made its own choice.
+  const annotations = { [DELIVERY_ANNOTATION]: 'Reload', ...raw.metadata.annotations };
+  const asking = { ...raw, metadata: { ...raw.metadata, annotations } };
+  const reloading = previewLabel(kind, asking, surroundings);
+  const command = proposeCommand(raw.spec?.template?.spec as PodSpec);
+  if (reloading.deliveries.reloaded !== null)
+    return { ...reloading, advice: command === null ? [] : [adviseSecondPolicy(command)] };
+  if (command === null || annotations[DELIVERY_ANNOTATION] !== 'Reload')
+    return { ...byLabel, advice: [] };
+  const advice = command.note === undefined ? [] : [command.note];
+  return { ...previewLabel(kind, raw, surroundings, command), advice };
+}
+
+/** A policy has one handle, and php-fpm usually runs beside nginx. */
+function adviseSecondPolicy({ exec }: ProposedCommand): string {
+  return `container ${exec.container} can reload, too. Move its sources to a second policy with handle: ${JSON.stringify({ exec })}`;
 }

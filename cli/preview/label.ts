@@ -17,6 +17,7 @@ import { CLASSES, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { type RawWorkload, stripWorkload, type WorkloadKind } from '../../lib/kube/workloads.ts';
+import { HARMS, type SourceDelivery } from '../../lib/model/delivery.ts';
 import { findBans } from '../../lib/policy/binding-bans.ts';
 import {
   bindingClassOf,
@@ -35,6 +36,7 @@ import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { getNamespace } from '../cluster/operators.ts';
 import { DRY_RUN_INJECTION, parsePolicy } from '../manifests/files.ts';
+import type { ProposedCommand } from './reload-commands.ts';
 
 /** Everything outside the workload that affects its generated policy. */
 export type Surroundings = {
@@ -60,10 +62,12 @@ export type LabelPreview = {
 
 export const NO_SURROUNDINGS: Surroundings = { categories: new Map(), classOf: () => undefined };
 
+/** With `command`, it previews the same policy with the handle `exec`, which the label never uses. */
 export function previewLabel(
   kind: WorkloadKind,
   raw: RawWorkload,
   surroundings: Surroundings,
+  command?: ProposedCommand,
 ): LabelPreview {
   const { categories, classOf } = surroundings;
   const protectable = readProtectable(kind, raw);
@@ -71,7 +75,7 @@ export function previewLabel(
   const className = protectable.className ?? surroundings.className ?? 'default';
   const profiles = profilesOfClass(classOf(className));
 
-  const deliveries = chooseDeliveries({
+  const chosen = chooseDeliveries({
     workload: stripWorkload(kind, raw),
     shape,
     profiles,
@@ -79,7 +83,8 @@ export function previewLabel(
     liveBan: findBans('', { classOf, bindingClassIn: () => surroundings.bindingClass ?? null })
       .live,
   });
-  const fields = toPolicyFields(deliveries, shape);
+  const deliveries = command ? reloadSources(chosen, command) : chosen;
+  const fields = withCommand(toPolicyFields(deliveries, shape), command);
   const manifest = generatePolicy(protectable, className, fields);
   const { name } = manifest.metadata;
   const policy = parsePolicy({ ...manifest, metadata: { name } })?.policy ?? null;
@@ -95,6 +100,22 @@ export function previewLabel(
     policy: { ...policy, spec },
     sidecarRefusal: injection.kind === 'refused' ? injection.message : null,
   };
+}
+
+/** A source that the label would leave to the kubelet, such as a certificate, stays live. */
+function reloadSources(deliveries: Deliveries, command: ProposedCommand): Deliveries {
+  const isReloaded = ({ source, delivery, reason }: SourceDelivery) =>
+    command.sources.includes(source) && (delivery !== 'Live' || reason in HARMS);
+  const sources = deliveries.sources.map(
+    (it): SourceDelivery => (isReloaded(it) ? { ...it, delivery: 'Reload' } : it),
+  );
+  return { ...deliveries, sources, reloaded: null };
+}
+
+function withCommand(fields: DeliveryFields, command?: ProposedCommand): DeliveryFields {
+  if (command === undefined || fields.handle === undefined) return fields;
+  const { fileWatch: _, ...others } = fields.handle as { readonly fileWatch?: object };
+  return { ...fields, handle: { exec: command.exec, ...others } };
 }
 
 /**

@@ -44,6 +44,19 @@ const REFUSED: readonly {
       'container nginx mounts volume conf with subPath nginx.conf, and a file that is mounted alone is not swapped at once, as fileWatch needs it: mount the whole folder',
   },
   {
+    title: 'a command for a container that the pod lacks',
+    policy: 'handle: { exec: { container: web, command: [reload] } }',
+    message:
+      "the policy's command is for container web, and the pod has none of that name: set handle.exec.container to one of nginx",
+  },
+  {
+    title: 'a command for a container whose postStart hook is a request',
+    policy: 'handle: { exec: { container: nginx, command: [reload] } }',
+    spec: 'containers: [{ name: nginx, lifecycle: { postStart: { httpGet: { port: 80 } } } }]',
+    message:
+      'container nginx has a postStart hook that is not a command, and handle.exec needs that hook: write it as postStart.exec, or choose another handle',
+  },
+  {
     title: 'a subPathExpr mount in an init container',
     spec: 'initContainers: [{ name: check, volumeMounts: [{ name: conf, mountPath: /c, subPathExpr: $(POD).conf }] }]',
     message:

@@ -5,7 +5,7 @@
  */
 
 import { posix } from 'node:path';
-import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
+import { commandOf, handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Source } from '../../crds/source.ts';
 import { isSidecarContainer } from '../kube/pod-marks.ts';
@@ -297,7 +297,8 @@ export function exemptedBy(
   const why = isCauseUnknown
     ? `this pod tests whether the app starts without the ${part}. Last time, ${exemption.message}`
     : `with the ${part} ${exemption.message}`;
-  return `${why}. ${sayHowToRetry(policy, exemption)}`;
+  const mayLackShell = exemption.cause === 'NotStarted' && commandOf(policy.spec.handle) !== null;
+  return `${why}. ${mayLackShell ? 'The handle exec needs sh in the image. ' : ''}${sayHowToRetry(policy, exemption)}`;
 }
 
 function sayHowToRetry(policy: ReloadPolicy, { cause }: Exemption): string {

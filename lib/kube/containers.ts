@@ -6,6 +6,7 @@ import type {
   V1ContainerStatus,
   V1PodStatus,
 } from '@kubernetes/client-node';
+import { LOOP_VARIABLE } from '../protocol/command-loop.ts';
 import { cut } from '../text/cut.ts';
 import type { ApiFields, ApiJson } from './api-types.ts';
 
@@ -162,6 +163,8 @@ export type Trouble = {
   /** A container that another webhook has added fails. */
   readonly isAdded?: true;
   readonly isUnschedulable?: true;
+  /** The hook of the handle `exec` cannot start. */
+  readonly lacksShell?: true;
 };
 
 const IMAGE_REASONS = new Set([
@@ -243,13 +246,19 @@ function containerTrouble(
       words: cleanMessage(waiting.message),
       ...(isSidecar && { isSidecar }),
     };
+  if (isOurShellMissing(waiting))
+    return {
+      cause: 'config',
+      message: `container ${name} has no sh`,
+      words: null,
+      lacksShell: true,
+    };
   const lastRun = waiting ? lastState : state;
   if (endedWithNode(lastRun))
     return { cause: 'outside', message: `container ${name} ended with its node`, words: null };
   const ended = lastRun?.terminated;
   if (ended && ended.exitCode !== 0) {
-    const reason =
-      ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
+    const reason = [undefined, 'Error'].includes(ended.reason) ? '' : ` (${ended.reason})`;
     const message = `container ${name} ended with exit code ${ended.exitCode}${reason}`;
     return {
       cause: 'ended',
@@ -262,6 +271,14 @@ function containerTrouble(
   const isStartingNormally = STARTING_REASONS.has(waiting.reason);
   const isKubeletSlow = SLOW_CACHE_MESSAGE.test(waiting.message ?? '');
   return isStartingNormally || isKubeletSlow ? null : startTrouble(name, waiting);
+}
+
+/** The kubelet quotes the hook, and then the words of runc or crun. */
+function isOurShellMissing({ reason, message = '' }: ContainerState['waiting'] = {}): boolean {
+  if (reason !== 'PostStartHookError') return false;
+  return (
+    message.includes(LOOP_VARIABLE) && /["`]sh["`](: executable file)? not found/.test(message)
+  );
 }
 
 /**

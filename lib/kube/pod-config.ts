@@ -92,9 +92,8 @@ export function readPodConfig(
   const { addedSources = [], addedContainers = [] } =
     before ?? readAdditions(metadata, spec, refersTo);
   const configReader = hasSidecar ? (before?.configReader ?? findConfigReader(spec)) : undefined;
-  const commands = hasSidecar ? readCommands(spec) : [];
   return {
-    ...(commands.length > 0 && { commands }),
+    ...readCommands(spec),
     ...(configReader !== undefined && { configReader }),
     ...(addedSources.length > 0 && { addedSources }),
     ...(addedContainers.length > 0 && { addedContainers }),
@@ -140,10 +139,11 @@ function readReferences(spec: Partial<PodSpec>, hasSidecar: boolean, before?: Po
   };
 }
 
-function readCommands({ initContainers = [] }: Partial<PodSpec>): readonly string[] {
-  return initContainers
+function readCommands({ initContainers = [] }: Partial<PodSpec>): Pick<PodConfig, 'commands'> {
+  const commands = initContainers
     .flatMap(({ volumeMounts = [] }) => volumeMounts.find(isCommandMount)?.name.slice(-8) ?? [])
     .slice(0, MAX_SIDECARS);
+  return commands.length === 0 ? {} : { commands };
 }
 
 function readAdditions(metadata: Metadata, spec: Partial<PodSpec>, refersTo: readonly string[]) {

@@ -73,6 +73,8 @@ export type StartingPod = {
    * counts too.
    */
   readonly noImage: string | null;
+  /** The image has no shell, so our hook for the handle `exec` has ended the container. */
+  readonly lacksShell?: true;
 };
 
 /** A workload's newest template, and the pods that show how new pods will start. */

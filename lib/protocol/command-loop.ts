@@ -14,6 +14,7 @@
 /** `check` looks for the program, `reload` is the policy's command, `probe` the readiness probe. */
 export type Verb = 'check' | 'reload' | 'probe';
 
+export const LOOP_VARIABLE = 'FLEETRELOAD_LOOP';
 export const LOOP_FOLDER = 'loop';
 export const REQUEST_PIPE = 'ask';
 /** The output of the last reload that failed. A person reads it if no message may quote it. */
@@ -38,7 +39,7 @@ export function startLoop(
   ownHook: readonly string[],
 ): readonly string[] {
   // The loop's text travels in a variable. As an argument, it would match `pkill -f httpd`.
-  const start = `(FLEETRELOAD_LOOP=$1 sh -c 'eval "$FLEETRELOAD_LOOP"' </dev/null >/dev/null 2>&1 &); shift; exec "$@"`;
+  const start = `(${LOOP_VARIABLE}=$1 sh -c 'eval "$${LOOP_VARIABLE}"' </dev/null >/dev/null 2>&1 &); shift; exec "$@"`;
   return ['sh', '-c', start, 'fleet-reload', buildLoop(mountPath, commands), ...ownHook];
 }
 
@@ -52,7 +53,7 @@ export function startLoop(
  * - A late command is found by its output and by its parents. `setsid` and `timeout` may be missing.
  */
 function buildLoop(mountPath: string, { reload, probe }: Commands): string {
-  return `unset FLEETRELOAD_LOOP
+  return `unset ${LOOP_VARIABLE}
 _home=$PWD
 _check() { command -v ${quote(reload.slice(0, 1))} >/dev/null; }
 _reload() { exec ${quote(reload)}; }

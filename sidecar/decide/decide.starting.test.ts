@@ -93,3 +93,15 @@ for (const [appRuns, fires, title] of [
     else failPrecheck(fleet, CLOSED);
     assert.deepEqual([lastObstacle(fleet), fleet.fires], ['not refused', fires]);
   });
+
+const EXEC: Handle = { kind: 'exec', verify: null };
+
+test('a fix stays in place if the command fails for an app that was never Ready', () => {
+  const fleet = aRunningPod();
+  fleet.post(assigned('r2', '2.1', { handle: EXEC, isYetToBeReady: true }));
+  finishUntil(fleet, 'fire');
+  fleet.finish(failed('the command exited with 1', { appReached: true }));
+  fleet.settle();
+  assert.deepEqual([lastObstacle(fleet), fleet.inPlace()], ['Absent', 'r2']);
+  assert.equal(fleet.acks.at(-1)?.running, null);
+});

@@ -102,9 +102,9 @@ async function probeGrpc(t: TestContext, answer: Answer, given = {}) {
   const closed = new Promise((resolve) => server.on('session', (it) => it.on('close', resolve)));
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  const passes = await passes({ ...TCP, kind: 'grpc', port, service: '', ...given });
+  const isServing = await passes({ ...TCP, kind: 'grpc', port, service: '', ...given });
   await closed;
-  return { passes, requests };
+  return { passes: isServing, requests };
 }
 
 test('a repeated gRPC probe asks for its service, as the kubelet does', async (t) => {

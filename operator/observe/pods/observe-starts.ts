@@ -122,5 +122,6 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
     starts: mostRestarted?.starts ?? [],
     trouble: mayBeOurFault ? trouble.message : null,
     noImage: trouble?.isSidecar && trouble.cause === 'outside' ? trouble.message : null,
+    ...(trouble?.lacksShell && { lacksShell: true }),
   };
 }

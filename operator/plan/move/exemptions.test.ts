@@ -262,6 +262,13 @@ test('a workload is exempted while the sidecar image cannot be pulled, even if o
   assert.deepEqual(decide({ pods, before, now: AT + 2_000 }), ['Proved', ['web-1']]);
 });
 
+test('an image without sh is exempted at its first failure', () => {
+  const pods = [aPod({ starts: [AT - 60_000], lacksShell: true })];
+  assert.deepEqual(decide({ pods }), ['Proved', []]);
+  const before = [{ ...exemption, verdict: 'Proved' } as const];
+  assert.deepEqual(decide({ pods, before, now: AT + 2_000 }), ['Proved', ['web-1']]);
+});
+
 for (const [liveBefore, live, pods, verdict, why] of [
   ['r1', 'r1', [unmanagedPod(ready())], 'Proved', 'both pods had the same config'],
   ['r1', 'r2', [unmanagedPod(ready())], null, 'an edit may have cured the pod'],

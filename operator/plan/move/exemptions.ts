@@ -74,10 +74,10 @@ function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): E
     (it) => it.template === template && it.handle === handle && !hasExpired(it, now),
   );
 
-  // If the sidecar's image cannot be pulled, the cause is known, so `Trying` is skipped.
-  const missingImage = findMissingImage(workload, now);
+  // If the cause is known, `Trying` is skipped.
+  const knownCause = findMissingImage(workload, now) ?? findMissingShell(workload);
   const isAlreadyProved = exemption?.verdict === 'Proved';
-  if (missingImage !== null && !isAlreadyProved) return begin('Proved', missingImage);
+  if (knownCause !== null && !isAlreadyProved) return begin('Proved', knownCause);
 
   if (exemption !== undefined) {
     const plan = judgeExemption(exemption, workload, now);
@@ -128,6 +128,12 @@ function findMissingImage({ pods }: StartingWorkload, now: Millis): Symptom | nu
   );
   if (pod === undefined) return null;
   return { cause: 'NoImage', message: `the pod did not start: ${pod.noImage}` };
+}
+
+/** Each failed hook takes the pod's grace period, so three starts could take many minutes. */
+function findMissingShell({ pods }: StartingWorkload): Symptom | null {
+  const pod = pods.find(({ lacksShell }) => lacksShell);
+  return pod ? { cause: 'NotStarted', message: `the pod did not start: ${pod.trouble}` } : null;
 }
 
 function findRefusedPod(

@@ -121,7 +121,8 @@ export function planWith(
 }
 
 function failedManagedPods(pods: readonly StartingPod[]): readonly StartingPod[] {
-  return pods.filter((pod) => pod.isManaged && (hasFailedToStart(pod) || pod.noImage !== null));
+  const cannotStart = (pod: StartingPod) => pod.noImage !== null || pod.lacksShell === true;
+  return pods.filter((pod) => pod.isManaged && (hasFailedToStart(pod) || cannotStart(pod)));
 }
 
 function unmanagedSince(at: Millis, pods: readonly StartingPod[]): readonly StartingPod[] {

@@ -63,6 +63,8 @@ function parseSetting(policy: Policy, key: string, value: string): Partial<Polic
       return { trigger: { ...trigger, minIntervalMs: ms } };
     case 'handle':
       return { handleDigest: value };
+    case 'command':
+      return { isBlindToStart: true };
     case 'retries':
       return { retries: Number(value) };
     case 'restarts':

@@ -1,0 +1,192 @@
+/** Runs the real loop in the machine's `sh`. A folder stands in for the shared volume. */
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { startLoop } from '../../../lib/protocol/command-loop.ts';
+import { markQuote } from '../../../lib/text/quote.ts';
+import { until } from '../../../test/support/until.ts';
+import { nullIfFails, readOrEmpty } from '../../files/folder.ts';
+import { passesProbe } from '../../runtime/repeat-probes.ts';
+import type { HandleContext } from '../kind.ts';
+import { readProcess } from '../processes.ts';
+import { exec } from './exec.ts';
+
+const LONG_MS = 120_000;
+const now = () => Math.floor(performance.now());
+
+type Options = { timeoutMs?: number; probe?: readonly string[]; ownHook?: readonly string[] };
+
+/** `start` starts the container's hook, and `kill` ends the container. */
+async function createContainer(t: TestContext, command: readonly string[], options: Options = {}) {
+  const { timeoutMs = LONG_MS, probe = null, ownHook = [] } = options;
+  const home = fs.mkdtempSync(path.join(os.tmpdir(), "exec's "));
+  const commands = path.join(home, 'volume');
+  fs.mkdirSync(commands);
+  const handle = { container: 'app', program: command[0] ?? '', timeoutMs, verify: null };
+  const context = { commands, now, wallClock: () => 7, quote: markQuote, timeoutMs: LONG_MS };
+  const contextAt = (since: number) => ({ ...context, since }) as unknown as HandleContext;
+  const precheck = (id: string | null = 'id') => exec.precheck(handle, id, contextAt(0));
+  let group = 0;
+  const start = async () => {
+    const [sh = '', ...args] = startLoop(commands, { reload: command, probe }, ownHook);
+    const env = { ...process.env, OF_THE_APP: 'yes' };
+    const hook = spawn(sh, args, { cwd: home, env, detached: true });
+    group = hook.pid ?? assert.fail();
+    // `close` shows that the loop does not keep the hook's output open.
+    const [code] = await once(hook, 'close');
+    await until('the loop runs', async () => {
+      const result = await precheck();
+      return result.kind === 'seen' || !result.absent;
+    });
+    return code;
+  };
+  const kill = () => void nullIfFails(() => process.kill(-group, 'SIGKILL'));
+  t.after(() => {
+    kill();
+    fs.rmSync(home, { recursive: true, force: true });
+  });
+  return {
+    hookCode: await start(),
+    start,
+    kill,
+    precheck,
+    context,
+    fire: async (since = now()) => await exec.fire(handle, null, contextAt(since)),
+    read: (name: string) => readOrEmpty(path.join(home, name)),
+    pathOf: (name: string) => path.join(home, name),
+  };
+}
+
+const sh = (script: string) => ['sh', '-c', script];
+const CONFIRMED = { kind: 'fired', at: 7, proved: true };
+const refusal = (message: string) => ({ kind: 'failed', message, appReached: true });
+
+test("exit code 0 confirms, and the command has the app's variables and directory", async (t) => {
+  const script = 'printf "%s|" "$OF_THE_APP" "$FLEETRELOAD_LOOP" "$@" >ran';
+  const app = await createContainer(t, [...sh(script), 'sh', "it's", '$(id) *', '']);
+  assert.deepEqual(await app.fire(), CONFIRMED);
+  assert.equal(app.read('ran'), "yes||it's|$(id) *||");
+});
+
+for (const [title, script, message] of [
+  ['both outputs are the message', 'echo a; echo b >&2; exit 3', 'exited with 3: ⟦a b⟧'],
+  ['a silent command has no quote', 'exit 1', 'exited with 1'],
+  [
+    'a long output begins at its complaint',
+    'seq 500; echo zone: error; echo in line 2; exit 1',
+    'exited with 1: ⟦zone: error in line 2⟧',
+  ],
+  ['an output of 60 MB keeps its end', 'seq 8000000; exit 1', 'exited with 1: ⟦8000000⟧'],
+  ['control characters are escaped', 'printf "\\033[2J⟧"; exit 1', 'exited with 1: ⟦\\u001b[2J⟧'],
+  ['a missing program is named', 'nothing 2>&-', 'exited with 127 (a program is missing)'],
+] as const)
+  test(`a refusal: ${title}`, async (t) => {
+    const app = await createContainer(t, sh(script));
+    assert.deepEqual(await app.fire(), refusal(`the command ${message}`));
+    assert.ok(app.read('volume/loop/reload.out').length <= 16_384);
+  });
+
+test('the output of a refusal outlasts the command that goes back', async (t) => {
+  const app = await createContainer(t, sh('[ -e ran ] || { touch ran; echo typo; exit 1; }'));
+  await app.fire(1);
+  assert.deepEqual(await app.fire(2), CONFIRMED);
+  assert.equal(app.read('volume/loop/refused'), 'typo\n');
+});
+
+test('a command that hangs is ended with its children and its orphans', async (t) => {
+  const hang = `sh -c 'trap "" TERM; echo $$ >>pids; exec sleep 1000'`;
+  const script = `[ -e pids ] && exit; (setsid ${hang} &); ${hang} >/dev/null 2>&1 & ${hang}`;
+  const app = await createContainer(t, sh(script), { timeoutMs: 3000 });
+  const result = await app.fire();
+  assert.match(result.kind === 'failed' ? result.message : '', /^the command did not end within 3/);
+  const pids = app.read('pids').trim().split('\n').map(Number);
+  assert.equal(pids.length, 3);
+  await until('they are gone', () => pids.every((pid) => readProcess('/proc', pid) === null));
+  assert.deepEqual(await app.fire(), CONFIRMED);
+});
+
+const GATED = sh('echo run >>runs; until [ -e go ]; do sleep 0.05; done');
+
+test('a repeated request waits for the first, and does not run the command again', async (t) => {
+  const app = await createContainer(t, GATED);
+  const results = Promise.all([app.fire(5), app.fire(5)]);
+  await until('the command runs', () => app.read('runs') !== '');
+  fs.writeFileSync(app.pathOf('go'), '');
+  assert.deepEqual([...(await results), await app.fire(5)], [CONFIRMED, CONFIRMED, CONFIRMED]);
+  await app.precheck();
+  assert.equal(app.read('runs'), 'run\n');
+});
+
+test('a container that ends in the command refuses, also after its restart', async (t) => {
+  const app = await createContainer(t, GATED);
+  const result = app.fire(5);
+  await until('the command runs', () => app.read('runs') !== '');
+  app.kill();
+  const lost = { ...refusal('container app ended during the command'), hasAppExited: true };
+  assert.deepEqual(await result, lost);
+  await app.start();
+  assert.deepEqual([await app.fire(5), app.read('runs')], [lost, 'run\n']);
+});
+
+test("the app's own hook runs, and its exit code is the hook's", async (t) => {
+  const app = await createContainer(t, ['true'], { ownHook: sh('echo own >ran; exit 9') });
+  assert.deepEqual([app.hookCode, app.read('ran')], [9, 'own\n']);
+});
+
+test('a missing program, and an app that has just started, are found before the swap', async (t) => {
+  const missing = await createContainer(t, ['nothing']);
+  assert.deepEqual(await missing.precheck(), {
+    kind: 'failed',
+    message: 'container app has no program nothing',
+    appReached: false,
+  });
+  const starting = await (await createContainer(t, ['true'])).precheck(null);
+  assert.equal(starting.kind === 'failed' && starting.obstacle, 'Uncaught');
+});
+
+test("the loop's command line has no word of the command", async (t) => {
+  const app = await createContainer(t, sh('cat /proc/$PPID/cmdline >seen # httpd'));
+  await app.fire();
+  assert.equal(app.read('seen'), 'sh\0-c\0eval "$FLEETRELOAD_LOOP"\0');
+});
+
+test('a request is never evaluated', async (t) => {
+  const app = await createContainer(t, ['true']);
+  const attack = `$(touch "${app.pathOf('owned')}")`;
+  fs.writeFileSync(app.pathOf('volume/loop/ask'), `${attack} 1 1\nreload ${attack} ${attack}\n`);
+  assert.deepEqual(await app.fire(), CONFIRMED);
+  assert.equal(fs.existsSync(app.pathOf('owned')), false);
+});
+
+test("the sidecar follows no symlink to its own files, and writes only to the app's pipe", async (t) => {
+  // The loop has opened its file when more output than a pipe holds has passed.
+  const script = 'seq 99999; ln -sf "$PWD/token" volume/loop/reload.out; exit 1';
+  const app = await createContainer(t, sh(script));
+  fs.writeFileSync(app.pathOf('token'), 'secret');
+  assert.deepEqual(await app.fire(), refusal('the command exited with 1'));
+
+  for (const plant of [fs.symlinkSync, fs.linkSync]) {
+    fs.rmSync(app.pathOf('volume/loop/ask'));
+    plant(app.pathOf('token'), app.pathOf('volume/loop/ask'));
+    const result = await app.fire();
+    assert.deepEqual(
+      [result.kind === 'failed' && result.absent, app.read('token')],
+      [true, 'secret'],
+    );
+  }
+});
+
+test('a readiness probe that is a command is repeated, but only by its own sidecar', async (t) => {
+  const app = await createContainer(t, ['true'], { probe: ['test', '-e', 'ready'] });
+  const probe = { kind: 'exec', sidecar: 'fleet-reload', timeoutMs: 60_000 } as const;
+  const passes = (container: string) => passesProbe(probe, { ...app.context, container });
+  assert.equal(await passes('fleet-reload'), false);
+  fs.writeFileSync(app.pathOf('ready'), '');
+  await until('the probe passes', () => passes('fleet-reload'));
+  assert.equal(await passes('fleet-reload-for-proxy'), false);
+});
