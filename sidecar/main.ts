@@ -320,8 +320,8 @@ async function answerGateQuestion(
 }
 
 /**
- * `kubectl reload get` reads these lines. An ack is the result of an assignment. The app's words stay
- * out, because only the operator knows whether the pod has other Secrets than the policy's.
+ * `kubectl reload get` reads these lines. An ack is the result of an assignment. The app's words
+ * stay out, because only the operator knows whether the pod has other Secrets than the policy's.
  */
 function logAck({ revision, attempt, outcome, tookMs }: Ack, log: Log): void {
   if (outcome.kind === 'applied')

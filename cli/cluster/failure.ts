@@ -69,6 +69,8 @@ export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promi
 
 function sayNextStep(policy: ReloadPolicy, isChangeAtFault: boolean, revert: string): string {
   if (hasReason(policy, 'SecretRevoked')) return AFTER_REVOCATION;
+  if (policy.status?.conditions?.some(({ reason }) => reason === 'CommandOutdated'))
+    return `give the pods the present command: kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`;
   if (hasUnusableHandle(policy)) return 'correct spec.handle of the policy';
   return `${isChangeAtFault ? 'fix the change, or' : 'if the last change is the cause,'} ${revert}`;
 }

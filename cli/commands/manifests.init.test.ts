@@ -90,8 +90,9 @@ for (const [image, example] of [
 ] as const)
   test(`${image} gets the command of its tested example`, () => {
     const file = new URL(`../../examples/programs/${example}/1-policy.yaml`, import.meta.url);
-    const { command } =
-      parseAllDocuments(readFileSync(file, 'utf8')).at(-1)?.toJS().spec.handle.exec ?? {};
+    // Only BIND's example has its key in another place.
+    const text = readFileSync(file, 'utf8').replace(' -k /etc/rndc/rndc.key', '');
+    const { command } = parseAllDocuments(text).at(-1)?.toJS().spec.handle.exec ?? {};
     const { spec } = propose(image);
     assert.deepEqual(spec.handle, { exec: { container: 'app', command } });
     assert.deepEqual(spec.sources, [{ configMap: { name: 'web' } }]);
@@ -102,11 +103,23 @@ test('an image that only resembles a known one gets no command', () => {
     assert.equal(propose(image, { command: ['httpd', '-f'] }).spec.handle, undefined);
 });
 
-test("Caddy's command names the container's own config file", () =>
-  assert.match(
-    JSON.stringify(propose('caddy', { args: ['caddy', 'run', '--config', '/c/x.json'] }).spec),
-    /"--config","\/c\/x.json"/,
-  ));
+for (const [image, args, command] of [
+  [
+    'caddy',
+    ['run', '--config=/c/x', '--adapter', 'json'],
+    'caddy reload --config /c/x --adapter json',
+  ],
+  ['caddy', ['sh', '-c', 'exec caddy run -c /c/x'], 'caddy reload --config /c/x'],
+  [
+    'httpd',
+    ['httpd-foreground', '-f', '/c/x'],
+    'sh -c httpd -f /c/x -t && httpd -f /c/x -k graceful',
+  ],
+] as const)
+  test(`the command names the config of ${args.join(' ')}`, () => {
+    const { exec } = propose(image, { args }).spec.handle as { exec: { command: string[] } };
+    assert.equal(exec.command.join(' '), command);
+  });
 
 test('an edit of a variable restarts an app that reloads its files', () => {
   const { spec } = propose('nginx', { envFrom: [{ secretRef: { name: 'db' } }] });

@@ -123,7 +123,10 @@ export function checkPolicy(policy: ReloadPolicy): Finding {
   if (phase === undefined) return undecided(title, 'it has not been reconciled yet');
   const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
   // A user who may not run the probe learns of a blocked webhook here.
-  if (unprotected && ['WebhookBlocked', 'HandleUnusable'].includes(unprotected.reason))
+  if (
+    unprotected &&
+    ['WebhookBlocked', 'HandleUnusable', 'CommandOutdated'].includes(unprotected.reason)
+  )
     return failed(title, unprotected.message);
   if (phase === 'Degraded') return failed(title, `it is Degraded, ${message}: ${adviseGet(name)}`);
   const doubts = [...listDoubts(policy, unprotected), ...warnOfUnconfirmed(policy)];

@@ -3,7 +3,7 @@
  * not the app. This finds the commands that may still take it for the app.
  */
 
-import { signalTarget } from '../../crds/handles/handle.ts';
+import { commandOf, signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { takesNoPods } from '../../lib/inject/claim.ts';
 import { allContainers, type Container, type PodManifest } from '../../lib/kube/pod-spec.ts';
@@ -27,7 +27,13 @@ const PROCESS_ONE = [
 
 /** The warnings do not quote a command, because it may contain a password. */
 export function warnOfProcessOne(policy: ReloadPolicy, pod: PodManifest): readonly string[] {
-  if (takesNoPods(policy) || signalTarget(policy.spec.handle) === null) return [];
+  if (takesNoPods(policy)) return [];
+  const { command = [] } = commandOf(policy.spec.handle) ?? {};
+  if (pod.spec.shareProcessNamespace && namesProcessOne(command))
+    return [
+      "handle.exec.command names process 1, but with shareProcessNamespace that is the pod's pause container: find the app by its name or its pid file",
+    ];
+  if (signalTarget(policy.spec.handle) === null) return [];
   return allContainers(pod).flatMap((container) =>
     Object.entries(listCommands(container))
       .filter(([, words = []]) => namesProcessOne(words))

@@ -62,7 +62,7 @@ export type LabelPreview = {
 
 export const NO_SURROUNDINGS: Surroundings = { categories: new Map(), classOf: () => undefined };
 
-/** With `command`, it previews the same policy with the handle `exec`, which the label never uses. */
+/** With `command`, the policy gets the handle `exec`, which the label itself never uses. */
 export function previewLabel(
   kind: WorkloadKind,
   raw: RawWorkload,

@@ -10,41 +10,62 @@ import { type Container, type PodSpec, referencesIn } from '../../lib/kube/pod-s
 type Recipe = {
   /** Matches the image's name with its tag, such as `php:8-fpm`, or the container's program. */
   readonly pattern: RegExp;
-  /** `words` are the container's command and arguments. */
-  readonly command: (words: readonly string[]) => readonly string[];
+  /** `flag` repeats one of the container's own flags, such as ` -f /conf/httpd.conf`, or is ''. */
+  readonly command: (flag: (...names: readonly string[]) => string) => readonly string[];
   /** What the command needs, beyond the official image. */
   readonly note?: string;
 };
 
-const sh = (script: string) => () => ['sh', '-c', script];
-
 const RECIPES: readonly Recipe[] = [
-  { pattern: /(^|-)httpd(-foreground|:|$)/, command: sh('httpd -t && httpd -k graceful') },
+  {
+    pattern: /(^|-)httpd(-foreground|:|$)/,
+    command: (flag) => sh(`httpd${flag('-f')} -t && httpd${flag('-f')} -k graceful`),
+  },
   {
     pattern: /(^|-)php-fpm(:|$)|^(php|wordpress):.*fpm/,
-    command: sh('php-fpm -t && kill -USR2 1'),
-    note: 'php-fpm must be process 1. Set its process_control_timeout, or a reload ends running requests',
+    command: (flag) =>
+      sh(
+        `php-fpm${flag('-y', '--fpm-config')} -t && kill -USR2 $(grep -ls "^php-fpm: master" /proc/[0-9]*/cmdline | cut -d/ -f3)`,
+      ),
+    note: "set php-fpm's process_control_timeout, or a reload ends running requests",
   },
   {
     pattern: /(^|-)caddy(:|$)/,
-    command: (words) => {
-      const config = words.find((_, i) => words[i - 1] === '--config');
-      return ['caddy', 'reload', '--config', config ?? '/etc/caddy/Caddyfile'];
+    command: (flag) => {
+      const config = flag('--config', '-c') || ' --config /etc/caddy/Caddyfile';
+      return `caddy reload${config}${flag('--adapter', '-a')}`.split(' ');
     },
+    note: 'check that --config names the file that Caddy runs, because the command loads that file',
   },
-  { pattern: /(^|-)varnishd?(:|$)/, command: () => ['varnishreload', '-m', '1'] },
+  {
+    pattern: /(^|-)varnishd?(:|$)/,
+    command: (flag) => `varnishreload${flag('-n')} -m 1`.split(' '),
+  },
   {
     pattern: /(^|-)bind9?(:|$)|^named$/,
-    command: sh('named-checkconf -z && rndc reload'),
-    note: 'rndc needs the file /etc/bind/rndc.key: examples/programs/bind creates one',
+    command: (flag) => sh(`named-checkconf -z${flag('-c').replace(' -c', '')} && rndc reload`),
+    note: 'rndc needs a key, and the image may have none: examples/programs/bind creates one',
   },
   {
     pattern: /(^|-)postfix(:|$)/,
-    command: sh(
-      'postconf -n >/dev/null && "$(postconf -h daemon_directory)/smtpd" -S -u -V </dev/null >/dev/null && postfix reload',
-    ),
+    command: () => [
+      'sh',
+      '-ec',
+      `# A misspelled name is only a warning for postconf.
+if postconf -n 2>&1 >/dev/null | grep -e fatal -e 'unused parameter'; then exit 1; fi
+# Each program checks its own values as it starts. -S runs it once, and -V prints its log.
+for program in smtpd smtp cleanup; do
+  "$(postconf -h daemon_directory)/$program" -S -u -V </dev/null >/dev/null
+done
+postfix reload
+`,
+    ],
   },
 ];
+
+function sh(script: string): readonly string[] {
+  return ['sh', '-c', script];
+}
 
 /** `sources` are those that the container mounts, such as `ConfigMap/web`. */
 export type ProposedCommand = Pick<Recipe, 'note'> & {
@@ -55,14 +76,18 @@ export type ProposedCommand = Pick<Recipe, 'note'> & {
 /** Returns the command for the first container that runs a known program and mounts config. */
 export function proposeCommand({ containers, volumes = [] }: PodSpec): ProposedCommand | null {
   for (const container of containers) {
-    const words = [...(container.command ?? []), ...(container.args ?? [])];
+    const words = splitArguments(container);
+    const flag = (...names: readonly string[]) => {
+      const value = words.find((_, i) => names.includes(words[i - 1] ?? ''));
+      return value !== undefined && /^[\w./-]+$/.test(value) ? ` ${names[0]} ${value}` : '';
+    };
     const recipe = findRecipe(container, words);
     const mounted = volumes.filter(({ name }) =>
       container.volumeMounts?.some((it) => it.name === name),
     );
     const sources = referencesIn({ volumes: mounted });
     if (recipe === undefined || sources.length === 0) continue;
-    const exec = { container: container.name, command: recipe.command(words) };
+    const exec = { container: container.name, command: recipe.command(flag) };
     return { exec, sources, ...(recipe.note !== undefined && { note: recipe.note }) };
   }
   return null;
@@ -74,4 +99,10 @@ function findRecipe({ image = '' }: Container, [program = '']: readonly string[]
   const byImage = RECIPES.find(({ pattern }) => pattern.test(name));
   if (byImage !== undefined || program === 'httpd') return byImage;
   return RECIPES.find(({ pattern }) => pattern.test(posix.basename(program)));
+}
+
+/** `--a=b` and `--a b` give the same words. The `-c` of a shell is not the program's. */
+function splitArguments({ command = [], args = [] }: Container): readonly string[] {
+  const line = [...command, ...args].join(' ').replace(/^\S*sh -\w*c (exec )?/, '');
+  return line.split(/[\s="']+/);
 }

@@ -24,5 +24,5 @@ export const exec = handleKind({
   confirmsReload: true,
   command: (spec) => spec,
   // The command is in the pod's spec, so the sidecar can only ask to run it.
-  toWire: ({ container, command: [program] }, timeoutMs) => ({ container, program, timeoutMs }),
+  toWire: ({ container }, timeoutMs) => ({ container, timeoutMs }),
 });

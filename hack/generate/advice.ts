@@ -243,7 +243,7 @@ export const ADVICE_ON_PODS: Readonly<
   WorkloadMissing:
     'Create the workload, or correct `spec.targets`. The policy stays `Healthy`, because Argo CD, Flux or Helm may be waiting for it before they apply the workload.',
   CommandOutdated:
-    'The command is a part of the pod, so only a new pod gets a changed one. Until then, edits and rollbacks use the command that each pod has. Run `kubectl reload pin`.',
+    'The command is a part of the pod, so only a new pod gets a changed one. Until then, edits and rollbacks use the command that each pod has. A pod without one refuses them. Run `kubectl reload pin`.',
   HandleUnusable:
     'The sidecar cannot find or signal the process, the process ignores the signal or has no handler for it, nothing listens on the port, or the container lacks the program of `handle.exec`. Correct `spec.handle`, or the app. For a generated policy, choose another [delivery](../guides/deliveries.md). The reason clears by itself.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',

@@ -74,8 +74,8 @@ type ClaimedVolume = {
 };
 
 /**
- * The containers that a policy is for: the one that its handle names, or else those that mount a volume
- * that no other policy claims.
+ * The containers that a policy is for: the one that its handle names, or else those that mount
+ * a volume that no other policy claims.
  */
 function findOwnApps(policy: ReloadPolicy, volumes: readonly ClaimedVolume[]): ReadonlySet<string> {
   const named = targetContainer(policy.spec.handle);

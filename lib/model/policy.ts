@@ -13,6 +13,9 @@ export type Uid = string;
 
 export type Millis = number;
 
+/** The `handleDigest` while some pods have an older command than the policy. */
+export const OLD_COMMANDS = 'OldCommands';
+
 export type Policy = {
   readonly waves: readonly Wave[];
   /**

@@ -50,20 +50,22 @@ export function startLoop(
  *   only into a new folder of its own, and never evaluates a request.
  * - It runs no id twice in a row, so a restarted sidecar can repeat its request.
  * - It waits for each child, because an app that is process 1 may not reap orphans.
- * - A late command is found by its output and by its parents. `setsid` and `timeout` may be missing.
+ * - A late command is found by its output and its parents: `setsid` and `timeout` may be missing.
+ * - It ignores the signals that a command's `kill 0` would send it.
  */
 function buildLoop(mountPath: string, { reload, probe }: Commands): string {
-  return `unset ${LOOP_VARIABLE}
+  return `unset ${LOOP_VARIABLE} TMOUT
+trap '' HUP TERM USR1 USR2
 _home=$PWD
-_check() { command -v ${quote(reload.slice(0, 1))} >/dev/null; }
-_reload() { exec ${quote(reload)}; }
-_probe() { ${probe === null ? 'false' : `exec ${quote(probe)}`}; }
+_check() { _p=$(command -v ${quote(reload.slice(0, 1))}) && case $_p in */*) [ -x "$_p" ] ;; esac; }
+_reload() { ${quote(reload)}; }
+_probe() { ${probe === null ? 'false' : quote(probe)}; }
 _end() {
   kill -STOP "$1"
   for _p in /proc/[0-9]*; do
     read -r _stat <"$_p/stat" && set -- "$1" \${_stat##*) } && [ "$3" = "$1" ] && (_end "\${_p##*/}")
   done
-  if [ "$1" = "$_job" ]; then kill -CONT "$1"; else kill -KILL "$1"; fi
+  case $1 in $_job | $_reader) kill -CONT "$1" ;; *) kill -KILL "$1" ;; esac
 }
 cd ${quote([mountPath])} && command -v sleep && command -v tail || exit
 [ -f ${LOOP_FOLDER}/reload ] && read -r _last _result <${LOOP_FOLDER}/reload
@@ -79,11 +81,12 @@ while read -r _verb _id _seconds <&3; do
   esac
   sleep "$_seconds" 3<&- & _timer=$!
   { tail -c ${MAX_OUTPUT_BYTES} <out >$_verb.out; kill -KILL $_timer; } 3<&- & _reader=$!
-  { (cd "$_home"; _$_verb); exit $?; } >out 2>&1 3<&- & _job=$!
+  { (trap - HUP TERM USR1 USR2; cd "$_home"; _$_verb); exit $?; } >out 2>&1 3<&- & _job=$!
   if wait $_timer; then
-    for _p in /proc/[0-9]*; do
-      [ "$_p/fd/1" -ef out ] || [ "$_p/fd/2" -ef out ] && (_end "\${_p##*/}")
+    for _p in /proc/[0-9]*/fd/[1-9]; do
+      [ "$_p" -ef out ] && _p=\${_p%/fd/*} && (_end "\${_p##*/}")
     done
+    (_end $_reader); rm out; mkfifo -m 600 out
     wait $_job; _result=late
   else
     wait $_job; _result=$?

@@ -154,7 +154,7 @@ type NetworkProbe = { readonly port: number; readonly timeoutMs: number } & (
  */
 export const FIRST_PROBE_KINDS = ['tcp', 'http', 'https'] as const;
 
-/** May follow an ack that came before the reload ended: all of `Assign.probes` have passed since. */
+/** May follow an ack that came before the reload ended: all `Assign.probes` have passed since. */
 export type Serving = { readonly type: 'serving'; readonly content: string };
 
 /** A sidecar refuses with this message if it does not know the handle. */

@@ -232,7 +232,8 @@ function isRollbackAfterExit(state: SidecarState, { step, assign }: Try): boolea
 
 /**
  * The kubelet restarts a container while it reports the exit. So an app with a closed port, or
- * without its loop for commands, may be starting on the old files. It counts as down only if a later attempt finds it down again.
+ * without its loop for commands, may be starting on the old files. It counts as down only if a
+ * later attempt finds it down again.
  */
 function mayHaveJustStarted(state: SidecarState, { step, assign }: Try): boolean {
   const appearsLate = ['http', 'exec'].includes(assign.handle.kind);

@@ -141,7 +141,9 @@ function workToGoBack(
       return { kind: 'fire', ...target, before, since, timeoutMs };
     }
     case 'verifyBack': {
-      const timeoutMs = ROLLBACK_TIMEOUT_MS - (now - currentTry.since);
+      const { since, timesOutAt = 0 } = currentTry;
+      const endsAt = Math.max(since + ROLLBACK_TIMEOUT_MS, timesOutAt);
+      const timeoutMs = Math.min(ROLLBACK_TIMEOUT_MS, endsAt - now);
       return { kind: 'verify', ...target, before: currentTry.before, timeoutMs, resumed: false };
     }
   }

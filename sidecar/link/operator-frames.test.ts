@@ -32,7 +32,7 @@ test('an assignment is parsed unchanged, and its keys are validated later', () =
 });
 
 for (const handle of [
-  { kind: 'exec', verify: null },
+  { kind: 'telepathy', verify: null },
   { ...http, kind: 'constructor' },
   { ...http, verify: { kind: 'magic' } },
 ])

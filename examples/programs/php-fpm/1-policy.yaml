@@ -15,7 +15,9 @@ spec:
   targets:
     selector: { matchLabels: { app: php } }
   handle:
-    exec: { container: php, command: [sh, -c, 'php-fpm -t && kill -USR2 1'] }
+    exec:
+      container: php
+      command: [sh, -c, 'php-fpm -t && kill -USR2 $(grep -ls "^php-fpm: master" /proc/[0-9]*/cmdline | cut -d/ -f3)']
     retries: 0
   waves:
     - { upTo: 1, bake: 30s }

@@ -29,9 +29,6 @@ spec:
           done
           postfix reload
     retries: 0
-  gates:
-    # Without a pattern, each line about a client named unknown[…] counts as an error.
-    errors: { pattern: 'reject: RCPT|fatal:' }
   waves:
     - { upTo: 1, bake: 30s }
     - { upTo: 100%, bake: 30s }

@@ -37,17 +37,18 @@ pod:
                 - (FLEETRELOAD_LOOP=$1 sh -c 'eval "$FLEETRELOAD_LOOP"' </dev/null >/dev/null 2>&1 &); shift; exec "$@"
                 - fleet-reload
                 - |-
-                  unset FLEETRELOAD_LOOP
+                  unset FLEETRELOAD_LOOP TMOUT
+                  trap '' HUP TERM USR1 USR2
                   _home=$PWD
-                  _check() { command -v 'sh' >/dev/null; }
-                  _reload() { exec 'sh' '-c' 'echo '\''it'\'''\''s'\'' && reload'; }
-                  _probe() { exec 'ready' 'shop' '$(DB)' '$(date)'; }
+                  _check() { _p=$(command -v 'sh') && case $_p in */*) [ -x "$_p" ] ;; esac; }
+                  _reload() { 'sh' '-c' 'echo '\''it'\'''\''s'\'' && reload'; }
+                  _probe() { 'ready' 'shop' '$(DB)' '$(date)'; }
                   _end() {
                     kill -STOP "$1"
                     for _p in /proc/[0-9]*; do
                       read -r _stat <"$_p/stat" && set -- "$1" ${_stat##*) } && [ "$3" = "$1" ] && (_end "${_p##*/}")
                     done
-                    if [ "$1" = "$_job" ]; then kill -CONT "$1"; else kill -KILL "$1"; fi
+                    case $1 in $_job | $_reader) kill -CONT "$1" ;; *) kill -KILL "$1" ;; esac
                   }
                   cd '/.fleet-reload' && command -v sleep && command -v tail || exit
                   [ -f loop/reload ] && read -r _last _result <loop/reload
@@ -63,11 +64,12 @@ pod:
                     esac
                     sleep "$_seconds" 3<&- & _timer=$!
                     { tail -c 16384 <out >$_verb.out; kill -KILL $_timer; } 3<&- & _reader=$!
-                    { (cd "$_home"; _$_verb); exit $?; } >out 2>&1 3<&- & _job=$!
+                    { (trap - HUP TERM USR1 USR2; cd "$_home"; _$_verb); exit $?; } >out 2>&1 3<&- & _job=$!
                     if wait $_timer; then
-                      for _p in /proc/[0-9]*; do
-                        [ "$_p/fd/1" -ef out ] || [ "$_p/fd/2" -ef out ] && (_end "${_p##*/}")
+                      for _p in /proc/[0-9]*/fd/[1-9]; do
+                        [ "$_p" -ef out ] && _p=${_p%/fd/*} && (_end "${_p##*/}")
                       done
+                      (_end $_reader); rm out; mkfifo -m 600 out
                       wait $_job; _result=late
                     else
                       wait $_job; _result=$?

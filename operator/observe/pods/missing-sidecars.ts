@@ -1,6 +1,7 @@
 /**
- * A pod that is older than its policy has no sidecar, or lacks the command of `handle.exec`. Only its
- * successor can get them. This file finds such pods. The status names them, and `mode: Pin` replaces them.
+ * A pod that is older than its policy has no sidecar, or lacks the command of `handle.exec`. Only
+ * its successor can get them. This file finds such pods. The status names them, and `mode: Pin`
+ * replaces them.
  */
 
 import { commandOf } from '../../../crds/handles/handle.ts';

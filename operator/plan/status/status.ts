@@ -57,9 +57,9 @@ function countProtectedPods(input: StatusInput): number {
   const seesAllSources = input.unseen.length === 0;
   const readsAllConfigLive = whyAllLive(input) !== null;
   if (!seesAllSources || readsAllConfigLive) return 0;
-  const unprotected = input.unguarded
-    .union(input.handleFaults ?? new Set())
-    .union(input.withOldCommand ?? new Set());
+  const unprotected = input.unguarded.union(
+    new Set([...(input.handleFaults?.keys() ?? []), ...(input.withOldCommand ?? [])]),
+  );
   return input.vitals.length + input.departing.length - unprotected.size;
 }
 

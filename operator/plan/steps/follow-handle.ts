@@ -3,6 +3,7 @@
  * a person has corrected `process: ngnix`. The edit begins at the first wave, and obeys all holds.
  */
 
+import { OLD_COMMANDS } from '../../../lib/model/policy.ts';
 import type { Failure, Millis } from '../../../lib/model/situation.ts';
 import { holdBeforeStart } from '../holds/index.ts';
 import { hasCandidate, liveRevision, type State, type View } from '../state/index.ts';
@@ -34,5 +35,7 @@ function isPausedByOldHandle(view: View): boolean {
 }
 
 function isByOldHandle({ policy }: View, failure: Failure | null): boolean {
+  // A corrected command can help only when the pods have it.
+  if (policy.handleDigest === OLD_COMMANDS) return false;
   return failure?.handle !== undefined && failure.handle !== policy.handleDigest;
 }

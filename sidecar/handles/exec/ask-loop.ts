@@ -48,7 +48,7 @@ export type LoopContext = {
 
 export type LoopAnswer =
   | { readonly kind: 'exited'; readonly code: number; readonly output: string }
-  | { readonly kind: 'late'; readonly output: string }
+  | { readonly kind: 'late' }
   /** No loop took the request. */
   | { readonly kind: 'absent' }
   /** The loop took the request, and then its container ended. */
@@ -94,9 +94,6 @@ function readAnswer(folder: Folder, { verb, id }: Request): LoopAnswer | null {
   const [, answerId, result] =
     /^(\d+) (\d{1,3}|late|lost)\n$/.exec(read(verb, MAX_ANSWER_BYTES)) ?? [];
   if (result === undefined || Number(answerId) < id) return null;
-  if (result === 'lost') return { kind: result };
-  const output = read(`${verb}.out`, MAX_OUTPUT_BYTES);
-  return result === 'late'
-    ? { kind: result, output }
-    : { kind: 'exited', code: Number(result), output };
+  if (result === 'lost' || result === 'late') return { kind: result };
+  return { kind: 'exited', code: Number(result), output: read(`${verb}.out`, MAX_OUTPUT_BYTES) };
 }

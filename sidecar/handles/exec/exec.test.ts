@@ -27,7 +27,7 @@ async function createContainer(t: TestContext, command: readonly string[], optio
   const home = fs.mkdtempSync(path.join(os.tmpdir(), "exec's "));
   const commands = path.join(home, 'volume');
   fs.mkdirSync(commands);
-  const handle = { container: 'app', program: command[0] ?? '', timeoutMs, verify: null };
+  const handle = { container: 'app', timeoutMs, verify: null };
   const context = { commands, now, wallClock: () => 7, quote: markQuote, timeoutMs: LONG_MS };
   const contextAt = (since: number) => ({ ...context, since }) as unknown as HandleContext;
   const precheck = (id: string | null = 'id') => exec.precheck(handle, id, contextAt(0));
@@ -100,7 +100,7 @@ test('the output of a refusal outlasts the command that goes back', async (t) =>
 
 test('a command that hangs is ended with its children and its orphans', async (t) => {
   const hang = `sh -c 'trap "" TERM; echo $$ >>pids; exec sleep 1000'`;
-  const script = `[ -e pids ] && exit; (setsid ${hang} &); ${hang} >/dev/null 2>&1 & ${hang}`;
+  const script = `[ -e pids ] && exit; (setsid ${hang} 4>&1 >/dev/null 2>&1 &); ${hang} >/dev/null 2>&1 & ${hang}`;
   const app = await createContainer(t, sh(script), { timeoutMs: 3000 });
   const result = await app.fire();
   assert.match(result.kind === 'failed' ? result.message : '', /^the command did not end within 3/);
@@ -142,7 +142,7 @@ test('a missing program, and an app that has just started, are found before the 
   const missing = await createContainer(t, ['nothing']);
   assert.deepEqual(await missing.precheck(), {
     kind: 'failed',
-    message: 'container app has no program nothing',
+    message: 'container app lacks the program of its command',
     appReached: false,
   });
   const starting = await (await createContainer(t, ['true'])).precheck(null);
@@ -153,6 +153,12 @@ test("the loop's command line has no word of the command", async (t) => {
   const app = await createContainer(t, sh('cat /proc/$PPID/cmdline >seen # httpd'));
   await app.fire();
   assert.equal(app.read('seen'), 'sh\0-c\0eval "$FLEETRELOAD_LOOP"\0');
+});
+
+test('a command that signals its whole group does not end the loop', async (t) => {
+  const app = await createContainer(t, sh('[ -e ran ] || { touch ran; kill 0; sleep 1000; }'));
+  assert.equal((await app.fire(1)).kind, 'failed');
+  assert.deepEqual(await app.fire(2), CONFIRMED);
 });
 
 test('a request is never evaluated', async (t) => {

@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { LOOP_TOOLS } from '../../../lib/protocol/command-loop.ts';
-import { seconds, summaryLine } from '../../../lib/text/one-line.ts';
+import { seconds } from '../../../lib/text/one-line.ts';
 import { appendQuote } from '../../../lib/text/quote.ts';
 import { type Failure, failed } from '../../state/work.ts';
 import { integer, string } from '../frame-fields.ts';
@@ -11,8 +11,6 @@ import { askLoop, type LoopContext } from './ask-loop.ts';
 
 type Exec = {
   readonly container: string;
-  /** The first word of the command, for messages. */
-  readonly program: string;
   /** The policy's `handle.timeout`. */
   readonly timeoutMs: number;
 };
@@ -26,12 +24,15 @@ export const exec = handleRunner({
   confirmsEarly: true,
   read: (fields): Exec => ({
     container: string(fields['container'], 'container', 253),
-    program: string(fields['program'], 'program', 8192),
     timeoutMs: integer(fields['timeoutMs'], 'timeoutMs', 1, 24 * 3600 * 1000),
   }),
   name: () => 'the command',
-  findFault: async (handle, _containerId, context) =>
-    (await checkLoop(handle, context))?.message ?? null,
+  findFault: async (handle, _containerId, context) => {
+    const failure = await checkLoop(handle, context);
+    if (!failure?.absent) return failure?.message ?? null;
+    // Only a Ready pod is checked, so the container runs.
+    return `container ${handle.container} has no loop for the command: its image needs ${LOOP_TOOLS}. If it has them, the loop was killed: delete the pod`;
+  },
   precheck: async (handle, containerId, context) => {
     const failure = await checkLoop(handle, context);
     if (failure !== null) return failure;
@@ -47,11 +48,11 @@ export const exec = handleRunner({
 });
 
 /**
- * Returns null if the loop can run the command now. The loop answers in order, so no earlier command
- * is still reading the files when they are swapped.
+ * Returns null if the loop can run the command now. The loop answers in order, so no earlier
+ * command is still reading the files when they are swapped.
  */
 async function checkLoop(handle: Exec, context: LoopContext): Promise<Failure | null> {
-  const { container, program, timeoutMs } = handle;
+  const { container, timeoutMs } = handle;
   if (!fs.existsSync(context.commands))
     return failed('the pod is older than handle.exec: run kubectl reload pin');
   const times = { limitMs: timeoutMs, waitMs: timeoutMs + ANSWER_GRACE_MS };
@@ -60,7 +61,7 @@ async function checkLoop(handle: Exec, context: LoopContext): Promise<Failure | 
     case 'exited':
       return answer.code === 0
         ? null
-        : failed(`container ${container} has no program ${summaryLine(program, 100)}`);
+        : failed(`container ${container} lacks the program of its command`);
     case 'absent':
     case 'lost':
       return noLoop(handle);
@@ -71,7 +72,7 @@ async function checkLoop(handle: Exec, context: LoopContext): Promise<Failure | 
 }
 
 function noLoop({ container }: Exec): Failure {
-  const message = `nothing waits for the command in container ${container}: the container must run, and its image needs ${LOOP_TOOLS}`;
+  const message = `container ${container} is down, or has no loop for the command`;
   return failed(message, { absent: true });
 }
 
@@ -91,7 +92,7 @@ async function runCommand(handle: Exec, context: HandleContext): Promise<FireRes
       return refuse(`the command exited with ${answer.code}${meaning}`, answer.output);
     }
     case 'late':
-      return refuse(`the command did not end within ${seconds(limitMs)}`, answer.output);
+      return refuse(`the command did not end within ${seconds(limitMs)}`);
     case 'unanswered':
       return refuse('the command is still running');
     case 'lost':
@@ -104,7 +105,7 @@ async function runCommand(handle: Exec, context: HandleContext): Promise<FireRes
 /** A shell's exit code for a program that it cannot find. */
 const NOT_FOUND = 127;
 const MAX_QUOTE_LENGTH = 300;
-const COMPLAINT = /emerg|error|fail|fatal|invalid|unexpected|unknown/i;
+const COMPLAINT = /emerg|error|fail|fatal|invalid|message from|unexpected|unknown/i;
 
 /**
  * Returns the output as one line. A check may print much before it complains, such as a line for

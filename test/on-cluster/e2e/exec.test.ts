@@ -4,6 +4,7 @@
  */
 
 import assert from 'node:assert/strict';
+import { listening } from '../../../sidecar/testing/listening.ts';
 import { isReady, type Pod, pidOf, restartsOf } from '../../support/containers.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { plugin } from '../../support/plugin.ts';
@@ -182,13 +183,13 @@ story('a missing program is reported, and its correction arrives by pin', async 
   const handle = { exec: { container: 'app', command: ['relaod'] } };
   const app = await createApp(stage, { replicas: 2, handle });
   await app.answers('one v1', 'one v1');
-  await app.says(/2 of 2 pods cannot be reloaded .*: container app has no program relaod/);
+  await app.says(/2 of 2 pods cannot be reloaded .*: container app lacks the program/);
   await app.edit('v2');
   assert.equal((await app.reload('wait')).status, 1);
 
   await app.setHandle();
-  await app.says(/2 of 2 pods were created without the present command.*kubectl reload pin web/);
-  assert.equal(protectionOf(app.status('web')), 'CommandOutdated');
+  await app.wait('the pods need pin', () => protectionOf(app.status('web')) === 'CommandOutdated');
+  assert.match((await app.reload('wait')).stderr, /Next step: .*kubectl reload pin web/);
   const pinned = await app.reload('pin');
   assert.equal(pinned.status, 0, pinned.stderr);
   await app.answers('one v2', 'one v2');
@@ -196,8 +197,10 @@ story('a missing program is reported, and its correction arrives by pin', async 
 });
 
 story('a hook of another kind keeps its pod, which gets no sidecar', async (stage) => {
+  // The kubelet sends the hook's request, so it finds this server on the node's loopback.
+  const port = await listening(stage.t, () => [200]);
   const app = await createApp(stage, {
-    container: { lifecycle: { postStart: { sleep: { seconds: 1 } } } },
+    container: { lifecycle: { postStart: { httpGet: { host: '127.0.0.1', port: port } } } },
   });
   await app.answers('one v1');
   await app.says(/container app has a postStart hook that is not a command/);

@@ -10,8 +10,9 @@ const FAILURE = anyOf(
   'timeouts?|timed out|unavailable|unreachable|no route|out of memory|oom|[45]xx',
   'exceed(?:s|ed)|exhausted|too (?:large|many|big|long)|limit reached|discard(?:ed|ing)',
 );
+/** `unknown[10.0.0.7]` is Postfix's name for a client without reverse DNS. */
 const DOUBT = anyOf(
-  'not (?:found|exist|available|supported)|no such|unknown|missing|unsupported|unexpected',
+  'not (?:found|exist|available|supported)|no such|unknown(?!\\[)|missing|unsupported|unexpected',
   'bad|wrong|mismatch|blocked|throttled|overflow|retry(?:ing)?|nxdomain|dropp(?:ed|ing)',
 );
 /** A word such as "no" or "0". The end of `postgres-0`, `10:00:00,0` or `kyverno` is not one. */
