@@ -156,7 +156,8 @@ function findWebhookGaps({ isWebhookAway, blockedWebhookPort }: Situation): read
 }
 
 function findOldCommands(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
-  const affected = pods.filter(({ uid }) => input.withOldCommand?.has(uid));
+  const { withOldCommand } = input;
+  const affected = withOldCommand?.size ? pods.filter(({ uid }) => withOldCommand.has(uid)) : [];
   const [first] = affected.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   if (first === undefined) return [];
   const problem = 'were created without the present command of handle.exec';
