@@ -4,7 +4,6 @@
  */
 
 import assert from 'node:assert/strict';
-import { listening } from '../../../sidecar/testing/listening.ts';
 import { isReady, type Pod, pidOf, restartsOf } from '../../support/containers.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { plugin } from '../../support/plugin.ts';
@@ -80,7 +79,7 @@ function createTemplate(fields: object = {}) {
     ...fields,
   }));
   const volumes = [...spec.volumes, { name: 'www', emptyDir: {} }];
-  return { metadata, spec: { ...spec, containers, volumes } };
+  return { metadata, spec: { ...spec, terminationGracePeriodSeconds: 1, containers, volumes } };
 }
 
 story('a command confirms a good edit, and refuses a typo and a hang on one pod', async (stage) => {
@@ -197,8 +196,6 @@ story('a missing program is reported, and its correction arrives by pin', async 
 });
 
 story('a hook of another kind keeps its pod, which gets no sidecar', async (stage) => {
-  // The kubelet sends the hook's request, so it finds this server on the node's loopback.
-  const port = await listening(stage.t, () => [200]);
   const app = await createApp(stage, {
     container: { lifecycle: { postStart: { httpGet: { host: '127.0.0.1', port: port } } } },
   });
