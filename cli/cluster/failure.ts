@@ -17,7 +17,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
 import { decryptLog, type EncryptedLog } from '../../lib/policy/encrypted-log.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import { hasUnusableHandle } from '../../lib/policy/protection.ts';
+import { hasOldCommands, hasUnusableHandle } from '../../lib/policy/protection.ts';
 import { kinds } from '../../lib/sources/source-kinds.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { describeError } from '../terminal/outcome.ts';
@@ -69,7 +69,7 @@ export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promi
 
 function sayNextStep(policy: ReloadPolicy, isChangeAtFault: boolean, revert: string): string {
   if (hasReason(policy, 'SecretRevoked')) return AFTER_REVOCATION;
-  if (policy.status?.conditions?.some(({ reason }) => reason === 'CommandOutdated'))
+  if (hasOldCommands(policy))
     return `give the pods the present command: kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`;
   if (hasUnusableHandle(policy)) return 'correct spec.handle of the policy';
   return `${isChangeAtFault ? 'fix the change, or' : 'if the last change is the cause,'} ${revert}`;

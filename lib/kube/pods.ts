@@ -148,6 +148,11 @@ export function stripPod(
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : withAwaitedKeys(pod, spec);
 }
 
+/** The names of the containers that a handle may name. Empty until the kubelet has reported. */
+export function listAppNames({ containers, nativeSidecars = [] }: Pod): readonly string[] {
+  return [...containers, ...nativeSidecars].map(({ name }) => name);
+}
+
 function readAppContainers(
   status: PodStatus,
   others: ReadonlySet<string>,

@@ -220,6 +220,12 @@ export function countUnprotected(
 }
 
 /** The sidecars of some pods have found that they could not fire the policy's handle. */
-export function hasUnusableHandle({ status }: ReloadPolicy): boolean {
-  return status?.conditions?.some(({ reason }) => reason === 'HandleUnusable') ?? false;
+export function hasUnusableHandle(policy: ReloadPolicy): boolean {
+  const hasFault = policy.status?.conditions?.some(({ reason }) => reason === 'HandleUnusable');
+  return hasFault === true || hasOldCommands(policy);
+}
+
+/** Some pods were created before the present command of `handle.exec`. */
+export function hasOldCommands({ status }: ReloadPolicy): boolean {
+  return status?.conditions?.some(({ reason }) => reason === 'CommandOutdated') ?? false;
 }

@@ -1,6 +1,7 @@
 /** Lets the sidecar of each Ready pod check the policy's handle, and reads the results. */
 
-import { targetContainer } from '../../crds/handles/handle.ts';
+import { commandOf, targetContainer } from '../../crds/handles/handle.ts';
+import { listAppNames, type Pod } from '../../lib/kube/pods.ts';
 import type { Millis, Uid } from '../../lib/model/situation.ts';
 import { type Check, digestHandle } from '../../lib/protocol/protocol.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -39,9 +40,18 @@ export function findHandleFaults(
   const faults = new Map<Uid, string>();
   if (spec.handle.restart !== undefined) return faults;
   const digest = digestHandle(handleOf(spec));
+  const command = commandOf(spec.handle);
   for (const [uid, address] of addresses) {
-    const fault = link.handleFault(address, digest);
-    if (fault !== null && pods.get(uid)?.readySince !== undefined) faults.set(uid, fault);
+    const pod = pods.get(uid);
+    if (pod?.readySince === undefined) continue;
+    const fault = checkContainer(pod, command?.container) ?? link.handleFault(address, digest);
+    if (fault !== null) faults.set(uid, fault);
   }
   return faults;
+}
+
+/** A sidecar cannot notice this mistake: it asks the container that its pod was created with. */
+function checkContainer(pod: Pod, name: string | undefined): string | null {
+  if (name === undefined || listAppNames(pod).includes(name)) return null;
+  return `there is no container ${name}: set handle.exec.container to one of ${listAppNames(pod).join(', ')}`;
 }

@@ -117,8 +117,10 @@ function afterPrecheck(
   const before = foundProcesses(state, result);
   // The operator took the app for down, so it could not wait for the app's start. Go programs catch
   // every signal from their first moment, and exit on it.
-  if (before !== null && !currentTry.assign.appRuns) {
-    const failure = failed(`${before.name} ${before.pid} has only just started`);
+  const isFound = before !== null || runnerFor(currentTry.assign.handle).isBlindToStart;
+  if (isFound && !currentTry.assign.appRuns) {
+    const app = before === null ? 'the app' : `${before.name} ${before.pid}`;
+    const failure = failed(`${app} has only just started`);
     return afterFailure(state, currentTry, { ...failure, obstacle: 'Uncaught' }, now);
   }
   const { onDisk, since } = currentTry;

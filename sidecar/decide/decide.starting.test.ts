@@ -105,3 +105,10 @@ test('a fix stays in place if the command fails for an app that was never Ready'
   assert.deepEqual([lastObstacle(fleet), fleet.inPlace()], ['Absent', 'r2']);
   assert.equal(fleet.acks.at(-1)?.running, null);
 });
+
+test('no command runs for an app that the operator has taken for down', () => {
+  const fleet = aRunningPod();
+  fleet.post(assigned('r2', '2.1', { handle: EXEC, appRuns: false }));
+  fleet.settle();
+  assert.deepEqual([lastObstacle(fleet), fleet.fires], ['Uncaught', []]);
+});

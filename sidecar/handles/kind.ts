@@ -72,6 +72,8 @@ export type HandleRunner<Spec extends object> = {
   readonly isBlindToStart?: true;
   /** `fire` confirms that the app accepts the files. The app may still be loading them. */
   readonly confirmsEarly?: true;
+  /** `findFault` repeats at this interval after it has passed, because a fault can come later. */
+  readonly recheckMs?: number;
   /** Parses the fields of this kind in the operator's frame. Throws if one is invalid. */
   readonly read: (fields: Fields) => Spec;
   /** Names the reload in messages, such as `SIGHUP`. */

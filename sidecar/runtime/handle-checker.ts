@@ -22,16 +22,18 @@ export function createHandleChecker({ context, sleep, send }: Dependencies) {
       newest = check;
       const answer = (fault: string | null) =>
         void send({ type: 'checked', digest: check.digest, fault });
-      let reported: string | null = null;
+      const { recheckMs } = runnerFor(check.handle);
+      let reported: string | null | undefined;
       for (let waitedMs = 0; ; waitedMs += REPEAT_MS) {
         const fault = await findFault(check, context).catch((error) => errorSummary(error));
         if (newest !== check) return;
-        if (fault === null) return answer(null);
-        if (fault !== reported && waitedMs >= check.graceMs) {
+        if (fault !== reported && (fault === null || waitedMs >= check.graceMs)) {
           reported = fault;
           answer(fault);
         }
-        await sleep(REPEAT_MS);
+        const pauseMs = fault === null ? recheckMs : REPEAT_MS;
+        if (pauseMs === undefined) return;
+        await sleep(pauseMs);
       }
     },
     /** Call this when the stream ends. The next operator may be too old to read an answer. */

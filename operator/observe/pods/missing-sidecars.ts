@@ -9,7 +9,7 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { harmOfReplacing } from '../../../lib/delivery/choose-deliveries.ts';
 import { alwaysReplacesPods, sidecarOf } from '../../../lib/inject/claim.ts';
 import { digestCommand, hasOptedIn } from '../../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
+import { listAppNames, type Pod } from '../../../lib/kube/pods.ts';
 import type { Harm } from '../../../lib/model/delivery.ts';
 import type { Uid } from '../../../lib/model/situation.ts';
 import { templateOfPod } from '../workloads/observe-workloads.ts';
@@ -65,5 +65,11 @@ function listOldCommands(policy: ReloadPolicy, pods: readonly Pod[]): readonly P
   if (command === null) return [];
   const digest = digestCommand(command);
   const findSidecar = sidecarOf(policy);
-  return pods.filter((pod) => findSidecar(pod) !== null && !pod.commands?.includes(digest));
+  const outdated = pods.filter(
+    (pod) => findSidecar(pod) !== null && !pod.commands?.includes(digest),
+  );
+  // With a wrong name of the container, a successor would get no sidecar at all.
+  return outdated.filter(
+    (pod) => pod.phase === 'Pending' || listAppNames(pod).includes(command.container),
+  );
 }

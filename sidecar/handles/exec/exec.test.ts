@@ -30,7 +30,7 @@ async function createContainer(t: TestContext, command: readonly string[], optio
   const handle = { container: 'app', timeoutMs, verify: null };
   const context = { commands, now, wallClock: () => 7, quote: markQuote, timeoutMs: LONG_MS };
   const contextAt = (since: number) => ({ ...context, since }) as unknown as HandleContext;
-  const precheck = (id: string | null = 'id') => exec.precheck(handle, id, contextAt(0));
+  const precheck = () => exec.precheck(handle, null, contextAt(0));
   let group = 0;
   const start = async () => {
     const [sh = '', ...args] = startLoop(commands, { reload: command, probe }, ownHook);
@@ -83,7 +83,11 @@ for (const [title, script, message] of [
   ],
   ['an output of 60 MB keeps its end', 'seq 8000000; exit 1', 'exited with 1: ⟦8000000⟧'],
   ['control characters are escaped', 'printf "\\033[2J⟧"; exit 1', 'exited with 1: ⟦\\u001b[2J⟧'],
-  ['a missing program is named', 'nothing 2>&-', 'exited with 127 (a program is missing)'],
+  [
+    'a missing program is named',
+    'nothing 2>&-',
+    'exited with 127 (a program of handle.exec.command is missing)',
+  ],
 ] as const)
   test(`a refusal: ${title}`, async (t) => {
     const app = await createContainer(t, sh(script));
@@ -138,15 +142,13 @@ test("the app's own hook runs, and its exit code is the hook's", async (t) => {
   assert.deepEqual([app.hookCode, app.read('ran')], [9, 'own\n']);
 });
 
-test('a missing program, and an app that has just started, are found before the swap', async (t) => {
+test('a missing program is found before the swap', async (t) => {
   const missing = await createContainer(t, ['nothing']);
   assert.deepEqual(await missing.precheck(), {
     kind: 'failed',
     message: 'container app lacks the program of its command',
     appReached: false,
   });
-  const starting = await (await createContainer(t, ['true'])).precheck(null);
-  assert.equal(starting.kind === 'failed' && starting.obstacle, 'Uncaught');
 });
 
 test("the loop's command line has no word of the command", async (t) => {

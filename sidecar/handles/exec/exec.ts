@@ -22,6 +22,7 @@ export const exec = handleRunner({
   isIdempotent: true,
   isBlindToStart: true,
   confirmsEarly: true,
+  recheckMs: 60_000,
   read: (fields): Exec => ({
     container: string(fields['container'], 'container', 253),
     timeoutMs: integer(fields['timeoutMs'], 'timeoutMs', 1, 24 * 3600 * 1000),
@@ -31,19 +32,10 @@ export const exec = handleRunner({
     const failure = await checkLoop(handle, context);
     if (!failure?.absent) return failure?.message ?? null;
     // Only a Ready pod is checked, so the container runs.
-    return `container ${handle.container} has no loop for the command: its image needs ${LOOP_TOOLS}. If it has them, the loop was killed: delete the pod`;
+    return `container ${handle.container} lacks the process that runs the command: if its image has ${LOOP_TOOLS}, that process was killed, so delete the pod`;
   },
-  precheck: async (handle, containerId, context) => {
-    const failure = await checkLoop(handle, context);
-    if (failure !== null) return failure;
-    // The operator took the app for down, so it could not wait for the app's start.
-    if (containerId === null)
-      return {
-        ...failed(`container ${handle.container} has only just started`),
-        obstacle: 'Uncaught',
-      };
-    return { kind: 'seen', before: null };
-  },
+  precheck: async (handle, _containerId, context) =>
+    (await checkLoop(handle, context)) ?? { kind: 'seen', before: null },
   fire: (handle, _before, context) => runCommand(handle, context),
 });
 
@@ -72,7 +64,7 @@ async function checkLoop(handle: Exec, context: LoopContext): Promise<Failure | 
 }
 
 function noLoop({ container }: Exec): Failure {
-  const message = `container ${container} is down, or has no loop for the command`;
+  const message = `container ${container} is down, or the process that runs its command was killed: then delete the pod`;
   return failed(message, { absent: true });
 }
 
@@ -88,7 +80,8 @@ async function runCommand(handle: Exec, context: HandleContext): Promise<FireRes
   switch (answer.kind) {
     case 'exited': {
       if (answer.code === 0) return { kind: 'fired', at, proved: true };
-      const meaning = answer.code === NOT_FOUND ? ' (a program is missing)' : '';
+      const meaning =
+        answer.code === NOT_FOUND ? ' (a program of handle.exec.command is missing)' : '';
       return refuse(`the command exited with ${answer.code}${meaning}`, answer.output);
     }
     case 'late':

@@ -183,6 +183,8 @@ story('a missing program is reported, and its correction arrives by pin', async 
   const app = await createApp(stage, { replicas: 2, handle });
   await app.answers('one v1', 'one v1');
   await app.says(/2 of 2 pods cannot be reloaded .*: container app lacks the program/);
+  await app.setHandle({ exec: { container: 'ap', command: ['true'] } });
+  await app.says(/there is no container ap: set handle.exec.container to one of app/);
   await app.edit('v2');
   assert.equal((await app.reload('wait')).status, 1);
 
@@ -197,7 +199,7 @@ story('a missing program is reported, and its correction arrives by pin', async 
 
 story('a hook of another kind keeps its pod, which gets no sidecar', async (stage) => {
   const app = await createApp(stage, {
-    container: { lifecycle: { postStart: { httpGet: { host: '127.0.0.1', port: port } } } },
+    container: { lifecycle: { postStart: { sleep: { seconds: 1 } } } },
   });
   await app.answers('one v1');
   await app.says(/container app has a postStart hook that is not a command/);
