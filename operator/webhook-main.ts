@@ -33,7 +33,6 @@ import { createPolicyFinder } from './webhook/find-policies.ts';
 import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
 import { createPinning } from './webhook/pinning.ts';
-import { createSpecReader } from './webhook/read-spec.ts';
 import { createRefusalGuard } from './webhook/refused-pods.ts';
 import { serveWebhook, type WebhookServer } from './webhook/serve.ts';
 import { createLeaderClient } from './webhook/slots/ask-slot.ts';
@@ -219,7 +218,8 @@ function createReviewer(
       list: (policyNamespace) => listPolicies(kube, policyNamespace, LIST_TIMEOUT_MS, classes.get),
       clock,
     }),
-    pin: createPinning({ askSlot, readSpec: createSpecReader(kube), newSlot: randomUUID }),
+    pin: createPinning({ askSlot, newSlot: randomUUID }),
+    askFailing,
     beginDeferral: createDeferrals({ known: knownPolicies, askDefer, clock }),
     guardRefusals: createRefusalGuard(clock.now, askFailing),
     onAnswer: metrics.reviewed,

@@ -297,6 +297,25 @@ export function hasRefusedEdit(policy: ReloadPolicy): boolean {
   return isRefused && sourceRevision !== stableRevision;
 }
 
+/** The reasons by which a person, a window, a freeze or another policy holds an edit. */
+const HOLDS = [
+  'PolicyPaused',
+  'Frozen',
+  'WindowClosed',
+  'AwaitingApproval',
+  'AwaitingGateFix',
+  'HeldByUndo',
+  'BringsBackUndone',
+  'RefusedElsewhere',
+] as const;
+
+/** The sources have refused or held content. No new pod gets it while the leader is away. */
+export function keepsLiveOut(policy: ReloadPolicy): boolean {
+  const { sourceRevision, stableRevision } = policy.status ?? {};
+  const isHeld = sourceRevision !== stableRevision && hasReason(policy, ...HOLDS);
+  return isHeld || hasRefusedEdit(policy);
+}
+
 /** The sources have content that is neither stable nor refused: it rolls out, or it waits. */
 export function hasUnfinishedEdit(policy: ReloadPolicy): boolean {
   const { stableRevision, sourceRevision = stableRevision } = policy.status ?? {};

@@ -18,7 +18,7 @@ import {
 } from '../kube/pod-spec.ts';
 import { pathOfSource } from '../sources/content.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
-import { hasRefusedEdit } from './claim.ts';
+import { keepsLiveOut } from './claim.ts';
 import { alreadyFilled, findSidecar, shownBy, withOriginalMounts } from './filled-volumes.ts';
 import { bootstrapVolume } from './sidecar-container.ts';
 
@@ -55,8 +55,8 @@ export function withLiveVolumes(
     ...found.sidecar,
     env: [
       ...env,
-      // Tells the sidecar whether the live sources hold a refused edit as this pod is created.
-      { name: 'FLEETRELOAD_LIVE', value: hasRefusedEdit(policy) ? 'refused' : 'usable' },
+      // Tells the sidecar whether the live sources have a refused or held edit now.
+      { name: 'FLEETRELOAD_LIVE', value: keepsLiveOut(policy) ? 'refused' : 'usable' },
     ],
     volumeMounts: [...volumeMounts, ...live.map(({ mount }) => mount)],
   };

@@ -28,6 +28,7 @@ import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
 import type { Observed } from '../observe/observe.ts';
 import { countJobPods, isTargetPod, whyLeftOut } from '../observe/pods/selected-pods.ts';
 import { sayDifferentVerdicts } from '../observe/policies/other-policies.ts';
+import { newestTemplates, templateOfPod } from '../observe/workloads/observe-workloads.ts';
 import { doRenewalsNeedApproval } from '../plan/releases/index.ts';
 import { judgeStatus, type StatusInput, whyAllLive } from '../plan/status/index.ts';
 import type { ActContext } from './act-context.ts';
@@ -58,7 +59,7 @@ const COUNTS_INTERVAL_MS: Millis = 10_000;
 /** The most workloads, users and exemptions that the memory keeps. */
 const LISTED_MAX = 20;
 const EXEMPTIONS_MAX = 10;
-const POD_SPECS_MAX = 50;
+const TEMPLATES_MAX = 50;
 const STABLE_KEYS_MAX = 200;
 
 /**
@@ -132,7 +133,7 @@ export async function record(
 /** Builds `status.memory`, except for the planner's progress. crds/memory.ts has the schema. */
 function buildMemory(
   observed: Observed,
-  { progress, exempted, untriedSpecs, heldTemplates, fleet }: Plan,
+  { progress, exempted, untriedTemplates, heldTemplates, fleet }: Plan,
   input: StatusInput,
   context: ActContext,
 ): StatusFacts['memory'] {
@@ -155,7 +156,7 @@ function buildMemory(
     renewed: renewedSources(observed, progress),
     revoked: observed.revoked,
     stableKeys: listStableKeys(observed, progress),
-    podSpecs: knownPodSpecs(observed).filter((spec) => !untriedSpecs?.includes(spec)),
+    templates: listKnownTemplates(observed).filter((name) => !untriedTemplates?.includes(name)),
     otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
     users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
     exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
@@ -396,13 +397,14 @@ function renewedSources(
 }
 
 /**
- * The digests of the workloads' pod specs, by which the webhook recognizes a new spec while no
- * leader answers. If there are too many, none is stored: with a partial list, the webhook would
- * mistake the omitted specs for new ones.
+ * The webhook takes any other template for new while no leader answers. That includes an old one
+ * without pods, which `helm rollback` may bring back with its config. If there are too many, none is
+ * stored: with a partial list, the webhook would mistake the omitted ones for new.
  */
-function knownPodSpecs({ policy, templates }: Observed): readonly string[] {
-  const specs = alwaysReplacesPods(policy) ? [...new Set(templates.map(({ spec }) => spec))] : [];
-  return specs.length <= POD_SPECS_MAX ? specs.toSorted() : [];
+function listKnownTemplates({ templates, selected }: Observed): readonly string[] {
+  const newest = [...newestTemplates(templates).values()].map(({ name }) => name);
+  const names = new Set([...newest, ...selected.flatMap((pod) => templateOfPod(pod) ?? [])]);
+  return names.size <= TEMPLATES_MAX ? [...names].toSorted() : [];
 }
 
 /** The webhook cannot read ConfigMaps, and needs their keys for lib/inject/cron-jobs.ts. */

@@ -6,7 +6,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
-import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
+import { hasReason, keepsLiveOut } from '../../lib/inject/claim.ts';
 import { exemptedBy } from '../../lib/inject/eligibility.ts';
 import {
   checkPinnable,
@@ -23,13 +23,10 @@ import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { startWithoutLeader } from '../plan/releases/index.ts';
-import type { ReadSpec } from './read-spec.ts';
 import { ANSWER_MS, type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
 
 export type PinningOptions = {
   readonly askSlot: AskSlot;
-  /** Needed only while no leader answers. */
-  readonly readSpec?: ReadSpec;
   /**
    * Makes a slot id, by which the leader recognizes a pod. It is used only if the leader does not
    * answer with its own id.
@@ -83,7 +80,7 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
       return { kind: 'pinned', pod: await pinAdditions(request, earlierSlot, options) };
     const isInRollout = policy.status?.candidateRevision !== undefined && !dryRun;
     const answer = await options.askSlot(questionFor(request), isInRollout);
-    const grant = answer === 'away' ? await grantWithoutLeader(policy, pod, options) : answer;
+    const grant = answer === 'away' ? grantWithoutLeader(policy, pod, options) : answer;
     if (grant instanceof Problem) return { kind: 'none', message: grant.message };
     if (grant === null)
       return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
@@ -116,7 +113,7 @@ async function pinAdditions(
   );
   if (!readsLive) return pod;
   const answer = await options.askSlot(questionFor({ ...request, dryRun: true }));
-  const grant = answer === 'away' ? await grantWithoutLeader(policy, pod, options) : answer;
+  const grant = answer === 'away' ? grantWithoutLeader(policy, pod, options) : answer;
   if (grant === null || grant instanceof Problem) return pod;
   if (grant.revision !== pod.metadata?.annotations?.[REVISION_ANNOTATION]) return pod;
   return pinForPolicy(policy, pod, { ...grant, slot }) ?? pod;
@@ -157,27 +154,17 @@ function questionFor({
  * Chooses the revision from the policy's status. Returns a Problem if the pod should read the live
  * sources, and null if there is no revision to pin it to.
  */
-async function grantWithoutLeader(
+function grantWithoutLeader(
   policy: ReloadPolicy,
   pod: PodManifest,
-  { readSpec, newSlot }: PinningOptions,
-): Promise<PinOptions | Problem | null> {
-  const { status, metadata } = policy;
+  { newSlot }: PinningOptions,
+): PinOptions | Problem | null {
+  const { status } = policy;
   if (hasReason(policy, 'RevisionGone')) return null;
   // With sidecars, the status also lists the sources whose copy is missing or forged.
   if (policy.spec.handle.restartOn && hasReason(policy, 'RevisionNotKept')) return null;
-  const { names, podSpecs, harm, revoked } = status?.memory ?? {};
-  const spec = podSpecs && readSpec ? await readSpec(metadata.namespace, pod) : null;
-  const start = startWithoutLeader(
-    {
-      progress: progressOf(status) ?? INITIAL_PROGRESS,
-      isLiveRefused: hasRefusedEdit(policy),
-      isNeverReplaced: harm !== undefined,
-      hasSidecar: policy.spec.handle.restartOn !== undefined,
-      podSpecs,
-    },
-    { template: templateOf(pod.metadata ?? {}), spec },
-  );
+  const { names, revoked } = status?.memory ?? {};
+  const start = chooseStart(policy, pod);
   if (start === 'live') return new Problem('no leader answers, so this pod reads the live objects');
   const name = start === 'stable' ? status?.stableRevision : status?.candidateRevision;
   const revision = status?.revisions?.find((it) => it.name === name);
@@ -189,4 +176,17 @@ async function grantWithoutLeader(
     slot: newSlot(),
     names,
   };
+}
+
+/** The content that a new pod gets if no leader answers. */
+export function chooseStart(policy: ReloadPolicy, { metadata = {} }: PodManifest) {
+  const { status, spec } = policy;
+  const known = {
+    progress: progressOf(status) ?? INITIAL_PROGRESS,
+    isLiveKeptOut: keepsLiveOut(policy),
+    isNeverReplaced: status?.memory?.harm !== undefined,
+    hasSidecar: spec.handle.restartOn !== undefined,
+    templates: status?.memory?.templates,
+  };
+  return startWithoutLeader(known, templateOf(metadata));
 }

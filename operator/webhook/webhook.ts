@@ -12,6 +12,7 @@ import {
   identify,
   isGenerated,
   isRecreatedByController,
+  policiesSelecting,
   replacingPolicy,
 } from '../../lib/inject/claim.ts';
 import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
@@ -40,14 +41,16 @@ import {
 } from './admission-review.ts';
 import type { BeginDeferral } from './defer-pods.ts';
 import type { FindPolicies } from './find-policies.ts';
-import type { Pinning, PinRequest } from './pinning.ts';
+import { chooseStart, type Pinning, type PinRequest } from './pinning.ts';
 import type { RefusalGuard } from './refused-pods.ts';
+import type { AskFailing } from './slots/ask-slot.ts';
 
 export type ReviewOptions = {
   readonly inject: (pod: PodManifest, policies: readonly ReloadPolicy[]) => readonly Injection[];
   readonly policiesFor: FindPolicies;
   /** Pins a pod for a policy that replaces its pods. */
   readonly pin: (request: PinRequest) => Promise<Pinning>;
+  readonly askFailing?: AskFailing;
   readonly beginDeferral?: BeginDeferral;
   readonly guardRefusals?: RefusalGuard;
   readonly onAnswer: (result: ReviewResult, tookMs: number) => void;
@@ -178,7 +181,7 @@ async function reviewPod(
   const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
   if (cronJobPod !== null) return answerCronJob(review, cronJobPod);
 
-  const wanted = inject(newPod, policies);
+  const wanted = inject(newPod, await withoutLeaderless(policies, newPod, options));
   const guard = review.dryRun ? undefined : options.guardRefusals;
   const injections = (await guard?.(wanted, policies)) ?? wanted;
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
@@ -202,6 +205,23 @@ async function reviewPod(
   const admitted = pinning?.kind === 'pinned' ? pinning.pod : withSidecars;
   const pod = annotateRefusals(admitted, results.filter(isRefusal), policies);
   return answerWithResults(review, pod, results, pinning);
+}
+
+/**
+ * Without a leader, the sidecar of a written policy would start a new template on the old config.
+ * So such a pod gets no sidecar, and reads the sources directly.
+ */
+async function withoutLeaderless(
+  policies: readonly ReloadPolicy[],
+  pod: PodManifest,
+  { askFailing }: ReviewOptions,
+): Promise<readonly ReloadPolicy[]> {
+  const needsLeader = (policy: ReloadPolicy) =>
+    !alwaysReplacesPods(policy) && !isGenerated(policy) && chooseStart(policy, pod) === 'live';
+  const selecting = policiesSelecting(identify(pod.metadata), policies);
+  const affected = selecting.filter(needsLeader);
+  const isAway = affected.length > 0 && (await askFailing?.()) === 'away';
+  return isAway ? policies.filter((it) => !affected.includes(it)) : policies;
 }
 
 function answerWithoutPolicy(review: PodReview, injections: readonly Injection[]): ReviewOutcome {

@@ -89,7 +89,7 @@ export function servingTemplate(name: string) {
 }
 
 /** Such as `blue 1`: the name of the pod's `servingTemplate`, and the version that it serves. */
-async function askPod(pod: Pod): Promise<string> {
+export async function askPod(pod: Pod): Promise<string> {
   if (!isReady(pod)) return 'not Ready';
   const version = await fetch(`http://${pod.status?.podIP}:8080/version`, {
     signal: AbortSignal.timeout(5000),

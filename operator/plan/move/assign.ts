@@ -33,7 +33,7 @@ import {
   retryWaitsUntil,
   startingUntil,
 } from '../pods/index.ts';
-import type { View } from '../state/index.ts';
+import { currentRestart, type View } from '../state/index.ts';
 import { hasSlot } from '../waves/index.ts';
 import { doAllStartOnCandidate } from './new-pods.ts';
 import { createBudget, type ReloadBudget } from './reload-budget.ts';
@@ -110,6 +110,8 @@ function getsStableNow(
   // A pod that is booting, or has stable or its assignment already, needs no budget.
   const needsReload = phase === 'running' && needsSending(pod, toStable);
   if (!needsReload) return true;
+  // In a restart the candidate is stable, so the pod waits for its wave.
+  if (currentRestart(view.rollout) !== null && pod.isBehind) return false;
   if (hasToGoBack(view, pod)) return returnsAtOnce(view, pod) || returning.has(pod);
   if (isStableBeingUndone(view)) return false;
 

@@ -17,8 +17,8 @@ async function editAtZero() {
   await fleet.runs(10);
   const leaderlessStart = () =>
     startWithoutLeader(
-      { progress: fleet.progress ?? INITIAL_PROGRESS, isLiveRefused: false, podSpecs: ['a'] },
-      { template: null, spec: 'a' },
+      { progress: fleet.progress ?? INITIAL_PROGRESS, isLiveKeptOut: false, templates: ['a'] },
+      'a',
     );
   return { fleet, scale, leaderlessStart };
 }

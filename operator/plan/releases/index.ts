@@ -63,4 +63,4 @@ export {
 export { acceptRepeat, findRepeat, markWithdrawn } from './repeats.ts';
 export { judgeOldSecret, type OldSecret } from './revocation.ts';
 export { countReady } from './stable-template.ts';
-export { findHeldTemplates, findUntriedSpecs, startWithoutLeader } from './without-leader.ts';
+export { findHeldTemplates, findUntriedTemplates, startWithoutLeader } from './without-leader.ts';

@@ -11,44 +11,41 @@ import { hasTemplateFailed, isUnbounded } from './release-stages.ts';
 
 export type LastKnown = {
   readonly progress: Progress;
-  /** The sources had refused content when the leader last looked. */
-  readonly isLiveRefused: boolean;
+  /** The sources had refused or held content when the leader last looked. */
+  readonly isLiveKeptOut: boolean;
   /** We replace no pod of this workload, so a pod that misses an edit now keeps the old content. */
   readonly isNeverReplaced?: boolean;
   /** Without a leader, a sidecar starts on the stable files. The pin should agree with them. */
   readonly hasSidecar?: boolean;
-  /** Digests of the pod specs that the leader has decided about. Undefined if too many to store. */
-  readonly podSpecs: readonly string[] | undefined;
+  /** The templates that the leader has decided about. Undefined if too many to store. */
+  readonly templates: readonly string[] | undefined;
 };
 
-/** `spec` is the digest of the template's pod spec, or null if that could not be read. */
-export type NewPod = { readonly template: string | null; readonly spec: string | null };
-
 /**
- * Chooses the content of a new pod, which is usually `stable`. But a new pod spec may need the
- * content that came with it: the `candidate` if its release has begun, or else the `live` sources.
+ * Chooses the content of a new pod, which is usually `stable`. But a new template gets the content
+ * that came with it, as in plain Kubernetes: the `candidate` if its release has begun, or else the
+ * `live` sources. Otherwise a `helm upgrade` would succeed on the old config.
  */
 export function startWithoutLeader(
-  { progress, isLiveRefused, isNeverReplaced, hasSidecar, podSpecs }: LastKnown,
-  { template, spec }: NewPod,
+  { progress, isLiveKeptOut, isNeverReplaced, hasSidecar, templates }: LastKnown,
+  template: string | null,
 ): 'stable' | 'candidate' | 'live' {
-  const isInRollout = isReleased(progress, template ?? undefined);
   // Without a wave, the release is still waiting for its approval.
-  const hasBegun = progress.waves.length > 0;
-  const changesPodSpec = progress.candidateSpecs !== progress.stableSpecs;
+  const hasBegun = isReleased(progress, template ?? undefined) && progress.waves.length > 0;
+  if (hasBegun && (!isLiveKeptOut || mayNeedCandidate(progress, template))) return 'candidate';
+  if (doFirstPodsGetCandidate(progress) && !hasSidecar) return 'candidate';
+  if (isLiveKeptOut) return 'stable';
+  const isNew = template !== null && templates?.includes(template) === false;
+  // The pod reads the live sources, because no leader has made an immutable copy of them for it.
+  return isNew || isNeverReplaced ? 'live' : 'stable';
+}
+
+/** A new pod spec may not work with stable. Argo Rollouts must judge what it will promote. */
+function mayNeedCandidate(progress: Progress, template: string | null): boolean {
   const isPacedByArgo = progress.releases.some(
     (it) => it.template === template && it.noWaves === 'Argo',
   );
-  if (isInRollout && hasBegun && (changesPodSpec || isPacedByArgo)) return 'candidate';
-  if (doFirstPodsGetCandidate(progress) && !hasSidecar) return 'candidate';
-  const hasFailedElsewhere = progress.reasons.some(({ reason }) => reason === 'RefusedElsewhere');
-  if (isLiveRefused || hasFailedElsewhere) return 'stable';
-  if (isNeverReplaced) return 'live';
-
-  // If `spec` or `podSpecs` is unknown, the spec does not count as new.
-  const isNewSpec = spec !== null && podSpecs?.includes(spec) === false;
-  // The pod reads the live sources, because no leader has made an immutable copy of them for it.
-  return isNewSpec ? 'live' : 'stable';
+  return isPacedByArgo || progress.candidateSpecs !== progress.stableSpecs;
 }
 
 /** An edit that came at zero replicas is waiting for pods, or is on all pods, and is not held. */
@@ -57,15 +54,11 @@ function doFirstPodsGetCandidate({ isAtZero, pace, waves, reasons }: Progress): 
   return isOnAllPods || reasons[0]?.reason === 'AwaitingScaleUp';
 }
 
-/**
- * The new pod specs that are waiting for their first rollout. The leader leaves them out of
- * `podSpecs`, so that they still count as new above.
- */
-export function findUntriedSpecs({ releases }: Snapshot): readonly string[] {
+/** The templates that are waiting for their first rollout. They still count as new above. */
+export function findUntriedTemplates({ releases }: Snapshot): readonly string[] {
   return releases
     .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith === null)
-    .filter(({ isSameSpec }) => !isSameSpec)
-    .map(({ template }) => template.spec);
+    .map(({ template }) => template.name);
 }
 
 /**

@@ -3,7 +3,7 @@
  * gates, limits and holds are the same for each cause. The table here has all that differs.
  */
 
-import type { Reason, StartCause, TargetPod } from '../../../lib/model/situation.ts';
+import type { Reason, Revision, StartCause, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive, type Rollout } from './rollout.ts';
 import { type ActiveSnapshot, areAllUnmanaged, hasCandidate, type Snapshot } from './snapshot.ts';
 
@@ -56,7 +56,7 @@ export type Restart = {
   /** Whether the pod counts in the waves. */
   readonly concerns: (pod: TargetPod) => boolean;
   /** Whether the pod has yet to be replaced. */
-  readonly isBehind: (pod: TargetPod) => boolean;
+  readonly isBehind: (pod: TargetPod, stable: Revision | null) => boolean;
   /** The new pods are unmanaged. Such a restart ends any other rollout, instead of waiting. */
   readonly leaves: boolean;
   /** The status shows this reason during the restart. */
@@ -179,6 +179,27 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       isBehind: ({ managed, pin }) => managed && pin?.needsUnpin === true,
       leaves: false,
       reason: { reason: 'Unpinning' },
+    },
+  },
+  /** A change became stable without waves, and no gate has judged it. The other pods follow. */
+  CatchUp: {
+    ...USUAL,
+    takesTemplates: false,
+    restart: {
+      isWanted: ({ state: { rollout, reasons }, harm, pods }) => {
+        const isDue = isActive(rollout) || reasons.some((it) => it.reason === 'AdoptedRelease');
+        return isDue && harm === undefined && !areAllUnmanaged(pods);
+      },
+      concerns: ({ managed }) => managed,
+      isBehind: ({ managed, pin, running }, stable) => {
+        const revisions = pin ? pin.on : running?.revision && [running.revision];
+        return (
+          managed &&
+          (pin?.mayBeOlder === true || (!!revisions && !revisions.includes(stable ?? '')))
+        );
+      },
+      leaves: false,
+      reason: { reason: 'CatchingUp' },
     },
   },
 };

@@ -37,6 +37,7 @@ import { reportIdle } from './between-rollouts.ts';
 const DERIVED: readonly ReasonCode[] = [
   'Pinning',
   'Unpinning',
+  'CatchingUp',
   'Leaving',
   'NoWaves',
   'TemplateRefused',

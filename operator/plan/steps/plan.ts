@@ -35,7 +35,7 @@ import {
   acceptPassedTemplates,
   findHeldTemplates,
   findRepeat,
-  findUntriedSpecs,
+  findUntriedTemplates,
   isRenewal,
   isUnbounded,
   markWithdrawn,
@@ -115,7 +115,7 @@ export function plan(situation: Situation): Plan {
     baseline: planBaseline(view),
     gates,
     heldTemplates: findHeldTemplates(view, progress),
-    untriedSpecs: findUntriedSpecs(view),
+    untriedTemplates: findUntriedTemplates(view),
     isRenewalStopped:
       (isRenewal(view) || renewsCandidate(view)) && currentStop(view, CAUSES.Renewal) !== null,
     wakeAt: earliest([wakeAt, earliestAfter(view.now, timers)]),

@@ -1,17 +1,17 @@
 /**
- * The first step after `kubectl reload on`. People switch us off to release a fix, so a target that
- * Kubernetes has released meanwhile becomes stable. Waves would bring back older config.
+ * The first step after `kubectl reload on`. People switch us off to release a fix, and waves would
+ * bring back the config that it has replaced. So the user's objects become stable if all of this
+ * holds:
+ * 1. They have changed while we were off: the sources, or a template that has not passed.
+ * 2. A Ready pod reads them directly.
+ * 3. They were not refused before.
+ *
+ * No time is compared. Pods on older content then follow in waves: see `CatchUp` in causes.ts.
  */
 
-import type {
-  Owner,
-  Revision,
-  Situation,
-  Target,
-  TargetPod,
-} from '../../../lib/model/situation.ts';
+import type { Owner, Situation, Target, TargetPod } from '../../../lib/model/situation.ts';
 import { byOwner, unreportedPods } from '../pods/index.ts';
-import { isEditHidden, openReleases, recordAsPassed, unpassedReleases } from '../releases/index.ts';
+import { isEditHidden, recordAsPassed, unpassedReleases } from '../releases/index.ts';
 import {
   endAs,
   historyAfterAdvance,
@@ -35,7 +35,7 @@ export function isTooEarlyToResume(situation: Situation): boolean {
 }
 
 export function resumeAfterOff(view: View): State {
-  return adoptReleasedTarget(view) ?? restartClocks(view);
+  return adoptChange(view) ?? restartClocks(view);
 }
 
 /** The time without us counts neither as a bake nor against the deadline. */
@@ -44,19 +44,22 @@ function restartClocks({ state, rollout, now }: View): State {
   return { ...state, rollout: { ...withoutBake(rollout), progressedAt: now } };
 }
 
-function adoptReleasedTarget(view: View): State | null {
-  const { state, stable, now } = view;
+function adoptChange(view: View): State | null {
+  const { state, stable, situation, now } = view;
   const live = liveRevision(view.source);
   if (live === null || state.stable === null || isEditHidden(view)) return null;
-  const podsOf = byOwner(view.situation.pods);
-  const moved = view.workloads.filter((owner) => hasMoved(view, owner, podsOf(owner), live));
-  const hasOwnerMoved = (name: string) => moved.some((owner) => owner.name === name);
+  // A pod of an older template does not count, because the edit may need the newest one.
+  const podsOf = byOwner(situation.pods);
+  const hasReader = (owner: Owner) =>
+    podsOf(owner).some((pod) => isOfNewest(pod, owner) && pod.ready && readsDirectly(view, pod));
+  const moved = new Set(view.workloads.filter(hasReader).map(({ name }) => name));
   const unpassed = unpassedReleases(view);
-  const released = unpassed.filter(({ owner }) => hasOwnerMoved(owner.name));
+  const released = unpassed.filter(({ owner }) => moved.has(owner.name));
+  const isEdited = live !== stable && live !== situation.sourceBeforeOff;
+  const hasChanged = released.length > 0 || (isEdited && moved.size > 0);
   const heldBack = unpassed.filter((it) => !released.includes(it));
   const target = targetOf(view, live, heldBack);
-  const isNew = live !== stable || released.length > 0;
-  if (moved.length === 0 || !isNew || isRefused(state, target)) return null;
+  if (!hasChanged || isRefused(state, target)) return null;
 
   return {
     ...withMarksUsed(view),
@@ -64,42 +67,27 @@ function adoptReleasedTarget(view: View): State | null {
     earlier: historyAfterAdvance(view, live, released),
     rollout: endRollout(view.rollout, target),
     releases: [
-      ...state.releases.filter(({ owner }) => !hasOwnerMoved(owner)),
+      ...state.releases.filter(({ owner }) => !moved.has(owner)),
       ...released.map((release) => recordAsPassed(release, live)),
     ],
     reasons: [{ reason: 'AdoptedRelease', revision: live }],
   };
 }
 
-/**
- * A pod of the newest template serves without us, and no pod of that template is tied to older
- * config. So a restart counts even if it is unfinished, but one evicted pod among many does not.
- */
-function hasMoved(view: View, owner: Owner, pods: readonly TargetPod[], live: Revision): boolean {
-  const newest = pods.filter(({ template }) => template === owner.templates[0]?.name);
-  if (view.isGenerated && live !== view.stable && newest.some(hasCopiedEdit)) return true;
-  const stableSince = view.state.stable?.since ?? 0;
-  const cameWithoutUs = (pod: TargetPod) => pod.bornAt > stableSince && !hasPinOrSidecar(pod);
-  const areOthersCanaries =
-    view.candidate === live && openReleases(view).some((it) => it.owner.name === owner.name);
-  // A pod that started before the last edit proves nothing about it.
-  const editedAt = live === view.stable ? 0 : (view.situation.editedAt ?? 0);
-  const hasReadLive = (pod: TargetPod) => hasPinOrSidecar(pod) || pod.bornAt >= editedAt;
-  const isServing = newest.some((pod) => pod.ready && cameWithoutUs(pod) && hasReadLive(pod));
-  return isServing && (areOthersCanaries || newest.every(cameWithoutUs));
+/** A workload with OnDelete lists no templates. */
+function isOfNewest({ template }: TargetPod, { templates: [newest] }: Owner): boolean {
+  return newest === undefined || template === newest.name;
 }
 
 /**
- * While the operator is down, the sidecar of a generated policy copies edits as the kubelet would.
- * It then reports no revision, because it has not told the app to reload.
+ * The pod has neither a pin nor a sidecar. Or its sidecar has copied an edit while the operator was
+ * down, which only that of a generated policy does. It then reports no revision.
  */
-function hasCopiedEdit({ ready, link, running, asked, refused }: TargetPod): boolean {
-  const isAtRest = ready && link.kind === 'connected' && asked === null && refused === null;
-  return isAtRest && running?.revision === null;
-}
-
-function hasPinOrSidecar({ pin, managed }: TargetPod): boolean {
-  return pin === undefined ? managed : pin.isPinned || pin.sidecar !== undefined;
+function readsDirectly({ isGenerated }: View, pod: TargetPod): boolean {
+  const { pin, managed, link, running, asked, refused } = pod;
+  const isAtRest = link.kind === 'connected' && asked === null && refused === null;
+  if (isGenerated && isAtRest && running?.revision === null) return true;
+  return pin === undefined ? !managed : !pin.isPinned && pin.sidecar === undefined;
 }
 
 function isRefused({ quarantined, rollout }: State, target: Target): boolean {

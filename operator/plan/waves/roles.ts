@@ -66,7 +66,7 @@ function markIfBehind(facts: Facts, pod: TargetPod, release: Release | undefined
   const restart = currentRestart(rollout);
   if (restart !== null) {
     // With `mode: Leave`, new pods are unmanaged on purpose. They still have to be judged.
-    return { ...pod, isBehind: restart.isBehind(pod), managed: pod.managed || isLeaving };
+    return { ...pod, isBehind: restart.isBehind(pod, stable), managed: pod.managed || isLeaving };
   }
   // In a release without an edit, the pods of other workloads must not count as canaries.
   const isReleaseWithoutEdit = candidate !== null && candidate === stable;

@@ -80,6 +80,7 @@ export class Fleet {
   isCaughtUp = false;
   isWebhookAway = false;
   wasOff = false;
+  sourceBeforeOff: string | undefined;
   blockedWebhookPort: number | undefined;
   slots = createSlots({ now: () => this.now });
   /** Since when reconciles have failed, because the status cannot be written. */
@@ -171,7 +172,7 @@ export class Fleet {
       isWebhookAway,
       blockedWebhookPort: this.blockedWebhookPort,
       wasOff: this.wasOff,
-      editedAt: this.textEditedAt,
+      sourceBeforeOff: this.sourceBeforeOff,
       turn: null,
       isGenerated: this.isGenerated,
       expiries: this.expiries,

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { hasRefusedEdit } from '../../../lib/inject/claim.ts';
+import { keepsLiveOut } from '../../../lib/inject/claim.ts';
 import type { Policy } from '../../../lib/model/situation.ts';
 import { startWithoutLeader } from '../../../operator/plan/releases/index.ts';
 import {
@@ -670,9 +670,9 @@ test('without a leader, a new pod does not read a stopped change', async () => {
   await shops.runs(200);
   const progress = b.progress ?? assert.fail();
   const status = { reasons: progress.reasons, stableRevision: 'r1', sourceRevision: 'r2' };
-  const isLiveRefused = hasRefusedEdit({ status } as unknown as ReloadPolicy);
-  const known = { progress, isLiveRefused, podSpecs: ['v1'] };
-  assert.equal(startWithoutLeader(known, { template: null, spec: 'v2' }), 'stable');
+  const isLiveKeptOut = keepsLiveOut({ status } as unknown as ReloadPolicy);
+  const known = { progress, isLiveKeptOut, templates: ['v1'] };
+  assert.equal(startWithoutLeader(known, 'v2'), 'stable');
 });
 
 test("a mistake in staging's label does not let production go first", async () => {

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { asLost } from '../../../lib/kube/pods.ts';
 import { codeOf } from '../../../lib/model/reasons.ts';
+import { liveRevision } from '../../../operator/plan/state/index.ts';
 import {
   addSecondWorkload,
   aPolicy,
@@ -264,6 +265,7 @@ async function perform(
       fleet.blockedWebhookPort = rest === 'blocked' ? 9443 : undefined;
       return;
     case 'off':
+      fleet.sourceBeforeOff = liveRevision(fleet.situation().source) ?? undefined;
       // A reconcile that cannot write changes nothing.
       Object.assign(fleet.cluster, { webhook: 'unreachable', refused: WRITES });
       fleet.templates = fleet.templates.map((it) => {

@@ -8,6 +8,7 @@ import { SYSTEM } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
 import {
   API,
+  askPod,
   configOf,
   createShop,
   QUICK,
@@ -25,7 +26,6 @@ const SIDECAR_POLICY = {
     sources: [{ configMap: { name: 'web' } }],
     targets: { selector: { matchLabels: { app: 'shop' } } },
     handle: { fileWatch: {} },
-    ...QUICK,
   },
 };
 
@@ -48,7 +48,7 @@ async function scale(program: string, replicas: number): Promise<void> {
 async function createApp(
   stage: Stage,
   suffix: string,
-  { kind = 'Deployment', hasSidecar = false, delivery = 'Restart' } = {},
+  { kind = 'Deployment', hasSidecar = false, delivery = 'Restart', waves = QUICK as object } = {},
 ) {
   const namespace = `${stage.namespace}-${suffix}`;
   const shop = await createShop({ ...stage, namespace }, LONG_BAKE);
@@ -66,7 +66,8 @@ async function createApp(
       () => status().reasons?.some(({ reason }) => reason === code) === true,
     );
   await shop.protect(hasSidecar ? '=manual' : '=true');
-  if (hasSidecar) await shop.apply(configOf('web', '1'), SIDECAR_POLICY);
+  const spec = { ...SIDECAR_POLICY.spec, ...waves };
+  if (hasSidecar) await shop.apply(configOf('web', '1'), { ...SIDECAR_POLICY, spec });
   await release('blue', '1');
   await shop.answers('blue 1', 'blue 1');
   await reload('pin', policy, '-n', namespace);
@@ -80,6 +81,7 @@ async function createApp(
     status,
     hasReason,
     bakeRelease,
+    files: () => Promise.all(shop.pods().map(async (pod) => (await askPod(pod)).split(' ')[1])),
     refuseRelease: async () => {
       await bakeRelease();
       await reload('abort', policy, '-n', namespace);
@@ -193,3 +195,58 @@ story(
     assert.equal(stateful.status().quarantined?.length, 1);
   },
 );
+
+story(
+  'an edit that one pod has read while off is stable, and others follow in waves',
+  async (stage) => {
+    const apps = await Promise.all([
+      createApp(stage, 'pinned'),
+      createApp(stage, 'sidecar', { hasSidecar: true, waves: LONG_BAKE }),
+    ]);
+    await Promise.all(
+      apps.map(async (app) => {
+        await reload('off', app.namespace);
+        await app.apply(configOf('web', 'fix'));
+        await app.run('scale', 'deployment/web', '--replicas=3');
+        await app.answers('blue 1', 'blue 1', 'blue fix');
+        await reload('on', app.namespace);
+        await app.hasReason('CatchingUp');
+        await app.hasReason('Baking');
+        assert.equal(app.status().stableRevision, app.status().sourceRevision);
+        assert.equal(app.status().wave, 1);
+        await app.wait('a pod waits for its wave', async () => (await app.files()).includes('1'));
+        await reload('promote', 'deployment-web', '--full', '-n', app.namespace);
+        await app.answers('blue fix', 'blue fix', 'blue fix');
+      }),
+    );
+  },
+);
+
+story('without a leader, a new checksum gets its config, unless that was held', async (stage) => {
+  const [pinned, sidecar, frozen] = await Promise.all([
+    createApp(stage, 'pinned'),
+    createApp(stage, 'sidecar', { hasSidecar: true }),
+    createApp(stage, 'frozen'),
+  ]);
+  const stableBefore = new Map([pinned, sidecar].map((app) => [app, app.status().stableRevision]));
+  await reload('freeze', frozen.namespace);
+  await frozen.apply(configOf('web', '2'));
+  await frozen.hasReason('Frozen');
+  await scale('fleet-reload', 0);
+  await Promise.all(
+    [pinned, sidecar, frozen].map(async (app) => {
+      await app.apply(configOf('web', '2'));
+      await app.run('rollout', 'restart', 'deployment/web');
+      await app.run('rollout', 'status', 'deployment/web', '--timeout=240s');
+      const answer = app === frozen ? 'blue 1' : 'blue 2';
+      await app.answers(answer, answer);
+    }),
+  );
+
+  await scale('fleet-reload', 2);
+  for (const app of [pinned, sidecar]) {
+    await app.wait('2 is stable', () => app.status().stableRevision !== stableBefore.get(app));
+    await app.run('scale', 'deployment/web', '--replicas=3');
+    await app.answers('blue 2', 'blue 2', 'blue 2');
+  }
+});
