@@ -148,3 +148,10 @@ test("an undone change of a Secret is named by its key, and never by the Secret'
     'Secret web-config, key password',
   );
 });
+
+test('an undone change in very many lines is found by the whole text, without counting them', () => {
+  const withLines = (first: string) => sources({ a: first + ',b'.repeat(30_000) });
+  const [base, undone] = [withLines('1'), withLines('2')];
+  assert.equal(findUndoneChange(base, undone, undone), 'ConfigMap web-config, key a');
+  assert.equal(findUndoneChange(base, undone, base), null);
+});

@@ -19,6 +19,11 @@ const BLANK_BYTES = 1024;
 const MAY_SHRINK_BYTES = 1024;
 const MAX_QUOTED_LINES = 2;
 const MAX_QUOTE_LENGTH = 40;
+/**
+ * How many lines one search for an undone change counts, in all keys and versions together. Each
+ * reconcile searches, and 4 MiB of short lines would take 5 s and 200 MB.
+ */
+const MAX_COUNTED_LINES = 60_000;
 
 /**
  * Returns what is suspicious in an edit, compared with stable, or null. The message has key names
@@ -100,7 +105,8 @@ function isBlank({ bytes }: SourceFile): boolean {
  * Detects that an edit brings back a change that a person has undone. That change went from `base`
  * to `undone`. Returns the names of its parts if `next` has all of them, and otherwise null. Keys
  * are compared line by line, and JSON member by member, so other edits of the same key hide
- * nothing. A Secret's lines are never quoted.
+ * nothing. Keys beyond {@link MAX_COUNTED_LINES} are compared as a whole. A Secret's lines are
+ * never quoted.
  */
 export function findUndoneChange(
   base: readonly Source[],
@@ -108,6 +114,7 @@ export function findUndoneChange(
   next: readonly Source[],
 ): string | null {
   const names: string[] = [];
+  const countLines = createLineCounter();
   for (const source of undone) {
     const baseFiles = filesOf(base, source);
     const undoneFiles = filesOf(undone, source);
@@ -119,7 +126,7 @@ export function findUndoneChange(
         next: nextFiles.get(key),
       };
       if (texts.base === texts.undone) continue;
-      const quotes = quoteRepeatedChange(texts);
+      const quotes = quoteRepeatedChange(texts, countLines);
       if (quotes === null) return null;
       names.push(
         `${source.kind} ${source.name}, key ${key}${source.kind === 'Secret' ? '' : quotes}`,
@@ -133,10 +140,15 @@ export function findUndoneChange(
 type KeyVersions = Readonly<Record<'base' | 'undone' | 'next', string | undefined>>;
 
 /** Quotes the first changed lines, as in ` +"a: 2" -"a: 1"`. Null if `next` lacks the change. */
-function quoteRepeatedChange({ base, undone, next }: KeyVersions): string | null {
+function quoteRepeatedChange(
+  { base, undone, next }: KeyVersions,
+  countLines: CountLines,
+): string | null {
   const baseLines = countLines(base);
   const undoneLines = countLines(undone);
   const nextLines = countLines(next);
+  if (baseLines === null || undoneLines === null || nextLines === null)
+    return next === undone ? '' : null;
   /** 1 if the line was added since `base`, -1 if it was removed, and 0 otherwise. */
   const change = (counts: ReadonlyMap<string, number>, line: string) =>
     Math.sign((counts.get(line) ?? 0) - (baseLines.get(line) ?? 0));
@@ -161,10 +173,19 @@ function filesOf(sources: readonly Source[], { kind, name }: Source): ReadonlyMa
   );
 }
 
-/** Counts how often each line occurs. Punctuation ends a line too: JSON may be on a single line. */
-function countLines(text = ''): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>();
-  for (const line of text.split(/[\n,;{}]/).map((it) => it.trim()))
-    if (line !== '') counts.set(line, (counts.get(line) ?? 0) + 1);
-  return counts;
+/** Counts how often each line occurs. Null once the calls together have too many lines. */
+type CountLines = (text: string | undefined) => ReadonlyMap<string, number> | null;
+
+function createLineCounter(): CountLines {
+  let linesLeft = MAX_COUNTED_LINES;
+  return (text = '') => {
+    // Punctuation ends a line too: JSON may be on a single line.
+    const lines = text.split(/[\n,;{}]+/, linesLeft);
+    linesLeft -= lines.length;
+    if (linesLeft === 0) return null;
+    const counts = new Map<string, number>();
+    for (const line of lines.map((it) => it.trim()))
+      if (line !== '') counts.set(line, (counts.get(line) ?? 0) + 1);
+    return counts;
+  };
 }
