@@ -382,3 +382,10 @@ test('a Service is contacted by IP address, and its certificate must match its n
     assert.deepEqual(names, nameMatches ? [`config.shop.svc:${port}`, 'config.shop.svc'] : []);
   }
 });
+
+test('a file that is too large is refused before it is parsed', async (t) => {
+  const server = await aSource(t);
+  server.answers(serveFile('['.repeat(2_000_000)));
+  const config = aConfig({ http: { address: server.address, file: 'app.json' } });
+  assert.match(JSON.stringify(await aPoller(aShop().kube)(config)), /TooLarge/);
+});

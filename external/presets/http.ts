@@ -30,6 +30,9 @@ export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
     // A proxy often answers 200 with a login page or an error page.
     if (/^text\/html\b/i.test(headers['content-type'] ?? '') && !/\.html?$/.test(spec.file))
       return refused('Unreadable', `the server returned a web page, but ${spec.file} is not one`);
+    // The size comes first: parsing 2 MiB of brackets takes 60 MB.
+    const tooLarge = refuseIfTooLarge(Buffer.byteLength(body));
+    if (tooLarge !== null) return tooLarge;
     if (spec.file.endsWith('.json') && parseJson(body) === undefined)
       return refused('Unreadable', `the server returned invalid JSON for ${spec.file}`);
     const { etag = null } = headers;
