@@ -3,6 +3,7 @@
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Destination } from '../../lib/http/egress.ts';
+import { GUARDED_TLS, guardHandshake } from '../../lib/http/handshake-guard.ts';
 import {
   assertMayAsk,
   type HttpRequest,
@@ -47,7 +48,10 @@ export async function withConnection<T>(
   const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(withinMs)]);
   const { isPlain, ...where } = toSocketAddress(destination, tls);
   signal.throwIfAborted();
-  const socket = isPlain ? connectPlain(where) : connectTls(where);
+  const tcp = connectPlain(where);
+  const socket = isPlain
+    ? tcp
+    : guardHandshake(tcp, (stream) => connectTls({ ...where, ...GUARDED_TLS, socket: stream }));
   abortedOrTimedOut.addEventListener('abort', () => socket.destroy(), { once: true });
   try {
     return await work(socket, abortedOrTimedOut);

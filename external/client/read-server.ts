@@ -9,7 +9,6 @@ import type { Socket } from 'node:net';
 import { keysOf } from '../../crds/access.ts';
 import { type Locate, restrictAsk, ServiceDown } from '../../lib/http/egress.ts';
 import {
-  caFault,
   failureOf,
   type HttpAnswer,
   type HttpClient,
@@ -17,11 +16,13 @@ import {
   TOO_SLOW,
   type Unanswered,
 } from '../../lib/http/http-client.ts';
+import { type ClientCertificate, readClientCertificate } from '../../lib/http/login.ts';
 import type { TokenCache } from '../../lib/http/oauth2.ts';
 import { readLogin } from '../../lib/http/read-login.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { readKeys, readSecret, readSecretFor, refuseOrigin } from '../../lib/kube/secret-keys.ts';
 import { createLimiter, type Reservation } from '../../lib/limits/limiters.ts';
+import { checkCa } from '../../lib/pki/tenant-pem.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import {
   type HttpProtocol,
@@ -215,7 +216,7 @@ async function readCredentials(
   kube: Pick<Kube, 'get'>,
 ): Promise<Credentials | Refused> {
   const noLogin = (message: string) => refused('LoginMissing', message);
-  const certificate: { cert?: string; key?: string } = {};
+  let certificate: ClientCertificate = {};
   if (server.certificate !== undefined) {
     const { name } = server.certificate.secret;
     // The private key only signs the TLS handshake, and is not sent.
@@ -227,8 +228,9 @@ async function readCredentials(
     if (cert instanceof Problem) return noLogin(cert.message);
     const key = await readKey('tls.key');
     if (key instanceof Problem) return noLogin(key.message);
-    certificate.cert = cert.value;
-    certificate.key = key.value;
+    const pair = readClientCertificate(name, cert.value, key.value);
+    if (pair instanceof Problem) return noLogin(pair.message);
+    certificate = pair;
   }
   const login: string[] = [];
   for (const { secret } of server.login) {
@@ -240,9 +242,9 @@ async function readCredentials(
   }
   const cas = await readKeys(kube, namespace, keysOf({ scheme: 'HTTPS', ca: server.ca }));
   if (cas instanceof Problem) return noLogin(cas.message);
-  const [ca] = cas.values;
-  const fault = caFault(ca ?? '');
-  if (fault !== null) return noLogin(fault);
+  const [bundle] = cas.values;
+  const ca = bundle ? checkCa(bundle) : undefined;
+  if (ca instanceof Problem) return noLogin(ca.message);
   return { login, tls: { ...(ca !== undefined && { ca }), ...certificate } };
 }
 

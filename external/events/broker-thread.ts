@@ -6,7 +6,11 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { once, setMaxListeners } from 'node:events';
+import { syncBuiltinESMExports } from 'node:module';
+import net from 'node:net';
+import tls, { type ConnectionOptions } from 'node:tls';
 import { parentPort } from 'node:worker_threads';
+import { GUARDED_TLS, guardHandshake } from '../../lib/http/handshake-guard.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import {
   type Endpoint,
@@ -29,9 +33,32 @@ process.on('uncaughtException', (error) => {
   context.fail(error);
 });
 
+guardAllHandshakes();
+
 parentPort?.on('message', (message: JobStart | 'ping') =>
   message === 'ping' ? parentPort?.postMessage('pong') : start(message),
 );
+
+/**
+ * The libraries open their own TLS connections, and take no finished one. So this thread's
+ * `tls.connect` gets the guard. The watchdog is not enough: it cannot interrupt OpenSSL.
+ */
+function guardAllHandshakes(): void {
+  const { connect } = tls;
+  const connectGuarded = (options: ConnectionOptions, onConnect?: () => void) =>
+    guardHandshake(net.connect(options.port ?? 0, options.host), (socket) =>
+      connect({ ...options, ...GUARDED_TLS, socket }, onConnect),
+    );
+  type KafkaCall = [port: number, host: string, options: ConnectionOptions];
+  const isKafkaCall = (call: readonly unknown[]): call is KafkaCall => typeof call[0] === 'number';
+  Object.assign(tls, {
+    connect: (...call: KafkaCall | Parameters<typeof connectGuarded>) =>
+      isKafkaCall(call)
+        ? connectGuarded({ ...call[2], port: call[0], host: call[1] })
+        : connectGuarded(...call),
+  });
+  syncBuiltinESMExports();
+}
 
 function start({ job, login, port, unreadBytes }: JobStart): void {
   const abortController = new AbortController();

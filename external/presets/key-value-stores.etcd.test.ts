@@ -156,3 +156,19 @@ for (const [title, status, body, expected] of [
     const result = await poll(config);
     assert.equal(result.kind === 'refused' ? result.reason : result.kind, expected);
   });
+
+test('an encrypted client key is refused before OpenSSL reads it', async () => {
+  const [shop, address] = [aShop(), 'https://127.0.0.1:1'];
+  const { cert, key } = await makeAuthority(Date.now());
+  shop.put('secrets', 'shop', {
+    metadata: { name: 'shop', annotations: { 'fleetreload.dev/send-to': address } },
+    data: {
+      'tls.crt': base64(cert),
+      'tls.key': base64(key.replaceAll('PRIVATE', 'ENCRYPTED PRIVATE')),
+    },
+  });
+  const config = aConfig({
+    etcd: { address, key: 'a', certificate: { secret: { name: 'shop' } } },
+  });
+  assert.match(JSON.stringify(await aPoller(shop.kube)(config)), /no unencrypted PEM key/);
+});

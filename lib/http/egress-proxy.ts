@@ -46,16 +46,9 @@ export function connectThrough(
     const usesTls = options.protocol === 'https:';
     const port = options.port || (usesTls ? 443 : 80);
     openTunnel(proxy, `${options.hostname}:${port}`, signal)
-      .then((httpSocket) => {
-        if (!usesTls) return done(null, httpSocket);
-        try {
-          return connect({ ...options, httpSocket }, done);
-        } catch (error) {
-          // A user's client certificate may be invalid.
-          httpSocket.destroy();
-          throw error;
-        }
-      })
+      .then((httpSocket) =>
+        usesTls ? connect({ ...options, httpSocket }, done) : done(null, httpSocket),
+      )
       .catch((error: unknown) => done(new Error(`through the proxy: ${reasonOf(error)}`), null));
   };
 }

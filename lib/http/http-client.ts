@@ -5,15 +5,17 @@
 
 import dns from 'node:dns';
 import type { IncomingHttpHeaders } from 'node:http';
-import { BlockList, isIP, type LookupFunction } from 'node:net';
-import { createSecureContext, type SecureContext } from 'node:tls';
+import { BlockList, isIP, type LookupFunction, type Socket } from 'node:net';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import pLimit from 'p-limit';
 import { buildConnector, Client, type Dispatcher } from 'undici';
 import type { Tls } from '../kube/transport.ts';
+import { checkCa } from '../pki/tenant-pem.ts';
 import type { Clock } from '../process/process.ts';
 import { reasonOf } from '../text/one-line.ts';
 import { Problem } from '../text/problem.ts';
 import { connectThrough, type EgressProxy } from './egress-proxy.ts';
+import { GUARDED_TLS, guardHandshake } from './handshake-guard.ts';
 import type { ClientCertificate } from './login.ts';
 
 export type HttpRequest = {
@@ -123,12 +125,15 @@ async function sendRequest(
 ): Promise<HttpAnswer> {
   const { origin, path, method, body = null, tls, proxy, timeoutMs, maxBytes } = request;
   assertMayAsk(origin, mayAsk);
-  const direct = buildConnector({
-    ...tls,
-    allowH2: false,
-    timeout: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
-    lookup: lookupOf(mayAsk),
-  });
+  const direct = withGuard(
+    buildConnector({
+      ...tls,
+      ...GUARDED_TLS,
+      allowH2: false,
+      timeout: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
+      lookup: lookupOf(mayAsk),
+    }),
+  );
   const connect = proxy ? connectThrough(proxy, direct, signal) : direct;
   // A chunked body takes more bytes on the wire, so half of `maxBytes` is allowed on top.
   const client = new Client(origin, {
@@ -143,6 +148,30 @@ async function sendRequest(
   } finally {
     await client.destroy();
   }
+}
+
+/** Puts {@link guardHandshake} between TCP and TLS. `httpSocket` is the tunnel of a proxy. */
+function withGuard(connect: buildConnector.connector): buildConnector.connector {
+  return (options, done) => {
+    if (options.protocol !== 'https:') return connect(options, done);
+    const startTls = (tcp: Socket) => {
+      try {
+        // undici returns its socket, and takes any stream. Its types say neither.
+        guardHandshake(
+          tcp,
+          (stream) =>
+            connect({ ...options, httpSocket: stream as Socket }, done) as unknown as TLSSocket,
+        );
+      } catch (error) {
+        tcp.destroy();
+        done(error as Error, null);
+      }
+    };
+    if (options.httpSocket !== undefined) return startTls(options.httpSocket);
+    connect({ ...options, protocol: 'http:', port: options.port || '443' }, (error, tcp) =>
+      error === null ? startTls(tcp) : done(error, null),
+    );
+  };
 }
 
 async function readBody(
@@ -313,26 +342,17 @@ export function sayNotListed(host: string): string {
   return `an admin must add ${host} to the Helm value egress.allow`;
 }
 
-/** All public CAs together fit into this size. Parsing them blocks the event loop for 100 ms. */
-const MAX_CA_KIB = 256;
-
 /**
  * Parses a gate's CA certificates (PEM), so that several requests can share the result. Parsing is
- * slow, so it runs under the limit `inTurn`. Returns a Problem if the certificates are too large.
+ * slow, so it runs under the limit `inTurn`. Returns a Problem if the certificates are refused.
  */
 export async function loadCa(
   certificates: string,
   inTurn: InTurn,
   client: ClientCertificate = {},
 ): Promise<SecureContext | Problem> {
-  const fault = caFault(certificates);
-  if (fault !== null) return new Problem(fault);
-  return await inTurn(async () => createSecureContext({ ca: certificates, ...client }));
-}
-
-/** Why CA certificates are too large to read; null if they are not. */
-export function caFault(certificates: string): string | null {
-  return certificates.length > MAX_CA_KIB * 1024
-    ? `ca has more than ${MAX_CA_KIB} KiB: give only the CAs that sign the server's certificate`
-    : null;
+  return await inTurn(async () => {
+    const ca = checkCa(certificates);
+    return ca instanceof Problem ? ca : createSecureContext({ ca, ...client, ...GUARDED_TLS });
+  });
 }

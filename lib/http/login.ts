@@ -5,14 +5,12 @@
 
 import { createSecureContext } from 'node:tls';
 import type { Login, MountedKey } from '../../crds/access.ts';
+import { checkKeyPair } from '../pki/tenant-pem.ts';
 import { Problem } from '../text/problem.ts';
 import { authorization } from './auth-headers.ts';
 import type { Answered } from './expect.ts';
 import { createTokenCache, type PostForToken, type TokenCache } from './oauth2.ts';
 
-/** An RSA key of 8,192 bits fits. A larger one would block the event loop in each handshake. */
-const MAX_KEY_LENGTH = 8 * 1024;
-const MAX_CHAIN_LENGTH = 64 * 1024;
 /** The TLS alerts by which a server rejects a client certificate. */
 const CERTIFICATE_ALERT =
   /alert[_ ](\w+[_ ])?(certificate|unknown[_ ]ca|handshake[_ ]failure|decrypt[_ ]error|access[_ ]denied)/i;
@@ -93,14 +91,12 @@ function withCertificate(
   secret: string,
   [cert = '', key = '']: readonly string[],
 ): PreparedLogin | Problem {
-  if (!isUsablePair(cert, key))
-    return new Problem(
-      `Secret ${secret} has no usable client certificate: write a PEM certificate into tls.crt, and its unencrypted key into tls.key`,
-    );
+  const tls = readClientCertificate(secret, cert, key);
+  if (tls instanceof Problem) return tls;
   const rejected = `rejected the client certificate in Secret ${secret}: renew it, or make the server trust its CA`;
   return {
     headers: {},
-    tls: { cert, key },
+    tls,
     noteRejection: (result) => {
       if (!('status' in result))
         return CERTIFICATE_ALERT.test(`${result.code} ${result.message}`) ? rejected : null;
@@ -110,13 +106,21 @@ function withCertificate(
   };
 }
 
-function isUsablePair(cert: string, key: string): boolean {
-  if (cert.length > MAX_CHAIN_LENGTH || key.length > MAX_KEY_LENGTH) return false;
+/** Returns the checked certificate and key. Only these may reach OpenSSL, not the arguments. */
+export function readClientCertificate(
+  secret: string,
+  cert: string,
+  key: string,
+): ClientCertificate | Problem {
+  const refuse = (fault: string) =>
+    new Problem(`Secret ${secret} has no usable client certificate: ${fault}`);
+  const pair = checkKeyPair(cert, key);
+  if (pair instanceof Problem) return refuse(pair.message);
   try {
-    createSecureContext({ cert, key, ca: [] });
-    return true;
+    createSecureContext({ ...pair, ca: [] });
+    return pair;
   } catch {
-    return false;
+    return refuse('write a PEM certificate into tls.crt, and its unencrypted key into tls.key');
   }
 }
 

@@ -13,8 +13,9 @@ import {
   SEND_TO,
   type Secret,
 } from '../kube/secret-keys.ts';
+import { checkCa } from '../pki/tenant-pem.ts';
 import { Problem } from '../text/problem.ts';
-import { caFault, type HttpClient } from './http-client.ts';
+import { type HttpClient } from './http-client.ts';
 import { NO_LOGIN, type PreparedLogin, prepareLogin } from './login.ts';
 import { MAX_TOKEN_ANSWER_BYTES, NO_TOKEN, type TokenCache, type TokenPost } from './oauth2.ts';
 
@@ -60,8 +61,8 @@ export async function readLogin(
 }
 
 async function postForToken(ask: HttpClient, { url, ca, headers, body }: TokenPost) {
-  const fault = caFault(ca ?? '');
-  if (fault !== null) return new Problem(`was not asked: ${fault}`);
+  const checkedCa = ca ? checkCa(ca) : undefined;
+  if (checkedCa instanceof Problem) return new Problem(`was not asked: ${checkedCa.message}`);
   const answer = await ask(
     {
       origin: url.origin,
@@ -69,7 +70,7 @@ async function postForToken(ask: HttpClient, { url, ca, headers, body }: TokenPo
       method: 'POST',
       headers,
       body,
-      tls: ca === undefined ? {} : { ca },
+      tls: checkedCa === undefined ? {} : { ca: checkedCa },
       timeoutMs: TIMEOUT_MS,
       maxBytes: MAX_TOKEN_ANSWER_BYTES,
     },

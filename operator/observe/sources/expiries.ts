@@ -5,6 +5,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { Millis, Revision } from '../../../lib/model/situation.ts';
+import { checkLeaf } from '../../../lib/pki/tenant-pem.ts';
 import {
   findSource,
   type RevisionContent,
@@ -41,10 +42,12 @@ function certificateIn(source: SourceContent | undefined): Buffer | undefined {
   return source.files.find(({ key }) => key === CERTIFICATE_KEY)?.bytes;
 }
 
-/** Null if the bytes are not a certificate. */
+/** Null if the bytes are not a certificate that is safe to parse. */
 function expiryOf(bytes: Buffer): Millis | null {
+  const leaf = checkLeaf(bytes.toString('latin1', 0, MAX_PARSED_BYTES));
+  if (leaf === null) return null;
   try {
-    return Date.parse(new X509Certificate(bytes.subarray(0, MAX_PARSED_BYTES)).validTo);
+    return Date.parse(new X509Certificate(leaf).validTo);
   } catch {
     return null;
   }
