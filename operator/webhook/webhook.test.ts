@@ -51,6 +51,15 @@ test('a pod that is too large is admitted unchanged, with a warning', async () =
   assert.match(String(warnings), /more than 10000 fields and list items/);
 });
 
+test('a pod that is not valid is left to the API server, and no policy is looked up', async () => {
+  const { answer, asked } = aWebhook({ kind: 'injected', policy: 'web', pod: injected });
+  const spec = { ...aPod.spec, volumes: [{ name: 'v' }, { name: 'v' }] };
+  const { body } = await answer(aReview({ object: { ...aPod, spec } }));
+  const { allowed, patch, warnings } = answerIn(body);
+  assert.deepEqual([allowed, patch, asked], [true, null, []]);
+  assert.match(String(warnings), /the pod is not valid: two volumes have the same name/);
+});
+
 test('an injected pod is unchanged when the webhook is invoked again', async () => {
   const { answer, results } = aWebhook({ kind: 'injected', policy: 'web', pod: aPod });
   assert.equal(answerIn((await answer(aReview())).body).patch, null);

@@ -7,6 +7,7 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { findPodFault } from '../../lib/inject/check-pod.ts';
 import {
   alwaysReplacesPods,
   identify,
@@ -160,7 +161,9 @@ async function reviewOrDefer(
   options: ReviewOptions,
 ): Promise<ReviewOutcome> {
   const { namespace, pod, dryRun } = review;
-  if (isSpecTooLarge(pod['spec'])) return answerTooLarge(review, timing);
+  if (isSpecTooLarge(pod['spec'])) return answerUnread(review, timing, TOO_LARGE_MESSAGE);
+  const fault = findPodFault(pod as PodManifest);
+  if (fault !== null) return answerUnread(review, timing, `the pod is not valid: ${fault}`);
   const deferral = dryRun ? null : options.beginDeferral?.(namespace, pod as PodManifest);
   const outcome = await reviewPod(review, timing, options).finally(deferral?.end);
   const isDeferred = outcome.result === 'none' && (await deferral?.isDue(timing.timeLeftMs()));
@@ -265,15 +268,22 @@ function overallResult(results: readonly PolicyResult[], isUnchanged: boolean): 
   return isUnchanged ? 'unchanged' : firstSuccess.result;
 }
 
-/** The pod needs no annotation, because the operator applies the same limit. */
-function answerTooLarge(review: PodReview, { isRepeat }: ReviewTiming): ReviewOutcome {
+/**
+ * Leaves a pod that is too large or not valid unchanged. It needs no annotation: the operator
+ * applies the same size limit, and a pod that is not valid never starts.
+ */
+function answerUnread(
+  review: PodReview,
+  { isRepeat }: ReviewTiming,
+  message: string,
+): ReviewOutcome {
   // An earlier review has given the warning, or has protected the pod while it was smaller.
-  const warning = isRepeat ? null : `${LEFT_AS_IT_IS}: ${TOO_LARGE_MESSAGE}`;
+  const warning = isRepeat ? null : `${LEFT_AS_IT_IS}: ${message}`;
   return {
     answer: { status: 200, body: buildResponse(review, [], warning) },
     isUnchanged: true,
     result: 'refused',
-    fields: { message: TOO_LARGE_MESSAGE },
+    fields: { message },
   };
 }
 
