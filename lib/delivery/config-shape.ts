@@ -69,6 +69,8 @@ type Annotations = Readonly<Record<string, string>>;
 const MAX_PROGRAMS = 8;
 const MAX_MOUNTS = 64;
 const MAX_TEXT = 2_048;
+/** No valid name is longer, but the API server does not validate an Argo Rollout's template. */
+const MAX_CONTAINER_NAME = 63;
 
 export const EMPTY_SHAPE: ConfigShape = {
   programs: [],
@@ -126,7 +128,7 @@ function readProgram({ name, image = '', command = [], args = [] }: Container): 
   const [withTag = ''] = cut(image, MAX_TEXT).split('@');
   const [imageName = ''] = posix.basename(withTag).split(':');
   return {
-    container: name,
+    container: cut(name, MAX_CONTAINER_NAME),
     image: imageName,
     commandLine: cut([...command, ...args].join(' '), MAX_TEXT),
   };
@@ -176,7 +178,10 @@ function listDirectories(volumes: readonly Volume[], apps: readonly Container[])
       .filter(({ subPath, subPathExpr }) => !subPath && !subPathExpr)
       .map(({ name, mountPath }) => ({
         shows: sourcesByVolume.get(name) ?? [],
-        directory: { container, path: cut(mountPath, MAX_NAME_LENGTH) },
+        directory: {
+          container: cut(container, MAX_CONTAINER_NAME),
+          path: cut(mountPath, MAX_NAME_LENGTH),
+        },
       })),
   );
   return directories.filter(({ shows }) => shows.length > 0).slice(0, MAX_MOUNTS);

@@ -113,7 +113,9 @@ export function requiredItemsIn(spec: Referring): readonly string[] {
   const keys = new Set<string>();
   const used = (spec.volumes ?? []).filter(({ name }) => mounted.has(name));
   forEachReference({ volumes: used }, (object, { optional, items = [] }: ShownKeys) => {
-    if (!optional) for (const { key } of items) keys.add(`${object}/${key}`);
+    // Kubernetes accepts a name of any length here, and each key would repeat it.
+    const canExist = object.length <= 'ConfigMap/'.length + MAX_NAME_LENGTH;
+    if (canExist && !optional) for (const { key } of items) keys.add(`${object}/${key}`);
   });
   return [...keys];
 }
