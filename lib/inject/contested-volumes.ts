@@ -15,14 +15,18 @@ import { describeSource } from './eligibility.ts';
 import { findSidecar, shownBy } from './filled-volumes.ts';
 import { appsOf } from './identity.ts';
 
-/** The volumes that a policy has lost to other policies. Maps each volume's name to its owner's. */
-export type Contested = ReadonlyMap<string, string>;
+export type Contested = {
+  /** Maps each volume that the policy has lost to the name of the policy that owns it. */
+  readonly lost: ReadonlyMap<string, string>;
+  /** A message if other policies own every volume of one of its sources. Otherwise null. */
+  readonly conflict: string | null;
+};
 
 /**
  * By volume: the sources in it, such as `configmaps/web`. The volume shows them itself, or one of
  * our sidecars writes them there.
  */
-type SourcesByVolume = ReadonlyMap<string, readonly SourcePath[]>;
+type SourcesByVolume = ReadonlyMap<string, ReadonlySet<SourcePath>>;
 
 /**
  * Returns a function that lists the volumes that a policy loses to other policies. `policies` are
@@ -33,17 +37,18 @@ export function contestedIn(
   pod: PodManifest,
   policies: readonly ReloadPolicy[],
 ): (policy: ReloadPolicy) => Contested {
-  if (policies.length < 2) return () => new Map();
+  if (policies.length < 2) return () => ({ lost: new Map(), conflict: null });
   const mountedBy = containersByVolume(pod);
   const sources = policies.map((policy) => ({
     policy,
     paths: new Set(sourcesOf(policy.spec.sources).map(pathOfSource)),
   }));
-  const volumes = [...sourcesByVolume(pod)].map(([volume, paths]) => ({
+  const byVolume = sourcesByVolume(pod);
+  const volumes = [...byVolume].map(([volume, paths]) => ({
     volume,
     apps: mountedBy.get(volume) ?? new Set<string>(),
     claimants: sources.flatMap(({ policy, paths: wanted }) =>
-      paths.some((path) => wanted.has(path)) ? policy : [],
+      paths.isDisjointFrom(wanted) ? [] : policy,
     ),
   }));
   const appsByPolicy = new Map(policies.map((policy) => [policy, findOwnApps(policy, volumes)]));
@@ -59,10 +64,11 @@ export function contestedIn(
     return [{ volume, claimants, owner: soleUser ?? oldest }];
   });
   return (policy) => {
-    const lost = owners.filter(
+    const ofOthers = owners.filter(
       ({ claimants, owner }) => owner !== policy && claimants.includes(policy),
     );
-    return new Map(lost.map(({ volume, owner }) => [volume, owner.metadata.name]));
+    const lost = new Map(ofOthers.map(({ volume, owner }) => [volume, owner.metadata.name]));
+    return { lost, conflict: findConflict(byVolume, sourcesOf(policy.spec.sources), lost) };
   };
 }
 
@@ -87,10 +93,10 @@ function findOwnApps(policy: ReloadPolicy, volumes: readonly ClaimedVolume[]): R
 }
 
 /**
- * A real pod has one sidecar for each policy. The limit keeps a forged pod with thousands from
- * blocking the webhook.
+ * A real pod has at most 8 sidecars. A forged one may have thousands, each with 127 KiB of JSON in
+ * its variable.
  */
-const MAX_INSPECTED_SIDECARS = 64;
+const MAX_INSPECTED_SIDECARS = 16;
 
 /** By volume: the containers of the app that mount it. */
 function containersByVolume(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string>> {
@@ -101,21 +107,18 @@ function containersByVolume(pod: PodManifest): ReadonlyMap<string, ReadonlySet<s
   return users;
 }
 
-/** Returns a message if other policies own every volume of one of `sources`. Otherwise null. */
-export function checkContested(
-  pod: PodManifest,
+function findConflict(
+  byVolume: SourcesByVolume,
   sources: readonly Source[],
-  contested: Contested,
+  lost: Contested['lost'],
 ): string | null {
-  if (contested.size === 0) return null;
-  const byVolume = sourcesByVolume(pod);
+  if (lost.size === 0) return null;
   for (const source of sources) {
-    const volumes = [...byVolume].flatMap(([volume, paths]) =>
-      paths.includes(pathOfSource(source)) ? volume : [],
-    );
+    const path = pathOfSource(source);
+    const volumes = [...byVolume].flatMap(([volume, paths]) => (paths.has(path) ? volume : []));
     const [firstVolume] = volumes;
-    if (firstVolume === undefined || !volumes.every((volume) => contested.has(volume))) continue;
-    return `volume ${firstVolume} shows ${describeSource(source)}, which belongs to policy ${contested.get(firstVolume)} in this pod: give each app a volume of its own for it, or let one policy have the sources of both`;
+    if (firstVolume === undefined || !volumes.every((volume) => lost.has(volume))) continue;
+    return `volume ${firstVolume} shows ${describeSource(source)}, which belongs to policy ${lost.get(firstVolume)} in this pod: give each app a volume of its own for it, or let one policy have the sources of both`;
   }
   return null;
 }
@@ -139,9 +142,9 @@ export function hideVolumes(pod: PodManifest, names: ReadonlySet<string>) {
 }
 
 function sourcesByVolume(pod: PodManifest): SourcesByVolume {
-  const byVolume = new Map<string, SourcePath[]>();
+  const byVolume = new Map<string, Set<SourcePath>>();
   const add = (volume: string, path: SourcePath) =>
-    byVolume.get(volume)?.push(path) ?? byVolume.set(volume, [path]);
+    byVolume.get(volume)?.add(path) ?? byVolume.set(volume, new Set([path]));
   for (const volume of pod.spec.volumes ?? [])
     for (const it of shownBy(volume)) add(volume.name, pathOfSource(it));
   const sidecars = new Set(

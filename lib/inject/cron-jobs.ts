@@ -11,6 +11,7 @@ import { controllerIn, INJECT_LABEL } from '../kube/pod-marks.ts';
 import { allContainers, type PodManifest, requiredItemsIn } from '../kube/pod-spec.ts';
 import { findSource } from '../sources/content.ts';
 import { pinnedName, type SourceRef } from '../sources/revisions.ts';
+import { keyOfSource } from '../sources/source-cache.ts';
 import { hasReason, hasRefusedEdit, takesNoPods } from './claim.ts';
 import { withRenamedSources } from './pin.ts';
 
@@ -26,24 +27,32 @@ export function pinCronJobPod(
 
   const refusing = policies.filter(hasRefusedConfigOnlyEdit);
   // A copy is immutable, so a pod that waits for a missing key would never start.
-  if (refusing.some((policy) => lacksRequiredKey(policy, pod))) return null;
-  const stableSources = refusing.flatMap(findStableSources);
+  const required = groupRequiredKeys(pod);
+  if (refusing.some((policy) => lacksRequiredKey(policy, required))) return null;
+  const stableSources = Map.groupBy(refusing.flatMap(findStableSources), keyOfSource);
   return withRenamedSources(pod, (kind, name) => {
-    const digest = findSource(stableSources, { kind, name })?.digest;
+    const digest = stableSources.get(keyOfSource({ kind, name }))?.[0]?.digest;
     return digest == null ? null : pinnedName(name, digest);
   });
 }
 
-/** Whether the pod requires a key of a source that the stable copy is not known to have. */
-function lacksRequiredKey(policy: ReloadPolicy, pod: PodManifest): boolean {
+/** By `ConfigMap/NAME`: the keys that the pod requires, as `ConfigMap/NAME/KEY`. */
+type RequiredKeys = ReadonlyMap<string, readonly string[]>;
+
+function groupRequiredKeys(pod: PodManifest): RequiredKeys {
   const variables = allContainers(pod)
     .flatMap(({ env = [] }) => env)
     .flatMap(({ valueFrom }) => valueFrom?.configMapKeyRef ?? [])
     .flatMap(({ name, key, optional }) => (optional ? [] : `ConfigMap/${name}/${key}`));
+  const keys = new Set([...variables, ...requiredItemsIn(pod.spec)]);
+  return Map.groupBy(keys, (key) => key.split('/', 2).join('/'));
+}
+
+/** Whether the pod requires a key of a source that the stable copy is not known to have. */
+function lacksRequiredKey(policy: ReloadPolicy, required: RequiredKeys): boolean {
   const known = new Set(policy.status?.memory?.stableKeys);
-  const unknown = [...variables, ...requiredItemsIn(pod.spec)].filter((key) => !known.has(key));
-  return findStableSources(policy).some(({ kind, name }) =>
-    unknown.some((key) => key.startsWith(`${kind}/${name}/`)),
+  return findStableSources(policy).some((source) =>
+    required.get(keyOfSource(source))?.some((key) => !known.has(key)),
   );
 }
 

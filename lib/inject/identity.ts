@@ -226,7 +226,7 @@ export function checkProcessSharing(
     spec.shareProcessNamespace === true ||
     metadata?.annotations?.[SHARE_PROCESSES_ANNOTATION] === 'true';
   if (!signal || hasOptedIn) return null;
-  if (!appsOf(pod).some((app) => hasSecret(pod, app))) return null;
+  if (!hasAppWithSecret(pod)) return null;
   const apps = appsOf(pod).map((app) => userOf(pod, app));
   const allUsersDiffer = new Set(apps.map(({ runAsUser }) => runAsUser)).size === apps.length;
   if (allUsersDiffer) return null;
@@ -234,13 +234,12 @@ export function checkProcessSharing(
   return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: allow this with the annotation ${SHARE_PROCESSES_ANNOTATION}: "true" on the pod template, or reload by http`;
 }
 
-function hasSecret({ spec: { volumes = [] } }: PodManifest, app: Container): boolean {
-  const mounted = volumes.filter(({ name }) =>
-    app.volumeMounts?.some((mount) => mount.name === name),
-  );
-  return referencesIn({ containers: [app], volumes: mounted }).some((source) =>
-    source.startsWith('Secret/'),
-  );
+function hasAppWithSecret(pod: PodManifest): boolean {
+  const containers = appsOf(pod);
+  const mounts = containers.flatMap(({ volumeMounts = [] }) => volumeMounts);
+  const mounted = new Set(mounts.map(({ name }) => name));
+  const volumes = (pod.spec.volumes ?? []).filter(({ name }) => mounted.has(name));
+  return referencesIn({ containers, volumes }).some((source) => source.startsWith('Secret/'));
 }
 
 /** The warning where injection sets shareProcessNamespace. */

@@ -175,7 +175,7 @@ test('finding contested volumes is fast for a 3 MiB pod filled with sidecars', (
     spec: { initContainers, containers: [app], volumes: [conf] },
   };
   const other = { ...policy, metadata: { ...policy.metadata, name: 'other', uid: 'other' } };
-  assert.equal(contestedIn(pod, [policy, other])(other).size, 1);
+  assert.equal(contestedIn(pod, [policy, other])(other).lost.size, 1);
 });
 
 test('mount points are found in one pass over the mounts', () => {

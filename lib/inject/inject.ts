@@ -35,7 +35,7 @@ import {
   sidecarOf,
 } from './claim.ts';
 import { withCommandHook } from './command-hook.ts';
-import { type Contested, checkContested, contestedIn, hideVolumes } from './contested-volumes.ts';
+import { type Contested, contestedIn, hideVolumes } from './contested-volumes.ts';
 import { checkEligibility, exemptedBy } from './eligibility.ts';
 import {
   allFilledBy,
@@ -96,10 +96,10 @@ export function injectEach(
     return [notNeeded(`policy ${replacing?.metadata.name} restarts pods: they need no sidecar`)];
   if (isJob(pod.spec)) return [notNeeded(JOB_POD_MESSAGE)];
 
-  const allSources = selecting.flatMap(({ spec }) => sourcesOf(spec.sources));
+  const acting = selecting.filter((policy) => policy === replacing || reloading.includes(policy));
+  const allSources = acting.flatMap(({ spec }) => sourcesOf(spec.sources));
   // References lose kustomize's hash while the sidecars are added, so that they match the sources.
   const { pod: plainPod, restore } = withoutHashes(pod, allSources);
-  const acting = selecting.filter((policy) => policy === replacing || reloading.includes(policy));
   const contestedFor = contestedIn(plainPod, acting);
   let injected = plainPod;
   const injectNext = (policy: ReloadPolicy): Injection => {
@@ -156,13 +156,12 @@ function injectFor(
 
   const sources = sourcesOf(policy.spec.sources);
   const refused = (message: string): Injection => ({ kind: 'refused', policy: name, message });
-  const conflict = checkContested(pod, sources, contested);
-  if (conflict !== null) return refused(conflict);
+  if (contested.conflict !== null) return refused(contested.conflict);
   if (found.kind !== 'injected') {
     const obstacle = whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar');
     if (obstacle !== null) return refused(obstacle);
   }
-  const skippedVolumes = new Set([...contested.keys(), ...pinnedVolumes(pod, policy)]);
+  const skippedVolumes = new Set([...contested.lost.keys(), ...pinnedVolumes(pod, policy)]);
   const { pod: uncontestedPod, restore } = hideVolumes(pod, skippedVolumes);
   const input: InjectionInput = {
     pod: uncontestedPod,

@@ -201,11 +201,16 @@ export function withoutHashes(pod: PodManifest, sources: readonly Pick<Source, '
  */
 export function checkPinnable(manifest: PodManifest, sources: readonly Source[]): string | null {
   const { pod } = withoutHashes(manifest, sources);
-  const faults = [
-    ...(pod.spec.volumes ?? []).map((volume) => checkVolumeKeys(volume, sources)),
-    ...allContainers(pod).map((container) => checkVariableKeys(container, sources)),
-  ];
-  return faults.find((message) => message !== null) ?? null;
+  // Only the first message is built, because each lists all keys of a source.
+  for (const volume of pod.spec.volumes ?? []) {
+    const message = checkVolumeKeys(volume, sources);
+    if (message !== null) return message;
+  }
+  for (const container of allContainers(pod)) {
+    const message = checkVariableKeys(container, sources);
+    if (message !== null) return message;
+  }
+  return null;
 }
 
 function checkVariableKeys(container: Container, sources: readonly Source[]): string | null {
