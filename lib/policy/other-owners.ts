@@ -48,9 +48,8 @@ export function findOtherOwners(pods: readonly OwnedPod[]) {
   return [...groups.values()].map((group) => {
     const { namespace, otherOwner } = group.reduce((a, b) => (b.bornAt > a.bornAt ? b : a));
     const { owner, uid, shape } = otherOwner;
-    const uses = shape.uses.filter(({ source }) =>
-      group.every((pod) => reads(pod.otherOwner, source)),
-    );
+    const shared = findSharedSources(group.map((pod) => pod.otherOwner));
+    const uses = shape.uses.filter(({ source }) => shared.has(withoutHash(source)));
     // Pods may outlive their owner for a moment, and must not bring its policy back.
     const isDeleted = group.every(({ terminating }) => terminating);
     const protectable = { ...otherOwner, namespace, isDeleted, shape: { ...shape, uses } };
@@ -67,6 +66,10 @@ const NEVER_REPLACED = {
   stuck: null,
 } as const satisfies Partial<Workload>;
 
-function reads({ shape }: Protectable, source: string): boolean {
-  return shape.uses.some((use) => withoutHash(use.source) === withoutHash(source));
+/** The sources that all of them read, without kustomize's hash. `owners` is not empty. */
+function findSharedSources(owners: readonly Protectable[]): ReadonlySet<string> {
+  return owners
+    .values()
+    .map(({ shape }) => new Set(shape.uses.map(({ source }) => withoutHash(source))))
+    .reduce((shared, sources) => shared.intersection(sources));
 }
