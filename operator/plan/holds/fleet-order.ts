@@ -87,12 +87,12 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
     const earlierStages = stages.filter((stage) => stage < stageOf(member));
     const ownStage = summarize(stageOf(member), listedAs(change));
     const upToOwn = [...earlierStages.map((it) => summarize(it, listedAs(change))), ownStage];
-    const count = (failedIn: (stage: Stage) => ReadonlySet<string>) =>
-      upToOwn.reduce((sum, stage) => sum + failedIn(stage).size, 0);
+    const count = (failuresIn: (stage: Stage) => number) =>
+      upToOwn.reduce((sum, stage) => sum + failuresIn(stage), 0);
     // Whoever has failed may try again. Otherwise two failures would block each other's fix.
-    const failures = count((stage) => stage.knowledgeOf(change).failedIn);
+    const failures = count((stage) => stage.knowledgeOf(change).failures);
     if (failures > rules.maxFailures && !hasFailed(change)) return { kind: 'stopped', failures };
-    const ofSource = count(({ failingIn }) => failingIn);
+    const ofSource = count(({ failingIn }) => failingIn.size);
     if (ofSource > rules.maxFailures && !ownStage.failingIn.has(member.namespace))
       return { kind: 'sourceFailed', failures: ofSource };
 
@@ -132,32 +132,19 @@ function summarizeStage(members: readonly FleetMember[], listed: string, now: Mi
       .map((change) => ({ ...member, change })),
   );
   const underWay = listUnderWay(trials);
-  const byId = Map.groupBy(trials, ({ change }) => change.id);
-  const byName = Map.groupBy(trials, ({ change }) => change.name ?? '');
-  const known = new Map<string, ReturnType<typeof summarizeChange>>();
-  const listNamed = (name?: string | null) => (name == null ? [] : (byName.get(name) ?? []));
-  const knowledgeOf = ({ id, name, newestName }: Asked) =>
-    remember(known, JSON.stringify([id, name, newestName]), () => {
-      // Where the later commit has passed, the result of the earlier one is out of date.
-      const newer = listNamed(newestName).filter(
-        ({ change }) => change.state === 'Done' && !change.isRevert,
-      );
-      const updated = new Set(newer.map(({ record }) => record));
-      const named = listNamed(name).filter(({ record }) => !updated.has(record));
-      return summarizeChange([...new Set([...(byId.get(id) ?? []), ...named, ...newer])], now);
-    });
+  const knowledgeOf = createKnowledge(trials, now);
 
   const finished = trials.filter(({ change }) => change.state === 'Done');
   const lastBegunAt = latest(finished.map(({ change }) => change.begunAt ?? 0));
   /** With own values, another rollout stands in if it began after this change had arrived. */
   const hasGoneFirst = (change: Asked) => {
     const { isProved, namespaces } = knowledgeOf(change);
-    return isProved || (namespaces.size <= 1 && lastBegunAt >= change.arrivedAt);
+    return isProved || (namespaces <= 1 && lastBegunAt >= change.arrivedAt);
   };
 
   const firstArrival = (some: readonly Trial[]) =>
     earliest(some.map(({ change }) => change.arrivedAt)) ?? Infinity;
-  const busySince = firstArrival(underWay.filter((it) => isBusy(it, null, now)));
+  const busySince = firstArrival(underWay.filter((it) => isBusy(it, 'none', now)));
   const underWaySince = firstArrival(underWay);
   const failures = trials.filter(({ change }) => isOpenFailure(change));
   const hasPods = readers.some(({ record }) => record.canProve);
@@ -196,18 +183,72 @@ function summarizeStage(members: readonly FleetMember[], listed: string, now: Mi
   };
 }
 
-/** What the trials of one very change have shown. */
-function summarizeChange(trials: readonly Trial[], now: Millis) {
+/**
+ * Returns what is known of one very change: from the trials with its content, and those with its
+ * name. Each group is summarized once, because 300 tenants may have 300 contents under one name.
+ */
+function createKnowledge(trials: readonly Trial[], now: Millis) {
+  const byId = Map.groupBy(trials, ({ change }) => change.id);
+  const byName = Map.groupBy(trials, ({ change }) => change.name);
+  const successes = trials.filter(({ change }) => change.state === 'Done' && !change.isRevert);
+  const successesByName = Map.groupBy(successes, ({ change }) => change.name);
+  const ofContent = new Map<string, TrialSummary>();
+  const ofName = new Map<string, TrialSummary>();
+  const known = new Map<string, ReturnType<typeof combineSummaries>>();
+
+  const summarizeName = ({ name, newestName }: Asked) => {
+    const newer = newestName === undefined ? undefined : successesByName.get(newestName);
+    return remember(ofName, JSON.stringify([name, newer && newestName]), () => {
+      // Where the later commit has passed, the result of the earlier one is out of date.
+      const updated = new Set(newer?.map(({ record }) => record));
+      const named = name === null ? [] : (byName.get(name) ?? []);
+      const current = named.filter(({ record }) => !updated.has(record));
+      return summarizeTrials([...current, ...(newer ?? [])], now);
+    });
+  };
+  const summarizeContent = ({ id }: Asked) =>
+    remember(ofContent, id, () => summarizeTrials(byId.get(id) ?? [], now));
+  return (change: Asked) =>
+    remember(known, JSON.stringify([change.id, change.name, change.newestName]), () =>
+      combineSummaries(summarizeContent(change), summarizeName(change), now),
+    );
+}
+
+/** The age of a change's last success in a stage. It is `recent` for `STRAGGLER_MS`. */
+const SUCCESS_AGES = ['none', 'recent', 'old'] as const;
+type SuccessAge = (typeof SUCCESS_AGES)[number];
+
+type TrialSummary = ReturnType<typeof summarizeTrials>;
+
+function summarizeTrials(trials: readonly Trial[], now: Millis) {
+  const underWay = listUnderWay(trials);
   const successes = trials.filter(({ change }) => change.state === 'Done');
-  const provedAt =
-    successes.length > 0 ? latest(successes.map(({ change }) => change.since)) : null;
   return {
     namespaces: listNamespaces(trials),
     failedIn: listNamespaces(trials.filter(({ change }) => hasFailed(change))),
-    isProved: successes.length > 0,
-    isBusy: listUnderWay(trials).some((it) => isBusy(it, provedAt, now)),
+    provedAt: successes.length > 0 ? [latest(successes.map(({ change }) => change.since))] : [],
+    // The success may be in the other group, so each case is answered.
+    busyAt: SUCCESS_AGES.filter((age) => underWay.some((it) => isBusy(it, age, now))),
     couldProve: trials.some(({ record }) => record.canProve),
   };
+}
+
+function combineSummaries(a: TrialSummary, b: TrialSummary, now: Millis) {
+  const provedAt = [...a.provedAt, ...b.provedAt];
+  const isProved = provedAt.length > 0;
+  const ageIfProved = now < latest(provedAt) + STRAGGLER_MS ? 'recent' : 'old';
+  return {
+    namespaces: countUnion(a.namespaces, b.namespaces),
+    failures: countUnion(a.failedIn, b.failedIn),
+    isProved,
+    isBusy: [...a.busyAt, ...b.busyAt].includes(isProved ? ageIfProved : 'none'),
+    couldProve: a.couldProve || b.couldProve,
+  };
+}
+
+/** Unlike `union`, `intersection` reads only the smaller set. */
+function countUnion(a: ReadonlySet<string>, b: ReadonlySet<string>): number {
+  return a.size + b.size - a.intersection(b).size;
 }
 
 function listNamespaces(trials: readonly Trial[]): ReadonlySet<string> {
@@ -227,10 +268,10 @@ function provesNothing({ record }: FleetMember, change: SharedChange, now: Milli
  * The policy is queued or moving. Once its stage has a success, a moving policy counts only for
  * `STRAGGLER_MS`.
  */
-function isBusy({ record, change }: Trial, provedAt: Millis | null, now: Millis): boolean {
-  if (record.waits === null) return !record.isHeld && (provedAt === null || isRecent(change, now));
+function isBusy({ record, change }: Trial, success: SuccessAge, now: Millis): boolean {
+  if (record.waits === null) return !record.isHeld && (success === 'none' || isRecent(change, now));
   // A successful retry lifts a stop. The stopped policies need a moment to queue again.
-  return record.waits.rule !== 'Stop' || (provedAt !== null && now < provedAt + STRAGGLER_MS);
+  return record.waits.rule !== 'Stop' || success === 'recent';
 }
 
 /**
