@@ -11,7 +11,7 @@ const WHOLE_LIST = 'includes indexOf join sort toSorted';
  * visits in any list or object, or ten characters of JSON. A plain loop over a derived list is not
  * seen.
  */
-export function countWork(input: object, run: (input: never) => unknown): number {
+export async function countWork(input: object, run: (input: never) => unknown): Promise<number> {
   let work = 0;
   const get = (list: object, key: PropertyKey): unknown => {
     work += 1;
@@ -30,7 +30,7 @@ export function countWork(input: object, run: (input: never) => unknown): number
   ];
   try {
     work = 0;
-    run(counted as never);
+    await run(counted as never);
     return work;
   } finally {
     for (const restore of restores) restore();

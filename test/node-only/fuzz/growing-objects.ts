@@ -102,3 +102,37 @@ function aSpec(list: List) {
     ],
   };
 }
+
+/** A pod as the webhook gets it. All its volumes show the ConfigMap `a`. */
+export function aNewPod(list: List, owner: object = {}) {
+  const whole = { name: 'shared', mountPath: '/etc/app' };
+  const app = {
+    name: 'app',
+    env: list('variables', (name) => ({
+      name,
+      valueFrom: { configMapKeyRef: { name: `${name}-bbbbbbbbbb`, key: 'a' } },
+    })),
+    readinessProbe: { exec: { command: list('probe', (name) => `$(${name})`) } },
+    volumeMounts: [
+      whole,
+      ...list('mounts', (id) => ({ name: '1000', mountPath: `/${id}`, subPath: id })),
+      ...list('inner mounts', (id) => ({ name: 'other', mountPath: `/etc/app/in-${id}` })),
+    ],
+  };
+  const items = list('items', (key) => ({ key, path: key }));
+  const sources = [{ name: 'a', items }, ...list('sources', () => ({ name: 'a' }))];
+  const replicaSet = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-a', uid: 'u' };
+  return {
+    metadata: {
+      labels: { app: 'web', 'pod-template-hash': 'a' },
+      ownerReferences: [{ ...replicaSet, controller: true, ...owner }],
+    },
+    spec: {
+      containers: [app, ...list('containers', (name) => ({ name, volumeMounts: [whole] }))],
+      volumes: [
+        { name: 'shared', projected: { sources: sources.map((configMap) => ({ configMap })) } },
+        ...list('volumes', (name) => ({ name, configMap: { name: 'a' } })),
+      ],
+    },
+  };
+}
