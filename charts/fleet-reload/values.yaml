@@ -64,7 +64,7 @@ webhook:
   resources:
     requests: { cpu: 25m, memory: 96Mi }
     limits: { cpu: 500m, memory: 256Mi }
-  # What happens to new pods while the webhook is unavailable. With Ignore, they start unprotected and are reported. With Fail, they are not created.
+  # What happens to new pods while the webhook is unavailable. With Ignore, they start unprotected and are reported. With Fail, they are not created. Fail needs networkPolicy.webhookFrom or webhook.clientCa.
   failurePolicy: Ignore
   certManager:
     # Uses cert-manager instead of the operator to issue the webhook's certificate and inject its CA bundle.

@@ -47,6 +47,11 @@ export const USUAL_LEASE = [
   'lease.renewDeadline=10s',
   'lease.retryPeriod=2s',
 ];
+/** The chart refuses `Fail` without `webhookFrom`. The tests have no strangers to keep out. */
+export const FAIL_CLOSED = [
+  'webhook.failurePolicy=Fail',
+  'networkPolicy.webhookFrom[0].ipBlock.cidr=0.0.0.0/0',
+];
 /**
  * Values for stories in which neither the leader nor the webhook is meant to fail. A slow leader
  * keeps its Lease. If the webhook answers late, the controller creates the pod again, instead of
@@ -56,7 +61,7 @@ export const PATIENT_VALUES = [
   'lease.duration=2m',
   'lease.renewDeadline=100s',
   'lease.retryPeriod=2s',
-  'webhook.failurePolicy=Fail',
+  ...FAIL_CLOSED,
 ];
 const LEADER_LABEL = 'fleetreload.dev/leader';
 

@@ -1,6 +1,10 @@
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
 {{- $certManager := .Values.webhook.certManager }}
+{{- $limitsCallers := or .Values.webhook.clientCa (and .Values.networkPolicy.enabled .Values.networkPolicy.webhookFrom) }}
+{{- if and (eq .Values.webhook.failurePolicy "Fail") (not $limitsCallers) }}
+{{- fail "with webhook.failurePolicy: Fail, an error shows the webhook's secret path to whoever creates a pod: set networkPolicy.webhookFrom to the addresses of your API servers (it needs networkPolicy.enabled), or set webhook.clientCa" }}
+{{- end }}
 {{- define "fleet-reload.optedIn" }}
     objectSelector:
       matchExpressions:

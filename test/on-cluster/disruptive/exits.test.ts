@@ -9,13 +9,13 @@ import { promisify } from 'node:util';
 import { createFleet } from '../../support/fleet.ts';
 import { GATED_FLEET } from '../../support/gated-fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { SYSTEM, USUAL_LEASE } from '../../support/operator.ts';
+import { FAIL_CLOSED, SYSTEM, USUAL_LEASE } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
 import { API, configOf, createShop, isPinned, workloadOf } from '../../support/shop.ts';
 import { type Stage, story } from '../../support/story.ts';
 
 /** The Lease outlives an uninstall, so a long one would delay the next install. */
-const OPTIONS = { values: [...USUAL_LEASE, 'webhook.failurePolicy=Fail'] };
+const OPTIONS = { values: [...USUAL_LEASE, ...FAIL_CLOSED] };
 
 story(
   'a removed label and an uninstall name the workloads to restart, and the restart brings the edit',

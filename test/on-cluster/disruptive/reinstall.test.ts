@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';
-import { applyOperator, helm, SYSTEM, USUAL_LEASE } from '../../support/operator.ts';
+import { applyOperator, FAIL_CLOSED, helm, SYSTEM, USUAL_LEASE } from '../../support/operator.ts';
 import { all, createReleasedFleet, ORDERS } from '../../support/released-fleet.ts';
 import { configOf, createShop, isPinned, workloadOf } from '../../support/shop.ts';
 import { story } from '../../support/story.ts';
@@ -56,5 +56,5 @@ story(
     await set.comesTo(...all(2, 'v3 3'));
     await deployment.comesTo(...all(3, 'v2 wrong'));
   },
-  { values: [...USUAL_LEASE, 'webhook.failurePolicy=Fail'] },
+  { values: [...USUAL_LEASE, ...FAIL_CLOSED] },
 );

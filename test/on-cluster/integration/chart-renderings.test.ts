@@ -49,10 +49,19 @@ for (const [values, expectedError] of [
     'networkPolicy.webhookFrom[0].ipBlock.cidr=10.0.0.0/8,webhook.hostNetwork=true,webhook.port=9444',
     /has no effect/,
   ],
+  ['webhook.failurePolicy=Fail', /set networkPolicy.webhookFrom .* or set webhook.clientCa/],
+  [
+    'webhook.failurePolicy=Fail,networkPolicy.webhookFrom[0].ipBlock.cidr=10.0.0.0/8,networkPolicy.enabled=false',
+    /needs networkPolicy.enabled/,
+  ],
   ['proxy.url=http://proxy:3128', /set both proxy.url and proxy.hosts/],
   ['proxy.url=http://me:sesame@proxy,proxy.hosts={a.test}', /proxy\/url/],
 ] as const)
   test(`Helm refuses ${values}`, () => assert.rejects(render(values), expectedError));
+
+for (const limit of ['webhook.clientCa=ca', 'networkPolicy.webhookFrom[0].ipBlock.cidr=10.0.0.0/8'])
+  test(`Helm accepts the failure policy Fail with ${limit}`, () =>
+    assert.doesNotReject(render(`webhook.failurePolicy=Fail,${limit}`)));
 
 test('the documented values for several tenants close what they promise', async () => {
   const page = readFileSync('docs/operations/security.md', 'utf8');

@@ -9,7 +9,14 @@ import { after } from 'node:test';
 import type { Pod } from '../../support/containers.ts';
 import { HANG_TIMEOUT, kubectl, onCluster } from '../../support/kubectl.ts';
 import { machine } from '../../support/machine.ts';
-import { CHART, helm, makeSystem, PATIENT_VALUES, SYSTEM } from '../../support/operator.ts';
+import {
+  CHART,
+  FAIL_CLOSED,
+  helm,
+  makeSystem,
+  PATIENT_VALUES,
+  SYSTEM,
+} from '../../support/operator.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 import { rollOutByRestart, runScript, uninstall } from './platform.ts';
@@ -94,5 +101,6 @@ story(
     }
     await rollOutByRestart(stage);
   },
-  { values: PATIENT_VALUES },
+  // On the nodes' network, `Fail` would need a client certificate of the API server.
+  { values: PATIENT_VALUES.filter((it) => !FAIL_CLOSED.includes(it)) },
 );
