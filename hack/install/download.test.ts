@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
-import { download } from './download.ts';
+import { download, HASHES } from './download.ts';
 
 type Files = Record<string, string | Buffer | ((response: ServerResponse) => void)>;
 
@@ -85,6 +85,21 @@ for (const [fault, files, cause] of FAULTS)
     assert.deepEqual(fs.readdirSync(context.cache), []);
   });
 
+test('a file with a committed hash needs no checksum from its server', async (t) => {
+  const { context } = await serve(t, { [KUBECTL]: PROGRAM });
+  const hashes = { 'kubectl-1.34.3-linux-arm64': sha256(PROGRAM) };
+  assert.equal(fs.readFileSync(await download('kubectl', { ...context, hashes }), 'utf8'), PROGRAM);
+});
+
+// This also fails if a version changes, and its hashes do not.
+for (const [file, hash] of Object.entries(HASHES))
+  test(`a replaced ${file} is refused, whatever its server's checksum says`, async (t) => {
+    const [program = '', , platform = '', architecture = ''] = file.split('-');
+    const fetch = async (url: string) => new Response(/sha256/i.test(url) ? sha256('a') : 'a');
+    const context = { platform, architecture, cache: aFolder(t), hashes: HASHES, fetch };
+    await assert.rejects(download(program, context), new RegExp(`should be ${hash}`));
+  });
+
 test('a platform without a release file is named', async (t) => {
   const { context } = await serve(t, {});
   await assert.rejects(
@@ -122,6 +137,7 @@ async function serve(t: TestContext, files: Files) {
     platform: 'linux',
     architecture: 'arm64',
     cache: aFolder(t),
+    hashes: {},
     fetch: (url: string) => fetch(`${origin}/${url}`),
   };
   return { context, server, origin };

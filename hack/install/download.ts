@@ -20,6 +20,29 @@ const VERSIONS = {
   kind: '0.31.0',
 };
 
+/**
+ * The SHA-256 of each release file. A file that is not listed is checked against its own server,
+ * which detects damage, but not a replaced release. See docs/operations/publishing.md.
+ */
+export const HASHES: Readonly<Record<string, string>> = {
+  'kubectl-1.34.3-linux-amd64': 'ab60ca5f0fd60c1eb81b52909e67060e3ba0bd27e55a8ac147cbc2172ff14212',
+  'kubectl-1.34.3-linux-arm64': '46913a7aa0327f6cc2e1cc2775d53c4a2af5e52f7fd8dacbfbfd098e757f19e9',
+  'kubectl-1.34.3-darwin-amd64': '657afbd0e653c4ce3af1b5a645a4eaba282cf8eb2bcda7191ff60866e50e4d7f',
+  'kubectl-1.34.3-darwin-arm64': 'e51367d2107d605f4edd7c2fb25897b0c0695a7de1a9f9d04cd6c9356b890b14',
+  'kubelet-1.34.3-linux-amd64': '0e759f40bbc717c05227ae3994b77786f58f59ffa0137a34958c6b26fa5bcbbd',
+  'kubelet-1.34.3-linux-arm64': '765b740e3ad9c590852652a2623424ec60e2dddce2c6280d7f042f56c8c98619',
+  'etcd-3.6.5-linux-amd64': '66bad39ed920f6fc15fd74adcb8bfd38ba9a6412f8c7852d09eb11670e88cac3',
+  'etcd-3.6.5-linux-arm64': '7010161787077b07de29b15b76825ceacbbcedcb77fe2e6832f509be102cab6b',
+  'helm-4.1.3-linux-amd64': '02ce9722d541238f81459938b84cf47df2fdf1187493b4bfb2346754d82a4700',
+  'helm-4.1.3-linux-arm64': '5db45e027cc8de4677ec869e5d803fc7631b0bab1c1eb62ac603a62d22359a43',
+  'helm-4.1.3-darwin-amd64': '742132e11cc08a81c97f70180cd714ae8376f8c896247a7b14ae1f51838b5a0b',
+  'helm-4.1.3-darwin-arm64': '21c02fe2f7e27d08e24a6bf93103f9d2b25aab6f13f91814b2cfabc99b108a5e',
+  'kind-0.31.0-linux-amd64': 'eb244cbafcc157dff60cf68693c14c9a75c4e6e6fedaf9cd71c58117cb93e3fa',
+  'kind-0.31.0-linux-arm64': '8e1014e87c34901cc422a1445866835d1e666f2a61301c27e722bdeab5a1f7e4',
+  'kind-0.31.0-darwin-amd64': 'a8b3cf77b2ad77aec5bf710d1a2589d9117576132af812885cad41e9dede4d4e',
+  'kind-0.31.0-darwin-arm64': '88bf554fe9da6311c9f8c2d082613c002911a476f6b5090e9420b35d84e70c5c',
+};
+
 type Release = {
   readonly version: string;
   readonly url: string;
@@ -33,6 +56,7 @@ export type DownloadContext = {
   /** As Kubernetes names it, such as `amd64`. */
   readonly architecture: string;
   readonly cache: string;
+  readonly hashes: typeof HASHES;
   fetch(url: string): Promise<Response>;
 };
 
@@ -48,7 +72,8 @@ export async function download(program: string, context: DownloadContext): Promi
   const path = join(cache, 'downloads', folder, program);
   if (existsSync(path)) return path;
   try {
-    writeAtomically(path, unpack(await fetchVerified(release, context), release));
+    const expected = context.hashes[folder] ?? (await fetchChecksum(release, context));
+    writeAtomically(path, unpack(await fetchVerified(release, expected, context), release));
     return path;
   } catch (error) {
     throw new SetupError(
@@ -92,11 +117,19 @@ function findRelease(program: string, os: string, arch: string): Release | null 
   return null;
 }
 
-/** Keeps the file in memory, so that a download that is killed leaves nothing on the disk. */
-async function fetchVerified(release: Release, context: DownloadContext): Promise<Buffer> {
+async function fetchChecksum(release: Release, context: DownloadContext): Promise<string> {
   const checksums = await fetchBytes(release.checksumUrl, context);
   const expected = findChecksum(checksums.toString(), basename(release.url));
   if (expected === null) throw new Error(`${release.checksumUrl} has no checksum for it`);
+  return expected;
+}
+
+/** Keeps the file in memory, so that a download that is killed leaves nothing on the disk. */
+async function fetchVerified(
+  release: Release,
+  expected: string,
+  context: DownloadContext,
+): Promise<Buffer> {
   const file = await fetchBytes(release.url, context);
   const actual = createHash('sha256').update(file).digest('hex');
   if (actual !== expected) throw new Error(`its SHA-256 is ${actual}, and should be ${expected}`);
@@ -147,6 +180,7 @@ if (import.meta.main) {
     platform: process.platform,
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
     cache: process.env['FLEET_CACHE'] || join(caches, 'fleet-reload'),
+    hashes: HASHES,
     fetch,
   };
   try {
