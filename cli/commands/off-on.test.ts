@@ -24,7 +24,15 @@ const REFUSAL = {
   message: 'it ended',
 };
 
-/** The user may not read the Lease, unless the test gives one. `lists` has objects by plural. */
+function isListedAt(path: string, { metadata }: { readonly metadata?: { namespace?: string } }) {
+  const [, namespace] = /namespaces\/([^/]+)\/pods$/.exec(path) ?? [];
+  return namespace === undefined || metadata?.namespace === namespace;
+}
+
+/**
+ * The user may not read the Lease, unless the test gives one, and may not label the namespace
+ * `locked`. `lists` has objects by plural.
+ */
 async function run(line: string, lists: Record<string, readonly object[]> = {}, lease?: object) {
   const namespaces = Object.entries({
     shop: PROTECTED,
@@ -40,9 +48,14 @@ async function run(line: string, lists: Record<string, readonly object[]> = {}, 
       path.includes('/leases/')
         ? (lease ?? assert.fail('forbidden'))
         : (namespaces.find(({ metadata }) => metadata.name === last(path)) ?? null),
-    list: async (path: string) => ({ metadata: {}, items: objects[last(path)] ?? [] }),
-    patch: async (path: string, { metadata }: { metadata: { labels: object } }) =>
-      writes.push(`${last(path)}=${Object.values(metadata.labels).join()}`),
+    list: async (path: string) => ({
+      metadata: {},
+      items: (objects[last(path)] ?? []).filter((it) => isListedAt(path, it)),
+    }),
+    patch: async (path: string, { metadata }: { metadata: { labels: object } }) => {
+      if (last(path) === 'locked') throw new Error('forbidden');
+      writes.push(`${last(path)}=${Object.values(metadata.labels).join()}`);
+    },
     close: async () => {},
   } as unknown as Kube;
   const outcomes: Outcome[] = [];
@@ -90,6 +103,21 @@ test('off gives a detached pod back to its ReplicaSet', async () => {
   const set = { metadata: { namespace: 'shop', labels: { 'pod-template-hash': 'v1' } }, spec: {} };
   const { writes } = await run('off shop', { pods: [DETACHED], replicasets: [set] });
   assert.deepEqual(writes, ['shop=true', 'web-1=v1']);
+});
+
+test('off -A finishes the other namespaces if one label is refused, and names them', async () => {
+  const names = ['locked', 'shop'];
+  const labels = { 'pod-template-hash': 'v1' };
+  const { writes, stdout, exitCode } = await run('off -A', {
+    namespaces: names.map((name) => ({ metadata: { name, labels: PROTECTED } })),
+    pods: names.map((namespace) => ({
+      ...DETACHED,
+      metadata: { ...DETACHED.metadata, namespace, name: `${namespace}-1` },
+    })),
+    replicasets: names.map((namespace) => ({ metadata: { namespace, labels }, spec: {} })),
+  });
+  assert.deepEqual([exitCode, writes], [1, ['shop=cluster', 'shop-1=v1']]);
+  assert.match(stdout, /Fleet Reload is off in shop\. /);
 });
 
 test('on changes nothing without a leader', async () => {

@@ -61,18 +61,22 @@ export const off = clusterCommand<ScopeOptions & { readonly dryRun?: true }>(
 
     // A namespace that is off by name keeps its value, so that `on -A` skips it.
     const stillOn = inUse.filter(({ metadata }) => !isSwitchedOff(metadata.labels));
-    const failure = await (scope === null
+    const failures = await (scope === null
       ? writeLabels(cluster, stillOn, 'cluster')
       : writeLabels(cluster, inUse, 'true'));
-    if (failure !== null) return failure;
-    // No restart would replace a detached pod.
-    const steps = await reattachPods(cluster.kube, scope ?? undefined).catch(warn);
-    for (const { description, run } of steps)
-      if (run === undefined) print(done(description));
-      else await run().catch(warn);
-    return done(
-      `Fleet Reload is off in ${sayNames(inUse)}. To switch it on: kubectl reload on ${scope ?? '-A'}`,
-    );
+    const errors = [...failures.values()];
+    const nowOff = inUse.filter(({ metadata }) => !failures.has(metadata.name));
+    if (nowOff.length === 0) return refused(errors);
+    // No restart would replace a detached pod. A namespace that is still on keeps its own.
+    const scopes = errors.length === 0 ? [scope] : nowOff.map(({ metadata }) => metadata.name);
+    for (const each of scopes) {
+      const steps = await reattachPods(cluster.kube, each ?? undefined).catch(warn);
+      for (const { description, run } of steps)
+        if (run === undefined) print(done(description));
+        else await run().catch(warn);
+    }
+    const summary = `Fleet Reload is off in ${sayNames(nowOff)}. To switch it on: kubectl reload on ${scope ?? '-A'}`;
+    return { ...done(summary, ...errors), exitCode: errors.length === 0 ? 0 : 1 };
   },
 );
 
@@ -128,8 +132,8 @@ async function switchOn(
       `To switch it on anyway: kubectl label namespace ${[...names].join(' ')} ${OFF_LABEL}-`,
     ]);
 
-  const failure = await writeLabels(cluster, namespaces, null);
-  if (failure !== null) return failure;
+  const failures = await writeLabels(cluster, namespaces, null);
+  if (failures.size > 0) return refused([...failures.values()]);
   const isOn = `Fleet Reload is on in ${sayNames(namespaces)}`;
   const haveResumed = async () => !(await readPolicies()).some(saysOff);
   if (!(await waitUntil(haveResumed, timeoutMs)))
@@ -170,19 +174,21 @@ function warnOfChanges(policy: ReloadPolicy): readonly string[] {
   ].flatMap((text) => (text ? `! ${namespace}/${name} has ${text}. ${see}` : []));
 }
 
-/** One refused write does not stop the others. Returns null if all have succeeded. */
+/** One refused write does not stop the others. Returns the errors by namespace. */
 async function writeLabels(
   { kube }: Cluster,
   namespaces: readonly Namespace[],
   value: 'true' | 'cluster' | null,
-): Promise<Outcome | null> {
+): Promise<ReadonlyMap<string, string>> {
   const patch = { metadata: { labels: { [OFF_LABEL]: value } } };
-  const errors: string[] = [];
+  const errors = new Map<string, string>();
   for (const name of namespaces.map(({ metadata }) => metadata.name))
     await kube
       .patch(pathOf(NAMESPACES, { name }), patch, 'merge', { query: MANAGER })
-      .catch((error: unknown) => errors.push(`${name} was not switched: ${describeError(error)}`));
-  return errors.length === 0 ? null : refused(errors);
+      .catch((error: unknown) =>
+        errors.set(name, `${name} was not switched: ${describeError(error)}`),
+      );
+  return errors;
 }
 
 function sayNames(namespaces: readonly Namespace[]): string {
