@@ -33,6 +33,8 @@ const CLUSTER: Readonly<Record<string, object>> = {
     metadata: { labels: CHART_LABELS },
   },
   [`/api/v1/namespaces/${SYSTEM}/secrets/fleet-reload-ca`]: { metadata: {} },
+  '/apis/scheduling.k8s.io/v1/priorityclasses/fleet-reload': { metadata: { labels: CHART_LABELS } },
+  '/apis/scheduling.k8s.io/v1/priorityclasses/high': { metadata: {} },
   '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/reloadpolicies.fleetreload.dev': {
     metadata: {},
   },
@@ -181,6 +183,7 @@ test('uninstall removes the webhook first and the CRDs last, and keeps unrelated
   assert.deepEqual(
     [...objects.keys()].filter((path) => !path.includes('/pods/')),
     [
+      '/apis/scheduling.k8s.io/v1/priorityclasses/high',
       '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/others.example.com',
       '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web',
       '/apis/fleetreload.dev/v1alpha1/namespaces/shop/externalconfigs/limits',
@@ -191,6 +194,11 @@ test('uninstall removes the webhook first and the CRDs last, and keeps unrelated
       `${configMaps}/web`,
     ],
   );
+});
+
+test('the wait for the operator to stop is not counted as an object', async () => {
+  const { stdout } = await uninstall('--yes');
+  assert.match(stdout, /^✓ 1 × Deployments of the operator\n✓ 1 × admission rules$/m);
 });
 
 test('uninstall names the workloads that get no edits, also without --yes', async () => {

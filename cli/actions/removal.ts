@@ -34,7 +34,12 @@ import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-work
  * Steps with the same description are counted together. A step without `run` is a task for the
  * user.
  */
-export type RemovalStep = { readonly description: string; readonly run?: () => Promise<unknown> };
+export type RemovalStep = {
+  readonly description: string;
+  readonly run?: () => Promise<unknown>;
+  /** A wait changes no object, so it is not counted. */
+  readonly isWait?: true;
+};
 
 type Metadata = KubeObject['metadata'];
 type Named = { readonly name: string };
@@ -60,6 +65,7 @@ const CHART_KINDS = [
   ...resourcesIn('v1', 'services', 'serviceaccounts', 'configmaps', 'secrets'),
   ...resourcesIn('policy/v1', 'poddisruptionbudgets'),
   ...resourcesIn('networking.k8s.io/v1', 'networkpolicies'),
+  ...resourcesIn('scheduling.k8s.io/v1', 'priorityclasses'),
   ...resourcesIn(
     'rbac.authorization.k8s.io/v1',
     'rolebindings',
@@ -150,8 +156,9 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
   const arePodsGone = async () => (await listObjects(kube, PODS, { labelSelector })).length === 0;
   // A running operator would recreate the deleted objects. The wait has a limit: a pod on an
   // unreachable node does no harm.
-  const waitStep = {
-    description: 'operators that must stop first',
+  const waitStep: RemovalStep = {
+    description: 'wait for the operator to stop',
+    isWait: true,
     run: () => waitUntil(arePodsGone, DELETION_TIMEOUT_MS),
   };
   return steps.length === 0 ? [] : [...steps, waitStep];

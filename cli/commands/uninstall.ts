@@ -24,14 +24,14 @@ export const uninstall = clusterCommand<{ readonly yes?: boolean }>(
     const recordError = (error: unknown) => void errors.push(describeError(error));
     for (const phase of phases) {
       const steps = (await phase(cluster.kube).catch(recordError)) ?? [];
-      for (const { description, run } of steps) {
+      for (const { description, run, isWait } of steps) {
         if (run === undefined) {
           todo.push(`To do: ${description}`);
           continue;
         }
         // Without --yes, the step is only counted.
         const shouldCount = !yes || (await run().then(() => true, recordError));
-        if (shouldCount) counts.set(description, (counts.get(description) ?? 0) + 1);
+        if (shouldCount && !isWait) counts.set(description, (counts.get(description) ?? 0) + 1);
       }
     }
     const summary = [...counts].map(
