@@ -93,3 +93,27 @@ test('a token that could expire on its way is renewed first', async () => {
   const { tokenAt } = aCache();
   assert.deepEqual([await tokenAt(0), await tokenAt(99)], ['t1', 't2']);
 });
+
+test('a rejected token is not sent again while its server is down', async () => {
+  const { server, tokenAt } = aCache();
+  await tokenAt(0, {}, true);
+  server.isUp = false;
+  assert.deepEqual([await tokenAt(10), await tokenAt(11)], ['none', 'none']);
+  server.isUp = true;
+  assert.equal(await tokenAt(15), 't3');
+});
+
+for (const [takes, inHeader, inForm, expected] of [
+  ['only the header', 'invalid_scope', 'invalid_client', 'invalid_scope'],
+  ['only the form', 'invalid_client', 'invalid_scope', 'invalid_scope'],
+  ['only the form, and misses its fields', 'invalid_request', 'invalid_client', 'invalid_client'],
+] as const)
+  test(`a server that takes ${takes} is quoted with ${expected}`, async () => {
+    const post = async ({ headers }: TokenPost) => ({
+      status: 400,
+      body: JSON.stringify({ error: 'authorization' in headers ? inHeader : inForm }),
+    });
+    const result = await createTokenCache()(CLIENT, post);
+    assert.ok(result instanceof Problem);
+    assert.match(result.message, new RegExp(expected));
+  });

@@ -24,6 +24,12 @@ const VALID_TOKEN = /^[!-~]{1,16384}$/;
  */
 const ERROR_CODES =
   /^(invalid_(request|client|grant|scope|target)|unauthorized_client|unsupported_grant_type|access_denied)$/;
+/** These errors are about what the client asks for, and not about its login. */
+const KNOWN_CLIENT_CODES: ReadonlySet<unknown> = new Set([
+  'invalid_scope',
+  'invalid_target',
+  'unsupported_grant_type',
+]);
 
 /**
  * A closed port and a wrong answer look alike. Otherwise a policy's author could scan ports through
@@ -94,7 +100,10 @@ export function createTokenCache(now: () => number = () => performance.now()) {
     const issued = await requestToken(client, post);
     if (issued instanceof Problem) {
       entry.renewAt = now() + RETRY_MS;
-      if (entry.expiresAt <= entry.renewAt) entry.result = issued;
+      const isWorthKeeping = entry.result !== entry.rejected && entry.renewAt < entry.expiresAt;
+      if (isWorthKeeping) return;
+      entry.result = issued;
+      entry.expiresAt = 0;
       return;
     }
     entry.result = issued.value;
@@ -145,11 +154,13 @@ async function requestToken(client: OAuth2Client, post: PostForToken): Promise<I
     });
   const basic = authorization('Basic', [clientId, clientSecret].map(encodeURIComponent));
   const first = await send({ authorization: basic }, {});
-  const isRefused = !(first instanceof Problem) && [400, 401, 403].includes(first.status);
-  const answer = isRefused
-    ? await send({}, { client_id: clientId, client_secret: clientSecret })
-    : first;
-  return answer instanceof Problem ? answer : readToken(answer);
+  if (first instanceof Problem) return first;
+  if (![400, 401, 403].includes(first.status)) return readToken(first);
+  const second = await send({}, { client_id: clientId, client_secret: clientSecret });
+  const issued = second instanceof Problem ? second : readToken(second);
+  // If the server has accepted the client in the header, its first answer names the real fault.
+  const wasClientKnown = KNOWN_CLIENT_CODES.has(atPath(parseJson(first.body), '$.error'));
+  return issued instanceof Problem && wasClientKnown ? readToken(first) : issued;
 }
 
 function readToken({ status, body }: Answered): Issued | Problem {
