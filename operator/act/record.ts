@@ -398,8 +398,8 @@ function renewedSources(
 
 /**
  * The webhook takes any other template for new while no leader answers. That includes an old one
- * without pods, which `helm rollback` may bring back with its config. If there are too many, none is
- * stored: with a partial list, the webhook would mistake the omitted ones for new.
+ * without pods, which `helm rollback` may bring back with its config. If there are too many, none
+ * is stored: with a partial list, the webhook would mistake the omitted ones for new.
  */
 function listKnownTemplates({ templates, selected }: Observed): readonly string[] {
   const newest = [...newestTemplates(templates).values()].map(({ name }) => name);
