@@ -166,7 +166,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   RenewalComesAfter: 'Wait. See [renewed Secrets](../guides/renewed-secrets.md).',
   RenewalWaits: '`trigger.renewalInterval` sets this wait.',
   CatchingUp:
-    'Wait. The change became stable [while Fleet Reload was off](off-and-on.md#after-on). If it is bad, the waves stop, and you have to revert it.',
+    'Wait. The change became stable while Fleet Reload was unavailable or [off](off-and-on.md#after-on). If it is bad, the waves stop, and you have to revert it.',
   Unpinning:
     'Wait. The new pods read the source directly. The condition `Protected` says how to undo that.',
   Pinning:

@@ -17,6 +17,7 @@ import { isOtherOwner, ownerOf } from '../kube/pod-owner.ts';
 import type { Pod } from '../kube/pods.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
 import { workloadId } from '../kube/workload-id.ts';
+import { HOLDS } from '../model/holds.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 
 /** Returns the labels and the workload of a pod that is being created. */
@@ -296,18 +297,6 @@ export function hasRefusedEdit(policy: ReloadPolicy): boolean {
     isQuarantined || isStopped || hasReason(policy, 'PreflightFailed', 'AwaitingDecision');
   return isRefused && sourceRevision !== stableRevision;
 }
-
-/** The reasons by which a person, a window, a freeze or another policy holds an edit. */
-const HOLDS = [
-  'PolicyPaused',
-  'Frozen',
-  'WindowClosed',
-  'AwaitingApproval',
-  'AwaitingGateFix',
-  'HeldByUndo',
-  'BringsBackUndone',
-  'RefusedElsewhere',
-] as const;
 
 /** The sources have refused or held content. No new pod gets it while the leader is away. */
 export function keepsLiveOut(policy: ReloadPolicy): boolean {

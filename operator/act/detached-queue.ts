@@ -129,7 +129,7 @@ function isReplacedByPolicy(pod: Pod, context: ActContext): boolean {
     readable.includes(policy) && !keepsFailing(policy, context);
   const all = policiesIn(entries);
   const isRestarting = (policy: ReloadPolicy) =>
-    isLeaving(policy) || hasReason(policy, 'Pinning', 'Unpinning');
+    isLeaving(policy) || hasReason(policy, 'Pinning', 'Unpinning', 'CatchingUp');
   const restarting = all.filter((it) => isRestarting(it) && selects(it.spec.targets, pod));
   if (restarting.some(canReconcile)) return true;
   const policy = replacingPolicy(pod, all);

@@ -30,6 +30,7 @@ import { countJobPods, isTargetPod, whyLeftOut } from '../observe/pods/selected-
 import { sayDifferentVerdicts } from '../observe/policies/other-policies.ts';
 import { newestTemplates, templateOfPod } from '../observe/workloads/observe-workloads.ts';
 import { doRenewalsNeedApproval } from '../plan/releases/index.ts';
+import { liveRevision } from '../plan/state/index.ts';
 import { judgeStatus, type StatusInput, whyAllLive } from '../plan/status/index.ts';
 import type { ActContext } from './act-context.ts';
 import { acceptsUndo } from './advised-requests.ts';
@@ -401,10 +402,19 @@ function renewedSources(
  * without pods, which `helm rollback` may bring back with its config. If there are too many, none
  * is stored: with a partial list, the webhook would mistake the omitted ones for new.
  */
-function listKnownTemplates({ templates, selected }: Observed): readonly string[] {
+function listKnownTemplates({ templates, selected, situation }: Observed): readonly string[] {
   const newest = [...newestTemplates(templates).values()].map(({ name }) => name);
   const names = new Set([...newest, ...selected.flatMap((pod) => templateOfPod(pod) ?? [])]);
+  // A template whose pods all came without us stays new, until its edit is adopted.
+  const { knownTemplates, source, progress } = situation;
+  if (knownTemplates !== undefined && liveRevision(source) !== progress?.stable)
+    for (const [name = '', pods] of Map.groupBy(selected, templateOfPod))
+      if (!knownTemplates.includes(name) && !pods.some(hasPinOrSidecar)) names.delete(name);
   return names.size <= TEMPLATES_MAX ? [...names].toSorted() : [];
+}
+
+function hasPinOrSidecar({ slot, managed, sidecars }: Pod): boolean {
+  return slot !== undefined || managed || sidecars !== undefined;
 }
 
 /** The webhook cannot read ConfigMaps, and needs their keys for lib/inject/cron-jobs.ts. */

@@ -78,8 +78,10 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
     const earlierSlot = isRepeat ? pod.metadata?.annotations?.[SLOT_ANNOTATION] : undefined;
     if (earlierSlot !== undefined)
       return { kind: 'pinned', pod: await pinAdditions(request, earlierSlot, options) };
-    const isInRollout = policy.status?.candidateRevision !== undefined && !dryRun;
-    const answer = await options.askSlot(questionFor(request), isInRollout);
+    // A pod that would get stable anyway need not wait for the next leader.
+    const needsLeader =
+      policy.status?.candidateRevision !== undefined || chooseStart(policy, pod) !== 'stable';
+    const answer = await options.askSlot(questionFor(request), needsLeader && !dryRun);
     const grant = answer === 'away' ? grantWithoutLeader(policy, pod, options) : answer;
     if (grant instanceof Problem) return { kind: 'none', message: grant.message };
     if (grant === null)

@@ -228,3 +228,30 @@ function aWebhook(injection: Injection | (() => never), pinning?: Pinning) {
   });
   return { answer, results, asked, logged };
 }
+
+for (const [template, leader, expected, why] of [
+  ['web-new', 'away', 0, 'its template is new, and no leader answers'],
+  ['web-new', new Set<string>(), 1, 'a leader answers'],
+  ['web-old', 'away', 1, 'the leader knew its template'],
+] as const)
+  test(`${expected} written policies give a pod their sidecar if ${why}`, async () => {
+    const written = aPolicy({
+      sources: [{ configMap: { name: 'web' } }],
+      handle: { fileWatch: {} },
+    });
+    const policy = { ...written, status: { memory: { templates: ['web-old'] } } };
+    const counts: number[] = [];
+    const answer = createWebhook({
+      inject: (_, policies) => (counts.push(policies.length), [{ kind: 'none', message: '' }]),
+      policiesFor: async () => [policy],
+      pin: () => assert.fail('the policy pins no pod'),
+      askFailing: async () => leader,
+      onAnswer: () => {},
+      log: { info() {}, warn() {}, error: assert.fail } as never,
+      now: () => 0,
+    });
+    const ownerReferences = [{ kind: 'ReplicaSet', name: template, controller: true }];
+    const metadata = { labels: { app: 'web' }, ownerReferences };
+    await answer(aReview({ object: { ...aPod, metadata } }));
+    assert.deepEqual(counts, [expected]);
+  });

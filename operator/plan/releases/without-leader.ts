@@ -3,6 +3,7 @@
  * answers, operator/webhook/pinning.ts uses this file to decide from the policy's status alone.
  */
 
+import { HOLDS } from '../../../lib/model/holds.ts';
 import { phaseOf } from '../../../lib/model/reasons.ts';
 import type { Plan, Progress } from '../../../lib/model/situation.ts';
 import type { Snapshot, View } from '../state/index.ts';
@@ -63,7 +64,7 @@ export function findUntriedTemplates({ releases }: Snapshot): readonly string[] 
 
 /**
  * The templates that we hold back. If reconciles stop, Kubernetes finishes a moving rollout after a
- * while. It must not finish one that has failed, or that waits for a person, a window or a freeze.
+ * while. It must not finish one that has failed, or that is held: see {@link HOLDS}.
  */
 export function findHeldTemplates(
   { releases, rollout, answers }: View,
@@ -72,7 +73,8 @@ export function findHeldTemplates(
   // `PodsWait` also reports that our own deletes are refused. The controller's may be allowed.
   const phase = phaseOf(reasons.filter(({ reason }) => reason !== 'PodsWait'));
   const hasFailedPod = answers.some(({ answer }) => answer.kind === 'failed');
-  const isStopped = phase === 'Paused' || phase === 'Degraded' || hasFailedPod;
+  const isHeld = reasons.some(({ reason }) => HOLDS.includes(reason));
+  const isStopped = phase === 'Paused' || phase === 'Degraded' || hasFailedPod || isHeld;
   return releases
     .filter((release) => !isUnbounded(release, rollout))
     .map((release) => ({

@@ -187,6 +187,8 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     takesTemplates: false,
     restart: {
       isWanted: ({ state: { rollout, reasons }, harm, pods }) => {
+        // Kubernetes may replace the last old pod while the first wave waits for its approval.
+        if (rollout.kind === 'Pending' && !pods.some(({ isBehind }) => isBehind)) return false;
         const isDue = isActive(rollout) || reasons.some((it) => it.reason === 'AdoptedRelease');
         return isDue && harm === undefined && !areAllUnmanaged(pods);
       },

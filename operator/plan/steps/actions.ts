@@ -131,7 +131,7 @@ function whyActionRefused(
   if (rollout.kind === 'Returning') return 'its pods are on their way back to stable already';
   if (!isActive(rollout)) return `the rollout has ended: ${rollout.outcome ?? 'it never began'}`;
   if (action === 'abort' && currentRestart(rollout))
-    return 'the content stays the same, so there is no way back: pause the rollout';
+    return 'its content is stable already: pause the rollout, or undo or revert the last change';
   if (action === 'abort' && hasRevokedSecret(view, view.stable))
     return sayNoWayBack(view, view.stable);
   if (action === 'abort' || action === 'pause') return null;

@@ -6,7 +6,7 @@
  * 2. A Ready pod reads them directly.
  * 3. They were not refused before.
  *
- * No time is compared. Pods on older content then follow in waves: see `CatchUp` in causes.ts.
+ * Pods that may have older content then follow in waves: see `CatchUp` in causes.ts.
  */
 
 import type { Owner, Situation, Target, TargetPod } from '../../../lib/model/situation.ts';
