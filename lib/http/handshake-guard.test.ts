@@ -1,10 +1,11 @@
 /** Tests what a hostile TLS server can make the HTTP client's OpenSSL read. */
 
 import assert from 'node:assert/strict';
-import { generateKeyPairSync } from 'node:crypto';
+import { createCipheriv, createHmac, generateKeyPairSync, KeyObject } from 'node:crypto';
 import { once } from 'node:events';
 import https from 'node:https';
 import net, { type AddressInfo } from 'node:net';
+import { Duplex } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { createServer, type TLSSocket } from 'node:tls';
 import { issue, makeAuthority } from '../pki/certificates.ts';
@@ -12,6 +13,8 @@ import { aCertificate, hex, pem, rsaPublicKey, slowPublicKey } from '../pki/test
 import { turnedClock } from '../process/testing/turned-clock.ts';
 import { createHttpClient, type HttpRequest } from './http-client.ts';
 
+// certificates.ts has loaded the polyfill that this library needs.
+const x509 = await import('@peculiar/x509');
 const authority = await makeAuthority(Date.now());
 const serving = await issue(authority, ['127.0.0.1'], Date.now());
 const UNCHECKED = { rejectUnauthorized: false };
@@ -111,3 +114,74 @@ test('a server cannot start a second handshake', async (t) => {
   );
   assert.match(await ask(t, server), /^does not answer/);
 });
+
+test('a cycle of issuers in the CA bundle does not keep a request from ending', async (t) => {
+  const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+  const create = async (name: string) => ({
+    name: `CN=${name}`,
+    keys: await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']),
+  });
+  const [root, x, y, leaf] = await Promise.all([
+    create('root'),
+    create('x'),
+    create('y'),
+    create('leaf'),
+  ] as const);
+  const sign = async (subject: typeof root, issuer: typeof root) => {
+    const extension =
+      subject === leaf
+        ? new x509.SubjectAlternativeNameExtension([{ type: 'ip', value: '127.0.0.1' }])
+        : new x509.BasicConstraintsExtension(true);
+    const certificate = await x509.X509CertificateGenerator.create({
+      subject: subject.name,
+      issuer: issuer.name,
+      publicKey: subject.keys.publicKey,
+      signingKey: issuer.keys.privateKey,
+      signingAlgorithm: algorithm,
+      extensions: [extension],
+    });
+    return `${certificate.toString('pem')}\n`;
+  };
+  const ca = (await sign(root, root)) + (await sign(x, y)) + (await sign(y, x));
+  const cert = (await sign(leaf, root)) + (await sign(root, x));
+  const key = KeyObject.from(leaf.keys.privateKey).export({ type: 'pkcs8', format: 'pem' });
+  assert.equal((await ask(t, aServer({ cert, key }), { ca })).length, BODY.length);
+});
+
+test('a server that sends only session tickets is cut off', async (t) => {
+  const server = net.createServer((tcp) => {
+    const inner = new Duplex({ read() {}, write: (bytes, _, done) => tcp.write(bytes, done) });
+    const tls = createServer({ ...serving, ciphers: 'TLS_AES_128_GCM_SHA256' });
+    let secret = hex('');
+    tls.on('keylog', (line) => {
+      const [label, , value = ''] = line.toString().trim().split(' ');
+      if (label === 'SERVER_TRAFFIC_SECRET_0') secret = hex(value);
+    });
+    tls.emit('connection', inner);
+    // OpenSSL gets only the client's hello, so it sends no tickets of its own.
+    tcp
+      .on('error', () => {})
+      .once('data', (clientHello) => {
+        inner.push(clientHello);
+        tcp.once('data', () => tcp.end(Buffer.concat(encryptTickets(secret))));
+      });
+  });
+  assert.match(await ask(t, server), /TLS messages without data/);
+});
+
+/** Twenty records of 16 KB, as in RFC 8446, section 5.2. */
+function encryptTickets(secret: Buffer): readonly Buffer[] {
+  const derive = (label: string, length: number) =>
+    createHmac('sha256', secret)
+      .update(Buffer.from([0, length, label.length, ...Buffer.from(label), 0, 1]))
+      .digest()
+      .subarray(0, length);
+  const plain = hex(`${'0400000e0000100000000000000001410000'.repeat(900)}16`);
+  const header = Buffer.concat([hex('170303'), hex((plain.length + 16).toString(16))]);
+  return Array.from({ length: 20 }, (_, index) => {
+    const nonce = derive('tls13 iv', 12);
+    nonce.writeInt32BE(nonce.readInt32BE(8) ^ index, 8);
+    const cipher = createCipheriv('aes-128-gcm', derive('tls13 key', 16), nonce).setAAD(header);
+    return Buffer.concat([header, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
+  });
+}

@@ -25,6 +25,12 @@ export const GUARDED_TLS = {
 /** What a server may send up to the end of its certificates. Usual servers send 3 to 8 KiB. */
 const MAX_HANDSHAKE_KIB = 48;
 
+const MAX_KIB_WITHOUT_DATA = 128;
+/** A record with one byte of data has up to 69 bytes. */
+const MAX_BYTES_PER_DATA_BYTE = 70;
+/** A piece that is full of tickets takes OpenSSL a few milliseconds. */
+const PIECE_BYTES = 4096;
+
 const HEADER_BYTES = 5;
 const AUTH_TAG_BYTES = 16;
 const RECORD = { changeCipher: 20, alert: 21, handshake: 22, encrypted: 23 };
@@ -46,18 +52,27 @@ const SUITES: Readonly<Record<number, Suite>> = {
 export function guardHandshake(tcp: Socket, startTls: (socket: Duplex) => TLSSocket): TLSSocket {
   const secret = Promise.withResolvers<Buffer>();
   const chunks = readChecked(tcp, secret.promise);
-  const tls = startTls(
+  const isFlooding = createFloodCheck();
+  const tls: TLSSocket = startTls(
     new Duplex({
+      allowHalfOpen: false,
       read() {
         chunks.next().then(
-          ({ done, value }) => this.push(done ? null : value),
+          ({ done, value }) => {
+            if (!done && isFlooding(value.length, tls.bytesRead))
+              return void tls.destroy(new Error('the server sends TLS messages without data'));
+            // Each piece gets its own turn of the event loop.
+            setImmediate(() => this.push(done ? null : value));
+          },
           (error: Error) => tls.destroy(error),
         );
       },
       write: (chunk: Buffer, _, done) => void tcp.write(chunk, done),
-      final: (done) => void tcp.end(done),
+      final: (done) => void tcp.end(() => done()),
     }),
   );
+  // Node asks for the whole chain, and follows a cycle of issuers in the CA bundle for ever.
+  Object.assign(tls, { getPeerCertificate: tls.getPeerCertificate.bind(tls, false) });
   tls.on('keylog', (line) => {
     const [label, _random, value = ''] = line.toString().trim().split(' ');
     if (label === 'SERVER_HANDSHAKE_TRAFFIC_SECRET') secret.resolve(Buffer.from(value, 'hex'));
@@ -67,6 +82,19 @@ export function guardHandshake(tcp: Socket, startTls: (socket: Duplex) => TLSSoc
   tcp.on('error', (error) => tls.destroy(error));
   tls.once('close', () => tcp.destroy());
   return tls;
+}
+
+/**
+ * Session tickets and key updates cost CPU, and no limit on the answer's size counts them. The
+ * returned function takes the size of each piece, and the bytes of data that were read so far.
+ */
+function createFloodCheck(): (pieceBytes: number, dataBytes: number) => boolean {
+  let [excess, dataBefore] = [0, 0];
+  return (pieceBytes, dataBytes) => {
+    excess = Math.max(0, excess - MAX_BYTES_PER_DATA_BYTE * (dataBytes - dataBefore)) + pieceBytes;
+    dataBefore = dataBytes;
+    return excess > MAX_KIB_WITHOUT_DATA * 1024;
+  };
 }
 
 /** Yields what the server sends: first record by record, each after its check, and then freely. */
@@ -90,10 +118,8 @@ async function* readChecked(tcp: Socket, secret: Promise<Buffer>): AsyncGenerato
       hasPassed = await readRecord(record);
       yield record;
     }
-    if (hasPassed && unread.length > 0) {
-      yield unread;
-      unread = Buffer.alloc(0);
-    }
+    for (; hasPassed && unread.length > 0; unread = unread.subarray(PIECE_BYTES))
+      yield unread.subarray(0, PIECE_BYTES);
   }
 }
 

@@ -68,7 +68,7 @@ _end() {
   case $1 in $_job | $_reader) kill -CONT "$1" ;; *) kill -KILL "$1" ;; esac
 }
 cd ${quote([mountPath])} && command -v sleep && command -v tail || exit
-[ -f ${LOOP_FOLDER}/reload ] && read -r _last _result <${LOOP_FOLDER}/reload
+[ -O ${LOOP_FOLDER} ] && [ ! -h ${LOOP_FOLDER} ] && [ ! -h ${LOOP_FOLDER}/reload ] && read -r _last _result <${LOOP_FOLDER}/reload
 rm -rf ${LOOP_FOLDER} && mkdir -m 755 ${LOOP_FOLDER} && cd ${LOOP_FOLDER} && [ -O . ] && [ ! -h ../${LOOP_FOLDER} ] || exit
 (umask 022; for _verb in check reload probe; do : >$_verb >$_verb.out; done; umask 077; : >refused)
 echo "$_last lost" >reload

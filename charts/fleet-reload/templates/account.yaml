@@ -324,9 +324,9 @@ spec:
     - expression: >-
         request.operation == 'DELETE' || !has(object.spec.handle)
         || (oldObject != null && has(oldObject.spec.handle) && object.spec.handle == oldObject.spec.handle)
-        || (!has(object.spec.handle.model) && !object.spec.handle.?verify.?http.hasValue()
+        || (!has(object.spec.handle.model) && !has(object.spec.handle.exec) && !object.spec.handle.?verify.?http.hasValue()
         && (!has(object.spec.handle.http) || dyn(object.spec.handle.http).all(key, key in ['port', 'path', 'method', 'scheme'])))
-      message: the operator cannot set a handle that uses credentials, a request body or a model
+      message: the operator cannot set a handle that uses credentials, a request body, a command or a model
 {{- include "fleet-reload.bound" (list . "policies") }}
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -51,7 +51,7 @@ pod:
                     case $1 in $_job | $_reader) kill -CONT "$1" ;; *) kill -KILL "$1" ;; esac
                   }
                   cd '/.fleet-reload' && command -v sleep && command -v tail || exit
-                  [ -f loop/reload ] && read -r _last _result <loop/reload
+                  [ -O loop ] && [ ! -h loop ] && [ ! -h loop/reload ] && read -r _last _result <loop/reload
                   rm -rf loop && mkdir -m 755 loop && cd loop && [ -O . ] && [ ! -h ../loop ] || exit
                   (umask 022; for _verb in check reload probe; do : >$_verb >$_verb.out; done; umask 077; : >refused)
                   echo "$_last lost" >reload
