@@ -235,6 +235,11 @@ test("the operator generates policies in a protected namespace, and writes no pe
     await refusalOf(() => patch('deployment-web', { handle: { http: { ...http, auth } } })),
     /a handle that uses credentials/,
   );
+  const exec = { container: 'app', command: ['id'] };
+  assert.match(
+    await refusalOf(() => patch('deployment-web', { handle: { http: null, exec } })),
+    /a command or a model/,
+  );
   assert.match(
     await refusalOf(() => patch('deployment-web', { gates: { job: { template: { spec: {} } } } })),
     /gates other than refusal/,
