@@ -17,7 +17,7 @@ import { isOtherOwner, ownerOf } from '../kube/pod-owner.ts';
 import type { Pod } from '../kube/pods.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
 import { workloadId } from '../kube/workload-id.ts';
-import { HOLDS } from '../model/holds.ts';
+import { HOLDS } from '../model/hold-reasons.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 
 /** Returns the labels and the workload of a pod that is being created. */

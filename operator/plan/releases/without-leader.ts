@@ -3,7 +3,7 @@
  * answers, operator/webhook/pinning.ts uses this file to decide from the policy's status alone.
  */
 
-import { HOLDS } from '../../../lib/model/holds.ts';
+import { HOLDS } from '../../../lib/model/hold-reasons.ts';
 import { phaseOf } from '../../../lib/model/reasons.ts';
 import type { Plan, Progress } from '../../../lib/model/situation.ts';
 import type { Snapshot, View } from '../state/index.ts';
