@@ -66,17 +66,6 @@ export const SIMULATIONS: readonly KnownFailure[] = [
     fault:
       "A StatefulSet's failed canary could not be deleted, and stays down behind a bad release.",
   },
-  ...[
-    'with actions, seed 924878195',
-    'with actions, seed 924878291',
-    'of a StatefulSet, seed 924878239',
-    'of a StatefulSet, seed 924878326',
-    'of a Deployment without a surge, seed 924878277',
-  ].map((story) => ({
-    name: `restarts ${story}`,
-    breaks: ['the operator takes no more Ready pods than allowed (I15)'],
-    fault: "A pod is evicted during a dependency's outage that the probes do not show yet.",
-  })),
   {
     name: 'restarts with refused writes, seed 924878313',
     breaks: ['no pod is detached while too many serve'],

@@ -449,15 +449,12 @@ function installPlanChecks(fleet: Fleet, assertPromise: AssertPromise): void {
     );
     // A rollback ends a detached pod when its successor serves, even beside broken pods.
     if (!armed.count(FEW_TAKEN, progress.candidate !== null || lost !== relieved)) return;
-    const away = countWithoutSuccessor(taken, fleet);
+    const serving = listSeemingToServe(fleet);
+    const away = countWithoutSuccessor(taken, serving);
     const { wanted, owner } = fleet.workload;
     const max =
       owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
-    assertPromise(
-      away <= max || fleet.serving.length >= wanted - max,
-      FEW_TAKEN,
-      `it has taken ${away}`,
-    );
+    assertPromise(away <= max || serving.length >= wanted - max, FEW_TAKEN, `it has taken ${away}`);
   };
 }
 
@@ -655,8 +652,16 @@ function findFalseStatus(
     : null;
 }
 
+/**
+ * While a dependency is away, no pod serves, and no operator can know that before a probe fails. So
+ * the Ready pods count then. At any other time, a Ready pod that is down does not count.
+ */
+function listSeemingToServe({ app, serving, ready }: Fleet): readonly Pod[] {
+  return app.dependency ? serving : ready;
+}
+
 /** How many of the pods that were taken away at these times have no Ready successor yet. */
-function countWithoutSuccessor(taken: readonly number[], { serving }: Fleet): number {
+function countWithoutSuccessor(taken: readonly number[], serving: readonly Pod[]): number {
   const successors = serving.map(({ bornAt }) => bornAt).toSorted((a, b) => b - a);
   return taken.toReversed().filter((at) => {
     const isReplaced = (successors[0] ?? 0) >= at;
@@ -679,7 +684,7 @@ function trackDetached(fleet: Fleet): () => number {
       if (!terminating && !others) excluded.set(uid, new Set(fleet.pods.map((pod) => pod.uid)));
       if (!terminating || !others) continue;
       excluded.delete(uid);
-      const successor = fleet.serving.find((pod) => !others.has(pod.uid));
+      const successor = listSeemingToServe(fleet).find((pod) => !others.has(pod.uid));
       if (successor === undefined) continue;
       for (const uids of excluded.values()) uids.add(successor.uid);
       relieved++;
