@@ -99,7 +99,12 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     if (context.lag === null || !isServing(pod.app)) return;
     if (!armed.count(FEW_RELOAD, seesPodsAsTheyAre(context, operator))) return;
     const live = operator.observed.pods.filter(isLive);
-    const down = live.filter(({ name }) => {
+    // The reloads from before this leader have ended by now. Only a deposed leader that outlives
+    // its Lease can start another on a pod that has not reported, and no operator can see that.
+    const { at, reports } = operator.observed;
+    const areReportsOverdue = at >= operator.since + Math.max(timeoutOf(policy), REPORT_MS);
+    const down = live.filter(({ name, uid }) => {
+      if (areReportsOverdue && !reports.has(uid)) return false;
       const app = context.pods.get(name)?.app;
       return app?.loading?.wasServing === true && !isAnswering(app);
     });
