@@ -61,12 +61,6 @@ export const TWIN: readonly KnownFailure[] = [
 /** Seeds and stories of `test/node-only/simulation`. These have lag, so only SEED plays them. */
 export const SIMULATIONS: readonly KnownFailure[] = [
   {
-    name: 'releases with refused writes, seed 924878301',
-    breaks: ['every rollout ends, and the fleet is whole (I14, I16)'],
-    fault:
-      "A StatefulSet's failed canary could not be deleted, and stays down behind a bad release.",
-  },
-  {
     name: 'restarts with refused writes, seed 924878313',
     breaks: ['no pod is detached while too many serve'],
     fault: 'A revert exceeds the surge while the cluster refuses to delete a detached pod.',

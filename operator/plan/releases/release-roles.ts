@@ -74,7 +74,7 @@ function withWaitingRole(facts: Facts, pod: TargetPod, release: Release): Target
 function blockIfSpecWouldChange(
   facts: Facts,
   pod: TargetPod,
-  { template, from, isSameSpec, owner }: Release,
+  { template, isSameSpec, owner }: Release,
 ): TargetPod {
   const keepsItsSpec = pod.template === template.name || isSameSpec;
   if (pod.pin === undefined || keepsItsSpec) return pod;
@@ -82,9 +82,8 @@ function blockIfSpecWouldChange(
   const isOldCanary = pod.template === owner.oldTemplate?.name && !runsStable(pod, facts);
   if (isOldCanary && returnsOnOldTemplate(pod, owner)) return pod;
 
-  // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
-  const isFailedCanary =
-    pod.template !== from.name && !runsStable(pod, facts) && isFailing(pod, facts);
+  // A failing canary has nothing to lose, unless an edit comes next.
+  const isFailedCanary = !runsStable(pod, facts) && isFailing(pod, facts);
   // During an undo, the sources still have the undone edit. That edit does not come next.
   const undone = isActive(facts.rollout) ? facts.rollout.undone : null;
   const hasNextEdit = ![null, undone].includes(pendingEdit(facts));
