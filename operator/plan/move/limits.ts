@@ -12,6 +12,8 @@
  * An "early" pod has only the template or only the config of a release, and was never Ready. A
  * "detached" pod is taken out of its ReplicaSet, and serves until its successor is Ready.
  *
+ * A serving pod is deleted if old pods serve for all replicas without it.
+ *
  * While a failure is pending, pods that serve on stable stay: see keep-stable.ts.
  */
 
@@ -26,8 +28,8 @@ import {
   runsStable,
   withUnaffectedPods,
 } from '../pods/index.ts';
-import { hasUnpassedTemplate } from '../releases/index.ts';
-import type { View } from '../state/index.ts';
+import { countReady, hasUnpassedTemplate } from '../releases/index.ts';
+import type { Release, View } from '../state/index.ts';
 import { countStandIns, isFailurePending } from './keep-stable.ts';
 import { nextUnhealthy } from './next-unhealthy.ts';
 import { replacementBudget } from './replacement-budget.ts';
@@ -121,8 +123,13 @@ function replaceServing(
 
 /** How a serving pod goes. Only an eviction respects PodDisruptionBudgets. */
 function wayToReplace(view: View, owner: Owner, pod: TargetPod): Replacement['way'] {
-  // A "spare" is the old pod of a single replica. It is still serving, so this pod is not missed.
-  if (findSpare(view, owner) !== undefined) return 'delete';
+  // Old pods still serve for all replicas, so this pod is not missed. They are the "spare" of a
+  // single replica, or the stable ReplicaSet of a release while its floor lets it lack no pod.
+  const hasFullStableSet = ({ from }: Release) =>
+    pod.template !== from.name &&
+    from.bound?.pods === 0 &&
+    countReady(view.pods, from) >= owner.wanted;
+  if (findSpare(view, owner) !== undefined || view.releases.some(hasFullStableSet)) return 'delete';
   if (owner.surge > 0) return 'detach';
   // A release ignores PodDisruptionBudgets, as a controller does. So does its rollback.
   const isRollbackOfRelease = view.candidate === null && hasUnpassedTemplate(view, pod);
