@@ -58,14 +58,8 @@ export const TWIN: readonly KnownFailure[] = [
   },
 ];
 
-/** Seeds and stories of `test/node-only/simulation`. These have lag, so only SEED plays them. */
-export const SIMULATIONS: readonly KnownFailure[] = [
-  {
-    name: 'restarts with refused writes, seed 924878313',
-    breaks: ['no pod is detached while too many serve'],
-    fault: 'A revert exceeds the surge while the cluster refuses to delete a detached pod.',
-  },
-];
+/** Seeds and stories of `test/node-only/simulation`. */
+export const SIMULATIONS: readonly KnownFailure[] = [];
 
 /** Files of `make suite NAME=attack`, such as `windows`. They can break `delay` and `stall`. */
 export const ATTACKS: readonly KnownFailure[] = [];

@@ -148,6 +148,14 @@ export function stripPod(
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : withAwaitedKeys(pod, spec);
 }
 
+/**
+ * The pod has been Ready for `minReadySeconds`. As in Kubernetes, 0 compares no clocks: the clock
+ * of the pod's node may be ahead of ours.
+ */
+export function isAvailable({ readySince }: Pod, minReadyMs: number, now: number): boolean {
+  return readySince !== undefined && (minReadyMs === 0 || readySince + minReadyMs <= now);
+}
+
 /** The names of the containers that a handle may name. Empty until the kubelet has reported. */
 export function listAppNames({ containers, nativeSidecars = [] }: Pod): readonly string[] {
   return [...containers, ...nativeSidecars].map(({ name }) => name);

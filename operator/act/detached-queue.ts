@@ -8,7 +8,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason, isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
 import { findByName, type Kube, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { DETACHED_PREFIX, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
+import { isAvailable, type Pod } from '../../lib/kube/pods.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
@@ -160,7 +160,7 @@ async function nextAction(
     .list(namespace)
     .filter((pod) => pod.owner?.key === owner.key && isTargetPod(pod));
   const attached = attachedPods.map((pod) => ({
-    isReady: pod.readySince !== undefined && pod.readySince + workload.minReadyMs <= now(),
+    isReady: isAvailable(pod, workload.minReadyMs, now()),
     hasSameTemplate: pod.templateHash === templateHash,
   }));
   return fateOfDetached(workload.wanted, attached);

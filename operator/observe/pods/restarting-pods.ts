@@ -8,7 +8,7 @@ import { MESSAGE_MAX } from '../../../crds/kind.ts';
 import type { Container } from '../../../lib/kube/containers.ts';
 import { hasOptedIn } from '../../../lib/kube/pod-marks.ts';
 import { hasSecret } from '../../../lib/kube/pod-spec.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
+import { isAvailable, type Pod } from '../../../lib/kube/pods.ts';
 import { templateName } from '../../../lib/kube/templates.ts';
 import type { Workload } from '../../../lib/kube/workloads.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
@@ -66,7 +66,7 @@ export function restartingPod(pod: Pod, input: PodInput): ReplacedPod {
     managed: workload !== undefined && isPinnedOrPinnable(pod, input),
     // Such a pod has its revision from its creation on, so it is never `booting`.
     phase: 'running',
-    ready: readyAt !== null && readyAt <= input.now,
+    ready: isAvailable(pod, workload?.minReadyMs ?? 0, input.now),
     unreadySince: pod.unreadySince,
     startedAt: listRestarts(pod),
     endedAt: [],

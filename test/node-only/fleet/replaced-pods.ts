@@ -8,7 +8,7 @@
  */
 
 import assert from 'node:assert/strict';
-import type { Pod } from '../../../lib/kube/pods.ts';
+import { isAvailable, type Pod } from '../../../lib/kube/pods.ts';
 import type {
   Assignment,
   Plan,
@@ -113,7 +113,7 @@ export function runDetachedQueue(fleet: Fleet): void {
   if (workload.wanted > 0 && now < (failingSince ?? Infinity) + TAKE_OVER_MS) return;
   for (const { uid, templateHash } of fleet.pods.filter((it) => it.isDetached && !it.terminating)) {
     const attached = fleet.pods.filter(isTargetPod).map((pod) => ({
-      isReady: (pod.readySince ?? Infinity) + workload.minReadyMs <= now,
+      isReady: isAvailable(pod, workload.minReadyMs, now),
       hasSameTemplate: pod.templateHash === templateHash,
     }));
     const fate = fateOfDetached(workload.wanted, attached);
