@@ -97,15 +97,7 @@ function fillWave(
   // `freeSlots` does not count old canaries. That is right if all of them are picked, because each
   // hands its slot to its successor. Otherwise we pick again, with one slot less for each of them.
   const fullPick = pick(freeSlots);
-  if (replacesAllOldCanaries(view, release, fullPick)) return fullPick;
+  const staying = [...new Set(view.pods).difference(new Set(fullPick))];
+  if (countOldCanaries(view, release, staying) === 0) return fullPick;
   return pick(freeSlots - countOldCanaries(view, release));
-}
-
-function replacesAllOldCanaries(
-  view: View,
-  release: Release,
-  picked: readonly TargetPod[],
-): boolean {
-  const staying = [...new Set(view.pods).difference(new Set(picked))];
-  return countOldCanaries(view, release, staying) === 0;
 }
