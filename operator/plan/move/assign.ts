@@ -111,7 +111,7 @@ function getsStableNow(
   const needsReload = phase === 'running' && needsSending(pod, toStable);
   if (!needsReload) return true;
   // In a restart the candidate is stable, so the pod waits for its wave.
-  if (currentRestart(view.rollout) !== null && pod.isBehind) return false;
+  if (currentRestart(view.rollout)?.isBehind(pod, view.stable)) return false;
   if (hasToGoBack(view, pod)) return returnsAtOnce(view, pod) || returning.has(pod);
   if (isStableBeingUndone(view)) return false;
 

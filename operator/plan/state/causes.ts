@@ -186,25 +186,26 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     ...USUAL,
     takesTemplates: false,
     restart: {
-      isWanted: ({ state: { rollout, reasons }, harm, pods }) => {
+      isWanted: ({ state: { rollout, reasons }, harm, pods, stable }) => {
         // Kubernetes may replace the last old pod while the first wave waits for its approval.
-        if (rollout.kind === 'Pending' && !pods.some(({ isBehind }) => isBehind)) return false;
+        if (rollout.kind === 'Pending' && !pods.some((pod) => mayLackStable(pod, stable)))
+          return false;
         const isDue = isActive(rollout) || reasons.some((it) => it.reason === 'AdoptedRelease');
         return isDue && harm === undefined && !areAllUnmanaged(pods);
       },
       concerns: ({ managed }) => managed,
-      isBehind: ({ managed, pin, running }, stable) => {
-        const revisions = pin ? pin.on : running?.revision && [running.revision];
-        return (
-          managed &&
-          (pin?.mayBeOlder === true || (!!revisions && !revisions.includes(stable ?? '')))
-        );
-      },
+      isBehind: mayLackStable,
       leaves: false,
       reason: { reason: 'CatchingUp' },
     },
   },
 };
+
+function mayLackStable({ managed, pin, running }: TargetPod, stable: Revision | null): boolean {
+  if (!managed) return false;
+  if (pin === undefined) return (running?.revision ?? stable) !== stable;
+  return pin.mayBeOlder === true || pin.on?.includes(stable ?? '') === false;
+}
 
 /** Looks up the rollout's entry in `CAUSES`. This also works after the rollout has ended. */
 export function causeOf({ startedBy }: Pick<Rollout, 'startedBy'>): Cause {

@@ -96,6 +96,13 @@ export function retell(script: string): string {
       case 'started':
         change(fleet, name, { phase: 'running', startedAt: [fleet.now] });
         return [];
+      case 'adopted': {
+        // The state after `kubectl reload on`, if a pod has read this revision directly.
+        const reasons = [{ reason: 'AdoptedRelease', revision: name }] as const;
+        fleet.source = { kind: 'present', revision: name };
+        fleet.progress = fleet.progress && { ...fleet.progress, stable: name, reasons };
+        return [];
+      }
       case 'unmanaged':
         join(fleet, name, { managed: false });
         return [];

@@ -15,6 +15,7 @@ import {
   servingTemplate,
   workloadOf,
 } from '../../support/shop.ts';
+import { stays } from '../../support/stays.ts';
 import { type Stage, story } from '../../support/story.ts';
 
 const LONG_BAKE = { waves: [{ upTo: 1, bake: '1h' }, { upTo: '100%' }] };
@@ -214,7 +215,11 @@ story(
         await app.hasReason('Baking');
         assert.equal(app.status().stableRevision, app.status().sourceRevision);
         assert.equal(app.status().wave, 1);
-        await app.wait('a pod waits for its wave', async () => (await app.files()).includes('1'));
+        await stays(
+          'a pod waits for its wave',
+          async () => (await app.files()).includes('1'),
+          8_000,
+        );
         await reload('promote', 'deployment-web', '--full', '-n', app.namespace);
         await app.answers('blue fix', 'blue fix', 'blue fix');
       }),
