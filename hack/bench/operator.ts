@@ -38,7 +38,7 @@ const ACCOUNT = 'fleet-reload';
 const OPERATOR_USER = `system:serviceaccount:${NAMESPACE}:${ACCOUNT}`;
 /**
  * Puts the ServiceAccount's files where a pod has them, in a private mount namespace, so the
- * operator uses in-cluster credentials. Loading a kubeconfig would add 50 MB to its memory.
+ * operator uses in-cluster credentials.
  */
 const POD_SETUP_SCRIPT = [
   'mount -t tmpfs tmpfs /run',
