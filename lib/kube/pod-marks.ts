@@ -9,6 +9,8 @@ import type { Labels, OwnerReference } from './client.ts';
 
 /** The name of the sidecar's container, in every pod that has one. */
 export const SIDECAR_CONTAINER = 'fleet-reload';
+/** In each namespace with sidecars, this ConfigMap has the operator's CA bundle. */
+export const CA_CONFIG_MAP = 'fleetreload-ca';
 
 /**
  * Where several policies reload a pod, each has a sidecar with its own name:

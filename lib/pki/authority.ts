@@ -6,7 +6,7 @@
 import { X509Certificate } from 'node:crypto';
 import { getOrCreate, type Kube } from '../kube/client.ts';
 import { isKube, isRefused } from '../kube/errors.ts';
-import { MANAGED_BY } from '../kube/pod-marks.ts';
+import { CA_CONFIG_MAP, MANAGED_BY } from '../kube/pod-marks.ts';
 import { decodeSecret, encodeSecret, type Secret } from '../kube/secret-keys.ts';
 import {
   type Authority,
@@ -18,8 +18,6 @@ import {
 } from './certificates.ts';
 
 export type CaClient = Pick<Kube, 'get' | 'create' | 'replace'>;
-
-export const CA_CONFIG_MAP = 'fleetreload-ca';
 
 export type RotationOptions = {
   /**
