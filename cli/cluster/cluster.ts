@@ -8,8 +8,8 @@ import type { V1SelfSubjectAccessReview, V1SelfSubjectReview } from '@kubernetes
 import { BY_MAX } from '../../crds/rollout.ts';
 import type { ApiJson } from '../../lib/kube/api-types.ts';
 import { connectAs, type Kube, listInPages } from '../../lib/kube/client.ts';
+import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/credentials.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/transport.ts';
 import { VERSION } from '../../lib/process/process.ts';
 
 /**
@@ -40,7 +40,7 @@ export async function createCluster(flags: ClusterFlags): Promise<Cluster> {
   const { kubeconfig, context, namespace } = flags;
   const credentials = await (context
     ? loadKubeconfig(kubeconfig, context)
-    : findCredentials(kubeconfig, process.env)
+    : findCredentials(kubeconfig)
   ).catch(shortenYamlError);
   return {
     kube: connectAs(credentials, { version: VERSION }),

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { createServer } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
-import { findCredentials } from '../../lib/kube/transport.ts';
+import { findCredentials } from '../../lib/kube/credentials.ts';
 import type { BenchCluster } from './findings.ts';
 
 /**
@@ -17,7 +17,7 @@ const TRACEPARENT = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-01`;
  * Returns a client whose requests the API server traces. The API server does that only for admins.
  */
 export async function connectTraced(): Promise<Kube> {
-  const credentials = await findCredentials(undefined, process.env);
+  const credentials = await findCredentials();
   const read = async () => {
     const credential = await credentials.read();
     return { ...credential, headers: { ...credential.headers, traceparent: TRACEPARENT } };

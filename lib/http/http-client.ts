@@ -5,11 +5,10 @@
 
 import dns from 'node:dns';
 import type { IncomingHttpHeaders } from 'node:http';
-import { BlockList, isIP, type LookupFunction, type Socket } from 'node:net';
+import { BlockList, isIP, isIPv6, type LookupFunction, type Socket } from 'node:net';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import pLimit from 'p-limit';
 import { buildConnector, Client, type Dispatcher } from 'undici';
-import type { Tls } from '../kube/transport.ts';
 import { checkCa } from '../pki/tenant-pem.ts';
 import type { Clock } from '../process/process.ts';
 import { reasonOf } from '../text/one-line.ts';
@@ -25,7 +24,13 @@ export type HttpRequest = {
   readonly method: 'GET' | 'POST' | 'HEAD';
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  readonly tls: Tls & {
+  readonly tls: {
+    readonly ca?: string | Buffer;
+    /** The client's own certificate, and its key. */
+    readonly cert?: string | Buffer;
+    readonly key?: string | Buffer;
+    readonly servername?: string;
+    readonly rejectUnauthorized?: boolean;
     /** Replaces `ca`, which would be parsed again for each request. */
     readonly secureContext?: SecureContext;
     readonly checkServerIdentity?: () => undefined;
@@ -355,4 +360,9 @@ export async function loadCa(
     const ca = checkCa(certificates);
     return ca instanceof Problem ? ca : createSecureContext({ ca, ...client, ...GUARDED_TLS });
   });
+}
+
+/** `http://10.0.0.7:80`, or `http://[fd00::7]:80`. */
+export function originAt(scheme: string, host: string, port: number | string): string {
+  return `${scheme}://${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }

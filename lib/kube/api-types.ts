@@ -1,5 +1,5 @@
 /**
- * Adapts the types of `@kubernetes/client-node` to the plain JSON that our own client returns.
+ * Adapts the types of `@kubernetes/client-node` to the plain JSON that our client returns.
  * Import that package's models with `import type`, so that none of their code is loaded.
  */
 

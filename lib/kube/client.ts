@@ -1,18 +1,11 @@
 /** The client for the API server, and the paths of its resources. */
 
-import type { Readable } from 'node:stream';
 import type { V1Condition, V1ObjectMeta, V1OwnerReference } from '@kubernetes/client-node';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ApiFields, ApiJson } from './api-types.ts';
+import { type Credentials, findCredentials } from './credentials.ts';
 import { isKube, nullIf } from './errors.ts';
-import {
-  type CallOptions,
-  type Credentials,
-  createCall,
-  createTransport,
-  findCredentials,
-  openWatch,
-} from './transport.ts';
+import { type CallOptions, createCall, createTransport, openWatch } from './transport.ts';
 
 export type { CallOptions, Query } from './transport.ts';
 
@@ -106,7 +99,7 @@ export type Kube = {
   readonly watch: (
     path: string,
     options: CallOptions & { readonly signal: AbortSignal },
-  ) => Promise<Readable>;
+  ) => Promise<AsyncIterable<Uint8Array>>;
   readonly close: () => Promise<void>;
 };
 
@@ -125,7 +118,7 @@ const PATCHES = {
 
 /** Finds the API server and the credentials. It sends no request yet. */
 export async function connect(options: ConnectOptions): Promise<Kube> {
-  const found = await findCredentials(options.kubeconfig, process.env);
+  const found = await findCredentials(options.kubeconfig);
   return connectAs(options.server ? { ...found, server: new URL(options.server) } : found, options);
 }
 

@@ -1,6 +1,5 @@
 /** Reads the logs of containers, and selects the part that says why an app failed. */
 
-import type { Readable } from 'node:stream';
 import { text as textOf } from 'node:stream/consumers';
 import { firstLine } from '../text/one-line.ts';
 import { type Kube, PODS, pathOf, type Query } from './client.ts';
@@ -121,7 +120,7 @@ export function openLog(
   { namespace, name }: PodName,
   query: Query,
   signal: AbortSignal,
-): Promise<Readable> {
+): Promise<AsyncIterable<Uint8Array>> {
   const path = pathOf(PODS, { namespace, name, subresource: 'log' });
   return kube.watch(path, { query: { ...query, watch: undefined }, signal });
 }

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
-import https from 'node:https';
+import http2 from 'node:http2';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,8 @@ import { type Duplex, pipeline } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { issue, makeAuthority } from '../pki/certificates.ts';
 import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
-import { createCall, createTransport, loadKubeconfig, openWatch } from './transport.ts';
+import { loadKubeconfig } from './credentials.ts';
+import { createCall, createTransport, openWatch } from './transport.ts';
 
 const HOST = 'api.invalid';
 const authority = await makeAuthority(Date.now());
@@ -24,8 +25,8 @@ for (const proxy of ['http://me:sesame@', 'socks5://']) {
   test(`calls and watches go through the proxy-url ${proxy}`, async (t) => {
     const { transport, call, targets } = await start(t, proxy);
     const watch = await openWatch(transport, '/pods', { signal: t.signal });
-    watch.on('error', () => {});
-    assert.equal(String(await once(watch, 'data')), 'first event');
+    const first = await watch[Symbol.asyncIterator]().next();
+    assert.equal(Buffer.from(first.value).toString(), 'first event');
     assert.equal(await call('GET', '/version'), 'Bearer token');
     assert.deepEqual(targets, new Set([`${HOST}:443`]));
   });
@@ -42,8 +43,11 @@ test('a refusal by the proxy is reported without the password', async (t) => {
 });
 
 async function start(t: TestContext, proxyPrefix: string, ca = authority.cert) {
-  const api = https.createServer(serving, ({ url, headers }, response) => {
-    if (url?.includes('watch=true')) response.write('first event');
+  const api = http2.createSecureServer({ ...serving, allowHTTP1: true }, (request, response) => {
+    const { url, headers, httpVersion } = request;
+    // The API server offers HTTP/2, with which all watches would share one connection.
+    if (httpVersion !== '1.1') response.writeHead(505).end();
+    else if (url.includes('watch=true')) response.write('first event');
     else response.end(JSON.stringify(headers.authorization));
   });
   const apiPort = await listen(t, api);

@@ -4,7 +4,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
-import { type Credential, createTransport } from './transport.ts';
+import type { Credential } from './credentials.ts';
+import { createTransport } from './transport.ts';
 
 test('a rejected token is reread, and the new token reuses the connections', async (t) => {
   const { ask, seen } = await start(t, [token('old'), token('new')]);
@@ -20,7 +21,8 @@ test('a rejected token is reread, and the new token reuses the connections', asy
 test('changed certificates open new connections and close the old ones', {
   timeout: 300_000,
 }, async (t) => {
-  const { ask, seen } = await start(t, [token('old'), { ...token('new'), tls: { ca: 'another' } }]);
+  const route = { type: 'agent', connect: { ca: 'another' } } as const;
+  const { ask, seen } = await start(t, [token('old'), { ...token('new'), route }]);
   assert.equal(await ask(), 401);
   const closed = once(seen().socket, 'close');
   assert.equal(await ask(), 200);
@@ -48,7 +50,10 @@ test('a closed transport sends nothing', async (t) => {
   assert.equal(seen().tokens.length, 1);
 });
 
-const token = (name: string): Credential => ({ headers: { authorization: name }, tls: {} });
+const token = (name: string): Credential => ({
+  headers: { authorization: name },
+  route: { type: 'none' },
+});
 
 /**
  * Starts a server that accepts only the token `new`, and a transport that reads `credentials` in
@@ -80,15 +85,15 @@ async function start(t: TestContext, credentials: (Credential | Error)[]) {
     server.close();
   });
   const ask = async () => {
-    const { statusCode, body } = await transport.send({
+    const { httpStatusCode, body } = await transport.send({
       method: 'GET',
       path: '/',
       headers: {},
       over: 'call',
       signal: new AbortController().signal,
     });
-    await body.dump();
-    return statusCode;
+    await body.text();
+    return httpStatusCode;
   };
   return { ask, transport, reads: () => reads, seen: () => ({ tokens, connections, socket }) };
 }

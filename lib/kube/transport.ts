@@ -1,18 +1,19 @@
 /**
- * The HTTP connections to the API server, and the credentials for them. client.ts builds the typed
- * calls on top.
+ * Sends requests to the API server with `@kubernetes/client-node`, and keeps their connections.
+ * client.ts builds the typed calls on top.
  */
 
-import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { isIPv6 } from 'node:net';
-import { homedir } from 'node:os';
-import type { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
-import type { KubeConfig } from '@kubernetes/client-node/dist/config.js';
-import { Agent, type Dispatcher, ProxyAgent } from 'undici';
+// The package's index would load the models of all kinds, which take 80 MB.
+import {
+  IsomorphicFetchHttpLibrary,
+  RequestContext,
+  type ResponseContext,
+} from '@kubernetes/client-node/dist/gen/http/http.js';
+import { Agent, type buildConnector, type Dispatcher, ProxyAgent } from 'undici';
 import { readAtMost, sizeOfJson } from '../limits/limiters.ts';
 import { parseJson } from '../text/json.ts';
+import type { Credential, Credentials } from './credentials.ts';
 import { type ApiStatus, KubeError, outageOf, refusalOf, unanswered } from './errors.ts';
 
 type RawRequest = {
@@ -34,11 +35,17 @@ const REREAD_CREDENTIALS_MS = 60_000;
 const CONNECTIONS = 8;
 /** The timeout for the TLS handshake, and for the headers of a watch. */
 const TIMEOUT_MS = 10_000;
+/** A pool behind a SOCKS proxy ignores its own timeouts, so each request has them. */
+const WATCH_TIMEOUTS = { headersTimeout: TIMEOUT_MS, bodyTimeout: 0 };
 
 export function createTransport(credentials: Credentials, userAgent: string) {
   let session: Session | null = null;
   let renewing: Promise<Session> | null = null;
   let closed = false;
+  const library = new IsomorphicFetchHttpLibrary();
+  const { protocol, hostname, pathname, origin } = credentials.server;
+  // The library uses `fetch`, which refuses ports such as 6000. So `dispatchOnce` adds the port.
+  const baseUrl = `${protocol}//${hostname}${pathname.replace(/\/$/, '')}`;
 
   const currentSession = async (): Promise<Session> => {
     if (closed) throw new Error('the connection to the API server is closed');
@@ -50,22 +57,27 @@ export function createTransport(credentials: Credentials, userAgent: string) {
   };
 
   return {
-    send: async (request: RawRequest): Promise<Dispatcher.ResponseData> => {
-      const { method, path, headers, body, over, signal } = request;
+    send: async (request: RawRequest): Promise<ResponseContext> => {
       const usedSession = await currentSession();
-      const agent = over === 'watch' ? usedSession.watches : usedSession.calls;
-      const response = await agent.request({
-        origin: credentials.server.origin,
-        path: `${credentials.server.pathname.replace(/\/$/, '')}${path}`,
-        method,
-        headers: { ...usedSession.credential.headers, ...headers, 'user-agent': userAgent },
-        body: body ?? null,
-        // A pool behind a SOCKS proxy ignores its own timeouts, so each request has them.
-        ...(over === 'watch' && { headersTimeout: TIMEOUT_MS, bodyTimeout: 0 }),
-        signal,
-      });
+      const context = new RequestContext(`${baseUrl}${request.path}`, request.method);
+      const headers = {
+        ...usedSession.credential.headers,
+        ...request.headers,
+        'user-agent': userAgent,
+        // By default, `fetch` asks for gzip. That costs CPU on both sides.
+        'accept-encoding': 'identity',
+      };
+      for (const [name, value] of Object.entries(headers)) context.setHeaderParam(name, value);
+      context.setBody(request.body as string | undefined);
+      context.setSignal(request.signal);
+      context.setDispatcher(
+        request.over === 'watch'
+          ? dispatchOnce(usedSession.watches, { origin, ...WATCH_TIMEOUTS })
+          : dispatchOnce(usedSession.calls, { origin }),
+      );
+      const response = await library.send(context).toPromise().catch(throwCause);
       // The token may have been rotated, so the next request reads the credentials again.
-      if (response.statusCode === 401 && session === usedSession)
+      if (response.httpStatusCode === 401 && session === usedSession)
         session = { ...usedSession, readAt: Number.NEGATIVE_INFINITY };
       return response;
     },
@@ -77,6 +89,44 @@ export function createTransport(credentials: Credentials, userAgent: string) {
       if (session) await Promise.all([session.calls.close(), session.watches.destroy()]);
     },
   };
+}
+
+/**
+ * A dispatcher for one request, with these options. `fetch` follows redirects, and the library
+ * cannot turn that off. A tenant's Service behind the API server's proxy could then direct a
+ * request with our login to any path.
+ */
+function dispatchOnce(pool: Dispatcher, options: Partial<Dispatcher.DispatchOptions>): Dispatcher {
+  let isSent = false;
+  return pool.compose((dispatch) => (request, handler) => {
+    if (isSent) throw new Error('the answer is a redirect, which is not followed');
+    isSent = true;
+    return dispatch({ ...request, ...options }, handler);
+  });
+}
+
+/**
+ * `fetch` says only `fetch failed`, `terminated` or `Request was cancelled`. The cause has the
+ * details, and a code such as ECONNRESET.
+ */
+function throwCause(error: unknown): never {
+  const isWrapper = error instanceof TypeError || error instanceof DOMException;
+  if (isWrapper && error.cause instanceof Error) throwCause(error.cause);
+  throw error;
+}
+
+function streamBody({ body }: ResponseContext): AsyncIterable<Uint8Array> {
+  // This locks the stream at once. `fetch` cancels an unlocked stream in a garbage collection.
+  const chunks = (body.stream() as ReadableStream<Uint8Array> | null)?.values() ?? [];
+  return (async function* () {
+    try {
+      // A Buffer finds the end of a watch's line much faster than a Uint8Array does.
+      for await (const { buffer, byteOffset, length } of chunks)
+        yield Buffer.from(buffer, byteOffset, length);
+    } catch (error) {
+      throwCause(error);
+    }
+  })();
 }
 
 /** The credential as it was last read, and the connection pools that use its certificates. */
@@ -94,29 +144,40 @@ type Session = {
 async function renew(last: Session | null, credentials: Credentials): Promise<Session> {
   const readAt = performance.now();
   const credential = await credentials.read();
-  const hasSameTls = last !== null && isDeepStrictEqual(last.credential.tls, credential.tls);
-  if (hasSameTls) return { ...last, credential, readAt };
+  const { route } = credential;
+  const hasSameRoute = last !== null && isDeepStrictEqual(last.credential.route, route);
+  if (hasSameRoute) return { ...last, credential, readAt };
   // Running requests and watches finish on the old connections.
   if (last) void Promise.all([last.calls.close(), last.watches.close()]).catch(() => {});
-  // HTTP/1.1: a stalled connection then stalls one watch, not all.
-  const connect = {
-    ...credential.tls,
-    allowH2: false,
-    timeout: TIMEOUT_MS,
-    keepAlive: true,
-    keepAliveInitialDelay: 30_000,
-  };
-  const { proxyUrl } = credentials;
-  const createPool = (options: Agent.Options) =>
-    proxyUrl
-      ? new ProxyAgent({ ...options, uri: proxyUrl, requestTls: connect })
-      : new Agent({ ...options, connect });
   return {
     credential,
     readAt,
-    calls: createPool({ allowH2: false, connections: CONNECTIONS, keepAliveTimeout: 30_000 }),
-    watches: createPool({ allowH2: false, keepAliveTimeout: 5_000 }),
+    calls: createPool(route, { connections: CONNECTIONS, keepAliveTimeout: 30_000 }),
+    watches: createPool(route, { keepAliveTimeout: 5_000 }),
   };
+}
+
+/** The library passes these options to undici too, but its types allow `undefined` in them. */
+type TlsOptions = buildConnector.BuildOptions;
+
+/** The library's own pool has no limit of connections, and would use HTTP/2. */
+function createPool(route: Credential['route'], limits: Agent.Options): Dispatcher {
+  // HTTP/1.1: a stalled connection then stalls one watch, not all.
+  const http1 = { allowH2: false };
+  const options = { ...limits, ...http1, connectTimeout: TIMEOUT_MS };
+  switch (route.type) {
+    case 'none':
+      return new Agent(options);
+    case 'agent':
+      return new Agent({ ...options, connect: route.connect as TlsOptions });
+    case 'proxy':
+    case 'socks':
+      return new ProxyAgent({
+        ...options,
+        uri: route.uri,
+        requestTls: { ...route.requestTls, ...http1 } as TlsOptions,
+      });
+  }
 }
 
 export type CallOptions = {
@@ -163,9 +224,9 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
     try {
       const response = await transport.send({ method, path, ...content, over: 'call', signal });
       const text = await (maxSize === undefined
-        ? response.body.text()
-        : readUpTo(maxSize, response.body, label));
-      if (response.statusCode >= 400) throw readRefusal(label, response, text);
+        ? response.body.text().catch(throwCause)
+        : readUpTo(maxSize, streamBody(response), label));
+      if (response.httpStatusCode >= 400) throw readRefusal(label, response, text);
       const json = parseJson(text);
       if (json !== undefined) return json as T;
       // The error does not quote the text, which may be a part of a Secret.
@@ -182,7 +243,7 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
 
 async function readUpTo(
   maxSize: number,
-  body: AsyncIterable<Buffer>,
+  body: AsyncIterable<Uint8Array>,
   label: string,
 ): Promise<string> {
   const json = await readAtMost(body, maxSize);
@@ -195,15 +256,15 @@ export async function openWatch(
   transport: Transport,
   resourcePath: string,
   options: CallOptions & { signal: AbortSignal },
-): Promise<Readable> {
+): Promise<AsyncIterable<Uint8Array>> {
   const { query, signal } = options;
   const path = withQuery(resourcePath, { watch: true, ...query });
   const label = `WATCH ${path}`;
   try {
     const headers = acceptHeader(options);
     const response = await transport.send({ method: 'GET', path, headers, over: 'watch', signal });
-    if (response.statusCode < 400) return response.body;
-    throw readRefusal(label, response, await response.body.text());
+    if (response.httpStatusCode < 400) return streamBody(response);
+    throw readRefusal(label, response, await response.body.text().catch(throwCause));
   } catch (error) {
     signal.throwIfAborted();
     throw error instanceof KubeError ? error : outageOf(label, error);
@@ -242,139 +303,8 @@ function acceptHeader({ metadataOnly, isList, accept = 'application/json' }: Jso
   return { accept: metadataOnly ? `application/json;as=${kind};g=meta.k8s.io;v=v1` : accept };
 }
 
-function readRefusal(
-  label: string,
-  { statusCode, headers }: Dispatcher.ResponseData,
-  text: string,
-): KubeError {
+function readRefusal(label: string, response: ResponseContext, text: string): KubeError {
   const body = parseJson(text) as ApiStatus | null | undefined;
-  const [retryAfter] = [headers['retry-after']].flat();
-  return refusalOf(label, statusCode, body?.kind === 'Status' ? body : null, retryAfter);
-}
-
-/** The API server's address, and our login. */
-export type Credentials = {
-  readonly server: URL;
-  /** The kubeconfig's `proxy-url`. It may contain a password. */
-  readonly proxyUrl?: string | undefined;
-  /** The pod's own namespace, or that of the kubeconfig's context. */
-  readonly namespace: string;
-  /**
-   * Reads the current token or certificate. The client calls it regularly, because both are
-   * rotated.
-   */
-  readonly read: () => Promise<Credential>;
-};
-
-export type Credential = {
-  /** `authorization`, or none with a client certificate. */
-  readonly headers: Readonly<Record<string, string>>;
-  readonly tls: Tls;
-};
-
-export type Tls = {
-  readonly ca?: string | Buffer;
-  /** The client's own certificate, and its key. */
-  readonly cert?: string | Buffer;
-  readonly key?: string | Buffer;
-  readonly servername?: string;
-  readonly rejectUnauthorized?: boolean;
-};
-
-const SERVICE_ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
-
-/**
- * Uses the first that exists: the given kubeconfig, $KUBECONFIG, the pod's ServiceAccount,
- * ~/.kube/config. Throws if there is none.
- */
-export async function findCredentials(
-  kubeconfig: string | undefined,
-  env: NodeJS.ProcessEnv,
-): Promise<Credentials> {
-  const named = kubeconfig || env['KUBECONFIG'];
-  if (!named && env['KUBERNETES_SERVICE_HOST']) return serviceAccount(env);
-  if (!named && !existsSync(`${homedir()}/.kube/config`))
-    throw new Error(
-      'no API server found: set KUBECONFIG to a kubeconfig file, or run in a pod with a ServiceAccount token',
-    );
-  return loadKubeconfig(kubeconfig);
-}
-
-/** `folder` has the kubelet's files token, ca.crt and namespace. */
-export async function serviceAccount(
-  env: NodeJS.ProcessEnv,
-  folder = SERVICE_ACCOUNT_FOLDER,
-): Promise<Credentials> {
-  const host = env['KUBERNETES_SERVICE_HOST'] ?? '';
-  const port = env['KUBERNETES_SERVICE_PORT'] ?? '443';
-  return {
-    server: new URL(originAt('https', host, port)),
-    namespace: (await readFile(`${folder}/namespace`, 'utf8')).trim(),
-    read: async () => {
-      const [token, ca] = await Promise.all([
-        readFile(`${folder}/token`, 'utf8'),
-        readFile(`${folder}/ca.crt`),
-      ]);
-      return { headers: { authorization: `Bearer ${token.trim()}` }, tls: { ca } };
-    },
-  };
-}
-
-/**
- * Loads a context of a kubeconfig. It may use a token, a client certificate or an exec plugin.
- * Throws if the context is unusable. `file` defaults to $KUBECONFIG or ~/.kube/config, and
- * `context` to the current context.
- */
-export async function loadKubeconfig(file?: string, context?: string): Promise<Credentials> {
-  const config = await readKubeconfig(file);
-  const names = config.getContexts().map(({ name }) => name);
-  if (context && !names.includes(context))
-    throw new Error(
-      `the kubeconfig has no context '${context}': it has ${names.join(', ') || 'none'}`,
-    );
-  if (context) config.setCurrentContext(context);
-  const cluster = config.getCurrentCluster();
-  if (!cluster)
-    throw new Error(
-      `the kubeconfig has no cluster for its current-context '${config.getCurrentContext()}'; set one with: kubectl config use-context`,
-    );
-  return {
-    server: new URL(cluster.server),
-    proxyUrl: cluster.proxyUrl,
-    namespace: config.getContextObject(config.getCurrentContext())?.namespace ?? 'default',
-    read: () => readCredential(config),
-  };
-}
-
-export async function readKubeconfig(file?: string) {
-  // The package is loaded only here. It takes 50 MB, and a pod does not need it.
-  const { KubeConfig } = await import('@kubernetes/client-node/dist/config.js');
-  const config = new KubeConfig();
-  if (file) config.loadFromFile(file);
-  else config.loadFromDefault();
-  return config;
-}
-
-async function readCredential(config: KubeConfig): Promise<Credential> {
-  const options: Tls & { headers?: Record<string, string>; auth?: string } = {};
-  await config.applyToHTTPSOptions(options as Parameters<KubeConfig['applyToHTTPSOptions']>[0]);
-  const { ca, cert, key, servername, rejectUnauthorized, headers, auth } = options;
-  return {
-    headers: {
-      ...(auth && { authorization: `Basic ${Buffer.from(auth).toString('base64')}` }),
-      ...headers,
-    },
-    tls: {
-      ...(ca && { ca }),
-      ...(cert && { cert }),
-      ...(key && { key }),
-      ...(servername && { servername }),
-      ...(rejectUnauthorized !== undefined && { rejectUnauthorized }),
-    },
-  };
-}
-
-/** `http://10.0.0.7:80`, or `http://[fd00::7]:80`. */
-export function originAt(scheme: string, host: string, port: number | string): string {
-  return `${scheme}://${isIPv6(host) ? `[${host}]` : host}:${port}`;
+  const status = body?.kind === 'Status' ? body : null;
+  return refusalOf(label, response.httpStatusCode, status, response.headers['retry-after']);
 }

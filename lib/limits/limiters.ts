@@ -84,10 +84,10 @@ export function createLimiter({ perNamespace, total }: Limit) {
 
 /** Reads a whole stream. Returns null as soon as it has more than `maxBytes`. */
 export async function readAtMost(
-  stream: AsyncIterable<Buffer>,
+  stream: AsyncIterable<Uint8Array>,
   maxBytes: number,
 ): Promise<Buffer | null> {
-  const chunks: Buffer[] = [];
+  const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of stream) {
     bytes += chunk.length;

@@ -1,6 +1,8 @@
 /** Creates objects that contain invalid UTF-8. Only a protobuf client can send them. */
 
-import { createTransport, findCredentials } from '../../lib/kube/transport.ts';
+import { buffer } from 'node:stream/consumers';
+import { findCredentials } from '../../lib/kube/credentials.ts';
+import { createTransport } from '../../lib/kube/transport.ts';
 import { HANG_MS } from './until.ts';
 
 /**
@@ -41,7 +43,7 @@ export async function createPodWithRawByte(
     field(2, ...pod),
   ]);
 
-  const transport = createTransport(await findCredentials(undefined, process.env), 'test');
+  const transport = createTransport(await findCredentials(), 'test');
   try {
     const answer = await transport.send({
       method: 'POST',
@@ -54,8 +56,9 @@ export async function createPodWithRawByte(
       over: 'call',
       signal: AbortSignal.timeout(HANG_MS),
     });
-    const bytes = Buffer.from(await answer.body.arrayBuffer());
-    if (answer.statusCode !== 201) throw new Error(`the pod was not created: ${bytes.toString()}`);
+    const bytes = await buffer(answer.body.stream() as ReadableStream);
+    if (answer.httpStatusCode !== 201)
+      throw new Error(`the pod was not created: ${bytes.toString()}`);
     return bytes;
   } finally {
     await transport.close();

@@ -23,12 +23,11 @@ import {
   type MatchResult,
   matchExpression,
 } from '../../http/expect.ts';
-import { type InTurn, loadCa } from '../../http/http-client.ts';
+import { type InTurn, loadCa, originAt } from '../../http/http-client.ts';
 import { createTokenCache, type TokenCache } from '../../http/oauth2.ts';
 import { readLogin } from '../../http/read-login.ts';
 import { hasSecret } from '../../kube/pod-spec.ts';
 import { readKeys } from '../../kube/secret-keys.ts';
-import { originAt } from '../../kube/transport.ts';
 import { cut } from '../../text/cut.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import { Problem } from '../../text/problem.ts';

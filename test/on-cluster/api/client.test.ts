@@ -4,13 +4,13 @@
  */
 
 import assert from 'node:assert/strict';
-import { mkdtemp, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { connect, connectAs, type Kube, pathOf } from '../../../lib/kube/client.ts';
+import { loadServiceAccount } from '../../../lib/kube/credentials.ts';
 import { isKube } from '../../../lib/kube/errors.ts';
-import { serviceAccount } from '../../../lib/kube/transport.ts';
 import { createFaultProxy, type FaultProxy } from '../../support/fault-proxy.ts';
 import { HANG_MS, until } from '../../support/until.ts';
 
@@ -185,7 +185,7 @@ test("an aborted call fails with the caller's reason, and does not count as an o
   await proxiedKube.close();
 });
 
-test('in a pod, the token is read again as soon as it is refused', async () => {
+test('in a pod, the token is read again as soon as it is refused', async (t) => {
   await kube.create(at('serviceaccounts'), { metadata: { name: 'robot' } });
   const request = {
     apiVersion: 'authentication.k8s.io/v1',
@@ -202,7 +202,11 @@ test('in a pod, the token is read again as soon as it is refused', async () => {
       { namespace: 'default', name: 'kube-root-ca.crt' },
     ),
   );
-  const folder = await mkdtemp(join(tmpdir(), 'fleet-reload-'));
+  const podRoot = await mkdtemp(join(tmpdir(), 'fleet-reload-'));
+  t.after(() => rm(podRoot, { recursive: true }));
+  const folder = join(podRoot, 'var/run/secrets/kubernetes.io/serviceaccount');
+  await assert.rejects(loadServiceAccount(podRoot), /the pod has no ServiceAccount token/);
+  await mkdir(folder, { recursive: true });
   const write = (file: string, text: string) => writeFile(join(folder, file), text);
   await Promise.all([
     write('token', 'expired'),
@@ -211,18 +215,12 @@ test('in a pod, the token is read again as soon as it is refused', async () => {
   ]);
 
   const { hostname, port } = new URL(kube.server);
-  const pod = connectAs(
-    await serviceAccount(
-      { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port },
-      folder,
-    ),
-    {
-      version: 'test',
-      timeoutMs: HANG_MS,
-    },
-  );
+  Object.assign(process.env, { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port });
+  const pod = connectAs(await loadServiceAccount(podRoot), { version: 'test', timeoutMs: HANG_MS });
   assert.equal(pod.namespace, NAMESPACE);
   await assert.rejects(pod.list('/api/v1/namespaces'), { status: 401 });
+  await write('token', 'two\nlines');
+  await assert.rejects(pod.list('/api/v1/namespaces'), /^(?!.*two).*the token has a line break/);
   await write('token', status.token);
   const who = await pod.create<{ status: { userInfo: { username: string } } }>(
     '/apis/authentication.k8s.io/v1/selfsubjectreviews',

@@ -10,8 +10,8 @@ import type { ExternalConfig } from '../../../crds/external-config.ts';
 import { configAt } from '../../../external/copy/poll.ts';
 import { createExternal } from '../../../external/external.ts';
 import { aSource } from '../../../external/testing/a-shop.ts';
-import { connect, connectAs, type Kube } from '../../../lib/kube/client.ts';
-import { findCredentials } from '../../../lib/kube/transport.ts';
+import { connect, type Kube } from '../../../lib/kube/client.ts';
+import { connectAsAccount } from '../../support/account-client.ts';
 import { eventually } from '../../support/api-user.ts';
 import { applyDefinitions } from '../../support/definitions.ts';
 import { makeAnew } from '../../support/fleet.ts';
@@ -42,7 +42,7 @@ before(async () => {
   await kubectl(['apply', '-f', '-'], installed);
   await bindRole(`${NAME}-protected`, `${OWN}:${NAME}`, SHOP);
   admin = await connect({ version: 'test' });
-  program = await connectAsProgram();
+  program = await connectAsAccount(OWN, NAME);
   const make = () =>
     program.create(at('configmaps'), { metadata: { name: 'any' } }, { query: { dryRun: 'All' } });
   await until('the rules hold', () =>
@@ -184,23 +184,6 @@ async function apply(name: string, spec: object): Promise<void> {
 /** The reason of the condition Ready. */
 async function readyReason(name: string): Promise<string | undefined> {
   return (await admin.get<ExternalConfig>(configAt(SHOP, name)))?.status?.conditions?.[0]?.reason;
-}
-
-/** Connects with a token of the program's ServiceAccount. */
-async function connectAsProgram(): Promise<Kube> {
-  const found = await findCredentials(undefined, process.env);
-  const path = `/api/v1/namespaces/${OWN}/serviceaccounts/${NAME}/token`;
-  const { status } = await admin.create<{ readonly status: { readonly token: string } }>(path, {
-    spec: { expirationSeconds: 3600 },
-  });
-  const read = async () => {
-    const { tls } = await found.read();
-    return {
-      headers: { authorization: `Bearer ${status.token}` },
-      tls: { ...(tls.ca !== undefined && { ca: tls.ca }) },
-    };
-  };
-  return connectAs({ ...found, read }, { version: 'test' });
 }
 
 async function renderAccountAndRules(): Promise<string> {

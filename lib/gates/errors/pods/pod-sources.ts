@@ -1,11 +1,10 @@
 /** Finds where the gate `errors` can read a pod's logs and Prometheus metrics. */
 
-import type { HttpClient } from '../../../http/http-client.ts';
+import { type HttpClient, originAt } from '../../../http/http-client.ts';
 import { findByName, type Kube, PODS, pathIn } from '../../../kube/client.ts';
 import { findAddedContainers } from '../../../kube/pod-additions.ts';
 import { isSidecarContainer } from '../../../kube/pod-marks.ts';
 import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
-import { originAt } from '../../../kube/transport.ts';
 import type { MetricsPage } from '../../gate.ts';
 
 const MAX_CONTAINERS = 3;
