@@ -56,6 +56,11 @@ type StartOptions = {
    * bench.sh gives them the rights.
    */
   readonly namespace?: string;
+  /**
+   * Creates a Pod of this name for the operator. Without one, a new leader cannot tell that its
+   * watch has caught up, and waits 10 s before it replaces pods.
+   */
+  readonly podName?: string;
 };
 
 /**
@@ -64,7 +69,7 @@ type StartOptions = {
  */
 export async function startOperator(
   kube: Kube,
-  { ports, checkout = '.', namespace }: StartOptions = {},
+  { ports, checkout = '.', namespace, podName }: StartOptions = {},
 ): Promise<Operator> {
   const { bundle, MALLOC_ENV, OPERATOR_FLAGS } = (await import(
     resolve(checkout, 'hack/images/programs.ts')
@@ -73,6 +78,7 @@ export async function startOperator(
   writeFileSync(`${FOLDER}/operator.mjs`, await bundle('operator/main.ts', 'esm'));
   await writeAccount(kube);
   if (namespace) await createLease(kube, namespace);
+  if (podName) await createPod(kube, podName);
   const { link, http, metrics } = ports ?? pickPorts();
   // The Lease is long, so that the operator keeps it on a busy machine.
   const lease = '--lease-duration 120s --renew-deadline 100s';
@@ -88,7 +94,7 @@ export async function startOperator(
   ];
   const startedAt = performance.now();
   const child = spawn('unshare', ['--mount', 'sh', '-c', POD_SETUP_SCRIPT, 'sh', ...program], {
-    env: { PATH: process.env.PATH, ...MALLOC_ENV, ...addressOf(kube) },
+    env: { PATH: process.env.PATH, ...MALLOC_ENV, ...addressOf(kube), POD_NAME: podName },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   child.stdout.pipe(createWriteStream(`${FOLDER}/operator.log`, { flags: 'a' }));
@@ -138,6 +144,16 @@ async function createLease(kube: Kube, name: string): Promise<void> {
   await kube
     .create(`/apis/${lease.apiVersion}/namespaces/${NAMESPACE}/leases`, lease)
     .catch(nullIf('AlreadyExists'));
+}
+
+/** The Pod has the template of the chart's Deployment. No node runs it. */
+async function createPod(kube: Kube, name: string): Promise<void> {
+  const deployment = await kube.get<{ spec: { template: { metadata: object } } }>(
+    `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/fleet-reload`,
+  );
+  const template = deployment?.spec.template;
+  const pod = { ...template, metadata: { ...template?.metadata, name } };
+  await kube.create(`/api/v1/namespaces/${NAMESPACE}/pods`, pod);
 }
 
 function addressOf({ server }: Kube): NodeJS.ProcessEnv {

@@ -24,7 +24,7 @@ import {
   startTraffic,
 } from '../../test/third-party/apps/traffic.ts';
 import type { BenchCluster, Findings } from './findings.ts';
-import { memoryOf } from './measure.ts';
+import { privateMb } from './measure.ts';
 import { type AppOptions, appManifests, configManifest, PORT, REPLICAS } from './peers-app.ts';
 
 const WINDOW_SECONDS = 180;
@@ -200,15 +200,15 @@ function listOurPids({ pods, webhooks }: Operator): readonly number[] {
 }
 
 function measureMemory(controllerPids: readonly number[], pods: readonly Pod[]): readonly Cell[] {
-  const sumMb = (pids: readonly number[]) =>
-    pids.reduce((sum, pid) => sum + memoryOf(pid).rssMb, 0);
+  // A sum of RSS would count Node's binary for each process.
+  const sumMb = (pids: readonly number[]) => pids.reduce((sum, pid) => sum + privateMb(pid), 0);
   const sidecarPids = pods
     .filter(({ status }) =>
       status?.initContainerStatuses?.some(({ name }) => name === SIDECAR_CONTAINER),
     )
     .map((pod) => pidOf(pod, SIDECAR_CONTAINER));
   return [
-    ['RSS of all controllers afterwards, MB', Math.round(sumMb(controllerPids))],
+    ['private memory of all controllers afterwards, MB', Math.round(sumMb(controllerPids))],
     ['… and of the sidecar in each pod, MB', Math.round(sumMb(sidecarPids) / pods.length)],
   ];
 }

@@ -41,6 +41,8 @@ const EDITS = 100;
  * The edits overlap, because the operator holds each for 2 s in case a new pod template follows.
  */
 const BETWEEN_EDITS_MS = 200;
+/** In the first minute, the operator is still finishing its start. */
+const SETTLE_MS = 60_000;
 const IDLE_MS = 60_000;
 const SYSTEM = 'fleet-reload-system';
 const HASH = '7d4b9c6f58';
@@ -110,6 +112,8 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
   const countWrites = () =>
     operatorsWrites().filter(({ resource }) => resource !== 'leases').length;
   const writesBefore = countWrites();
+  await sleep(SETTLE_MS);
+  const settledCpuMs = cpuMsOf(leader.pid);
   await sleep(IDLE_MS);
   const restCpuMs = cpuMsOf(leader.pid);
   const restMb = memoryOf(leader.pid).rssMb;
@@ -146,7 +150,7 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
   const editCpuMs = cpuMsOf(leader.pid) - scrapedCpuMs;
   const { peakMb } = memoryOf(leader.pid);
 
-  const standby = await startOperator(kube);
+  const standby = await startOperator(kube, { podName: `standby-${size}` });
   await untilIdle(standby.pid);
   const stoppedAt = performance.now();
   const standbyCpuMs = cpuMsOf(standby.pid);
@@ -178,7 +182,7 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
     ['CPU from the start until idle, s', '', startCpuMs / 1000],
     ['RSS at rest, MB', '500', restMb],
     ['highest RSS, MB', '500', peakMb],
-    ['CPU at rest, % of a core', '2', ((restCpuMs - startCpuMs) * 100) / IDLE_MS],
+    ['CPU at rest, % of a core', '2', ((restCpuMs - settledCpuMs) * 100) / IDLE_MS],
     ['writes at rest', '0', writes],
     [
       'a scrape of /metrics, series',
