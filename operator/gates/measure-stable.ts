@@ -1,6 +1,6 @@
 /**
  * Measures a gate of any kind on the pods on stable, too, if the plan asks for that.
- * operator/plan/judge/urgent-gates.ts judges the two results.
+ * operator/plan/judge/measured-gates.ts judges the two results.
  */
 
 import type { Bake, Gate, Outcome } from '../../lib/gates/gate.ts';

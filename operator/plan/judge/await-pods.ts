@@ -1,5 +1,5 @@
 /**
- * Decides what becomes of the bake while a wave is waiting for some of its pods:
+ * Says why a wave is waiting for some of its pods, and decides what becomes of its bake:
  *
  * | The wave waits for                                       | Its bake     |
  * | -------------------------------------------------------- | ------------ |
@@ -10,19 +10,44 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
-import { earliest, earliestAfter } from '../../../lib/model/words.ts';
-import { settleDeadlines } from '../move/index.ts';
-import { isLate, runsCandidate } from '../pods/index.ts';
-import type { ActiveView, Snapshot } from '../state/index.ts';
-import { makesUpForShortBakes } from '../waves/index.ts';
 import {
-  type AwaitedPod,
-  appliedBeforeBake,
-  findBlocker,
-  findStartingCanary,
-  sayBaking,
-  sayRolling,
-} from './wave-reasons.ts';
+  awaitingPods,
+  baking,
+  countWave,
+  earliest,
+  earliestAfter,
+  firstNames,
+  formatTime,
+  sentence,
+} from '../../../lib/model/words.ts';
+import { sayPaused } from '../holds/index.ts';
+import {
+  findObstacles,
+  nextInReleases,
+  rollingOwners,
+  sayLostPods,
+  settleDeadlines,
+  whyReloadsWait,
+  whyReplacementsWait,
+} from '../move/index.ts';
+import {
+  hasExitedBeforeRevision,
+  isLate,
+  isUnconfirmed,
+  isYetToServe,
+  runsCandidate,
+  sayNextStart,
+  sayStartingApps,
+} from '../pods/index.ts';
+import { openReleases } from '../releases/index.ts';
+import {
+  type ActiveView,
+  bakingSince,
+  type PodAnswer,
+  type Snapshot,
+  type View,
+} from '../state/index.ts';
+import { makesUpForShortBakes } from '../waves/index.ts';
 
 export type Wait = {
   readonly kind: 'wait';
@@ -33,6 +58,11 @@ export type Wait = {
   readonly bake: { readonly kind: 'running'; readonly since: Millis } | { readonly kind: 'reset' };
   readonly reasons: readonly Reason[];
 };
+
+/** A shorter start is not worth a write of the status. */
+const SLOW_START_MS: Millis = 30_000;
+
+type AwaitedPod = { readonly pod: TargetPod } & Extract<PodAnswer, { kind: 'awaited' }>;
 
 /** Describes the wait for the pods of the wave that have not applied the candidate yet. */
 export function waitForAnswers(view: ActiveView): Wait {
@@ -89,4 +119,142 @@ function resetsBake(pod: TargetPod, snapshot: Snapshot): boolean {
   const isNewPod = isLate(pod, rollout);
   if (isNewPod || isLastWave(rollout)) return false;
   return !runsCandidate(pod, snapshot);
+}
+
+/**
+ * Finds what blocks the wave and has nothing to do with the candidate. Null if there is nothing.
+ */
+function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
+  const pods = awaited.map(({ pod }) => pod);
+  const outside = sayOutsideCauses(view, awaited);
+  const releasing = openReleases(view).map(({ owner }) => owner);
+  return (
+    // Kubernetes creates no pods of the new template.
+    sayPaused(releasing.filter(({ isPaused }) => isPaused)) ??
+    // Only a person may restart these pods.
+    sayNextStart(view, pods) ??
+    // The wave's pods cannot be replaced, for example because of a quota or a PodDisruptionBudget.
+    whyReplacementsWait(view, { outside, next: withoutCandidate(view, awaited) }) ??
+    // The same for the next pods of a release, which ignores PodDisruptionBudgets.
+    findObstacles(view, { next: nextInReleases(view) })
+  );
+}
+
+/** Problems that the revision cannot have caused, such as a missing node. */
+function sayOutsideCauses(view: ActiveView, awaited: readonly AwaitedPod[]): readonly string[] {
+  const ofPods = awaited.filter(({ isOutside }) => isOutside).map(({ message }) => message);
+  // Lost pods are named only if the wave is waiting for no other pod.
+  const isOnlyLostLeft = awaited.length === 0 && nextInReleases(view).length === 0;
+  return [...ofPods, ...(isOnlyLostLeft ? sayLostPods(view) : [])];
+}
+
+/** The bake goes on. The reason names the pods that are restarting, if any. */
+function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
+  const { rollout, candidate, policy } = view;
+  const restarting = awaited.filter(({ pod }) => appliedBeforeBake(pod, view));
+  if (restarting.length === 0)
+    return (
+      sayStartingApps(view, withoutCandidate(view, awaited)) ??
+      baking(candidate, rollout.wave, policy)
+    );
+  return {
+    reason: 'PodRestarting',
+    ...countWave(rollout.wave, policy),
+    text: sayAll(restarting),
+  };
+}
+
+/** The bake has not begun. The reason names the most useful cause of the wait. */
+function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
+  const { rollout, candidate, policy } = view;
+  const failing = awaited.filter(
+    ({ pod, isExcused, isSuspect }) =>
+      runsCandidate(pod, view) && (isExcused || isSuspect || isInTrouble(pod)),
+  );
+  if (failing.length > 0)
+    return { reason: 'CanaryFailing', revision: candidate, text: sayAll(failing) };
+
+  const next = withoutCandidate(view, awaited);
+  // These pods may be waiting because their workload is in a rolling update of its own.
+  const rolling = next.length === 0 ? [] : rollingOwners(view).map(({ name }) => name);
+  if (rolling.length > 0) return { reason: 'ReleaseInProgress', names: firstNames(rolling) };
+  const yetToBeAsked = next.filter(({ asked }) => asked === null);
+  return (
+    whyReloadsWait(view, yetToBeAsked) ??
+    sayCanaryInBackOff(view, awaited) ??
+    saySlowCanary(view, awaited) ??
+    sayReloadingCanary(view, awaited) ??
+    sayStartingApps(view, next) ??
+    awaitingPods(candidate, rollout.wave, policy)
+  );
+}
+
+function sayCanaryInBackOff(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
+  const pods = awaited.map(({ pod }) => pod);
+  const names = pods
+    .filter((pod) => runsCandidate(pod, view) && hasExitedBeforeRevision(pod))
+    .map(({ name }) => name);
+  if (names.length === 0) return null;
+  return { reason: 'CanaryInBackOff', names: firstNames(names), revision: view.candidate };
+}
+
+function saySlowCanary(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
+  const canary = findStartingCanary(view, awaited);
+  if (canary === undefined || view.now < canary.slowAt) return null;
+  return { reason: 'CanaryNotReady', names: [canary.name], at: formatTime(canary.failsAt) };
+}
+
+/** Only a wave of one pod names it. In a larger wave, each pod would cost a write of the status. */
+function sayReloadingCanary(view: ActiveView, [canary]: readonly AwaitedPod[]): Reason | null {
+  if (canary === undefined || view.reached.length > 1) return null;
+  const { pod } = canary;
+  if (!isUnconfirmed(pod) || !runsCandidate(pod, view)) return null;
+  return { reason: 'CanaryReloading', names: [pod.name], revision: view.candidate };
+}
+
+/** The new pod that has been starting the longest. In later waves, it would change too often. */
+function findStartingCanary(view: ActiveView, awaited: readonly AwaitedPod[]) {
+  if (view.rollout.wave > 0) return undefined;
+  const starting = awaited.flatMap(({ pod, until }) => {
+    const begunAt = startTime(pod);
+    if (begunAt === null || until === null) return [];
+    if (!runsCandidate(pod, view) || !isYetToServe(pod)) return [];
+    return { name: pod.name, slowAt: begunAt + SLOW_START_MS, failsAt: until };
+  });
+  return starting.toSorted((a, b) => a.slowAt - b.slowAt || a.name.localeCompare(b.name))[0];
+}
+
+/** Null for a pod that got its revision by a reload. */
+function startTime({ pin, running, startedAt }: TargetPod): Millis | null {
+  if (pin !== undefined) return pin.begunAt;
+  return running?.proof === 'Booted' ? (startedAt.at(-1) ?? null) : null;
+}
+
+/** A container that is running again after an exit has no `trouble`, but has not recovered yet. */
+function isInTrouble(pod: TargetPod): boolean {
+  const isTryingAgain = pod.pin?.exits !== undefined && isYetToServe(pod);
+  return isTryingAgain || pod.pin?.trouble != null;
+}
+
+function withoutCandidate(view: View, awaited: readonly AwaitedPod[]): readonly TargetPod[] {
+  return awaited.map(({ pod }) => pod).filter((pod) => !runsCandidate(pod, view));
+}
+
+function sayAll(awaited: readonly AwaitedPod[]): string {
+  return sentence(awaited.map(({ message }) => message));
+}
+
+/**
+ * The pod applied the candidate before the bake began, and has no open assignment. If the wave is
+ * still waiting for such a pod, the pod is in a restart that the policy allows.
+ */
+function appliedBeforeBake(pod: TargetPod, snapshot: Snapshot): boolean {
+  const { rollout } = snapshot;
+  const { link, running, asked } = pod;
+  return (
+    link.kind === 'connected' &&
+    asked === null &&
+    runsCandidate(pod, snapshot) &&
+    (running?.at ?? 0) <= (bakingSince(rollout) ?? 0)
+  );
 }

@@ -4,11 +4,10 @@ export { findAnotherTry, hasOtherTemplate, renewalRetryAt } from './another-try.
 export type { Wait } from './await-pods.ts';
 export { planBaseline } from './before-and-after.ts';
 export { mayEndWatch, maySucceedEarly } from './early-success.ts';
-export { evictedCanaries } from './evicted.ts';
 export { stableRecoveredAt, weighFailures } from './evidence.ts';
 export { findWaveFinding, sayGates } from './gate-summary.ts';
 export { judgeWave, type WaveVerdict } from './judge.ts';
-export { judgeGates } from './measured-gates.ts';
+export { findSkippedGates, judgeGates } from './measured-gates.ts';
 export { MIN_JUDGED_BAKE_MS } from './measurements.ts';
 export { nextRecoveryDeadline } from './other-cause.ts';
 export { planMeasurement } from './plan-measurement.ts';
@@ -16,8 +15,8 @@ export { reconsiderFailure, secondTryAt, secondTryDelayMs } from './second-try.t
 export { recordSignals } from './seen-signals.ts';
 export { describeShortening, withShortestBakes } from './shorten-bake.ts';
 export { sayChecked } from './success-message.ts';
-export { findSkippedGates } from './urgent-gates.ts';
 export {
+  evictedCanaries,
   judgeLostCanaries,
   outageDeadline,
   progressDeadline,

@@ -24,12 +24,11 @@ import {
 } from '../state/index.ts';
 import { countUnreleased } from '../waves/index.ts';
 import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
-import { judgeEvictions } from './evicted.ts';
 import { type Evidence, weighFailures } from './evidence.ts';
-import { judgeBake } from './judge-bake.ts';
+import { findSingleFailure, judgeBake } from './judge-bake.ts';
 import { judgeGates } from './measured-gates.ts';
-import { findSingleFailure } from './single-failure.ts';
 import { reasonOfFailedGates } from './suspected-edits.ts';
+import { judgeEvictions } from './wave-limits.ts';
 
 /** Whether the rollout may go beyond the open wave. */
 export type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;

@@ -1,15 +1,19 @@
 /**
- * The limits that wave.ts applies to a wave that has neither passed nor failed. The first is the
+ * The limits that end a wave in which no remaining pod and no gate has failed. The first is the
  * progress deadline.
  *
  * A wave of up to three pods also has a limited number of canaries. For example, if the only canary
  * is deleted three times before its bake ends, no fourth pod gets the candidate.
+ *
+ * A canary counts as failed if the kubelet evicted it for exceeding its own storage limits. That
+ * needs a separate check, because an evicted pod is no longer in the wave, and its successor may
+ * look healthy. An eviction by a node drain does not count.
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type { Failure, Millis, Uid } from '../../../lib/model/situation.ts';
-import { earliest, latest } from '../../../lib/model/words.ts';
-import { runsCandidate, startedPods } from '../pods/index.ts';
+import type { Failure, Millis, RemovedPod, Uid } from '../../../lib/model/situation.ts';
+import { earliest, latest, sentence } from '../../../lib/model/words.ts';
+import { isSince, runsCandidate, startedPods, wasRemovedWithCandidate } from '../pods/index.ts';
 import { type ActiveSnapshot, type ActiveView, currentRestart } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { probesAnswerAt } from './await-probes.ts';
@@ -93,4 +97,30 @@ export function progressDeadline(snapshot: ActiveSnapshot): Millis | null {
   ];
   // Only the end of a bake may lie in the future. A later time came from a clock that was ahead.
   return Math.min(latest(progressTimes), Math.max(now, bakeEndsAt)) + policy.deadlineMs;
+}
+
+/**
+ * Returns a failure if more canaries were evicted than `rollout.forgiven`. That field is the number
+ * of failed pods that a person has accepted by promoting the rollout.
+ */
+export function judgeEvictions(view: ActiveView): Failure | null {
+  const { rollout, candidate } = view;
+  const messages = evictedCanaries(view).map(
+    ({ name }) => `the kubelet evicted ${name} on ${candidate}, because it exceeded its own limits`,
+  );
+  return messages.length > rollout.forgiven
+    ? { reason: 'PodLost', message: sentence(messages) }
+    : null;
+}
+
+/** The evicted pods that were recorded as canaries, or started on the candidate in this rollout. */
+export function evictedCanaries(view: ActiveView): readonly RemovedPod[] {
+  const { removed, rollout } = view;
+  // A restart keeps the content, which therefore cannot be the cause.
+  if (currentRestart(rollout) !== null) return [];
+  const startedOnCandidate = (pod: RemovedPod) =>
+    wasRemovedWithCandidate(pod, view) && isSince(pod.bornAt, rollout.startedAt ?? 0);
+  return removed
+    .filter(({ state }) => state === 'evicted')
+    .filter((pod) => rollout.canaries.includes(pod.uid) || startedOnCandidate(pod));
 }

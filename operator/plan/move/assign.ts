@@ -36,8 +36,12 @@ import {
 import { currentRestart, type View } from '../state/index.ts';
 import { hasSlot } from '../waves/index.ts';
 import { doAllStartOnCandidate } from './new-pods.ts';
-import { createBudget, type ReloadBudget } from './reload-budget.ts';
-import { chooseReturning, returnsAtOnce } from './rollback-budget.ts';
+import {
+  chooseReturning,
+  createBudget,
+  type ReloadBudget,
+  returnsAtOnce,
+} from './reload-budget.ts';
 import { isOldCanary, podsThatSkipStable } from './skip-stable.ts';
 
 type Admission = {

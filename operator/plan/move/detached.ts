@@ -16,6 +16,7 @@ import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situati
 import { currentNoRoom, keepsOnlyPod } from '../holds/index.ts';
 import {
   byOwner,
+  countReady,
   findSpare,
   isFailing,
   maxUnavailablePods,
@@ -24,7 +25,7 @@ import {
   wasRemovedWithCandidate,
   withUnaffectedPods,
 } from '../pods/index.ts';
-import { countReady, openReleases } from '../releases/index.ts';
+import { openReleases } from '../releases/index.ts';
 import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
 import { rollingOwners } from './busy-workloads.ts';
 import { isFailurePending, keepsStableInRollback, listStableDetached } from './keep-stable.ts';

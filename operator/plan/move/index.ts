@@ -10,10 +10,15 @@ export { findLostNodeFailure, sayLostPods } from './lost.ts';
 export { revisionOfNewPod } from './new-pods.ts';
 export { nextInReleases } from './release.ts';
 export { assignToSidecars, sidecarTimes } from './reload.ts';
-export { isMidReload, settleDeadlines, whyReloadsWait } from './reload-budget.ts';
+export {
+  findRollbackBlockers,
+  isMidReload,
+  returnsAtOnce,
+  settleDeadlines,
+  whyReloadsWait,
+} from './reload-budget.ts';
 export { planRestarts, replacementTimes } from './replace.ts';
 export { findOnRefusedContent } from './replace-unpinned.ts';
-export { findRollbackBlockers, returnsAtOnce } from './rollback-budget.ts';
 export { scalingTimes, sizeSets } from './scale.ts';
 export { podsThatSkipStable } from './skip-stable.ts';
 export { findObstacles, whyReplacementsWait } from './stuck.ts';

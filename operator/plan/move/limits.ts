@@ -20,6 +20,7 @@
 import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import {
   byOwner,
+  countReady,
   findSpare,
   isPinnedTo,
   isServing,
@@ -28,7 +29,7 @@ import {
   runsStable,
   withUnaffectedPods,
 } from '../pods/index.ts';
-import { countReady, hasUnpassedTemplate } from '../releases/index.ts';
+import { hasUnpassedTemplate } from '../releases/index.ts';
 import type { Release, View } from '../state/index.ts';
 import { countStandIns, isFailurePending } from './keep-stable.ts';
 import { nextUnhealthy } from './next-unhealthy.ts';

@@ -5,8 +5,7 @@
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
-import { missedItsPin, servingDetached } from '../pods/index.ts';
-import { countReady } from '../releases/index.ts';
+import { countReady, missedItsPin, servingDetached } from '../pods/index.ts';
 import type { Snapshot } from '../state/index.ts';
 import { countTolerated } from './broken-pods.ts';
 

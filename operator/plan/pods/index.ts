@@ -75,6 +75,7 @@ export {
   ACK_GRACE_MS,
   areAllPodsDown,
   byOwner,
+  countReady,
   isInWaves,
   isLate,
   isSince,

@@ -17,6 +17,7 @@ import type {
   RemovedPod,
   Situation,
   TargetPod,
+  Template,
 } from '../../../lib/model/situation.ts';
 import type { Facts, Rollout, Snapshot } from '../state/index.ts';
 
@@ -104,7 +105,7 @@ export function byOwner<T extends TargetPod>(
 
 /**
  * The pods that take part in the rollout, followed by those that it does not affect (see
- * waves/participants.ts). An unaffected pod is in no wave, but counts for its workload's capacity.
+ * waves/roles.ts). An unaffected pod is in no wave, but counts for its workload's capacity.
  */
 export function withUnaffectedPods(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, situation, replacesPods } = snapshot;
@@ -137,3 +138,7 @@ export function isLate({ bornAt }: TargetPod, { startedAt }: Rollout): boolean {
  * long as a pod that is replaced.
  */
 export const RELEASE_STARTUP_MS: Millis = 300_000;
+
+export function countReady(pods: readonly TargetPod[], { name }: Template): number {
+  return pods.filter((pod) => pod.ready && pod.template === name).length;
+}

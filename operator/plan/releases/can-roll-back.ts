@@ -11,7 +11,7 @@
  * `staysOnCandidateAfter` picks the question that fits a failure.
  */
 
-import type { Failure, TargetPod } from '../../../lib/model/situation.ts';
+import type { Failure, NoWaves, TargetPod } from '../../../lib/model/situation.ts';
 import { isFailing, isServing, isStarted, runsStable, wasUnhealthyBefore } from '../pods/index.ts';
 import {
   currentRestart,
@@ -22,8 +22,26 @@ import {
   type Release,
   type Snapshot,
 } from '../state/index.ts';
-import { isOneWay, isOneWayRelease } from './no-waves.ts';
 import { openReleases } from './release-stages.ts';
+
+/**
+ * The reasons why a rollout, or the release of one workload, has no waves. All pods then move at
+ * the workload's own pace. `goesBack` says whether a failure is rolled back. `words` gives the
+ * reason in messages.
+ */
+export const NO_WAVES = {
+  GoingBack: { goesBack: false, words: 'it was stable before' },
+  NeverReady: { goesBack: false, words: 'no pod has ever been Ready' },
+  Together: { goesBack: true, words: 'a source has together: true' },
+  Unhealthy: { goesBack: false, words: 'most pods were already unhealthy' },
+  NoPods: { goesBack: false, words: 'it had no pods' },
+  Recreate: { goesBack: false, words: 'its strategy is Recreate' },
+  NodeSurge: { goesBack: true, words: 'it is a DaemonSet with maxSurge' },
+  UnknownStrategy: { goesBack: false, words: 'Fleet Reload does not know its update strategy' },
+  Argo: { goesBack: false, words: 'Argo Rollouts paces and judges it' },
+  Driven: { goesBack: false, words: 'Flagger or Kruise drives it' },
+  Unbounded: { goesBack: false, words: 'this policy leaves its templates to Kubernetes' },
+} as const satisfies Record<NoWaves, object>;
 
 /** Whether the pods can get the stable target again, however well it works now. */
 export function canRestoreStable(snapshot: Snapshot): boolean {
@@ -122,4 +140,19 @@ function isRollbackRisky(snapshot: Snapshot): boolean {
   const startsOldImage = open.some(({ template, from }) => template.images !== from.images);
   const isRestartHarmful = harm !== undefined;
   return needsNewPods && (isRestartHarmful || stopsOnlyPod || startsOldImage);
+}
+
+/** A one-way change is not rolled back. Null stands for the usual waves, which are. */
+export function isOneWay(noWaves: NoWaves | null): boolean {
+  return noWaves !== null && !NO_WAVES[noWaves].goesBack;
+}
+
+/**
+ * Recreate goes back only to the same pod spec, because a new version may have changed the data.
+ * So does a release that was made at zero replicas, such as an edit with a new checksum.
+ */
+function isOneWayRelease({ rollout }: Snapshot, { noWaves, isSameSpec }: Release): boolean {
+  const wasMadeAtZero = noWaves === 'NoPods' && isActive(rollout) && rollout.isAtZero;
+  if (noWaves === 'Recreate' || wasMadeAtZero) return !isSameSpec;
+  return isOneWay(noWaves);
 }

@@ -15,7 +15,9 @@ export {
   canRestoreStable,
   canRollBack,
   isOldSpecLost,
+  isOneWay,
   isReportOnly,
+  NO_WAVES,
   staysOnCandidateAfter,
 } from './can-roll-back.ts';
 export {
@@ -26,7 +28,6 @@ export {
   separatesRenewals,
 } from './choose-content.ts';
 export { findReleases } from './find-releases.ts';
-export { isOneWay, NO_WAVES } from './no-waves.ts';
 export { hasNeverServed, isEmptyDeployment } from './nothing-to-protect.ts';
 export { awaitsEditUntil, awaitsTemplateUntil, isAwaitingEdit, pairingTimes } from './pairing.ts';
 export {
@@ -62,5 +63,4 @@ export {
 } from './renewals.ts';
 export { acceptRepeat, findRepeat, markWithdrawn } from './repeats.ts';
 export { judgeOldSecret, type OldSecret } from './revocation.ts';
-export { countReady } from './stable-template.ts';
 export { findHeldTemplates, findUntriedTemplates, startWithoutLeader } from './without-leader.ts';

@@ -10,7 +10,7 @@ import type { Snapshot, View } from '../state/index.ts';
 import { isReleased } from './release-records.ts';
 import { hasTemplateFailed, isUnbounded } from './release-stages.ts';
 
-export type LastKnown = {
+type LastKnown = {
   readonly progress: Progress;
   /** The sources had refused or held content when the leader last looked. */
   readonly isLiveKeptOut: boolean;

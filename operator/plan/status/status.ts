@@ -6,8 +6,7 @@
 import { HARMS } from '../../../lib/model/delivery.ts';
 import type { Condition, PublicStatus } from '../../../lib/model/public-status.ts';
 import type { Millis, Progress, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import { checkPhase, checkServing, type Summary } from './check-phase.ts';
-import { whyInactive } from './failures-at-rest.ts';
+import { checkPhase, checkServing, type Summary, whyInactive } from './check-phase.ts';
 import { sayInactive, sayProtection } from './protected-condition.ts';
 import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
 import { judgeHealth } from './reported-health.ts';

@@ -2,9 +2,8 @@
 
 export { readAnswer } from './answer.ts';
 export { findExitOnStable, mayAwaitNeighbour } from './early-refusal.ts';
-export { freshPods } from './order.ts';
 export { allowedInRelease, countOldCanaries, countUnreleased, releasedPods } from './reach.ts';
-export { hasSlot, pickNext } from './reached-pods.ts';
+export { freshPods, hasSlot, pickNext } from './reached-pods.ts';
 export { findUnhealthy } from './still-failing.ts';
 export { affordableBakeMs, isWaveUnaffordable } from './time-budget.ts';
 export { createFacts, createSnapshot, createView, withRollout, withState } from './view.ts';

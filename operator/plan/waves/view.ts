@@ -24,9 +24,8 @@ import {
   type View,
 } from '../state/index.ts';
 import { createAnswerReader } from './answer.ts';
-import { keepsOrder, orderPods } from './order.ts';
-import { selectParticipants } from './participants.ts';
-import { reachedPods } from './reached-pods.ts';
+import { keepsOrder, orderPods, reachedPods } from './reached-pods.ts';
+import { selectParticipants } from './roles.ts';
 import { ALL_AT_ONCE } from './waves.ts';
 
 export function createFacts(situation: Situation, state: State): Facts {
