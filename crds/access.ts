@@ -119,7 +119,10 @@ export function expectToWire({
 
 /** Returns the keys that must be mounted for this request: its CA and its login. */
 export function keysOf(spec: AccessSpec): readonly MountedKey[] {
-  const { ca, auth } = accessToWire(spec);
+  return accessKeys(accessToWire(spec));
+}
+
+export function accessKeys({ ca, auth }: Access): readonly MountedKey[] {
   const cas = [ca, auth?.type === 'OAuth2' ? auth.oauth2.ca : null].filter((key) => key !== null);
   return [...cas, ...(auth === null ? [] : loginKeys(auth))];
 }

@@ -3,12 +3,10 @@
 import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { type TestContext, test } from 'node:test';
-import { accessToWire } from '../crds/access.ts';
 import { aConfig, aPoller } from '../external/testing/a-shop.ts';
 import { aServer } from '../lib/gates/testing/a-bake.ts';
 import { toDestination } from '../lib/http/egress.ts';
 import { Problem } from '../lib/text/problem.ts';
-import { checkLogins } from '../sidecar/handles/check-logins.ts';
 import { testCa } from '../sidecar/testing/certificate.ts';
 import { createLoginUsers, PROMETHEUS_ANSWER } from './support/login-users.ts';
 
@@ -38,7 +36,7 @@ async function anApp(t: TestContext, answerForToken: RequestListener) {
       origins,
     );
   sendTo(`${origin}, ${issuerOrigin}`);
-  return { users, app, issuer, origin, issuerOrigin, sendTo };
+  return { users, issuer, origin, issuerOrigin, sendTo };
 }
 
 test('each user logs in with OAuth2, and the handle keeps its token', async (t) => {
@@ -84,21 +82,6 @@ test('the egress rules hold for the token server', async (t) => {
   const result = await poll(aConfig({ http: { address: origin, file: 'app.json', auth } }));
   assert.match(JSON.stringify(result), /the token server of Secret login is not allowed/);
   assert.equal(issuer.asked.length, 0);
-});
-
-test("a rejected token of verify is found before the app's files change", async (t) => {
-  const { users, app } = await anApp(t, issue('bad'));
-  const access = accessToWire({ scheme: 'HTTP', auth });
-  const verify = {
-    kind: 'http',
-    port: app.port,
-    path: '/',
-    jsonPath: null,
-    equals: null,
-    access,
-  } as const;
-  const failure = await checkLogins({ kind: 'fileWatch', verify }, users.context);
-  assert.equal(failure?.login, 'rejected');
 });
 
 test("a key that is not the certificate's holds each user", async (t) => {

@@ -76,7 +76,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingDecision:
     'The rollout failed with `onFailure: Pause`, so its pods keep the edit. `abort` rolls back. **`promote` rolls the failed edit out to more pods.**',
   AwaitingGateFix:
-    'A gate cannot be measured. Correct the gate, or the Secret that the message names. `kubectl reload promote POLICY` skips the gate, and `abort` rolls back.',
+    'A gate cannot be measured. Correct the gate, or the Secret that the message names. A corrected Secret can take two minutes to reach a sidecar. The canary keeps the edit meanwhile. `kubectl reload promote POLICY` skips the gate, and `abort` rolls back.',
   WebhookBlocked: 'Follow [FleetReloadWebhookUnreachable](#fleetreloadwebhookunreachable).',
   WebhookUnreachable: 'Repair the webhook. The rollout continues when a new pod gets a pin.',
   PodUnpinnable:
@@ -84,7 +84,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   NoRoom:
     'The nodes or a quota have no room for an extra pod, and the Deployment is not allowed to lose one. The old pods keep serving. Add a node, raise the quota, or set `maxUnavailable: 1` in its strategy. For a single replica under a generated policy, then run `kubectl rollout restart`. See [nodes](../operations/nodes.md).',
   LoginFailed:
-    'A sidecar cannot log in to its app. Correct the Secret, or repair the token server. The pod tries again every 15 s, and the edit is not refused. If the Secret is correct, an earlier edit may have broken the login: set `handle.restartOn.keys` to `["*"]`, so that the fix replaces the pods. See [Logins](../guides/logins.md#if-a-login-fails).',
+    'A sidecar cannot log in to its app. Correct the Secret, or repair the token server. The pod tries again every 15 s, and the edit is not refused. If the app needs an edit to accept the handle\'s login, set `handle.restartOn.keys` to `["*"]`, so that the fix replaces the pods. See [Logins](../guides/logins.md#if-a-login-fails).',
   PodsWait:
     'A pod cannot be created, started or replaced. Run `kubectl describe` on the pod or workload in the message. Common causes are a quota, a missing image, a dead node, and the strategy `OnDelete`.',
   SecretRevoked:

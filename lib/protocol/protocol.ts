@@ -59,7 +59,7 @@ export type Epoch = readonly [transitions: number, sequence: number];
 
 /**
  * Names one try: `<rollout>.<try>`, such as `7.1`. One (pod, revision, attempt) has at most one
- * effect on the app.
+ * effect on the app. `7.1-2` repeats `7.1`, for example after a failed login.
  */
 export type Attempt = string;
 

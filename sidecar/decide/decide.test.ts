@@ -476,3 +476,26 @@ test('a failed login is still reported if the sidecar restarts on the way back',
   fleet.settle();
   assert.equal(fleet.journal().refused?.isLoginFailure, true);
 });
+
+const REJECTED = { kind: 'failed', message: '401', appReached: true, login: 'rejected' } as const;
+
+test('a rollback stays if the app then rejects a login that came with the edit', () => {
+  const fleet = aRunningPod();
+  fleet.post(assigned('r2', '2.1'));
+  fleet.settle();
+  assignWithVerifyResult(fleet, 'r1', '2.r1', REJECTED);
+  assert.match(outcomes(fleet).at(-1) ?? '', /^r1 applied Delivered/);
+  assert.equal(fleet.running(), 'r1');
+});
+
+test('an edit that waits for the login of verify can be reverted without that login', () => {
+  const fleet = aRunningPod();
+  fleet.post(assigned('r2', '2.1'));
+  for (const _ of ['the edit', 'the way back']) {
+    finishUntil(fleet, 'verify');
+    fleet.finish(REJECTED);
+  }
+  assert.match(outcomes(fleet).at(-1) ?? '', /^r2 refused 401; told the app to go back to r1/);
+  assignWithVerifyResult(fleet, 'r1', '2.r1', REJECTED);
+  assert.match(outcomes(fleet).at(-1) ?? '', /^r1 applied Delivered/);
+});

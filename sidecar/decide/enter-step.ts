@@ -80,11 +80,13 @@ export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boole
   return booted && runnerFor(handle).reloadsOnSwap === true;
 }
 
-/**
- * True if the app ran these files before its current ones. The sidecar treats that as a rollback.
- */
-export function isPrevious({ previous }: Journal, { content }: DiskRevision): boolean {
-  return content === previous?.content;
+/** True if the app ran these files before its current ones, or before other files were refused. */
+export function isRollback(
+  { previous, good, refused }: Journal,
+  { content }: DiskRevision,
+): boolean {
+  if (content === previous?.content) return true;
+  return content === good?.content && refused !== null && refused.content !== content;
 }
 
 function workForStep(currentTry: Try, journal: Journal, now: number): Work {
@@ -97,8 +99,13 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       return { kind: 'receive', assign, missingFiles: currentTry.missingFiles };
     case 'precheck': {
       const { onDisk } = currentTry;
-      const isRollback = isPrevious(journal, onDisk);
-      return { kind: 'precheck', assign, onDisk, isRollback, timeoutMs };
+      return {
+        kind: 'precheck',
+        assign,
+        onDisk,
+        isRollback: isRollback(journal, onDisk),
+        timeoutMs,
+      };
     }
     case 'swap':
       return { kind: 'swap', to: currentTry.onDisk, checked: true };

@@ -17,7 +17,7 @@ import {
 } from '../state/journal.ts';
 import { type Decision, type Failure, type SidecarState, withEffects } from '../state/work.ts';
 import { markDraining } from './draining.ts';
-import { enterStep, isPrevious, isReloadedBySwap } from './enter-step.ts';
+import { enterStep, isReloadedBySwap, isRollback } from './enter-step.ts';
 import { endAsApplied, endAsRefused, forgetTry, markUnsure, startNext } from './tries.ts';
 
 /**
@@ -53,8 +53,8 @@ export function failTry(
     case 'verify': {
       const { firedAt, onDisk, resumed } = currentTry;
       const isUnknown = resumed && !swapReloads;
-      // A rollback stays even without a login to verify it: going back would load the refused edit.
-      if (login === 'unavailable' && !isUnknown && isPrevious(state.journal, onDisk))
+      // A rollback stays even if the login fails: going back would load the refused edit.
+      if (login && !isUnknown && isRollback(state.journal, onDisk))
         return endAsApplied(state, currentTry, 'Delivered', now, { firedAt, tookMs: null });
       const explained = isUnknown
         ? `unknown: the sidecar was restarted while it told the app, and ${message}`
@@ -90,7 +90,7 @@ function toFailedTry(
 function failGoingBack(
   state: SidecarState,
   currentTry: TryAt<'back' | 'precheckBack' | 'fireBack' | 'verifyBack'>,
-  { message, absent }: Omit<Failure, 'kind'>,
+  { message, absent, login }: Omit<Failure, 'kind'>,
   now: number,
 ): Decision {
   const lastGood = describeLastGood(state.journal);
@@ -103,7 +103,10 @@ function failGoingBack(
     const after = `then the app was down; ${restored}`;
     return endAsRefused(state, { ...currentTry, isAppDown: true }, after, true, now);
   }
-  const after = `going back to ${lastGood} failed: ${message}`;
+  const isOnlyUnverified = login !== undefined && currentTry.step === 'verifyBack';
+  const after = isOnlyUnverified
+    ? `told the app to go back to ${lastGood}`
+    : `going back to ${lastGood} failed: ${message}`;
   return endAsRefused(state, currentTry, after, true, now);
 }
 

@@ -6,6 +6,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { LoginFault } from '../../crds/access.ts';
 import type { Verify } from '../../lib/protocol/protocol.ts';
 import { atPath, parseJson, toText } from '../../lib/text/json.ts';
 import { seconds, summaryLine } from '../../lib/text/one-line.ts';
@@ -83,9 +84,9 @@ function sayExit({ name, pid }: AppProcesses, reloadName: string): string {
   return `${name} ${pid} exited after ${reloadName}`;
 }
 
-function toFailure({ message, absent = false, hasNoLogin }: Omit<NotYet, 'kind'>): Failure {
+function toFailure({ message, absent = false, login }: Omit<NotYet, 'kind'>): Failure {
   const failure = failed(summaryLine(message, 400), { appReached: true, absent });
-  return hasNoLogin ? { ...failure, login: 'unavailable' } : failure;
+  return login ? { ...failure, login } : failure;
 }
 
 async function checkOnce(
@@ -133,7 +134,7 @@ export type CheckResult =
       readonly message: string;
       readonly absent?: boolean;
       readonly late?: boolean;
-      readonly hasNoLogin?: true;
+      readonly login?: LoginFault;
     }
   | { readonly kind: 'never'; readonly message: string };
 
@@ -235,8 +236,7 @@ export async function checkOverHttp(
       message: answer.message,
       absent: answer.absent === true,
       late: answer.late === true,
-      // An app that rejects a login only after its reload has been broken by the edit.
-      ...(answer.login === 'unavailable' && { hasNoLogin: true }),
+      ...(answer.login && { login: answer.login }),
     };
   if (expected === null) return { kind: 'proved' };
   const reported = valueIn(answer, jsonPath, quotingFor(access, context.quote));

@@ -22,7 +22,7 @@ import {
   type Folders,
   findDamage,
 } from '../files/volume-folders.ts';
-import { checkLogins } from '../handles/check-logins.ts';
+import { createLoginChecker } from '../handles/check-logins.ts';
 import { checkPort } from '../handles/check-port.ts';
 import { runnerFor } from '../handles/index.ts';
 import type { HandleContext, PodContext } from '../handles/kind.ts';
@@ -63,6 +63,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
   /** The new files, from staging until the swap. */
   let staged: DiskRevision | null = null;
   const transfer = createFileTransfer(dependencies);
+  const logins = createLoginChecker();
   let abortController = new AbortController();
 
   const mountedSources = [...folders.values()].flatMap(({ sources }) =>
@@ -102,7 +103,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
         if (staged === null) return failed('nothing is staged');
         return transfer.start(ticket, work, staged);
       case 'precheck':
-        return precheck(work.assign, contextFor(work));
+        return precheck(work.assign, logins, contextFor(work));
       case 'swap': {
         // A try's own files were checked when they were staged. Older ones are checked again.
         const damage = work.checked ? null : findDamage(folders, work.to);
@@ -122,7 +123,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
       case 'verify':
         if (work.resumed && !areInPlace(folders, work.onDisk))
           return failed('its files are not in place');
-        return verify(work, contextFor(work));
+        return verify(work, contextFor(work)).then((it) => logins.afterVerify(work.assign, it));
     }
   };
 
@@ -240,9 +241,15 @@ function createFileTransfer(dependencies: EffectDependencies) {
   };
 }
 
-async function precheck({ handle, containerId, appRuns }: Assign, context: HandleContext) {
+async function precheck(
+  assign: Assign,
+  logins: ReturnType<typeof createLoginChecker>,
+  context: HandleContext,
+) {
+  const { handle, containerId, appRuns } = assign;
   // A rollback is always tried. An app that is down needs no login: it starts on the new files.
-  const failure = appRuns && !context.isRollback ? await checkLogins(handle, context) : null;
+  const failure =
+    appRuns && !context.isRollback ? await logins.beforeReload(assign, context) : null;
   if (context.signal.aborted) return failed('the try was abandoned');
   const result = failure ?? (await runnerFor(handle).precheck(handle, containerId, context));
   if (result.kind === 'failed' || handle.verify?.kind !== 'http') return result;

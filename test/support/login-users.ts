@@ -94,7 +94,7 @@ export function createLoginUsers(t: TestContext, origin: string, type: string, c
     },
   };
   const tryAll = () => Promise.all(Object.values(users).map((use) => use()));
-  return { ...users, tryAll, writeSecret, context, kube: shop.kube };
+  return { ...users, tryAll, writeSecret, kube: shop.kube };
 }
 
 function describeOutcome(outcome: Outcome | undefined): string {
