@@ -58,6 +58,15 @@ export function createLoginChecker() {
   };
 }
 
+/** Says which key of a login or a CA the pod has not mounted, or returns null. */
+export function findMissingKey(handle: Handle, logins: string): string | null {
+  const bySource = listAccesses(handle).flatMap((access) => [
+    ...Map.groupBy(accessKeys(access), ({ source }) => source).values(),
+  ]);
+  const found = bySource.map((keys) => readMountedKeys(logins, keys));
+  return found.find((it) => it instanceof Problem)?.message ?? null;
+}
+
 function listAccesses({ access, verify }: Handle): readonly Access[] {
   const ofVerify = verify?.kind === 'http' ? verify.access : undefined;
   return [access as Access | undefined, ofVerify].filter((it) => it !== undefined);

@@ -125,7 +125,7 @@ test('missing credentials are reported before any request is sent', async (t) =>
   const message = await reload(t, { port, auth: { type: 'Basic', secret: { name: 'other' } } });
   assert.equal(
     message,
-    `POST 127.0.0.1:${port}/-/reload was not sent: Secret other gives this pod no username: create it with username and password. If it has them, restart the pod: it started before the policy named the Secret`,
+    `POST 127.0.0.1:${port}/-/reload was not sent: Secret other gives this pod no username: create it with username and password. If it has them, the pod is older than this setting: run kubectl rollout restart on its workload`,
   );
   assert.deepEqual(authHeaders(), []);
 });

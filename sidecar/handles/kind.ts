@@ -54,7 +54,10 @@ export type PodContext = Omit<
   'quote' | 'onDisk' | 'isRollback' | 'since' | 'timeoutMs' | 'signal'
 >;
 
-export type CheckContext = Pick<HandleContext, 'proc' | 'self' | 'kill' | 'now' | 'commands'>;
+export type CheckContext = Pick<
+  HandleContext,
+  'proc' | 'self' | 'kill' | 'now' | 'commands' | 'logins'
+>;
 
 /** `seen` means that the precheck has passed. */
 export type PrecheckResult = Extract<WorkResult, { kind: 'seen' | 'failed' }>;

@@ -78,5 +78,5 @@ function describeMissingKey({ source, key }: MountedKey, required: readonly Moun
   const [resource, name] = source.split('/');
   const kind = resource === 'secrets' ? 'Secret' : 'ConfigMap';
   const keyNames = required.map((each) => each.key).join(' and ');
-  return `${kind} ${name} gives this pod no ${key}: create it with ${keyNames}. If it has them, restart the pod: it started before the policy named the ${kind}`;
+  return `${kind} ${name} gives this pod no ${key}: create it with ${keyNames}. If it has them, the pod is older than this setting: run kubectl rollout restart on its workload`;
 }

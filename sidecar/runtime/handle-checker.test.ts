@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
+import { accessToWire } from '../../crds/access.ts';
 import { type Handle, TOO_OLD } from '../../lib/protocol/protocol.ts';
 import type { CheckContext } from '../handles/kind.ts';
 import { listening } from '../testing/listening.ts';
@@ -19,7 +20,7 @@ async function check(proc: string, handle: Handle, given: Given = {}) {
   const faults: (string | null)[] = [];
   let pauses = 0;
   const checker = createHandleChecker({
-    context: { proc, self: 2, kill, now: Date.now, commands: '' },
+    context: { proc, self: 2, kill, now: Date.now, commands: '', logins: `${proc}/logins` },
     sleep: async () => {
       if (++pauses === 2) later?.();
       if (pauses === (isLost ? 2 : 3)) checker.stop();
@@ -70,6 +71,26 @@ test('a port that /proc lists gets no connection', async (t) => {
   fs.mkdirSync(`${proc}/net`);
   fs.writeFileSync(`${proc}/net/tcp`, '0: 00000000:0001 00000000:0000 0A 0:0 0:0 0 0 0 4711');
   assert.deepEqual(await check(proc, { kind: 'http', port: CLOSED_PORT, verify: null }), [null]);
+});
+
+test('a login that the pod has not mounted is reported before any edit, with the command', async (t) => {
+  const port = await listening(t, () => assert.fail('the app got a request'));
+  const auth = { type: 'Bearer', secret: { name: 'login' } } as const;
+  const access = accessToWire({ scheme: 'HTTP', auth });
+  const verify = { kind: 'http', port, path: '/', jsonPath: null, equals: null, access } as const;
+  for (const handle of [
+    { kind: 'http', port, access, verify: null },
+    { kind: 'fileWatch', verify },
+  ]) {
+    const proc = aProc(t, []);
+    const later = () => {
+      fs.mkdirSync(`${proc}/logins/secrets/login`, { recursive: true });
+      fs.writeFileSync(`${proc}/logins/secrets/login/token`, 'hunter2');
+    };
+    const [fault, ...rest] = await check(proc, handle, { later });
+    assert.match(fault ?? '', /^Secret login gives this pod no token: .*kubectl rollout restart/);
+    assert.deepEqual(rest, [null]);
+  }
 });
 
 test('an unknown kind of handle is a fault', async (t) =>

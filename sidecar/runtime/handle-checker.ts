@@ -2,6 +2,7 @@
 
 import type { Check, Checked } from '../../lib/protocol/protocol.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
+import { findMissingKey } from '../handles/check-logins.ts';
 import { checkPort } from '../handles/check-port.ts';
 import { runnerFor } from '../handles/index.ts';
 import type { CheckContext } from '../handles/kind.ts';
@@ -44,7 +45,9 @@ export function createHandleChecker({ context, sleep, send }: Dependencies) {
 }
 
 async function findFault({ handle, containerId }: Check, context: CheckContext) {
-  const fault = await runnerFor(handle).findFault?.(handle, containerId, context);
+  const fault =
+    findMissingKey(handle, context.logins) ??
+    (await runnerFor(handle).findFault?.(handle, containerId, context));
   if (fault) return fault;
   return handle.verify?.kind === 'http' ? await checkPort(handle.verify.port, context.proc) : null;
 }

@@ -74,7 +74,7 @@ for (const [masks, message, obstacle] of [
     const result = await signal.precheck(handle, null, pod as unknown as HandleContext);
     assert.deepEqual(result, { kind: 'failed', message, appReached: false, obstacle });
     assert.equal(
-      await signal.findFault?.(handle, null, { ...pod, now: Date.now, commands: '' }),
+      await signal.findFault?.(handle, null, { ...pod, now: Date.now, commands: '', logins: '' }),
       message,
     );
   });
