@@ -38,6 +38,7 @@ export {
   runsCandidate,
   runsOrIsAskedFor,
   runsStable,
+  stablePods,
   wasRemovedWithCandidate,
 } from './pod-revision.ts';
 export {

@@ -32,7 +32,11 @@ export function acceptPassedTemplates(snapshot: Snapshot): State {
   const { state, stable, source } = snapshot;
   if (stable === null) return state;
   const releases = snapshot.releases.slice(0, MAX_RELEASES);
-  const justPassed = releases.filter((release) => hasJustPassed(state, release));
+  const justPassed = releases.filter(({ stage, owner, template }) => {
+    const record = state.releases.find((it) => it.owner === owner.name);
+    const isRecorded = record?.template === template.name && record.isPassed;
+    return stage === 'passed' && !isRecorded;
+  });
   const unchanged = releases.filter((release) => !justPassed.includes(release));
   return {
     ...state,
@@ -44,13 +48,6 @@ export function acceptPassedTemplates(snapshot: Snapshot): State {
     stable: followServingSpecs(snapshot),
     earlier: historyAfterPassing(snapshot, stable, justPassed),
   };
-}
-
-/** The release has passed, and no record says so yet. */
-function hasJustPassed(state: State, { stage, owner, template }: Release): boolean {
-  const record = state.releases.find((it) => it.owner === owner.name);
-  const isRecorded = record?.template === template.name && record.isPassed;
-  return stage === 'passed' && !isRecorded;
 }
 
 /** The record keeps the sources' revision, so that a later edit can be recognized. */

@@ -9,7 +9,7 @@
  * | passed  | green has no edit, or there is no green | stable | stable    |
  */
 
-import type { Owner, ReleaseRecord, TargetPod } from '../../../lib/model/situation.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
 import { isFailing, isPinnedTo, isSince } from '../pods/index.ts';
 import {
   type Facts,
@@ -19,23 +19,17 @@ import {
   type Release,
   type Snapshot,
 } from '../state/index.ts';
-import { type NewRelease, needsRollout } from './needs-rollout.ts';
+import { type NewRelease, needsRollout, type Workload } from './needs-rollout.ts';
 import { cameWithEdit } from './pairing.ts';
 import { hasOlderPods } from './release-stages.ts';
 
-export function findArgoRelease(
-  facts: Facts,
-  owner: Owner,
-  pods: readonly TargetPod[],
-  unfinished: ReleaseRecord | undefined,
-): Release | null {
-  const [template, ...older] = owner.templates;
-  if (template === undefined) return null;
+export function findArgoRelease(facts: Facts, workload: Workload): Release | null {
+  const { owner, template, unfinished } = workload;
   const record = unfinished?.template === template.name ? unfinished : undefined;
   const isOpen = isActive(facts.rollout) && record?.rollout === facts.rollout.number;
   // After the promotion, only the record knows which template was blue.
   const blue = isOpen ? record.from : owner.promotion?.stable;
-  const from = older.find(({ name }) => name === blue) ?? template;
+  const from = owner.templates.find(({ name }) => name === blue) ?? template;
   const release: NewRelease = {
     owner,
     keepsOldTemplate: hasReplicaSets(owner),
@@ -50,7 +44,7 @@ export function findArgoRelease(
 
   // Whether an earlier try has failed is Argo's concern.
   const untried = { ...release, triedWith: null };
-  const hasEdit = needsRollout(facts, untried, { pods, unfinished: undefined }) !== 'no';
+  const hasEdit = needsRollout(facts, untried, { ...workload, unfinished: undefined });
   return { ...release, stage: hasEdit && takesEdit(facts, release) ? 'waiting' : 'passed' };
 }
 

@@ -12,7 +12,7 @@
  */
 
 import type { Failure, NoWaves, TargetPod } from '../../../lib/model/situation.ts';
-import { isFailing, isServing, isStarted, runsStable, wasUnhealthyBefore } from '../pods/index.ts';
+import { isFailing, isServing, stablePods, wasUnhealthyBefore } from '../pods/index.ts';
 import {
   currentRestart,
   digestSpecs,
@@ -45,15 +45,21 @@ export const NO_WAVES = {
 
 /** Whether the pods can get the stable target again, however well it works now. */
 export function canRestoreStable(snapshot: Snapshot): boolean {
-  const { rollout, stable } = snapshot;
+  const { rollout, stable, isGenerated } = snapshot;
   // A restart does not change the target, so there is nothing to restore.
   if (currentRestart(rollout) !== null) return false;
   if (hasExpiredCertificate(snapshot, stable)) return false;
   if (hasRevokedSecret(snapshot, stable)) return false;
   if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   if (isOneWay(rollout.noWaves)) return false;
-  const open = openReleases(snapshot);
-  return !open.some((it) => isOneWayRelease(snapshot, it) || wouldMisleadHelm(snapshot, it));
+  // A StatefulSet or DaemonSet keeps its new template in a rollback. Its only pod would become
+  // Ready on that template with the old config, and Helm would report success for a failed release.
+  // A generated policy must not cause that.
+  const wouldMisleadHelm = ({ keepsOldTemplate, owner }: Release) =>
+    isGenerated && !keepsOldTemplate && owner.wanted === 1;
+  return !openReleases(snapshot).some(
+    (it) => isOneWayRelease(snapshot, it) || wouldMisleadHelm(it),
+  );
 }
 
 export function canRollBack(snapshot: Snapshot): boolean {
@@ -99,29 +105,16 @@ function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
 }
 
 /**
- * A StatefulSet or DaemonSet keeps its new template in a rollback. Its only pod would become Ready
- * on that template with the old config, and Helm would report success for a failed release. A
- * generated policy must not cause that.
- */
-function wouldMisleadHelm(
-  { isGenerated }: Snapshot,
-  { keepsOldTemplate, owner }: Release,
-): boolean {
-  return isGenerated === true && !keepsOldTemplate && owner.wanted === 1;
-}
-
-/**
  * Pods that reload all go back at once. That would stop the last ones that serve, if stable was
  * crashing before the rollout and still is. A pod that is replaced waits for its budget instead.
  */
 function wouldCrashAllPods(snapshot: Snapshot): boolean {
   const { replacesPods, pods, rollout } = snapshot;
   if (replacesPods || !pods.some(isServing)) return false;
-  const isOnStable = (pod: TargetPod) => isStarted(pod) && runsStable(pod, snapshot);
-  if (pods.some((pod) => isOnStable(pod) && isServing(pod))) return false;
+  const onStable = stablePods(snapshot);
+  if (onStable.some(isServing)) return false;
   // A disconnected or still failing pod may have a problem of its own, so it is no evidence.
-  return pods
-    .filter(isOnStable)
+  return onStable
     .filter(({ link, isStillFailing }) => link.kind === 'connected' && !isStillFailing)
     .some((pod) => isFailing(pod, snapshot) && wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
 }

@@ -13,14 +13,12 @@
 import type { Harm } from '../../../lib/model/delivery.ts';
 import { isByPerson } from '../../../lib/model/reasons.ts';
 import type {
-  Failure,
   Millis,
   Owner,
   PresentSource,
   Progress,
   Revision,
   Situation,
-  Target,
 } from '../../../lib/model/situation.ts';
 import { causeOf, digestSpecs } from '../state/index.ts';
 import { hasOlderPods } from './release-stages.ts';
@@ -54,7 +52,10 @@ type ContentFacts = Pick<Situation, 'workloads' | 'now'> & {
 
 type NextContent =
   | { readonly kind: 'live' | 'renewal'; readonly traits: RenewalTraits }
-  /** The edit takes the name of its last failed revision, so that it stays in quarantine. */
+  /**
+   * Nothing rolls out: A1 has used up its tries with older passwords, or a person has stopped it.
+   * The edit takes the name of its last failed revision, so that it stays in quarantine.
+   */
   | { readonly kind: 'spent'; readonly traits: RenewalTraits; readonly name: Revision };
 
 /** With NextStart there is only one next pod, and it has to get a renewal and an edit together. */
@@ -63,7 +64,7 @@ export function separatesRenewals(harm: Harm | null, alwaysReplacesPods: boolean
 }
 
 export function chooseNextContent(facts: ContentFacts): NextContent {
-  const { progress, live, stable, partsOf, editTimes, workloads, now } = facts;
+  const { progress, live, stable, partsOf } = facts;
   // A person has undone the live content. Rolling out its renewal would supersede that undo.
   if (progress.undone === live.revision) return { kind: 'live', traits: {} };
   if (live.written === stable.written) return { kind: 'live', traits: { isRenewal: true } };
@@ -74,25 +75,31 @@ export function chooseNextContent(facts: ContentFacts): NextContent {
     const parts = revision === live.revision ? live : partsOf(revision);
     return parts === undefined ? [] : { ...parts, revision, reason };
   });
-  const lastTry = failed.findLast(({ written }) => written === live.written);
-  const isRenewalStuck = progress.pace !== 'Moving' && causeOf(progress).renews;
-  const kind = chooseContent({
-    live,
-    stable: { ...stable, specs: progress.stableSpecs ?? undefined },
-    failed,
-    isLiveRollingOut: progress.candidate === live.revision && keepsItsTurn(progress),
-    isEditedWhileStuck: isRenewalStuck && editTimes.some((at) => at > (progress.startedAt ?? 0)),
-    workloads,
-    now,
-  });
-  switch (kind) {
-    case 'live':
-      return { kind, traits: { includesRenewal: live.renewed !== stable.renewed } };
-    case 'spent':
-      return { kind, traits: { isSpent: true }, name: lastTry?.revision ?? live.revision };
-    case 'renewal':
-      return { kind, traits: { isRenewal: true, hidesEdit: lastTry ? 'failed' : 'untried' } };
-  }
+  // The failures of A1, with any password.
+  const editFailures = failed.filter(({ written }) => written === live.written);
+  const lastTry = editFailures.at(-1);
+  const isRenewed = live.renewed !== stable.renewed;
+  const hidesEdit = lastTry ? 'failed' : 'untried';
+  const liveContent: NextContent = { kind: 'live', traits: { includesRenewal: isRenewed } };
+  const renewal: NextContent = { kind: 'renewal', traits: { isRenewal: true, hidesEdit } };
+  if (mustRollOutTogether(facts, lastTry !== undefined)) return liveContent;
+
+  const failedWithP1 = failed.filter(({ renewed }) => renewed === live.renewed);
+  const hasRenewalFailed = failedWithP1.some(({ written }) => written === stable.written);
+  if (isRenewed && !hasRenewalFailed) return renewal;
+  const liveFailure = failedWithP1.find(({ written }) => written === live.written);
+  const wasStoppedByPerson = editFailures.some(({ reason }) => isByPerson(reason));
+  const hasTryLeft = editFailures.length < MAX_TRIES && !wasStoppedByPerson;
+  if (hasTryLeft && !liveFailure) return liveContent;
+
+  // Nothing is left to try, so the rest only chooses the failed content that the planner sees. That
+  // content stays in quarantine and is reported, unless judge/another-try.ts tries it again.
+  // If the gate `errors` has only suspected the edit, the same revision gets a second try.
+  if (liveFailure?.reason === 'Suspected') return liveContent;
+  // The planner tries a refused renewal again if stable stops working.
+  if (isRenewed) return renewal;
+  if (liveFailure) return liveContent;
+  return { kind: 'spent', traits: { isSpent: true }, name: lastTry?.revision ?? live.revision };
 }
 
 /** Whether the live content rolls out after all, in place of the chosen content. */
@@ -115,37 +122,6 @@ function joinsEditAtZero({ progress, live, candidate, workloads }: ContentFacts)
   );
 }
 
-type ContentChoice = {
-  /** What the sources have now. The written part differs from that of stable. */
-  readonly live: ContentParts;
-  readonly stable: ContentParts & Pick<Target, 'specs'>;
-  /** The content in quarantine. */
-  readonly failed: readonly (ContentParts & Pick<Failure, 'reason'>)[];
-  /** The live content is the candidate of a rollout that `keepsItsTurn`. */
-  readonly isLiveRollingOut: boolean;
-  /**
-   * The rollout of a renewal is not moving, and the edit may be the fix: the edit came after that
-   * rollout began.
-   */
-  readonly isEditedWhileStuck: boolean;
-  readonly workloads: readonly Owner[];
-  readonly now: Millis;
-};
-
-/**
- * `spent`: nothing rolls out, and A1 with P1 is not tried. A1 has used up its tries with older
- * passwords, or a person has stopped it.
- */
-type Content = 'renewal' | 'live' | 'spent';
-
-function chooseContent(choice: ContentChoice): Content {
-  if (mustRollOutTogether(choice)) return 'live';
-  const isRenewalUntried = isRenewed(choice) && !findRenewalFailure(choice);
-  if (isRenewalUntried) return 'renewal';
-  const mayTryLive = hasEditTryLeft(choice) && !findLiveFailure(choice);
-  return mayTryLive ? 'live' : chooseAmongFailed(choice);
-}
-
 /**
  * Whether the running rollout of an edit goes on although a renewal has come. A moving rollout
  * does. A held or overdue one lets the renewal go first, unless the edit may be a fix: its first
@@ -159,58 +135,21 @@ function keepsItsTurn(progress: Progress): boolean {
   return isFillingFirstWave && failed === null && werePodsFailingBefore;
 }
 
-/**
- * Nothing is left to try, so this only chooses the failed content that the planner sees. That
- * content stays in quarantine and is reported, unless judge/another-try.ts tries it again.
- */
-function chooseAmongFailed(choice: ContentChoice): Content {
-  const liveFailure = findLiveFailure(choice);
-  // The gate `errors` has only suspected the edit, so the same revision gets a second try.
-  if (liveFailure?.reason === 'Suspected') return 'live';
-  // The planner tries a refused renewal again if stable stops working.
-  if (isRenewed(choice)) return 'renewal';
-  return liveFailure === undefined ? 'spent' : 'live';
-}
-
-function isRenewed({ live, stable }: ContentChoice): boolean {
-  return live.renewed !== stable.renewed;
-}
-
-/** The failure of A0 with P1. */
-function findRenewalFailure({ failed, live, stable }: ContentChoice) {
-  return failed.find((it) => it.written === stable.written && it.renewed === live.renewed);
-}
-
-/** The failure of A1 with P1. */
-function findLiveFailure({ failed, live }: ContentChoice) {
-  return failed.find((it) => it.written === live.written && it.renewed === live.renewed);
-}
-
-/** The failures of A1, with any password. */
-function findEditFailures({ failed, live }: ContentChoice): ContentChoice['failed'] {
-  return failed.filter(({ written }) => written === live.written);
-}
-
-function hasEditTryLeft(choice: ContentChoice): boolean {
-  const failures = findEditFailures(choice);
-  const wasStoppedByPerson = failures.some(({ reason }) => isByPerson(reason));
-  return failures.length < MAX_TRIES && !wasStoppedByPerson;
-}
-
 /** Whether the edit and the Secret roll out as one revision, instead of the Secret first. */
-function mustRollOutTogether(choice: ContentChoice): boolean {
-  const { workloads, stable, isLiveRollingOut, isEditedWhileStuck, now } = choice;
-  if (isLiveRollingOut) return true;
-  const hasNewSpec = stable.specs !== undefined && digestSpecs(workloads) !== stable.specs;
+function mustRollOutTogether(facts: ContentFacts, hasEditFailed: boolean): boolean {
+  const { progress, live, workloads, editTimes, now } = facts;
+  if (progress.candidate === live.revision && keepsItsTurn(progress)) return true;
+  const hasNewSpec =
+    progress.stableSpecs != null && digestSpecs(workloads) !== progress.stableSpecs;
   const hasNewRelease = workloads.some((owner) => isJustReleased(owner, now));
-  const hasEditFailed = findEditFailures(choice).length > 0;
 
   // A failed edit may work in a new pod spec. `kubectl rollout restart` does not bring one.
   if (hasEditFailed) return hasNewRelease && hasNewSpec;
   // A release may need both its edit and its Secret.
   if (hasNewRelease) return true;
-  // The edit may be the fix for the stuck renewal.
-  if (isEditedWhileStuck) return true;
+  // An edit that came after a stuck renewal began may be its fix.
+  const isRenewalStuck = progress.pace !== 'Moving' && causeOf(progress).renews;
+  if (isRenewalStuck && editTimes.some((at) => at > (progress.startedAt ?? 0))) return true;
   // With several workloads, the digest does not tell whose spec is new.
   if (!hasNewSpec || workloads.length !== 1) return false;
   // If all new pods get the new spec, the renewal alone would give that spec the old config.

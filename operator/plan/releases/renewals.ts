@@ -53,25 +53,22 @@ export function waitsForEdit(snapshot: Snapshot): boolean {
 
 /** The time from which `trigger.renewalInterval` lets a renewal begin. Null if it need not wait. */
 export function nextRenewalAt(snapshot: Snapshot): Millis | null {
-  const { state, rollout, replacesPods, policy } = snapshot;
+  const { state, source, rollout, replacesPods, policy } = snapshot;
   const { renewedAt } = state;
   if (renewedAt === null || !replacesPods) return null;
   // An edit is rolling out, a Secret is renewed, and then the edit is reverted. The sources now
   // look like a mere renewal. If that waited, the reverted edit would go on to all pods.
   const endsOtherRollout = isActive(rollout) && !currentCause(rollout).renews;
   if (joinsRunningRenewal(snapshot) || endsOtherRollout) return null;
-  if (delaysUntriedEdit(snapshot) || isNeededNow(snapshot)) return null;
+  // A person's edit comes after the renewal, and must not wait for the interval.
+  const hidesUntriedEdit = source.kind === 'present' && source.hidesEdit === 'untried';
+  if ((hidesUntriedEdit && !isActive(rollout)) || isNeededNow(snapshot)) return null;
   return renewedAt + policy.trigger.renewalIntervalMs;
 }
 
 /** A renewal that begins now is a part of the one that is rolling out. */
 export function joinsRunningRenewal({ state, rollout, now }: Snapshot): boolean {
   return currentCause(rollout).renews && now < (state.renewedAt ?? 0) + JOIN_MS;
-}
-
-/** A person's edit comes after the renewal, and must not wait for the interval. */
-function delaysUntriedEdit({ source, rollout }: Snapshot): boolean {
-  return source.kind === 'present' && source.hidesEdit === 'untried' && !isActive(rollout);
 }
 
 /**
@@ -95,16 +92,10 @@ export function isEditHidden({ source }: Facts): boolean {
 export function rollsOutWith({ source }: Facts, revision: Revision, release: Release): boolean {
   const isOfRenewal = source.kind === 'present' && source.isRenewal && source.revision === revision;
   if (!isOfRenewal) return true;
-  const hiddenEdit = source.hidesEdit ?? 'none';
-  switch (hiddenEdit) {
-    case 'none':
-      // The template joins, unless it has a new pod spec that failed and would fail the renewal.
-      return release.isSameSpec || !hasTemplateFailed(release);
-    case 'untried':
-      // The template belongs to the edit, and rolls out with it afterwards.
-      return false;
-    case 'failed':
-      // Only a later `kubectl rollout restart` joins. Other templates may need the failed edit.
-      return release.isSameSpec && !hasTemplateFailed(release);
-  }
+  // The template belongs to an untried edit, and rolls out with it afterwards.
+  if (source.hidesEdit === 'untried') return false;
+  // Only a later `kubectl rollout restart` joins. Other templates may need the failed edit.
+  if (source.hidesEdit === 'failed') return release.isSameSpec && !hasTemplateFailed(release);
+  // The template joins, unless it has a new pod spec that failed and would fail the renewal.
+  return release.isSameSpec || !hasTemplateFailed(release);
 }
